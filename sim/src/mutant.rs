@@ -4,6 +4,7 @@
 //! They test the checker. Each mutant drops, reorders, changes or completes early one kind of effect, and the checker must notice
 //! it by the promise that it breaks.
 
+use crate::copies::mutant::CopyMutant;
 use crate::disk::EffectKind;
 use crate::notice::Notice;
 use crate::paths;
@@ -129,6 +130,8 @@ pub enum Mutant {
     DropWriteOfPacked,
     /// Files are never closed.
     DropClose,
+    /// A bug that shows only with copies.
+    OfCopies(CopyMutant),
     /// A bug in the broker's own source.
     #[cfg(feature = "planted")]
     Planted(Planted),
@@ -138,7 +141,7 @@ pub enum Mutant {
 static OUTSIDE: AtomicU64 = AtomicU64::new(0);
 
 impl Mutant {
-    /// All mutants that break a promise.
+    /// The mutants that break a promise on a single disk.
     pub const ALL: [Mutant; 48] = [
         Mutant::DropForceOfSegment,
         Mutant::DropForceOfWatermark,
@@ -194,8 +197,21 @@ impl Mutant {
     pub const EQUIVALENTS: [(Mutant, &'static str); 1] =
         [(Mutant::DropClose, "the end of a process closes its files; until then each costs a file descriptor")];
 
+    /// All mutants that break a promise, also those of copies.
+    pub fn all() -> impl Iterator<Item = Mutant> {
+        Mutant::ALL.into_iter().chain(CopyMutant::ALL.iter().map(|(mutant, _)| Mutant::OfCopies(*mutant)))
+    }
+
+    /// The bug, if it shows only with copies.
+    pub fn of_copies(self) -> Option<CopyMutant> {
+        if let Mutant::OfCopies(mutant) = self { Some(mutant) } else { None }
+    }
+
     /// Its name on the command line.
     pub fn name(self) -> String {
+        if let Mutant::OfCopies(mutant) = self {
+            return kebab(&format!("{mutant:?}"));
+        }
         #[cfg(feature = "planted")]
         if let Mutant::Planted(bug) = self {
             return format!("planted-{}", kebab(&format!("{bug:?}")));
@@ -210,7 +226,7 @@ impl Mutant {
             return Some(bug);
         }
         let equivalents = Mutant::EQUIVALENTS.into_iter().map(|(mutant, _)| mutant);
-        Mutant::ALL.into_iter().chain(equivalents).find(|mutant| mutant.name() == name)
+        Mutant::all().chain(equivalents).find(|mutant| mutant.name() == name)
     }
 }
 
@@ -571,7 +587,8 @@ fn change_frames(bytes: &[u8], path: &str, log_ids: &BTreeMap<String, LogId>) ->
 
 /// The reply without one of its messages, where it consists of at least two messages of one line each.
 fn without_message(reply: &[u8], which: impl Fn(usize) -> usize) -> Option<Vec<u8>> {
-    let text = String::from_utf8_lossy(reply);
+    // A lossy conversion would change the other messages, which is another bug.
+    let text = std::str::from_utf8(reply).ok()?;
     let mut lines: Vec<&str> = text.lines().collect();
     let count: usize = lines.pop()?.strip_prefix("END ")?.parse().ok()?;
     let fits = count == lines.len() && count >= 2 && lines.iter().all(|line| line.starts_with("MSG "));

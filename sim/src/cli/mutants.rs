@@ -3,8 +3,9 @@
 use super::Exit;
 use super::run::{cores, parse_mutant};
 use plimsoll_sim::batch::{self, Batch};
+use plimsoll_sim::copies::mutant::{CopyMutant, Worlds};
+use plimsoll_sim::copies::{self, takeover};
 use plimsoll_sim::mutant::Mutant;
-use plimsoll_sim::promise::PROMISES;
 use plimsoll_sim::world::Verdict;
 use std::time::Instant;
 
@@ -51,7 +52,7 @@ struct Row {
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
     batch::silence_panics();
     if args.list {
-        for mutant in Mutant::ALL {
+        for mutant in Mutant::all() {
             println!("{}", mutant.name());
         }
         return Ok(Exit::Clean);
@@ -60,7 +61,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let threads = args.threads.map_or_else(cores, usize::from);
     let started = Instant::now();
     let mut rows = Vec::new();
-    for mutant in Mutant::ALL.into_iter().filter(|mutant| only.is_none_or(|only| only == *mutant)) {
+    for mutant in Mutant::all().filter(|mutant| only.is_none_or(|only| only == *mutant)) {
         let rounds = (0..args.rounds).map(|round| hunt(mutant, round, args.seeds_max, threads)).collect();
         let row = Row { mutant, rounds };
         if !args.json {
@@ -71,8 +72,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let survivors = rows.iter().filter(|row| row.survived() || row.seeds().0 > args.seeds_max).count();
     // Which promise catches nothing can only be said after all mutants have run.
     let runs_all = only.is_none();
-    let promises = PROMISES.iter().map(|(promise, _)| *promise);
-    let caught: Vec<(&str, Vec<String>)> = promises.map(|promise| (promise, caught_by(&rows, promise))).collect();
+    let caught: Vec<(&str, Vec<String>)> = promises().map(|promise| (promise, caught_by(&rows, promise))).collect();
     let unguarded = if runs_all { caught.iter().filter(|(_, mutants)| mutants.is_empty()).count() } else { 0 };
     let mut not_equivalent = 0;
     if runs_all && !args.json {
@@ -108,6 +108,12 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
 /// How many seeds each of [`Mutant::EQUIVALENTS`] must pass.
 const EQUIVALENT_SEEDS: u64 = 100;
 
+/// The numbers of all promises. They come from the page that makes them, so that a new one can't be left without a mutant.
+fn promises() -> impl Iterator<Item = &'static str> {
+    let rows = include_str!("../../../docs/promises.md").lines().filter(|line| line.starts_with("| P"));
+    rows.filter_map(|row| row.split(' ').nth(1))
+}
+
 /// The mutants that the check of this promise was the first to catch in most rounds.
 fn caught_by(rows: &[Row], promise: &str) -> Vec<String> {
     let caught = rows.iter().filter(|row| row.promises().first().is_some_and(|(first, _)| *first == promise));
@@ -117,13 +123,19 @@ fn caught_by(rows: &[Row], promise: &str) -> Vec<String> {
 /// Runs seeds until one fails. Returns the broken promise and the number of seeds.
 fn hunt(mutant: Mutant, round: u64, seeds_max: u64, threads: usize) -> Option<(&'static str, u64)> {
     let batch = Batch { first: round * 1_000_000, count: seeds_max, threads, twice: true, mutant: Some(mutant) };
+    let of_copies = |finished: copies::Finished| (finished.verdict != Verdict::Clean).then(|| finished.verdict.promise());
+    let broken = |seed, with: Option<Mutant>| match mutant.of_copies().map(CopyMutant::worlds) {
+        Some(Worlds::Disks) => of_copies(copies::run(seed, with, false)),
+        Some(Worlds::Store) => of_copies(takeover::run(seed, with, false)),
+        None => match batch::run_seed(seed, with, with.is_some()) {
+            result if result.verdict != Verdict::Clean => Some(result.verdict.promise()),
+            result => result.differs.map(|_| "P17"),
+        },
+    };
     let mut caught = None;
-    batch::run(&batch, &mut |result| {
+    batch::in_order(&batch, &|seed| (seed, broken(seed, Some(mutant))), &mut |(seed, promise)| {
         // If the seed also fails without the mutant, it proves nothing.
-        if !result.is_clean() && batch::run_seed(result.seed, None, false).is_clean() {
-            let promise = if result.verdict == Verdict::Clean { "P17" } else { result.verdict.promise() };
-            caught = Some((promise, result.seed - round * 1_000_000 + 1));
-        }
+        caught = promise.filter(|_| broken(seed, None).is_none()).map(|promise| (promise, seed - batch.first + 1));
         caught.is_none()
     });
     caught

@@ -322,7 +322,7 @@ mod hunt {
         let began = Instant::now();
         let (mut rows, mut survived, mut long) = (Vec::new(), 0, 0);
         // `sim/tests/negative_controls.rs` hunts the bugs of the copies: a tape has one disk.
-        for (bug, expected) in Planted::ALL.into_iter().filter(|(_, promise)| *promise != "P18") {
+        for (bug, expected) in Planted::ALL.into_iter().filter(|(_, promise)| promise[1..].parse().is_ok_and(|number: u32| number < 18)) {
             let name = name_of(bug);
             if !args.bug.is_empty() && !args.bug.contains(&name) {
                 continue;

@@ -1,5 +1,6 @@
 //! A process that serves from one of several directories, each on a disk of its own.
 
+use super::mutant::CopyMutant;
 use super::store::{Access, Store};
 use crate::disk::{Choices, Fault, Options, Seeded, SimDisk};
 use crate::notice::Notice;
@@ -109,6 +110,9 @@ pub struct Machine {
     pub reports: Vec<Report>,
     /// How the process has ended by itself.
     pub ended: Option<Ended>,
+    /// The bug that its processes have.
+    pub mutant: Option<CopyMutant>,
+    is_fenced: bool,
     config: Config,
     needed: Needed,
     process: Process,
@@ -131,6 +135,8 @@ impl Machine {
             chosen: None,
             reports: Vec::new(),
             ended: None,
+            mutant: None,
+            is_fenced: false,
             config,
             needed,
             process: Process::Off,
@@ -146,6 +152,7 @@ impl Machine {
     /// Starts a process. A directory whose disk does not answer can't be used.
     pub fn start(&mut self) {
         self.starts += 1;
+        self.is_fenced = false;
         let mut entropy = [self.random; 16];
         entropy[..4].copy_from_slice(&self.starts.to_be_bytes());
         self.config.entropy = entropy;
@@ -351,6 +358,12 @@ impl Machine {
     }
 
     fn handle(&mut self, event: Event) {
+        let event = match (self.mutant, event) {
+            (Some(mutant), Event::Completed { id, result }) if self.first().is_some() => {
+                Event::Completed { id, result: mutant.told(result, &mut self.is_fenced) }
+            }
+            (_, event) => event,
+        };
         let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
         let first = match &mut self.process {
             Process::Off => return,
@@ -378,6 +391,10 @@ impl Machine {
             }
         };
         for (id, effect) in emitted {
+            if let Some(result) = self.mutant.and_then(|mutant| mutant.skips(&effect, first.is_some())) {
+                self.events.push_back(Event::Completed { id, result });
+                continue;
+            }
             match effect {
                 Effect::OnCopy { copy, effect } if copy == self.store_id() => {
                     self.store.as_mut().expect("it was given").access.submit(id, *effect);

@@ -11,6 +11,7 @@
 //! - A message that was answered `DURABLE` is still on the disk that had it, even if a broker had to go on without that disk.
 
 mod machine;
+pub mod mutant;
 mod store;
 pub mod takeover;
 
@@ -182,6 +183,7 @@ impl World {
             noted: 0,
             stats: Stats::default(),
         };
+        world.machine.mutant = mutant.and_then(Mutant::of_copies);
         world.note(&format!("{directories} directories, {needed:?} needed, {}", profile.name));
         world
     }

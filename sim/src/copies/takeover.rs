@@ -67,6 +67,10 @@ struct World {
     sites: Vec<Site>,
     /// Messages that were answered `REPLICATED`, or delivered to consumers that get only those.
     answered: BTreeMap<Place, String>,
+    /// The machine that has last begun to take over.
+    successor: Option<usize>,
+    /// The messages that another machine has answered or delivered since. To lose one of them breaks P19.
+    contested: BTreeSet<Place>,
     /// By topic, the highest committed offset that was answered `REPLICATED`.
     acknowledged: BTreeMap<&'static str, u64>,
     /// The messages of the work queues whose confirmation was answered `REPLICATED`.
@@ -119,6 +123,8 @@ impl World {
             store,
             sites: Vec::new(),
             answered: BTreeMap::new(),
+            successor: None,
+            contested: BTreeSet::new(),
             acknowledged: BTreeMap::new(),
             confirmed: BTreeSet::new(),
             made: 0,
@@ -130,7 +136,8 @@ impl World {
             seeded,
         };
         for number in 0..=THIRD as u64 {
-            let site = world.new_site(seed, number);
+            let mut site = world.new_site(seed, number);
+            site.machine.mutant = mutant.and_then(Mutant::of_copies);
             world.sites.push(site);
         }
         world.reach(THIRD).take_over = true;
@@ -195,6 +202,7 @@ impl World {
     fn start(&mut self, site: usize) {
         self.stats.starts += 1;
         let takes_over = self.reach(site).take_over;
+        self.successor = takes_over.then_some(site).or(self.successor);
         self.note(site, if takes_over { "a process starts, to take over" } else { "a process starts" });
         let of = &mut self.sites[site];
         of.clients.iter_mut().for_each(|client| *client = Client::default());
@@ -345,7 +353,7 @@ impl World {
                 client.asked = waiting;
                 return Ok(());
             }
-            Some(Asked::Consume { topic, done }) => match self.was_delivered(topic, &replies) {
+            Some(Asked::Consume { topic, done }) => match self.was_delivered(site, topic, &replies) {
                 Some(offset) => (format!("{done} {offset} REPLICATED\n"), Asked::Done { topic, offset }),
                 None => return Ok(()),
             },
@@ -393,12 +401,12 @@ impl World {
     }
 
     /// A consumer has got messages. Returns the last one.
-    fn was_delivered(&mut self, topic: &str, replies: &str) -> Option<u64> {
+    fn was_delivered(&mut self, site: usize, topic: &str, replies: &str) -> Option<u64> {
         self.trace.bytes(replies.as_bytes());
         let mut last = None;
         for (offset, payload) in messages(replies) {
             if self.config.topic_defaults.get(Setting::Visible) == Some(1) {
-                self.answered.insert((topic.to_owned(), offset), payload);
+                self.promise(site, (topic.to_owned(), offset), payload);
             }
             last = Some(offset);
         }
@@ -421,7 +429,7 @@ impl World {
         match asked {
             Asked::Publish { topic, payload } => {
                 self.stats.replicated += 1;
-                match self.answered.insert((topic.to_owned(), number), payload.clone()) {
+                match self.promise(site, (topic.to_owned(), number), payload.clone()) {
                     Some(before) if before != payload => {
                         let what = format!("{number} of {topic} was answered REPLICATED as {before} and as {payload}");
                         return Ok(broken("P19", what)?);
@@ -439,6 +447,14 @@ impl World {
         Ok(())
     }
 
+    /// A machine has promised a message. Returns what was promised at its place before.
+    fn promise(&mut self, site: usize, place: Place, payload: String) -> Option<String> {
+        if self.successor.is_some_and(|successor| successor != site) {
+            self.contested.insert(place.clone());
+        }
+        self.answered.insert(place, payload)
+    }
+
     // ---- what is checked ----
 
     fn has_everything(&self, what: &str, disk: SimDisk) -> Result<(), Verdict> {
@@ -447,8 +463,8 @@ impl World {
             Err(why) => return Ok(broken("P18", format!("{what}, and can't be read: {why}"))?),
         };
         match self.answered.iter().find(|(place, payload)| content.get(*place) != Some(payload)) {
-            Some(((topic, offset), payload)) => Ok(broken(
-                "P18",
+            Some((place @ (topic, offset), payload)) => Ok(broken(
+                if self.contested.contains(place) { "P19" } else { "P18" },
                 format!("{what}, and lacks {offset} of {topic} ({payload}), which was answered REPLICATED"),
             )?),
             None => self.knows_what_is_done(what, disk),
