@@ -9,31 +9,36 @@
 //! - after an object, before the database knows it: an object that nobody reads. It is removed together with its file.
 //! - after a file was removed, before its objects are: objects of a file that does not exist. The next claim removes them.
 
+use crate::errors::from_store;
+use crate::inventory::CONTENT;
+use crate::keys::number;
 use crate::place::Place;
-use crate::told_by_store;
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
+use futures::TryStreamExt;
 use plimsoll_core::effect::IoError;
 use slatedb::WriteHandle;
 use slatedb::object_store::path::Path;
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::task::JoinSet;
 
 pub(crate) const PAGE: u64 = 4 << 10;
 /// Fewer pages of a file than this are kept in the database, so that a short message takes one request to the store and not two.
-const PAGES_MIN: usize = 32;
+pub(crate) const PAGES_MIN: usize = 32;
 /// A long object takes long to put, and several are put at the same time.
 const PAGES_MAX: usize = 256;
 /// Objects of a removed file stay for so long, for another machine that is reading it.
 const KEPT: Duration = if cfg!(test) { Duration::from_millis(300) } else { Duration::from_secs(60) };
+/// One audit lists the objects of so many files. They take turns.
+const FILES_AUDITED: usize = 2;
 
 /// What the database has for a page.
 pub(crate) enum Page {
     Here(Bytes),
-    /// It is in an object, behind so many others.
-    There(Object, u32),
+    /// It is in an object, behind so many others, and has this CRC-32C.
+    There(Object, u64, Option<u32>),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -44,7 +49,7 @@ pub(crate) struct Object {
 }
 
 impl Object {
-    fn path(&self, place: &Place) -> Path {
+    pub(crate) fn path(&self, place: &Place) -> Path {
         dir(place).join(self.file.to_string()).join(format!("{}-{}", self.claim, self.number))
     }
 }
@@ -53,9 +58,10 @@ impl Page {
     pub(crate) fn render(&self) -> Bytes {
         match self {
             Page::Here(bytes) => [&[0], &bytes[..]].concat().into(),
-            Page::There(object, page) => {
-                let numbers = [object.claim, object.number, u64::from(*page)].map(u64::to_be_bytes);
-                [&[1], &numbers.concat()[..]].concat().into()
+            Page::There(object, page, checksum) => {
+                let numbers = [object.claim, object.number, *page].map(u64::to_be_bytes);
+                let checksum = checksum.iter().flat_map(|checksum| checksum.to_be_bytes());
+                [1].into_iter().chain(numbers.concat()).chain(checksum).collect()
             }
         }
     }
@@ -65,7 +71,8 @@ impl Page {
             0 => Page::Here(value.slice(1..)),
             _ => Page::There(
                 Object { file, claim: number(&value[1..]), number: number(&value[9..]) },
-                number(&value[17..]) as u32,
+                number(&value[17..]),
+                value[25..].try_into().ok().map(u32::from_be_bytes),
             ),
         }
     }
@@ -79,17 +86,17 @@ pub(crate) struct Content {
     place: Place,
     claim: u64,
     next: u64,
+    pub(crate) ledger: Ledger,
 }
 
 impl Content {
     pub(crate) fn new(place: Place) -> Content {
-        Content { place, claim: 0, next: 0 }
+        Content { place, claim: 0, next: 0, ledger: Ledger::default() }
     }
 
     /// Begins to put objects for a claim, and removes those whose file is not among these. Files that are created later have higher numbers.
-    pub(crate) fn begin(&mut self, claim: u64, files: BTreeSet<u64>, next_file: u64) {
-        self.claim = claim;
-        let place = self.place.clone();
+    pub(crate) fn begin(&mut self, place: Place, claim: u64, files: BTreeSet<u64>, next_file: u64) {
+        (self.place, self.claim) = (place.clone(), claim);
         tokio::spawn(async move {
             tokio::time::sleep(KEPT).await;
             let Ok(found) = place.objects.list_with_delimiter(Some(&dir(&place))).await else { return };
@@ -114,25 +121,25 @@ impl Content {
             for pages in long.chunks(PAGES_MAX) {
                 let object = Object { file, claim: self.claim, number: self.next };
                 self.next += 1;
-                known.extend(pages.iter().zip(0..).map(|((page, _), at)| (file, *page, Page::There(object, at))));
+                for ((page, bytes), at) in pages.iter().zip(0..) {
+                    known.push((file, *page, Page::There(object, at, Some(crc32c::crc32c(bytes)))));
+                }
+                let length = pages.len() as u64 * PAGE;
                 let (objects, path) = (self.place.objects.clone(), object.path(&self.place));
                 let payload = pages.iter().map(|(_, bytes)| bytes.clone()).collect();
-                puts.spawn(async move { objects.put(&path, payload).await });
+                puts.spawn(async move { objects.put(&path, payload).await.map(|_| (file, length)) });
             }
         }
         while let Some(put) = puts.join_next().await {
-            put.expect("no task panics").map_err(|error| told_by_store(&error))?;
+            let (file, length) = put.expect("no task panics").map_err(|error| from_store(&error))?;
+            *self.ledger.lock().bytes.entry(file).or_default() += length;
         }
         Ok(known)
     }
 
-    /// Begins to read a range of a file.
-    pub(crate) fn reading(&self, position: u64, length: usize) -> Reading {
-        Reading { place: self.place.clone(), position, bytes: BytesMut::zeroed(length), runs: Vec::new() }
-    }
-
     /// Removes the objects of files that do not exist any more, some time after this was stored.
     pub(crate) fn remove_later(&self, files: Vec<u64>, stored: WriteHandle) {
+        files.iter().for_each(|file| self.ledger.forget(*file));
         let (place, claim) = (self.place.clone(), self.claim);
         tokio::spawn(async move {
             if stored.await_durable().await.is_ok() {
@@ -145,46 +152,77 @@ impl Content {
     }
 }
 
-/// A range of a file. Some of it has to be fetched from objects, which never change.
-pub(crate) struct Reading {
-    place: Place,
-    position: u64,
-    bytes: BytesMut,
-    /// Where they begin in the file, and which pages of which object they are.
-    runs: Vec<(u64, Object, Range<u32>)>,
+/// Which files should have objects, and which have lost some.
+#[derive(Clone, Default)]
+pub(crate) struct Ledger(Arc<Mutex<Entries>>);
+
+#[derive(Default)]
+struct Entries {
+    /// The size of all objects of each file that this claim has written or compared.
+    bytes: BTreeMap<u64, u64>,
+    /// The hashes of these files do not vouch for their content.
+    suspects: BTreeSet<u64>,
+    /// The file that was audited last.
+    cursor: u64,
 }
 
-impl Reading {
-    /// Adds the page that begins here in the file.
-    pub(crate) fn add(&mut self, begin: u64, page: Page) {
-        match (page, self.runs.last_mut()) {
-            (Page::Here(content), _) => self.take(begin, &content),
-            (Page::There(object, page), Some((first, of, pages)))
-                if *of == object && pages.end == page && *first + pages.len() as u64 * PAGE == begin =>
-            {
-                pages.end += 1;
+impl Ledger {
+    /// For a new claim. What was found damaged stays known.
+    pub(crate) fn reset(&self) {
+        self.lock().bytes.clear();
+    }
+
+    pub(crate) fn suspect(&self, file: u64) {
+        self.lock().suspects.insert(file);
+    }
+
+    pub(crate) fn is_suspect(&self, file: u64) -> bool {
+        self.lock().suspects.contains(&file)
+    }
+
+    /// Takes in a file of an earlier claim, for which so many bytes were put.
+    pub(crate) async fn adopt(&self, place: &Place, file: u64, expected: u64) -> Result<(), IoError> {
+        let found = stored_bytes(place, file).await.map_err(|error| from_store(&error))?;
+        if found > 0 {
+            self.lock().bytes.insert(file, found);
+        }
+        if found < expected {
+            self.suspect(file);
+        }
+        Ok(())
+    }
+
+    /// Whether the files whose turn it is have all their objects.
+    pub(crate) async fn audit(&self, place: &Place) -> object_store::Result<bool> {
+        let due: Vec<(u64, u64)> = {
+            let Entries { bytes, cursor, .. } = &*self.lock();
+            let in_turn = bytes.range(cursor + 1..).chain(bytes.range(..=cursor));
+            in_turn.take(FILES_AUDITED).map(|(file, bytes)| (*file, *bytes)).collect()
+        };
+        for (file, expected) in due {
+            if stored_bytes(place, file).await? < expected && self.lock().bytes.contains_key(&file) {
+                self.suspect(file);
+                return Ok(false);
             }
-            (Page::There(object, page), _) => self.runs.push((begin, object, page..page + 1)),
+            self.lock().cursor = file;
         }
+        Ok(true)
     }
 
-    fn take(&mut self, begin: u64, found: &[u8]) {
-        let skipped = self.position.saturating_sub(begin);
-        let at = (begin + skipped - self.position) as usize;
-        // Behind what was found there are zeros.
-        let wanted = found.get(skipped as usize..).unwrap_or_default();
-        let wanted = &wanted[..wanted.len().min(self.bytes.len() - at)];
-        self.bytes[at..at + wanted.len()].copy_from_slice(wanted);
+    fn forget(&self, file: u64) {
+        let mut entries = self.lock();
+        entries.bytes.remove(&file);
+        entries.suspects.remove(&file);
     }
 
-    pub(crate) async fn fetch(mut self) -> Result<Bytes, IoError> {
-        for (begin, object, pages) in std::mem::take(&mut self.runs) {
-            let range = u64::from(pages.start) * PAGE..u64::from(pages.end) * PAGE;
-            let found = self.place.objects.get_range(&object.path(&self.place), range).await;
-            self.take(begin, &found.map_err(|error| told_by_store(&error))?);
-        }
-        Ok(self.bytes.freeze())
+    fn lock(&self) -> MutexGuard<'_, Entries> {
+        self.0.lock().expect("no thread panics")
     }
+}
+
+async fn stored_bytes(place: &Place, file: u64) -> object_store::Result<u64> {
+    let listed = place.objects.list(Some(&dir(place).join(file.to_string())));
+    listed.try_fold(0, |sum, object| std::future::ready(Ok(sum + object.size))).await
 }
 
 /// Removes the objects of a file. Another process may have claimed the store since, and use the number for a new file. If this fails, the next claim does it.
@@ -200,11 +238,6 @@ async fn remove(place: &Place, claim: u64, file: u64) {
     place.remove_dir(&dir);
 }
 
-/// The number at the beginning of these bytes.
-pub(crate) fn number(bytes: &[u8]) -> u64 {
-    u64::from_be_bytes(bytes[..8].try_into().expect("8 bytes"))
-}
-
 fn dir(place: &Place) -> Path {
-    place.prefix.clone().join("content")
+    place.path(CONTENT)
 }

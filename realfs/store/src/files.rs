@@ -1,104 +1,32 @@
-//! Files and directories in a database.
-//!
-//! | key | value |
-//! |---|---|
-//! | `n` directory name | whether it is a directory, and its number |
-//! | `f` file | its length |
-//! | `p` file page | the bytes of a page, or where they are (`content.rs`). What is missing are zeros |
-//! | `h` file piece | how many bytes of the piece were hashed, and their SHA-256 |
-//!
-//! Numbers are in big-endian order, so that a range of keys is a range of a file. The names and the lengths are in memory too.
+//! Files and directories in a database. `keys.rs` has its keys. The names and the lengths are in memory too.
 //!
 //! The hashes answer [`Effect::Compare`]: a start compares each closed segment with the copy, and need not fetch the content for that.
 
-use crate::content::{Content, PAGE, Page, Reading, number};
-use crate::failed;
+use crate::claim::Claim;
+use crate::content::{Content, PAGE, PAGES_MIN, Page};
+use crate::database::Database;
+use crate::errors::failed;
+use crate::keys::{PIECE, hash_key, is_hash_of, key, number, page_key};
 use crate::place::Place;
+use crate::reading::{ReadError, Reading};
 use bytes::{Bytes, BytesMut};
 use plimsoll_core::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
 use ring::digest::{Context, SHA256};
-use slatedb::config::{CompactorOptions, DbReaderOptions, ScanOptions, Settings};
-use slatedb::db_cache::moka::{MokaCache, MokaCacheOptions};
-use slatedb::object_store::ObjectStore;
-use slatedb::{CloseReason, Db, DbIterator, DbReader, DbReaderMode, ErrorKind, WriteBatch};
+use slatedb::WriteBatch;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// The core compares files in pieces of this size.
-const PIECE: u64 = 256 << 10;
 /// So many pages that were written in part stay in memory, because the next write needs them.
 const PAGES_KEPT: usize = 4096;
 /// Changes are gathered up to this size, because long content takes fewer objects then. More would take too long on a slow line.
 const GATHERED_MAX: u64 = 4 << 20;
 /// After so many bytes a write waits until the database has stored them. So each force ends soon, also on a slow line.
 const UNSTORED_MAX: u64 = 4 << 20;
-/// What nobody waits for is stored after this time.
-const FLUSH_INTERVAL: Duration = Duration::from_millis(500);
-/// So many parts of 16 MiB can wait to be merged, and the database looks for them this often. While there are more of them, nothing is stored.
-const UNMERGED_MAX: usize = 32;
-const MERGE_INTERVAL: Duration = Duration::from_secs(1);
-const READ_AHEAD_BYTES: usize = 1 << 20;
-/// What the database has read stays in memory up to this size.
-const CACHE_BYTES: u64 = 32 << 20;
-
-/// Without a claim the names of directories can be so old.
-const FRESH: Duration = Duration::from_millis(300);
+/// Without a claim, what is below the root directory can be so old, and older while a file is open.
+const FRESH: Duration = Duration::from_secs(2);
 
 const ROOT: u64 = 0;
-
-/// Why the claim is gone, if it is. The task that forces finds out too.
-#[derive(Clone, Default)]
-pub(crate) struct Lost(Arc<Mutex<Option<IoError>>>);
-
-impl Lost {
-    /// Notes a failure. After it nothing may be changed, because a change that is missing would be followed by others.
-    pub(crate) fn note(&self, error: IoError) -> IoError {
-        self.0.lock().expect("no thread panics").get_or_insert(error).clone()
-    }
-
-    fn error(&self) -> Option<IoError> {
-        self.0.lock().expect("no thread panics").clone()
-    }
-}
-
-pub(crate) fn told(error: &slatedb::Error) -> IoError {
-    match error.kind() {
-        ErrorKind::Closed(CloseReason::Fenced) => {
-            failed(IoErrorKind::Superseded, "another process has claimed the store")
-        }
-        _ => {
-            let (mut detail, mut source) = (error.to_string(), std::error::Error::source(error));
-            while let Some(cause) = source {
-                detail = format!("{detail}: {cause}");
-                source = cause.source();
-            }
-            failed(IoErrorKind::Other, detail)
-        }
-    }
-}
-
-pub(crate) fn not_claimed() -> IoError {
-    failed(IoErrorKind::Other, "the store is not claimed, or the claim was lost with an earlier failure")
-}
-
-/// The database, for reading or for both.
-enum Database {
-    Closed,
-    Reader(Box<DbReader>),
-    Claimed(Db, Lost),
-}
-
-impl Database {
-    async fn scan(&self, from: Vec<u8>, to: Vec<u8>) -> Result<Option<DbIterator>, slatedb::Error> {
-        let options = ScanOptions { read_ahead_bytes: READ_AHEAD_BYTES, ..ScanOptions::default() };
-        match self {
-            Database::Closed => Ok(None),
-            Database::Reader(reader) => reader.scan_with_options(from..to, &options).await.map(Some),
-            Database::Claimed(db, _) => db.scan_with_options(from..to, &options).await.map(Some),
-        }
-    }
-}
 
 #[derive(Clone, Copy)]
 struct Entry {
@@ -112,6 +40,10 @@ struct File {
     /// Behind this there are only zeros.
     written: u64,
     names: u32,
+    /// How many bytes were put into objects for it.
+    object_bytes: u64,
+    /// Its objects were listed since the names were read.
+    is_listed: bool,
     /// The hash of the piece that is being written, as long as each write begins where the last one has ended.
     hashing: Option<Hashing>,
 }
@@ -157,9 +89,6 @@ struct Hashing {
 pub(crate) struct Files {
     place: Place,
     database: Database,
-    cache: Arc<MokaCache>,
-    /// How many claims there had been when something was read last.
-    claims: Option<u64>,
     /// When the names were read last.
     looked: Option<Instant>,
     dirs: HashMap<u64, BTreeMap<String, Entry>>,
@@ -180,13 +109,8 @@ impl Files {
     pub(crate) fn new(place: Place) -> Files {
         Files {
             content: Content::new(place.clone()),
+            database: Database::new(place.clone()),
             place,
-            database: Database::Closed,
-            cache: Arc::new(MokaCache::new_with_opts(MokaCacheOptions {
-                max_capacity: CACHE_BYTES,
-                ..MokaCacheOptions::default()
-            })),
-            claims: None,
             looked: None,
             dirs: HashMap::from([(ROOT, BTreeMap::new())]),
             files: HashMap::new(),
@@ -201,52 +125,23 @@ impl Files {
     }
 
     /// Claims the store, if nobody has done so since the last read.
-    pub(crate) async fn claim(&mut self) -> Result<(Db, Lost), IoError> {
-        let known = self.claims.ok_or_else(not_claimed)?;
-        self.database = Database::Closed;
-        let settings = Settings {
-            flush_interval: Some(FLUSH_INTERVAL),
-            l0_sst_size_bytes: 16 << 20,
-            max_unflushed_bytes: 64 << 20,
-            compactor_options: Some(CompactorOptions { poll_interval: MERGE_INTERVAL, ..CompactorOptions::default() }),
-            l0_max_ssts: UNMERGED_MAX,
-            l0_max_ssts_per_key: UNMERGED_MAX,
-            ..Settings::default()
-        };
-        let building = Db::builder(self.place.prefix.clone(), self.place.objects.clone())
-            .with_settings(settings)
-            .with_db_cache(self.cache.clone(), 0)
-            .with_expected_epoch(known);
-        let db = building.build().await.map_err(|error| told(&error))?;
-        let claim = db.manifest().writer_epoch();
-        self.claims = Some(claim);
-        let lost = Lost::default();
-        self.database = Database::Claimed(db.clone(), lost.clone());
-        self.load().await?;
-        self.content.begin(claim, self.files.keys().copied().collect(), self.next);
-        Ok((db, lost))
+    pub(crate) async fn claim(&mut self) -> Result<Arc<Claim>, IoError> {
+        self.looked = None;
+        self.content.ledger.reset();
+        let claim = self.database.claim(self.content.ledger.clone()).await?;
+        self.load().await.map_err(|error| claim.lose(error))?;
+        self.content.begin(claim.place.clone(), claim.epoch, self.files.keys().copied().collect(), self.next);
+        Ok(claim)
     }
 
-    /// Opens the database to read what it says now.
+    /// Reads what the store has now.
     async fn look(&mut self) -> Result<(), IoError> {
-        self.looked = Some(Instant::now());
-        let (objects, prefix) = (&self.place.objects, &self.place.prefix);
-        let listed = objects.list_with_delimiter(Some(prefix)).await;
-        let listed = listed.map_err(|error| failed(IoErrorKind::Other, format!("{}: {error}", self.place.address)))?;
-        if listed.objects.is_empty() && listed.common_prefixes.is_empty() {
-            (self.database, self.claims) = (Database::Closed, Some(0));
-        } else {
-            let options = DbReaderOptions { object_store_max_retries: Some(3), ..DbReaderOptions::default() };
-            let reader = DbReader::builder(prefix.clone(), objects.clone())
-                .with_reader_mode(DbReaderMode::FollowLatest)
-                .with_options(options)
-                .with_db_cache(self.cache.clone(), 0)
-                .build();
-            let reader = reader.await.map_err(|error| told(&error))?;
-            self.claims = Some(reader.manifest().writer_epoch());
-            self.database = Database::Reader(Box::new(reader));
+        self.looked = None;
+        if self.database.refresh().await? {
+            self.load().await.inspect_err(|_| self.database.close())?;
         }
-        self.load().await
+        self.looked = Some(Instant::now());
+        Ok(())
     }
 
     /// Reads all names and lengths. No file is open after that.
@@ -274,19 +169,15 @@ impl Files {
                 (file.length, file.written) = (number(&value), number(&value));
             }
         }
+        for (key, value) in self.range(vec![b'o'], vec![b'o' + 1]).await? {
+            self.files.entry(number(&key[1..])).and_modify(|file| file.object_bytes = number(&value));
+        }
         Ok(())
     }
 
     async fn range(&mut self, from: Vec<u8>, to: Vec<u8>) -> Result<Vec<(Bytes, Bytes)>, IoError> {
         self.write().await?;
-        let mut found = Vec::new();
-        let Some(mut items) = self.database.scan(from, to).await.map_err(|error| told(&error))? else {
-            return Ok(found);
-        };
-        while let Some(item) = items.next().await.map_err(|error| told(&error))? {
-            found.push((item.key, item.value));
-        }
-        Ok(found)
+        self.database.snapshot().await?.range(from, to).await
     }
 
     /// Gives the changes to the database, which stores all of them or none.
@@ -295,7 +186,7 @@ impl Files {
         if changes.by_key.is_empty() {
             return Ok(());
         }
-        let Database::Claimed(db, lost) = &self.database else { return Err(not_claimed()) };
+        let claim = self.claimed()?;
         let (mut batch, mut pages) = (WriteBatch::new(), BTreeMap::<u64, Vec<(u64, Bytes)>>::new());
         for (key, change) in changes.by_key {
             match change {
@@ -306,13 +197,19 @@ impl Files {
                 Change::Delete => batch.delete(key),
             }
         }
-        let known = self.content.put(pages).await.map_err(|error| lost.note(error))?;
+        let known = self.content.put(pages).await.map_err(|error| claim.lose(error))?;
+        let mut object_bytes = BTreeMap::new();
         for (number, page, what) in known {
+            if let (Page::There(..), Some(file)) = (&what, self.files.get_mut(&number)) {
+                file.object_bytes += PAGE;
+                object_bytes.insert(number, file.object_bytes);
+            }
             let value = what.render();
             self.unstored += value.len() as u64;
             batch.put_bytes(page_key(number, page).into(), value);
         }
-        let written = db.write(batch).await.map_err(|error| lost.note(told(&error)))?;
+        object_bytes.into_iter().for_each(|(number, bytes)| batch.put(key(b'o', number, &[]), bytes.to_be_bytes()));
+        let written = claim.write(batch).await?;
         if !changes.removed.is_empty() {
             self.content.remove_later(changes.removed, written);
         }
@@ -320,23 +217,18 @@ impl Files {
     }
 
     /// The database for changes.
-    fn claimed(&self) -> Result<(&Db, &Lost), IoError> {
-        match &self.database {
-            Database::Claimed(db, lost) => lost.error().map_or(Ok((db, lost)), Err),
-            _ => Err(not_claimed()),
-        }
+    pub(crate) fn claimed(&self) -> Result<Arc<Claim>, IoError> {
+        self.database.claimed()
     }
 
     /// Carries out an effect that does not wait for the store.
     pub(crate) async fn carry_out(&mut self, effect: Effect) -> Result<Outcome, IoError> {
-        let is_reading = matches!(effect, Effect::List { .. } | Effect::Open { .. } | Effect::CloseFile { .. });
-        if !is_reading {
-            self.claimed()?;
-        } else if self.claimed().is_err() {
-            // To go through many directories, it is enough to look now and then.
-            let is_fresh = self.looked.is_some_and(|at| at.elapsed() < FRESH);
-            match effect {
-                Effect::List { .. } if is_fresh => {}
+        if self.claimed().is_err() {
+            // To go through many topics, it is enough to look now and then. The root says who owns the store.
+            let is_fresh = self.looked.is_some_and(|at| at.elapsed() < FRESH || !self.open.is_empty());
+            match &effect {
+                Effect::List { dir } if is_fresh && !dir.is_empty() => {}
+                Effect::Open { path, .. } if is_fresh && path.contains('/') => {}
                 Effect::List { .. } | Effect::Open { .. } => self.look().await?,
                 _ => {}
             }
@@ -361,7 +253,13 @@ impl Files {
                 let number = self.number_of(file)?;
                 self.compare(number, position, &bytes).await.map(Outcome::Compared)
             }
-            change => self.change(change).await.map(|()| Outcome::Done),
+            change => {
+                let claim = self.claimed()?;
+                match self.change(change).await {
+                    Err(error) if error.kind == IoErrorKind::Other => Err(claim.lose(error)),
+                    changed => changed.map(|()| Outcome::Done),
+                }
+            }
         }
     }
 
@@ -430,8 +328,7 @@ impl Files {
         if self.unstored > UNSTORED_MAX {
             self.unstored = 0;
             self.write().await?;
-            let (db, lost) = self.claimed()?;
-            db.flush().await.map_err(|error| lost.note(told(&error)))?;
+            self.claimed()?.force().await?;
         }
         Ok(())
     }
@@ -501,6 +398,9 @@ impl Files {
             file.names -= 1;
             if file.names == 0 {
                 let length = file.length;
+                if file.object_bytes > 0 {
+                    self.changes.delete(key(b'o', entry.number, &[]));
+                }
                 self.files.remove(&entry.number);
                 self.changes.removed.push(entry.number);
                 self.changes.delete(key(b'f', entry.number, &[]));
@@ -531,30 +431,54 @@ impl Files {
     }
 
     async fn read(&mut self, number: u64, position: u64, length: u64) -> Result<Bytes, IoError> {
-        self.find_range(number, position, length).await?.fetch().await
+        Ok(self.find_range(number, position, length).await?.fetch().await?)
     }
 
     async fn find_range(&mut self, number: u64, position: u64, length: u64) -> Result<Reading, IoError> {
         let end = (position + length).min(self.files[&number].length).max(position);
-        let mut reading = self.content.reading(position, (end - position) as usize);
-        let (from, to) = (position / PAGE, end.div_ceil(PAGE));
-        for (key, value) in self.range(page_key(number, from), page_key(number, to)).await? {
-            reading.add(self::number(&key[9..]) * PAGE, Page::parse(number, &value));
-        }
-        Ok(reading)
+        self.write().await?;
+        let (place, ledger) = (self.place.clone(), self.content.ledger.clone());
+        Ok(Reading { place, snapshot: self.database.snapshot().await?, ledger, file: number, range: position..end })
     }
 
+    /// A hash says what was put, not what is still there. So it is trusted only while the file has all its objects, and no read of it has met damage.
     async fn compare(&mut self, number: u64, position: u64, bytes: &Bytes) -> Result<bool, IoError> {
-        if position.is_multiple_of(PIECE) {
-            let piece = position / PIECE;
-            let found = self.range(hash_key(number, piece), hash_key(number, piece + 1)).await?;
-            if let Some((_, value)) = found.first()
-                && self::number(value) == bytes.len() as u64
-            {
-                return Ok(value[8..] == *ring::digest::digest(&SHA256, bytes).as_ref());
+        let file = self.files.get_mut(&number).expect("it has a name");
+        if !file.is_listed && file.length.max(file.object_bytes) >= PAGES_MIN as u64 * PAGE {
+            self.content.ledger.adopt(&self.place, number, file.object_bytes).await?;
+            file.is_listed = true;
+        }
+        let by_hash = self.compare_hash(number, position, bytes).await?;
+        if let Some(is_same) = by_hash.filter(|is_same| !is_same || !self.content.ledger.is_suspect(number)) {
+            return Ok(is_same);
+        }
+        match self.find_range(number, position, bytes.len() as u64).await?.fetch().await {
+            Ok(stored) => Ok(stored == bytes),
+            Err(ReadError::Failed(error)) => Err(error),
+            Err(ReadError::Damaged(_)) => {
+                let end = position + bytes.len() as u64;
+                let is_whole_pages = end.is_multiple_of(PAGE) || end == self.files[&number].length;
+                let can_heal = by_hash.is_some() && is_whole_pages && self.claimed().is_ok();
+                if can_heal {
+                    // The hash proves that these are the lost bytes. A standby that has copied them ahead may have the last copy.
+                    for (content, page) in bytes.chunks(PAGE as usize).zip(position / PAGE..) {
+                        self.changes.put_page(number, page, bytes.slice_ref(content));
+                    }
+                }
+                Ok(can_heal)
             }
         }
-        self.read(number, position, bytes.len() as u64).await.map(|stored| stored == bytes)
+    }
+
+    /// `None`: there is no hash of exactly this range.
+    async fn compare_hash(&mut self, number: u64, position: u64, bytes: &[u8]) -> Result<Option<bool>, IoError> {
+        if !position.is_multiple_of(PIECE) {
+            return Ok(None);
+        }
+        let piece = position / PIECE;
+        let found = self.range(hash_key(number, piece), hash_key(number, piece + 1)).await?;
+        let hash = found.first().filter(|(_, hash)| self::number(hash) == bytes.len() as u64);
+        Ok(hash.map(|(_, hash)| is_hash_of(hash, bytes)))
     }
 
     /// Writes bytes into the pages of a file.
@@ -678,18 +602,6 @@ impl Hashing {
 fn delete_behind(number: u64, from: u64, to: u64, changes: &mut Changes) {
     (from.div_ceil(PAGE)..to.div_ceil(PAGE)).for_each(|page| changes.delete(page_key(number, page)));
     (from / PIECE..to.div_ceil(PIECE)).for_each(|piece| changes.delete(hash_key(number, piece)));
-}
-
-fn key(kind: u8, number: u64, rest: &[u8]) -> Vec<u8> {
-    [&[kind][..], &number.to_be_bytes(), rest].concat()
-}
-
-fn page_key(number: u64, page: u64) -> Vec<u8> {
-    key(b'p', number, &page.to_be_bytes())
-}
-
-fn hash_key(number: u64, piece: u64) -> Vec<u8> {
-    key(b'h', number, &piece.to_be_bytes())
 }
 
 fn missing(path: &str) -> IoError {

@@ -3,15 +3,30 @@
 //! It carries out the effects of [`plimsoll_core`] on a copy, as a disk does. The contract of [`plimsoll_core::effect`] says what is different in a store.
 //!
 //! The files are in a database of [SlateDB](https://slatedb.io) (`files.rs`), which keeps its own objects in the store. It writes them in order, and a
-//! claim shuts out the process that had the last one. Reading needs no claim.
+//! claim shuts out the process that had the last one. Reading needs no claim, and creates nothing.
+//!
+//! A store that lacks objects of its database reads as empty (`inventory.rs`). A claim on it makes a new one.
 
+mod claim;
+mod clock;
 mod content;
+mod database;
+mod errors;
 mod files;
+mod inventory;
+mod keys;
+mod monitor;
+mod objects;
 mod place;
+mod probe;
+mod reading;
 
-use files::{Files, Lost};
-use plimsoll_core::effect::{Effect, EffectId, IoError, IoErrorKind, Outcome};
-use slatedb::Db;
+pub use monitor::Monitor;
+pub use probe::Checked;
+
+use claim::Claim;
+use files::Files;
+use plimsoll_core::effect::{Effect, EffectId, IoError, Outcome};
 use slatedb::object_store::{ObjectStore, ObjectStoreExt};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -27,6 +42,8 @@ type Done = Arc<dyn Fn(Vec<Completion>) + Send + Sync>;
 const AT_ONCE: usize = 1024;
 /// If they take longer than this, they are passed on earlier, and forces begin. Otherwise a slow store would look like one that does not answer.
 const SOON: Duration = Duration::from_millis(50);
+/// How long a check of a store may take.
+const CHECK_TIME: Duration = Duration::from_secs(30);
 
 /// A store that is in use. It ends when this is dropped.
 pub struct Store {
@@ -85,11 +102,16 @@ async fn carry_out(mut files: Files, mut todo: UnboundedReceiver<Vec<(EffectId, 
             && let Some((id, effect)) = queue.pop_front()
         {
             let result = match effect {
+                // A force belongs to the claim under which it came.
+                Effect::Claim if !to_force.is_empty() => {
+                    queue.push_front((id, Effect::Claim));
+                    break;
+                }
                 Effect::Claim => match files.claim().await {
-                    Ok((db, lost)) => {
+                    Ok(claim) => {
                         let (sender, waiting) = unbounded_channel();
                         forces = Some(sender);
-                        tokio::spawn(force(db, lost, waiting, done.clone()));
+                        tokio::spawn(force(claim, waiting, done.clone()));
                         Ok(Outcome::Done)
                     }
                     Err(error) => Err(error),
@@ -109,7 +131,9 @@ async fn carry_out(mut files: Files, mut todo: UnboundedReceiver<Vec<(EffectId, 
                 Effect::Read { file, position, length } => match files.begin_read(file, position, length).await {
                     Ok(reading) => {
                         let done = done.clone();
-                        tokio::spawn(async move { done(vec![(id, reading.fetch().await.map(Outcome::Read))]) });
+                        tokio::spawn(async move {
+                            done(vec![(id, reading.fetch().await.map(Outcome::Read).map_err(IoError::from))])
+                        });
                         continue;
                     }
                     Err(error) => Err(error),
@@ -124,7 +148,7 @@ async fn carry_out(mut files: Files, mut todo: UnboundedReceiver<Vec<(EffectId, 
                 match (&forces, &prepared) {
                     (Some(forces), Ok(())) if forces.send(id).is_ok() => {}
                     (_, Err(error)) => completed.push((id, Err(error.clone()))),
-                    _ => completed.push((id, Err(files::not_claimed()))),
+                    _ => completed.push((id, Err(errors::not_claimed()))),
                 }
             }
         }
@@ -136,6 +160,7 @@ async fn carry_out(mut files: Files, mut todo: UnboundedReceiver<Vec<(EffectId, 
 
 /// Returns whether there is a force among them.
 async fn carry_out_all(files: &mut Files, effects: Vec<Effect>) -> Result<bool, IoError> {
+    files.claimed()?;
     let mut has_force = false;
     for effect in effects {
         match effect {
@@ -147,11 +172,22 @@ async fn carry_out_all(files: &mut Files, effects: Vec<Effect>) -> Result<bool, 
 }
 
 /// Waits until everything is stored that was written before, for one force after the other.
-async fn force(db: Db, lost: Lost, mut waiting: UnboundedReceiver<EffectId>, done: Done) {
+async fn force(claim: Arc<Claim>, mut waiting: UnboundedReceiver<EffectId>, done: Done) {
     let mut ids = Vec::new();
     while waiting.recv_many(&mut ids, usize::MAX).await > 0 {
-        let stored = db.flush().await.map_err(|error| lost.note(files::told(&error)));
+        let stored = claim.force().await;
         done(ids.drain(..).map(|id| (id, stored.clone().map(|()| Outcome::Done))).collect());
+    }
+}
+
+/// Checks whether a broker can use a store. It does not disturb a broker that does, and leaves nothing behind.
+///
+/// # Errors
+/// One sentence: the address is wrong, or the store refuses or does not answer.
+pub fn check(address: &str) -> Result<Checked, String> {
+    match with_objects(address, async |place| Ok(tokio::time::timeout(CHECK_TIME, probe::check(place)).await))? {
+        Ok(checked) => checked.map_err(|error| format!("{address}: {error}")),
+        Err(_) => Err(format!("{address} has not answered for {} s; check the network", CHECK_TIME.as_secs())),
     }
 }
 
@@ -196,17 +232,5 @@ fn with_objects<T>(
     let place = place::parse(address)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| format!("{address}: {error}"))?;
-    runtime.block_on(work(&place)).map_err(|error| format!("{address}: {error}"))
-}
-
-fn failed(kind: IoErrorKind, detail: impl Into<String>) -> IoError {
-    IoError { kind, detail: detail.into() }
-}
-
-fn told_by_store(error: &object_store::Error) -> IoError {
-    let kind = match error {
-        object_store::Error::NotFound { .. } => IoErrorKind::NotFound,
-        _ => IoErrorKind::Other,
-    };
-    failed(kind, error.to_string())
+    runtime.block_on(work(&place)).map_err(|error| format!("{address}: {}", errors::from_store(&error)))
 }

@@ -1,7 +1,8 @@
 //! Where a store is: `s3://bucket/prefix`, or `file:///mnt/shared/prefix`.
 
-use slatedb::object_store::ObjectStore;
-use slatedb::object_store::aws::AmazonS3Builder;
+use crate::objects::{Backend, Objects};
+use slatedb::object_store::ClientConfigKey;
+use slatedb::object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use slatedb::object_store::local::LocalFileSystem;
 use slatedb::object_store::path::Path;
 use std::sync::Arc;
@@ -11,15 +12,27 @@ use std::sync::Arc;
 pub(crate) struct Place {
     /// For messages.
     pub(crate) address: String,
-    pub(crate) objects: Arc<dyn ObjectStore>,
+    pub(crate) objects: Arc<Objects>,
     pub(crate) prefix: Path,
-    is_local: bool,
 }
 
 impl Place {
+    pub(crate) fn path(&self, name: &str) -> Path {
+        self.prefix.clone().join(name)
+    }
+
+    /// The same place, for a new claim.
+    pub(crate) fn with_new_gate(&self) -> Place {
+        Place { objects: Arc::new(self.objects.with_new_gate()), ..self.clone() }
+    }
+
+    pub(crate) fn is_missing_directory(&self) -> bool {
+        self.objects.backend == Backend::Directory && matches!(std::fs::exists(format!("/{}", self.prefix)), Ok(false))
+    }
+
     /// Removes an empty directory. Only a local store has any.
     pub(crate) fn remove_dir(&self, dir: &Path) {
-        if self.is_local {
+        if self.objects.backend == Backend::Directory {
             // If this fails, an empty directory stays there.
             let _ = std::fs::remove_dir(format!("/{dir}"));
         }
@@ -33,22 +46,67 @@ pub(crate) fn parse(address: &str) -> Result<Place, String> {
     };
     let (scheme, rest) = address.split_once("://").ok_or_else(|| wrong("it has no ://"))?;
     let (host, prefix) = rest.split_once('/').unwrap_or((rest, ""));
-    let objects: Arc<dyn ObjectStore> = match scheme {
+    let objects = match scheme {
         "file" if host.is_empty() && !prefix.is_empty() => {
             // What is answered as stored must survive a power loss of the machine that has the directory.
-            Arc::new(LocalFileSystem::new().with_fsync(true))
+            Objects::new(Arc::new(LocalFileSystem::new().with_fsync(true)), Backend::Directory)
         }
         "file" => return Err(wrong("a directory begins with file:///")),
         "s3" if !host.is_empty() => {
             use_ring();
-            let bucket = AmazonS3Builder::from_env().with_bucket_name(host).build();
-            Arc::new(bucket.map_err(|error| format!("{address} can't be used: {error}"))?)
+            let builder = AmazonS3Builder::from_env().with_bucket_name(host);
+            bucket(builder).map_err(|reason| format!("{address} can't be used: {reason}"))?
         }
         "s3" => return Err(wrong("it names no bucket")),
         _ => return Err(wrong("this kind is not known")),
     };
     let prefix = Path::parse(prefix.trim_end_matches('/')).map_err(|error| wrong(&error.to_string()))?;
-    Ok(Place { address: address.to_owned(), objects, prefix, is_local: scheme == "file" })
+    Ok(Place { address: address.to_owned(), objects: Arc::new(objects), prefix })
+}
+
+/// A name that no other process chooses.
+pub(crate) fn random_name() -> String {
+    let random = ring::rand::generate(&ring::rand::SystemRandom::new()).expect("the system has random bytes");
+    format!("{:032x}", u128::from_be_bytes(random.expose()))
+}
+
+fn bucket(builder: AmazonS3Builder) -> Result<Objects, String> {
+    use AmazonS3ConfigKey as Key;
+    let value = |key| builder.get_config_value(&key);
+    let has = |key| value(key).is_some();
+    // The library would find these mistakes only with the first request, and not name them.
+    if let Some(endpoint) = value(Key::S3Endpoint).or_else(|| value(Key::Endpoint)) {
+        let allow_http = value(Key::Client(ClientConfigKey::AllowHttp)).unwrap_or_default().to_ascii_lowercase();
+        match reqwest::Url::parse(&endpoint).as_ref().map(reqwest::Url::scheme) {
+            _ if !endpoint.bytes().all(|byte| byte.is_ascii_graphic()) => {
+                return Err(format!(
+                    "the endpoint {endpoint:?} has a space or a special character; correct AWS_ENDPOINT"
+                ));
+            }
+            Ok("https") => {}
+            Ok("http") if ["1", "true", "on", "yes", "y"].contains(&allow_http.as_str()) => {}
+            Ok("http") => {
+                return Err(format!("the endpoint {endpoint} has no TLS; use https://, or set AWS_ALLOW_HTTP=true"));
+            }
+            _ => return Err(format!("the endpoint {endpoint:?} is no URL; set AWS_ENDPOINT to https://host:port")),
+        }
+    }
+    // In the order in which the library looks for them.
+    let credentials = match (has(Key::AccessKeyId), has(Key::SecretAccessKey)) {
+        (true, true) if has(Key::Token) => "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN",
+        (true, true) => "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+        (true, false) | (false, true) => {
+            return Err("only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set both".into());
+        }
+        _ if has(Key::WebIdentityTokenFile) && has(Key::RoleArn) => "AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN",
+        _ if has(Key::ContainerCredentialsRelativeUri) => "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+        _ if has(Key::ContainerCredentialsFullUri) && has(Key::ContainerAuthorizationTokenFile) => {
+            "AWS_CONTAINER_CREDENTIALS_FULL_URI"
+        }
+        _ => "the instance metadata service",
+    };
+    let bucket = builder.build().map_err(|error| error.to_string())?;
+    Ok(Objects::new(Arc::new(bucket), Backend::S3(credentials)))
 }
 
 /// Another provider of cryptography would take minutes to compile.

@@ -3,6 +3,8 @@ use crate::{Completion, Store, place};
 use plimsoll_core::effect::EffectId;
 use std::sync::mpsc::{Receiver, channel};
 
+mod faults;
+
 /// A process that uses the store.
 struct Process {
     store: Store,
@@ -201,8 +203,6 @@ fn who_claims_the_store_shuts_out_the_process_before() {
     assert_eq!(late.run(Effect::Claim).unwrap_err().kind, IoErrorKind::Superseded);
     new.done(Effect::MakeDir { path: "d".into() });
     new.done(Effect::ForceDir { dir: String::new() });
-    // Without a claim, names can be a little old.
-    std::thread::sleep(FRESH);
     assert_eq!(late.names(""), ["a", "d"]);
 }
 

@@ -1,0 +1,267 @@
+//! The right to change a store, and the checks that it still means something (P18, P19).
+//!
+//! Crash story: somebody deleted the objects of a store. Every put still succeeded, so the broker went on answering `REPLICATED`, and no takeover was
+//! possible. So the store is audited again and again, and a force succeeds only while the last good audit is recent.
+
+use crate::clock::WriterClock;
+use crate::content::Ledger;
+use crate::errors::{RequestError, emptied, fenced, from_database, from_store, other};
+use crate::inventory::{CLAIMS, Inventory, admin, clear_debris, mark_incomplete};
+use crate::objects::{Backend, Gate};
+use crate::place::{Place, random_name};
+use crate::probe::require_conditional_puts;
+use object_store::ObjectStoreExt;
+use plimsoll_core::effect::{IoError, IoErrorKind};
+use slatedb::config::{
+    CloseOptions, CompactorOptions, FlushOptions, FlushType, GarbageCollectorDirectoryOptions, GarbageCollectorOptions,
+    Settings,
+};
+use slatedb::db_cache::DbCache;
+use slatedb::{Db, SstBlockSize, WalReader, WriteBatch, WriteHandle};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+const AUDIT_INTERVAL: Duration = Duration::from_millis(if cfg!(test) { 200 } else { 8_000 });
+/// A force succeeds only for so long after a good audit has begun.
+const LEASE: Duration = Duration::from_secs(19);
+/// What nobody waits for is stored after this time.
+const FLUSH_INTERVAL: Duration = Duration::from_millis(500);
+/// So many parts of 16 MiB can wait to be merged. While there are more of them, nothing is stored.
+const UNMERGED_MAX: usize = 32;
+/// How often the manifest is read. A busy broker must see a new claim soon: the fence of its successor can't catch up with its log.
+const POLL_IDLE: Duration = Duration::from_secs(10);
+const POLL_BUSY: Duration = Duration::from_millis(500);
+/// A heartbeat takes so many objects of the log.
+const HEARTBEAT_OBJECTS: u64 = 2;
+/// Whoever opens the database fetches each object of the log. So the log is moved into a table when it has so many.
+const WAL_OBJECTS_MAX: u64 = 64;
+/// How far the clock of a broker that still runs can get beyond its last timestamp before it is fenced.
+const CLOCK_MARGIN: Duration = Duration::from_secs(30);
+/// How often garbage is collected, and how old it is at least. The log makes far more objects than the rest.
+const GARBAGE_WAL: Duration = Duration::from_secs(60);
+const GARBAGE_MANIFESTS: Duration = Duration::from_secs(if cfg!(test) { 1 } else { 300 });
+
+pub(crate) struct Claim {
+    pub(crate) db: Db,
+    /// Its requests fail when the claim is lost.
+    pub(crate) place: Place,
+    /// How many claims there were, with this one.
+    pub(crate) epoch: u64,
+    ledger: Ledger,
+    lease_end: watch::Sender<Instant>,
+}
+
+impl Claim {
+    /// Claims a store that had `known` claims when it was read. `None`: it was empty, and a database is made.
+    pub(crate) async fn acquire(
+        place: &Place,
+        known: Option<u64>,
+        cache: Arc<dyn DbCache>,
+        ledger: Ledger,
+    ) -> Result<Arc<Claim>, IoError> {
+        let clock = Arc::new(WriterClock::default());
+        if known.is_some() {
+            let inventory = Inventory::take(place).await?.ok_or_else(emptied)?;
+            clock.advance_to(newest_timestamp(place, &inventory).await?, CLOCK_MARGIN);
+        }
+        require_conditional_puts(place).await?;
+        if known.is_none() && !clear_debris(place).await? {
+            return Err(fenced());
+        }
+        let place = place.with_new_gate();
+        let building = Db::builder(place.prefix.clone(), place.objects.clone())
+            .with_settings(settings(place.objects.backend, clock.lead()))
+            .with_system_clock(clock.clone())
+            // One request fetches the small files of many topics.
+            .with_sst_block_size(SstBlockSize::Block64Kib)
+            .with_db_cache(cache, 0)
+            .with_expected_epoch(known.unwrap_or(0));
+        let db = building.build().await.map_err(|error| place.objects.gate.close(from_database(&error)))?;
+        let epoch = db.manifest().writer_epoch();
+        let claim = Arc::new(Claim { db, place, epoch, ledger, lease_end: watch::Sender::new(Instant::now()) });
+        let begun = claim.begin(&clock).await.map_err(|error| claim.lose(error));
+        tokio::spawn(claim.clone().maintain());
+        begun.map(|()| claim)
+    }
+
+    /// Why the claim is gone, if it is.
+    pub(crate) fn lost(&self) -> Option<IoError> {
+        self.gate().lost.get().cloned()
+    }
+
+    /// Gives it up. Returns the first reason.
+    pub(crate) fn lose(&self, error: IoError) -> IoError {
+        self.gate().close(error)
+    }
+
+    pub(crate) async fn write(&self, batch: WriteBatch) -> Result<WriteHandle, IoError> {
+        match self.db.write(batch).await {
+            Ok(written) => Ok(written),
+            Err(error) => Err(self.fail(&error).await),
+        }
+    }
+
+    /// Waits until everything that was written is in a store that is known to be whole.
+    pub(crate) async fn force(&self) -> Result<(), IoError> {
+        let stored = async {
+            if let Err(error) = self.db.flush().await {
+                return Err(self.fail(&error).await);
+            }
+            let _ = self.lease_end.subscribe().wait_for(|end| Instant::now() < *end).await;
+            Ok(())
+        };
+        tokio::select! {
+            biased;
+            lost = self.gate().lost.wait() => Err(lost.clone()),
+            stored = stored => stored,
+        }
+    }
+
+    /// The database has failed. It calls every put that finds an object a fence, so the store is asked who owns it before the broker halts.
+    pub(crate) async fn fail(&self, error: &slatedb::Error) -> IoError {
+        // If the audit finds the cause, that is the first reason.
+        let _ = timeout(LEASE, self.audit()).await;
+        self.lose(match from_database(error) {
+            error if error.kind != IoErrorKind::Superseded => error,
+            _ => other("the store has refused a write, but shows no claim of another process"),
+        })
+    }
+
+    fn gate(&self) -> &Gate {
+        &self.place.objects.gate
+    }
+
+    async fn begin(&self, clock: &WriterClock) -> Result<(), IoError> {
+        let marker = self.place.path(CLAIMS).join(format!("{}.claim", random_name()));
+        let put = self.place.objects.put(&marker, format!("{}\n", self.epoch).into()).await;
+        put.map_err(|error| from_store(&error))?;
+        self.gate().marker.get_or_init(|| marker);
+        let inventory = self.audit().await?;
+        // The old broker has written until it was fenced.
+        clock.advance_to(newest_timestamp(&self.place, &inventory).await?, Duration::ZERO);
+        Ok(())
+    }
+
+    /// Runs as long as the claim lasts, and then closes the database. Its tasks and its memory would stay otherwise.
+    async fn maintain(self: Arc<Claim>) {
+        tokio::select! {
+            _ = self.gate().lost.wait() => {}
+            _ = async { tokio::join!(self.keep_auditing(), self.poll_while_busy(), self.keep_wal_short()) } => {}
+        }
+        let _ = self.db.close_with_options(CloseOptions::default().with_flush_type(None)).await;
+    }
+
+    async fn keep_auditing(&self) {
+        let mut next = Instant::now() + AUDIT_INTERVAL;
+        loop {
+            sleep_until(next).await;
+            next = Instant::now() + AUDIT_INTERVAL;
+            match timeout(LEASE, self.audit()).await {
+                Ok(Ok(_)) => {}
+                Ok(Err(failure)) if failure.is_permanent => drop(self.lose(failure.error)),
+                _ => next = Instant::now() + POLL_BUSY,
+            }
+        }
+    }
+
+    /// Checks that the store is still ours and has what was put. Then it extends the lease. If not, the claim is lost.
+    async fn audit(&self) -> Result<Inventory, RequestError> {
+        let lose = |error| RequestError { error: self.lose(error), is_permanent: true };
+        let begun = Instant::now();
+        let (manifest, last_wal) = (self.db.manifest().id(), self.gate().last_wal.load(Ordering::Acquire));
+        let (inventory, has_content) = tokio::join!(Inventory::of_objects(&self.place), self.ledger.audit(&self.place));
+        let inventory = inventory?;
+        let marker = self.gate().marker.get().expect("it is put before the first audit");
+        if !self.place.objects.exists(marker).await? {
+            return Err(lose(emptied()));
+        }
+        if inventory.as_ref().is_some_and(|found| found.manifest.writer_epoch() > self.epoch) {
+            return Err(lose(fenced()));
+        }
+        let Some(whole) = inventory.filter(|found| found.manifest.id() >= manifest && found.last_wal() >= last_wal)
+        else {
+            self.lease_end.send_replace(begun);
+            mark_incomplete(&self.place).await?;
+            return Err(lose(emptied()));
+        };
+        if !has_content? {
+            return Err(lose(other("objects with messages are gone from the store; they are put there again")));
+        }
+        self.lease_end.send_replace(begun + LEASE);
+        Ok(whole)
+    }
+
+    async fn poll_while_busy(&self) {
+        loop {
+            let before = self.gate().last_wal.load(Ordering::Acquire);
+            sleep(POLL_BUSY).await;
+            let is_writing = self.gate().last_wal.load(Ordering::Acquire) > before + HEARTBEAT_OBJECTS;
+            let awaits_merge = self.db.manifest().l0().len() >= UNMERGED_MAX / 2;
+            if (is_writing || awaits_merge)
+                && let Err(error) = self.db.refresh_manifest().await
+            {
+                self.fail(&error).await;
+            }
+        }
+    }
+
+    async fn keep_wal_short(&self) {
+        loop {
+            sleep(AUDIT_INTERVAL).await;
+            let limit = self.db.manifest().replay_after_wal_id() + WAL_OBJECTS_MAX;
+            if self.gate().last_wal.load(Ordering::Acquire) >= limit
+                && let Err(error) = self.db.flush_with_options(FlushOptions { flush_type: FlushType::MemTable }).await
+            {
+                self.fail(&error).await;
+            }
+        }
+    }
+}
+
+/// `clock_lead`: by so much objects look older to the database than they are.
+fn settings(backend: Backend, clock_lead: Duration) -> Settings {
+    let collect = |time: Duration| {
+        Some(GarbageCollectorDirectoryOptions { interval: Some(time), min_age: time + clock_lead, dry_run: false })
+    };
+    Settings {
+        flush_interval: Some(FLUSH_INTERVAL),
+        manifest_poll_interval: POLL_IDLE,
+        l0_sst_size_bytes: 16 << 20,
+        max_unflushed_bytes: 64 << 20,
+        compactor_options: Some(CompactorOptions::default()),
+        l0_max_ssts: UNMERGED_MAX,
+        l0_max_ssts_per_key: UNMERGED_MAX,
+        garbage_collector_options: Some(GarbageCollectorOptions {
+            wal_options: collect(GARBAGE_WAL),
+            manifest_options: collect(GARBAGE_MANIFESTS),
+            compactions_options: collect(GARBAGE_MANIFESTS),
+            wal_fence_options: None,
+            detach_options: None,
+            // A boundary needs If-Match, which a directory lacks. It would stop a process that has slept through a collection; the audit does that too.
+            boundary_files_enabled: backend != Backend::Directory,
+            ..GarbageCollectorOptions::default()
+        }),
+        ..Settings::default()
+    }
+}
+
+/// The latest of the times that the database compares with its clock: of rows, of tables and of merges. In milliseconds since 1970.
+async fn newest_timestamp(place: &Place, inventory: &Inventory) -> Result<i64, RequestError> {
+    let Inventory { manifest, wal } = inventory;
+    let merges = admin(place).read_compactions(None).await?;
+    let mut ids: Vec<_> = manifest.all_sst_views().flat_map(|view| [view.id, view.sst.id.value()]).collect();
+    ids.extend(manifest.last_compacted_l0_sst_view_id());
+    ids.extend(merges.iter().flat_map(|merges| merges.recent_compactions()).map(|merge| merge.id()));
+    let mut newest = ids.iter().map(|id| id.timestamp_ms() as i64).fold(manifest.last_l0_clock_tick(), i64::max);
+    // An empty object is a fence.
+    if let Some((last, _)) = wal.iter().rfind(|(_, object)| object.size > 0) {
+        let mut rows = WalReader::new(place.prefix.clone(), place.objects.clone()).get(*last).iterator().await?;
+        while let Some(row) = rows.next().await? {
+            newest = newest.max(row.create_ts.unwrap_or(newest));
+        }
+    }
+    Ok(newest)
+}

@@ -1,0 +1,101 @@
+//! Tries out whether a store keeps the rules on which P18 and P19 rest.
+
+use crate::errors::{from_store, other};
+use crate::inventory::{Inventory, refuse_foreign};
+use crate::objects::Backend;
+use crate::place::{Place, random_name};
+use object_store::path::Path;
+use object_store::{ObjectStore, ObjectStoreExt, PutMode};
+use plimsoll_core::effect::IoError;
+use std::time::{Duration, Instant};
+
+/// So many puts race for one name.
+const RACERS: usize = 4;
+const TIMED_PUTS: usize = 9;
+const BODY: &str = "probe\n";
+
+/// What [`check`](crate::check) has found.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Checked {
+    /// Where the credentials come from. `None`: it is a directory.
+    pub credentials: Option<&'static str>,
+    /// Whether it has a database, with all objects of that.
+    pub has_database: bool,
+    /// The median time of a small put.
+    pub put: Duration,
+    /// Why messages would not be safe there, if so.
+    pub danger: Option<String>,
+}
+
+/// Fails if the store lets a put overwrite an object in spite of its condition.
+///
+/// Crash story: the old broker wrote over the fence of the new one, and went on answering `REPLICATED`.
+pub(crate) async fn require_conditional_puts(place: &Place) -> Result<(), IoError> {
+    let path = probe_path(place);
+    let danger = race(place, &path).await;
+    // If this fails, a few bytes stay there.
+    let _ = place.objects.delete(&path).await;
+    danger.map_err(|error| from_store(&error))?.map_or(Ok(()), |danger| Err(other(danger)))
+}
+
+/// Makes each kind of request that a broker needs, with an object of its own.
+pub(crate) async fn check(place: &Place) -> Result<Checked, IoError> {
+    let credentials = match place.objects.backend {
+        Backend::S3(credentials) => Some(credentials),
+        Backend::Directory if place.is_missing_directory() => {
+            return Err(other("the directory does not exist; mount or create it"));
+        }
+        Backend::Directory => None,
+    };
+    let has_database = Inventory::take(place).await?.is_some();
+    if !has_database {
+        refuse_foreign(place).await?;
+    }
+    let path = probe_path(place);
+    let tried = try_requests(place, &path).await;
+    let deleted = place.objects.delete(&path).await;
+    let (put, danger) = tried.and_then(|tried| deleted.map(|()| tried)).map_err(|error| from_store(&error))?;
+    Ok(Checked { credentials, has_database, put, danger })
+}
+
+async fn try_requests(place: &Place, path: &Path) -> object_store::Result<(Duration, Option<String>)> {
+    let mut danger = race(place, path).await?;
+    let listed = place.objects.list_with_delimiter(Some(&place.prefix)).await?.objects;
+    let read = place.objects.get_range(path, 1..3).await?;
+    if read != BODY[1..3] || !listed.iter().any(|object| object.location == *path) {
+        danger.get_or_insert(format!("{} does not show at once what was put; use another store", place.address));
+    }
+    let mut times = Vec::new();
+    for _ in 0..TIMED_PUTS {
+        let begun = Instant::now();
+        place.objects.put(path, BODY.into()).await?;
+        times.push(begun.elapsed());
+    }
+    times.sort_unstable();
+    Ok((times[TIMED_PUTS / 2], danger))
+}
+
+/// Returns what is wrong, if more than one put wins. None wins if the reply to the winner is lost.
+async fn race(place: &Place, path: &Path) -> object_store::Result<Option<String>> {
+    let put = || place.objects.put_opts(path, BODY.into(), PutMode::Create.into());
+    let mut results = futures::future::join_all((0..RACERS).map(|_| put())).await;
+    // A store may refuse puts that overlap, and still overwrite later.
+    results.push(put().await);
+    let mut winners = 0;
+    for result in results {
+        match result {
+            Ok(_) => winners += 1,
+            Err(object_store::Error::AlreadyExists { .. }) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    let address = &place.address;
+    Ok((winners > 1).then(|| {
+        format!("{address} ignores If-None-Match, so it can't fence an old broker; use a store with conditional writes")
+    }))
+}
+
+fn probe_path(place: &Place) -> Path {
+    place.path(&format!(".probe-{}", random_name()))
+}
