@@ -50,7 +50,7 @@ impl Standby {
         })
     }
 
-    /// Takes what [`Standby::look`] has returned. Returns whether to take over now.
+    /// Takes what [`Standby::look`] has returned, or any text that changes with each write to the store. Returns whether to take over now.
     ///
     /// Only silence counts that it has seen itself. If the store can't be reached, the other broker may well be alive.
     pub fn saw(&mut self, now: Now, sign: Result<Option<String>, String>) -> bool {
@@ -61,8 +61,12 @@ impl Standby {
         if self.since_ns.is_none() || self.last.as_ref() != Some(&sign) {
             (self.last, self.since_ns) = (Some(sign), Some(now.monotonic_ns));
         }
-        let silent_ns = now.monotonic_ns - self.since_ns.unwrap_or(now.monotonic_ns);
-        self.silence_ns.is_some_and(|silence_ns| silent_ns >= silence_ns)
+        self.silence_ns.is_some_and(|silence_ns| self.silent_ns(now) >= Some(silence_ns))
+    }
+
+    /// For how long it has seen no new sign of life. `None`: it sees none at all.
+    pub fn silent_ns(&self, now: Now) -> Option<u64> {
+        self.since_ns.map(|since_ns| now.monotonic_ns - since_ns)
     }
 
     /// The last sign of life.

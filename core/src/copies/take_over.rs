@@ -10,13 +10,18 @@ use crate::format::{layout, topic_file};
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
 use crate::recovery::inspect::inspect;
+use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
+use core::future::poll_fn;
+use core::pin::pin;
+use core::task::{Poll, ready};
 
 const COPIED_AT_ONCE: usize = 16;
+const HEARTBEAT_NS: u64 = 4_000_000_000;
 
 /// Copies closed segments from the store into the first directory, which is empty, while another broker uses the store. So a takeover has less to copy later.
 /// Returns how many were copied. What is there already is not looked at: [`take_over`] compares it.
@@ -101,17 +106,10 @@ pub(super) async fn take_over(
     store.call(Effect::Claim).await.map_err(Unmade::First)?;
     // Other standbys see that somebody was faster.
     show_life(store.clone()).await.map_err(Unmade::First)?;
-    finish_exchange(&store).await.map_err(Unmade::First)?;
-    let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
-    paths.sort_unstable();
-    keep_only(&to, &dirs, &paths).await.map_err(Unmade::Copy)?;
-    make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
-    let one = |io: Io, path: String| async move { bring(&io.on_copy(id), &io.on_copy(CopyId(0)), &path).await };
-    side_by_side(io, COPIED_AT_ONCE, paths, one).await?;
-    force_names(&to).await.map_err(Unmade::Copy)?;
+    with_heartbeats(&store, bring_topics(io, id)).await?;
     to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(Unmade::Copy)?;
     replace(&to, layout::FORMAT, Bytes::from(topic_file::render_data_format())).await.map_err(Unmade::Copy)?;
-    let taken = ends(&to).await.map_err(Unmade::Copy)?;
+    let taken = with_heartbeats(&store, async { ends(&to).await.map_err(Unmade::Copy) }).await?;
 
     let run = before.run.max(before.tried) + 1;
     store.make_dir(layout::TAKEN).await.map_err(Unmade::First)?;
@@ -122,6 +120,42 @@ pub(super) async fn take_over(
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
     replace(&to, layout::COPIES, Bytes::from(complete.render())).await.map_err(Unmade::Copy)
+}
+
+/// Makes `topics.new` in the first directory the same as the topics in the store, and forces it.
+async fn bring_topics(io: &Io, id: CopyId) -> Result<(), Unmade> {
+    let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
+    finish_exchange(&store).await.map_err(Unmade::First)?;
+    let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
+    paths.sort_unstable();
+    keep_only(&to, &dirs, &paths).await.map_err(Unmade::Copy)?;
+    make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
+    let one = |io: Io, path: String| async move { bring(&io.on_copy(id), &io.on_copy(CopyId(0)), &path).await };
+    side_by_side(io, COPIED_AT_ONCE, paths, one).await?;
+    force_names(&to).await.map_err(Unmade::Copy)
+}
+
+/// Writes heartbeats while the work makes progress. Otherwise two standbys would interrupt each other's long takeovers for ever.
+async fn with_heartbeats<T>(store: &Io, work: impl Future<Output = Result<T, Unmade>>) -> Result<T, Unmade> {
+    let mut work = pin!(work);
+    let (mut result, mut heartbeat, mut last_ns) = (None, None, store.now().monotonic_ns);
+    poll_fn(|context| {
+        if result.is_none()
+            && let Poll::Ready(ended) = work.as_mut().poll(context)
+        {
+            result = Some(ended);
+        }
+        if heartbeat.is_none() && store.now().monotonic_ns - last_ns >= HEARTBEAT_NS {
+            heartbeat = Some(Box::pin(show_life(store.clone())));
+        }
+        if let Some(writing) = &mut heartbeat {
+            // After a failure the claim is lost, so the next change of the store fails too.
+            let _ = ready!(writing.as_mut().poll(context));
+            (heartbeat, last_ns) = (None, store.now().monotonic_ns);
+        }
+        result.take().map_or(Poll::Pending, Poll::Ready)
+    })
+    .await
 }
 
 /// Where each topic ends: a line `<offset> <topic>` each. An error if something is damaged.

@@ -5,6 +5,7 @@ mod mount;
 mod page;
 mod prediction;
 mod results;
+mod store;
 mod warnings;
 
 use super::bench::broker::Broker;
@@ -15,7 +16,7 @@ use super::bench::raw::Raw;
 use super::bench::speech::Protocol;
 use super::failure::{Failure, complain, exit_code, output};
 use crate::exit;
-use crate::server::{Shares, budget, is_free, raise_limit};
+use crate::server::{Shares, budget, is_address, is_free, raise_limit};
 use disk::Disk;
 use indicatif::HumanBytes;
 use mount::Mount;
@@ -32,7 +33,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use warnings::Facts;
 
-/// Measure a disk, and warn of what endangers messages
+/// Measure a disk or an object store, and warn of what endangers messages
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:
@@ -40,15 +41,18 @@ Examples:
   plimsoll doctor /var/lib/plimsoll
   plimsoll doctor --json /var/lib/plimsoll
   plimsoll doctor --check /var/lib/plimsoll
+  plimsoll doctor s3://bucket/prefix
 
 Run it as the user that runs the broker. If DIR does not exist, the nearest directory above it is measured. A broker may be running there, \
 but then each measures less. It takes 5 seconds and at most 64 MiB, and leaves nothing behind. With --check it takes 15 seconds: it also starts \
 a broker in a temporary directory, and compares what that achieves with the prediction.
 
-Exit codes: 0 messages are safe (there may be other warnings), 1 the measurement failed, 2 usage, 5 the directory can't be used, \
+With the address of a store it tries each kind of request that a broker needs, on an object of its own. A broker may be using the store.
+
+Exit codes: 0 messages are safe (there may be other warnings), 1 the measurement failed, 2 usage, 5 the directory or store can't be used, \
 9 a warning says that messages can be lost, 130 interrupted.")]
 pub(crate) struct Args {
-    /// The data directory
+    /// The data directory, or the address of a store
     #[arg(value_name = "DIR", env = "PLIMSOLL_DATA", default_value = super::settings::DATA)]
     dir: PathBuf,
     /// Also measure a broker, and compare it with the prediction
@@ -70,6 +74,16 @@ const ROUNDS_WITH_BROKER: u32 = 5;
 
 /// Measures and prints.
 pub(crate) fn run(args: Args) -> i32 {
+    if let Some(address) = args.dir.to_str().filter(|text| is_address(text)) {
+        let examined = match args.check {
+            true => Err(Failure::Usage("--check is for a disk; measure a store with plimsoll bench --store".into())),
+            false => store::examine(address, args.json),
+        };
+        return match examined {
+            Ok(true) => exit::DURABILITY_IN_DANGER,
+            result => exit_code("doctor", result.map(drop)),
+        };
+    }
     let interrupt = match Interrupt::listen() {
         Ok(interrupt) => interrupt,
         Err(error) => return exit_code("doctor", Err(Failure::Bench(format!("cannot listen for signals: {error}")))),

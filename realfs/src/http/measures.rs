@@ -19,6 +19,17 @@ const FRESH: Duration = Duration::from_millis(500);
 
 const READY: Metric =
     Metric { name: "ready", kind: Kind::Gauge, help: "1 if the broker takes requests, 0 while it starts or stops" };
+const STANDBY: Metric = Metric { name: "standby", kind: Kind::Gauge, help: "1 while the process is a standby" };
+const NO_STORE: Metric = Metric {
+    name: "standby_store_unavailable",
+    kind: Kind::Gauge,
+    help: "1 if this is a standby that could not take over, because its store is empty or can't be read",
+};
+const SILENCE: Metric = Metric {
+    name: "standby_silence_seconds",
+    kind: Kind::Gauge,
+    help: "For how long this standby has seen no write of the other broker",
+};
 const AGE: Metric = Metric {
     name: ages::NAME,
     kind: Kind::Gauge,
@@ -31,15 +42,23 @@ pub(super) static FAMILIES: LazyLock<Vec<Family>> = LazyLock::new(|| {
     let of_broker = SCOPES.iter().map(|scope| {
         let mut metrics = (scope.metrics)();
         metrics.extend(match scope.name {
-            "broker" => Some(READY),
-            "topic" => Some(AGE_IN_TOPIC),
-            "group" | "queue" => Some(AGE),
-            _ => None,
+            "broker" => vec![READY, STANDBY, NO_STORE, SILENCE],
+            "topic" => vec![AGE_IN_TOPIC],
+            "group" | "queue" => vec![AGE],
+            _ => Vec::new(),
         });
         Family { scope: scope.name, labels: scope.labels, metrics }
     });
     of_broker.chain(process::families()).collect()
 });
+
+/// The values that say whether the process serves or waits.
+pub(super) fn role(is_ready: bool, is_standby: bool, lacks_store: bool, silence: Option<Duration>) -> Measured {
+    let flags = [(READY, is_ready), (STANDBY, is_standby), (NO_STORE, lacks_store)];
+    let mut fields = Vec::from(flags.map(|(metric, flag)| (metric.name.into(), u8::from(flag).to_string())));
+    fields.extend(silence.map(|silence| (SILENCE.name.into(), silence.as_secs().to_string())));
+    Measured { scope: "broker".into(), fields }
+}
 
 /// What was measured at one moment.
 pub(super) struct Taken {
@@ -103,8 +122,7 @@ impl Measures {
             Err(error) => (Vec::new(), Some(error)),
         };
         let is_full = all.iter().find_map(|of| value(of, "disk_full")) == Some("1");
-        let ready = u8::from(trouble.is_none()).to_string();
-        all.push(Measured { scope: "broker".into(), fields: vec![(READY.name.into(), ready)] });
+        all.push(role(trouble.is_none(), false, false, None));
         all.extend(process::measure(&self.data, is_full));
         Taken { all, trouble }
     }

@@ -14,6 +14,7 @@
 //! | `measures.rs` | everything that is measured, taken at most twice a second |
 //! | `prometheus.rs`, `status.rs` | write that as text and as JSON |
 //! | `operations.rs`, `messages.rs` | what the page's buttons do |
+//! | `standby.rs` | what a standby answers |
 //! | `page/` | the page itself |
 //! | `api/` | publish and consume with JSON |
 
@@ -30,16 +31,23 @@ mod process;
 mod prometheus;
 mod routes;
 mod server;
+mod standby;
 mod status;
+
+pub(crate) use standby::{StandbyState, StandbyStatus};
 
 use crate::server::{Connector, HttpAddress, LogFormat};
 use access::Access;
 use measures::Measures;
 use plimsoll_core::effect::{FieldValue, Report};
+use server::Site;
+use standby::StandbySite;
 use std::io;
 use std::net::TcpListener;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::thread::JoinHandle;
+use tokio::sync::oneshot;
 
 /// What every request needs.
 struct Gateway {
@@ -80,12 +88,44 @@ pub(crate) fn serve(
     data: PathBuf,
     log: LogFormat,
 ) -> io::Result<()> {
-    let page = format!("http://{}/", listener.local_addr()?);
-    process::started();
-    log.print(&Report { name: "PAGE", fields: vec![("address", FieldValue::Text(page))] });
-    let name = address.text().and_then(|text| text.rsplit_once(':')).map_or("", |(name, _)| name).to_owned();
+    let name = announce(&listener, address, log)?;
     let access = Access::new(connector);
     let measures = Measures::new(access.clone(), data);
     let (pool, room, followers) = Default::default();
-    server::start(listener, Arc::new(Gateway { access, measures, log, name, pool, room, followers }))
+    let site = Site::Broker(Arc::new(Gateway { access, measures, log, name, pool, room, followers }));
+    server::start(listener, site, std::future::pending::<()>()).map(drop)
+}
+
+/// Answers for a standby until it is dropped. The listener stays open, so that no request is refused before the broker has it.
+pub(crate) struct StandbyServer(Option<(oneshot::Sender<()>, JoinHandle<()>)>);
+
+impl StandbyServer {
+    pub(crate) fn start(
+        listener: &TcpListener,
+        address: &HttpAddress,
+        status: StandbyStatus,
+        data: PathBuf,
+        log: LogFormat,
+    ) -> io::Result<StandbyServer> {
+        let site = Site::Standby(Arc::new(StandbySite { status, data, name: announce(listener, address, log)? }));
+        let (running, end) = oneshot::channel();
+        Ok(StandbyServer(Some((running, server::start(listener.try_clone()?, site, end)?))))
+    }
+}
+
+impl Drop for StandbyServer {
+    fn drop(&mut self) {
+        if let Some((running, thread)) = self.0.take() {
+            drop(running);
+            let _ = thread.join();
+        }
+    }
+}
+
+/// Prints where the page is. Returns the name in `--http`.
+fn announce(listener: &TcpListener, address: &HttpAddress, log: LogFormat) -> io::Result<String> {
+    let page = format!("http://{}/", listener.local_addr()?);
+    process::started();
+    log.print(&Report { name: "PAGE", fields: vec![("address", FieldValue::Text(page))] });
+    Ok(address.text().and_then(|text| text.rsplit_once(':')).map_or("", |(name, _)| name).to_owned())
 }

@@ -4,6 +4,7 @@ use super::Gateway;
 use super::answer::{Answer, Asked, Body, EVENTS, Refusal};
 use super::api::{self, Call};
 use super::caller::Caller;
+use super::standby::StandbySite;
 use super::{guard, routes};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
@@ -52,30 +53,42 @@ const HEADERS: [(header::HeaderName, &str); 5] = [
     (header::CACHE_CONTROL, "no-store"),
 ];
 
-/// Serves in a thread of its own.
-pub(super) fn start(listener: std::net::TcpListener, gateway: Arc<Gateway>) -> io::Result<()> {
+/// Who answers the requests.
+#[derive(Clone)]
+pub(super) enum Site {
+    Broker(Arc<Gateway>),
+    Standby(Arc<StandbySite>),
+}
+
+/// Serves in a thread of its own, until `end`. Then all its connections are closed.
+pub(super) fn start(
+    listener: std::net::TcpListener,
+    site: Site,
+    end: impl Future + Send + 'static,
+) -> io::Result<std::thread::JoinHandle<()>> {
     listener.set_nonblocking(true)?;
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().max_blocking_threads(ANSWERS_MAX).build()?;
     let serve = move || {
         runtime.block_on(async {
             if let Ok(listener) = tokio::net::TcpListener::from_std(listener) {
-                accept(listener, gateway).await;
+                tokio::spawn(accept(listener, site));
+                end.await;
             }
         });
     };
-    std::thread::Builder::new().name("http".into()).spawn(serve).map(drop)
+    std::thread::Builder::new().name("http".into()).spawn(serve)
 }
 
-async fn accept(listener: tokio::net::TcpListener, gateway: Arc<Gateway>) {
+async fn accept(listener: tokio::net::TcpListener, site: Site) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let place = places.clone().acquire_owned().await.expect("it is never closed");
         match listener.accept().await {
             Ok((stream, peer)) => {
-                let gateway = gateway.clone();
+                let site = site.clone();
                 tokio::spawn(async move {
-                    talk(stream, peer, gateway).await;
+                    talk(stream, peer, site).await;
                     drop(place);
                 });
             }
@@ -85,14 +98,14 @@ async fn accept(listener: tokio::net::TcpListener, gateway: Arc<Gateway>) {
 }
 
 /// Answers the requests of one connection. How it ends matters only to the client.
-async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, gateway: Arc<Gateway>) {
+async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
     // An error means that the client has left already.
     let _ = sockopt::set_tcp_user_timeout(&stream, STALL_MS);
     let follows = Arc::new(AtomicBool::new(false));
     let service = service_fn(|request| {
-        let (gateway, follows) = (gateway.clone(), follows.clone());
+        let (site, follows) = (site.clone(), follows.clone());
         async move {
-            let answer = answer(request, peer, gateway).await;
+            let answer = answer(request, peer, site).await;
             follows.fetch_or(answer.kind == EVENTS, Ordering::Relaxed);
             Ok::<_, Infallible>(response(answer))
         }
@@ -112,9 +125,13 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, gateway: Arc<Gate
     }
 }
 
-async fn answer(request: Request<Incoming>, peer: SocketAddr, gateway: Arc<Gateway>) -> Answer {
+async fn answer(request: Request<Incoming>, peer: SocketAddr, site: Site) -> Answer {
     let (head, body) = request.into_parts();
-    if let Err(refusal) = guard::check(&head, &gateway.name) {
+    let name = match &site {
+        Site::Broker(gateway) => &gateway.name,
+        Site::Standby(standby) => &standby.name,
+    };
+    if let Err(refusal) = guard::check(&head, name) {
         return Answer::problem(&refusal, true);
     }
     let body = match timeout(REQUEST_TIME, Limited::new(body, BODY_BYTES_MAX).collect()).await {
@@ -132,6 +149,10 @@ async fn answer(request: Request<Incoming>, peer: SocketAddr, gateway: Arc<Gatew
     let path = head.uri.path().to_owned();
     let is_json = guard::is_json(&head);
     let asked = Asked { method: head.method, path, body, is_json, caller };
+    let gateway = match site {
+        Site::Broker(gateway) => gateway,
+        Site::Standby(standby) => return standby.answer(&asked),
+    };
     if asked.path.starts_with(api::ROOT) {
         let query = head.uri.query().unwrap_or_default().to_owned();
         let last_event =

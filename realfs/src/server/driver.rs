@@ -515,6 +515,9 @@ impl Driver {
         if self.signals.take_reload() {
             self.read_configuration();
         }
+        if self.signals.take_takeover() {
+            self.backend.log.warn("the signal USR1 is ignored: it is for a standby, and this broker serves".to_owned());
+        }
         if self.signals.is_stop() {
             self.stop();
         }

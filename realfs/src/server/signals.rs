@@ -2,7 +2,7 @@
 
 use crate::exit;
 use mio::net::UnixStream;
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGXFSZ};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGXFSZ};
 use std::io::{self, IsTerminal, Read};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,13 +13,14 @@ pub(super) struct Signals {
     pub(super) came: UnixStream,
     stop: Arc<AtomicBool>,
     reload: Arc<AtomicBool>,
+    takeover: Arc<AtomicBool>,
     /// The process was started in a terminal.
     has_terminal: bool,
     ids: Vec<signal_hook::SigId>,
 }
 
 impl Signals {
-    /// Takes over SIGTERM, SIGINT and SIGHUP. The second SIGTERM or SIGINT ends the process at once, even if the event loop hangs.
+    /// Takes over SIGTERM, SIGINT, SIGHUP and SIGUSR1. The second SIGTERM or SIGINT ends the process at once, even if the event loop hangs.
     pub(super) fn take() -> io::Result<Signals> {
         let (read, write) = std::os::unix::net::UnixStream::pair()?;
         read.set_nonblocking(true)?;
@@ -31,11 +32,22 @@ impl Signals {
             ids.push(signal_hook::flag::register(signal, stop.clone())?);
             ids.push(signal_hook::low_level::pipe::register(signal, write.try_clone()?)?);
         }
+        // Also in a broker that serves: the signal for its standby can reach it by mistake, and would end it.
+        let takeover = Arc::new(AtomicBool::new(false));
+        ids.push(signal_hook::flag::register(SIGUSR1, takeover.clone())?);
+        ids.push(signal_hook::low_level::pipe::register(SIGUSR1, write.try_clone()?)?);
         ids.push(signal_hook::flag::register(SIGHUP, reload.clone())?);
         ids.push(signal_hook::low_level::pipe::register(SIGHUP, write)?);
         // With a handler, a write beyond `ulimit -f` fails with an error. Without one, the kernel would end the process.
         ids.push(signal_hook::flag::register(SIGXFSZ, Arc::new(AtomicBool::new(false)))?);
-        Ok(Signals { came: UnixStream::from_std(read), stop, reload, has_terminal: io::stdin().is_terminal(), ids })
+        Ok(Signals {
+            came: UnixStream::from_std(read),
+            stop,
+            reload,
+            takeover,
+            has_terminal: io::stdin().is_terminal(),
+            ids,
+        })
     }
 
     /// Empties `came`. To be called before the flags are read: a signal that comes later makes it readable again.
@@ -52,6 +64,11 @@ impl Signals {
             return false;
         }
         has_come
+    }
+
+    /// Whether SIGUSR1 has come since the last call.
+    pub(super) fn take_takeover(&self) -> bool {
+        self.takeover.swap(false, Ordering::AcqRel)
     }
 
     /// Whether SIGTERM or SIGINT has come.

@@ -4,15 +4,15 @@ use super::clock::now;
 use super::copies;
 use super::options::ServeOptions;
 use super::signals::Signals;
-use super::store::Store;
+use super::store::{Monitor, Store};
+use crate::http::{StandbyState, StandbyStatus};
 use plimsoll_core::copies::Standby;
 use plimsoll_core::effect::{CopyId, Effect, EffectId, FieldValue, Report};
 use plimsoll_core::event::Event;
-use signal_hook::consts::SIGUSR1;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::channel;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -20,6 +20,8 @@ use std::time::{Duration, Instant};
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How often it copies what is new.
 const AHEAD_INTERVAL: Duration = Duration::from_secs(60);
+/// It copies only if the log of the store has grown by so much, because each time costs a hundred requests. Heartbeats alone take minutes for that.
+const AHEAD_LOGGED_BYTES: u64 = 128 << 10;
 /// How long the store may take to answer.
 const PATIENCE: Duration = Duration::from_secs(30);
 const STORE: CopyId = CopyId(0);
@@ -35,19 +37,25 @@ pub(super) enum Over {
 /// Copies in a thread of its own what does not change any more, as long as this exists.
 struct CopyingAhead {
     is_over: Arc<AtomicBool>,
+    /// See [`Monitor::logged_bytes`].
+    logged_bytes: Arc<AtomicU64>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl CopyingAhead {
     fn begin(options: &ServeOptions, address: &str) -> io::Result<CopyingAhead> {
         let is_over = Arc::new(AtomicBool::new(false));
-        let (over, address) = (is_over.clone(), address.to_owned());
+        let logged_bytes = Arc::new(AtomicU64::new(0));
+        let (over, logged, address) = (is_over.clone(), logged_bytes.clone(), address.to_owned());
         let (data, disk_threads, log) = (options.data.clone(), options.disk_threads, options.log);
         let work = move || {
             let is_over = || over.load(Ordering::Acquire);
             let (mut was_told, mut complained) = (false, false);
             while !is_over() {
-                match copies::copy_ahead(&data, disk_threads, &address, &is_over) {
+                let logged_before = logged.load(Ordering::Acquire);
+                let copied = copies::copy_ahead(&data, disk_threads, &address, &is_over);
+                let due_bytes = if copied.is_ok() { logged_before + AHEAD_LOGGED_BYTES } else { 0 };
+                match copied {
                     Ok(files) if !was_told => {
                         was_told = true;
                         log.print(&Report { name: "COPIED_AHEAD", fields: vec![("files", FieldValue::Number(files))] });
@@ -59,13 +67,13 @@ impl CopyingAhead {
                     _ => {}
                 }
                 let again = Instant::now() + AHEAD_INTERVAL;
-                while Instant::now() < again && !is_over() {
+                while (Instant::now() < again || logged.load(Ordering::Acquire) < due_bytes) && !is_over() {
                     thread::sleep(INTERVAL / 10);
                 }
             }
         };
         let thread = thread::Builder::new().name("copy-ahead".into()).spawn(work)?;
-        Ok(CopyingAhead { is_over, thread: Some(thread) })
+        Ok(CopyingAhead { is_over, logged_bytes, thread: Some(thread) })
     }
 }
 
@@ -83,42 +91,54 @@ pub(super) fn wait(
     address: &str,
     silence: Option<Duration>,
     signals: &Signals,
+    status: &StandbyStatus,
 ) -> Result<Over, String> {
     let log = options.log;
-    let wanted = Arc::new(AtomicBool::new(false));
-    signal_hook::flag::register(SIGUSR1, wanted.clone())
-        .map_err(|error| format!("cannot take over the signals: {error}"))?;
-    let (tell, done) = channel();
-    let store = Store::open(address, move |completed| {
-        // Nobody takes them any more when the wait is over.
-        completed.into_iter().for_each(|completion| drop(tell.send(completion)));
-    })?;
+    let mut monitor = Monitor::open(address)?;
     log.print(&Report { name: "STANDBY", fields: vec![("store", FieldValue::Text(address.to_owned()))] });
     let takes_over = |reason: &str| {
+        status.set(StandbyState::TakingOver);
         log.print(&Report { name: "TAKING_OVER", fields: vec![("reason", FieldValue::Text(reason.to_owned()))] });
     };
     // Who starts services one after the other need not wait until it takes over.
     let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);
-    let _ahead = CopyingAhead::begin(options, address).map_err(|error| format!("cannot start a thread: {error}"))?;
+    let ahead = CopyingAhead::begin(options, address).map_err(|error| format!("cannot start a thread: {error}"))?;
     let mut standby = Standby::new(silence.map(|silence| silence.as_nanos() as u64));
-    let mut complained = false;
+    let is_stop = || signals.is_stop();
+    let mut last_failure = None;
+    // The last write to a store that could not be read then, and why. A list alone does not show that it works again.
+    let mut unreadable: Option<(Option<String>, String)> = None;
     loop {
-        let sign = look(&store, &done);
-        match &sign {
-            Err(reason) if !complained => log.warn(format!("the standby can't reach {address}: {reason}")),
-            _ => {}
+        let write = monitor.last_write(&is_stop);
+        ahead.logged_bytes.store(monitor.logged_bytes(), Ordering::Release);
+        unreadable.take_if(|(then, _)| write.as_ref() != Ok(then));
+        if standby.saw(now(), write.clone()) {
+            match read_heartbeat(address) {
+                // A heartbeat that has come meanwhile must not pass for the last one.
+                Ok(heartbeat) if standby.saw(now(), monitor.last_write(&is_stop)) => {
+                    takes_over("the other broker was silent for --takeover-after");
+                    return Ok(Over::TakeOver(Some(heartbeat)));
+                }
+                Ok(_) => {}
+                Err(reason) => {
+                    standby.saw(now(), Err(reason.clone()));
+                    unreadable = Some((write.clone().unwrap_or_default(), reason));
+                }
+            }
         }
-        complained = sign.is_err();
-        if standby.saw(now(), sign) {
-            takes_over("the other broker was silent for --takeover-after");
-            return Ok(Over::TakeOver(standby.last_sign()));
+        let failure = write.err().or_else(|| unreadable.clone().map(|(_, reason)| reason));
+        if let Some(reason) = failure.as_ref().filter(|_| failure != last_failure && !is_stop()) {
+            log.warn(format!("the standby can't reach {address}: {reason}"));
         }
+        let silent_ns = standby.silent_ns(now()).filter(|_| failure.is_none());
+        status.set(silent_ns.map(Duration::from_nanos).map_or(StandbyState::NoStore, StandbyState::Watching));
+        last_failure = failure;
         for _ in 0..10 {
             thread::sleep(INTERVAL / 10);
             if signals.is_stop() {
                 return Ok(Over::Stop);
             }
-            if wanted.load(Ordering::Acquire) {
+            if signals.take_takeover() {
                 takes_over("the signal USR1 has come");
                 return Ok(Over::TakeOver(None));
             }
@@ -126,8 +146,13 @@ pub(super) fn wait(
     }
 }
 
-/// Reads the last sign of life.
-fn look(store: &Store, done: &Receiver<super::disk::Completion>) -> Result<Option<String>, String> {
+/// Opens the database in the store, and reads the last heartbeat.
+fn read_heartbeat(address: &str) -> Result<String, String> {
+    let (tell, done) = channel();
+    let store = Store::open(address, move |completed| {
+        // Nobody takes them any more when the heartbeat is read.
+        completed.into_iter().for_each(|completion| drop(tell.send(completion)));
+    })?;
     let mut tool = Standby::look(STORE);
     let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
     let mut event = Event::Start;
@@ -140,7 +165,7 @@ fn look(store: &Store, done: &Receiver<super::disk::Completion>) -> Result<Optio
         }
         if let Some(ended) = ended {
             // The file is closed by an effect that nobody waits for.
-            return ended;
+            return ended?.ok_or_else(|| "there is nothing in it to take over".to_owned());
         }
         let (id, result) = done.recv_timeout(PATIENCE).map_err(|_| "it does not answer".to_owned())?;
         event = Event::Completed { id, result };

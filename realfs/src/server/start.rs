@@ -5,16 +5,17 @@ use super::driver::Driver;
 use super::listener::Listener;
 use super::memory;
 use super::options::{HttpAddress, Reload, ServeOptions};
-use super::secure;
+use super::secure::{self, Secured};
 use super::signals::Signals;
 use super::standby::{self, Over};
 use crate::exit;
-use crate::http;
+use crate::http::{self, StandbyServer, StandbyStatus};
 use plimsoll_core::access::exposure;
 use plimsoll_core::copies::{Needed, Standby};
 use plimsoll_core::effect::{FieldValue, Report};
 use plimsoll_core::format::layout;
 use std::io::{self, ErrorKind};
+use std::net::TcpListener;
 use std::time::Duration;
 
 /// So long a standby waits at least. Otherwise a sign of life that is a little late would be enough for a takeover.
@@ -32,7 +33,7 @@ pub struct Refusal {
 /// Runs a broker until SIGTERM or SIGINT, or until it halts. Returns the exit code. If the code is not 0, the broker has printed
 /// the reason on standard output.
 ///
-/// Raises the process's soft limit of descriptors to the hard limit. Takes over SIGTERM, SIGINT and SIGHUP. At SIGHUP it calls
+/// Raises the process's soft limit of descriptors to the hard limit. Takes over SIGTERM, SIGINT, SIGHUP and SIGUSR1. At SIGHUP it calls
 /// `reload`. A second SIGTERM or SIGINT ends the process at once.
 ///
 /// # Errors
@@ -50,75 +51,56 @@ pub fn serve(mut options: ServeOptions, reload: Reload) -> Result<i32, Refusal> 
             format!("--copies-needed must be at most {directories}, the number of directories, not {needed}");
         return Err(Refusal { exit_code: exit::USAGE, sentence });
     }
-    let secured = secure::read(&options).map_err(|sentence| Refusal { exit_code: exit::USAGE, sentence })?;
-    let copies = std::fs::read(options.data.join(layout::COPIES)).ok();
-    let has_messages = Standby::has_messages(options.data.join(layout::FORMAT).exists(), copies.as_deref());
-    let waits = options.standby && !has_messages;
-    let mut last_sign = None;
-    if waits {
-        let Some(from) = &options.from else {
-            let sentence = "--standby needs --from, the store of the other broker".to_owned();
-            return Err(Refusal { exit_code: exit::USAGE, sentence });
-        };
-        if (1..TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
-            let sentence =
-                "--takeover-after must be at least 15s: the other broker gives a sign of life every 5 seconds"
-                    .to_owned();
-            return Err(Refusal { exit_code: exit::USAGE, sentence });
-        }
-        // It is better to find a busy port now than when the other broker is lost. While it waits, no client must get through.
-        options.listen.iter().try_for_each(|address| listen(address).map(drop))?;
-        let silence = (options.takeover_after_ms > 0).then(|| Duration::from_millis(options.takeover_after_ms));
-        match standby::wait(&options, from, silence, &signals) {
-            Ok(Over::TakeOver(sign)) => last_sign = sign,
-            Ok(Over::Stop) => return Ok(0),
-            Err(sentence) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
-        }
-    }
-    // Listen first: if another process has the port, the data directory stays untouched.
-    let mut listeners = Vec::new();
-    for address in &options.listen {
-        let listener = listen(address)?;
-        if let Some(danger) = exposure(listener.is_local(), secured.tls.is_some(), secured.users.is_some()) {
-            if !options.insecure {
-                let sentence = format!(
-                    "--listen {address}: {danger}; use --tls-cert, --tls-key and --users, or say --insecure if that is wanted"
-                );
-                return Err(Refusal { exit_code: exit::USAGE, sentence });
+    let read_secrets =
+        |options: &ServeOptions| secure::read(options).map_err(|sentence| Refusal { exit_code: exit::USAGE, sentence });
+    let mut secured = read_secrets(&options)?;
+    let (mut page, mut monitoring, status) = (None, None, StandbyStatus::default());
+    let (mut listeners, mut directories) = loop {
+        let standby_of = store_to_wait_for(&options)?;
+        let mut last_sign = None;
+        if let Some(from) = &standby_of {
+            // It is better to find a busy port now than when the other broker is lost. While it waits, no client must get through.
+            listen_for_clients(&options, &secured)?;
+            if page.is_none() {
+                page = listen_for_http(&options, &secured)?;
             }
-            options.log.warn(format!("{listener}: {danger} (--insecure)"));
+            if let (Some(page), None) = (&page, &monitoring) {
+                let started =
+                    StandbyServer::start(page, &options.http, status.clone(), options.data.clone(), options.log);
+                monitoring = Some(started.map_err(|error| halted(format!("cannot serve --http: {error}")))?);
+            }
+            let silence = (options.takeover_after_ms > 0).then(|| Duration::from_millis(options.takeover_after_ms));
+            match standby::wait(&options, from, silence, &signals, &status) {
+                Ok(Over::TakeOver(sign)) => last_sign = sign,
+                Ok(Over::Stop) => return Ok(0),
+                Err(sentence) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
+            }
+            // A certificate may have been renewed while it waited.
+            match read_secrets(&options) {
+                Ok(renewed) => secured = renewed,
+                Err(refusal) => options.log.warn(format!("{}; what was read at the start is used", refusal.sentence)),
+            }
         }
-        listeners.push(listener);
-    }
-    let page = http::listen(&options.http, options.log).map_err(|error| cannot_listen(&options.http, &error))?;
-    if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
-        && let Some(danger) = exposure(address.ip().is_loopback(), false, secured.users.is_some())
-    {
-        if !options.insecure {
-            let sentence = format!(
-                "--http {address}: {danger}; let a web server with TLS forward to --http 127.0.0.1:7718, or say --insecure if that is wanted"
-            );
-            return Err(Refusal { exit_code: exit::USAGE, sentence });
+        // Listen first: if another process has the port, the data directory stays untouched.
+        let listeners = listen_for_clients(&options, &secured)?;
+        if page.is_none() {
+            page = listen_for_http(&options, &secured)?;
         }
-        options.log.warn(format!("http://{address}: {danger} (--insecure)"));
-    }
-    rustix::rand::getrandom(&mut options.config.entropy, rustix::rand::GetRandomFlags::empty())
-        .map_err(|errno| halted(format!("no random bytes: {}", io::Error::from(errno))))?;
-    let mut directories = match copies::open(&options, last_sign) {
-        Ok(directories) => directories,
-        // Another standby was faster, or the other broker is back.
-        Err(Refused::Unsafe(reason)) if waits => {
-            options.log.warn(reason);
-            drop((listeners, page, signals));
-            return serve(options, reload);
+        rustix::rand::getrandom(&mut options.config.entropy, rustix::rand::GetRandomFlags::empty())
+            .map_err(|errno| halted(format!("no random bytes: {}", io::Error::from(errno))))?;
+        match copies::open(&options, last_sign) {
+            Ok(directories) => break (listeners, directories),
+            // Another standby was faster, or the other broker is back.
+            Err(Refused::Unsafe(reason)) if standby_of.is_some() => options.log.warn(reason),
+            Err(Refused::Unsafe(reason)) => {
+                let fields = vec![("reason", FieldValue::Text(reason))];
+                options.log.print(&Report { name: "REFUSE_START", fields });
+                return Ok(exit::DIRECTORY);
+            }
+            Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
         }
-        Err(Refused::Unsafe(reason)) => {
-            let fields = vec![("reason", FieldValue::Text(reason))];
-            options.log.print(&Report { name: "REFUSE_START", fields });
-            return Ok(exit::DIRECTORY);
-        }
-        Err(Refused::Unusable(sentence)) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
     };
+    drop(monitoring);
     let data = directories.path.clone();
     let addresses: Vec<String> = listeners.iter().map(Listener::to_string).collect();
     directories.sign(&addresses.join(", "));
@@ -141,6 +123,59 @@ pub fn serve(mut options: ServeOptions, reload: Reload) -> Result<i32, Refusal> 
         driver.run()
     };
     run().map_err(|error| halted(format!("cannot run the event loop: {error}")))
+}
+
+/// The store of the other broker, if this process has to wait as a standby.
+fn store_to_wait_for(options: &ServeOptions) -> Result<Option<String>, Refusal> {
+    let copies = std::fs::read(options.data.join(layout::COPIES)).ok();
+    let has_messages = Standby::has_messages(options.data.join(layout::FORMAT).exists(), copies.as_deref());
+    if !options.standby || has_messages {
+        return Ok(None);
+    }
+    let Some(from) = &options.from else {
+        let sentence = "--standby needs --from, the store of the other broker".to_owned();
+        return Err(Refusal { exit_code: exit::USAGE, sentence });
+    };
+    if (1..TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
+        let sentence =
+            "--takeover-after must be at least 15s: the other broker gives a sign of life every 5 seconds".to_owned();
+        return Err(Refusal { exit_code: exit::USAGE, sentence });
+    }
+    Ok(Some(from.clone()))
+}
+
+fn listen_for_clients(options: &ServeOptions, secured: &Secured) -> Result<Vec<Listener>, Refusal> {
+    let mut listeners = Vec::new();
+    for address in &options.listen {
+        let listener = listen(address)?;
+        if let Some(danger) = exposure(listener.is_local(), secured.tls.is_some(), secured.users.is_some()) {
+            if !options.insecure {
+                let sentence = format!(
+                    "--listen {address}: {danger}; use --tls-cert, --tls-key and --users, or say --insecure if that is wanted"
+                );
+                return Err(Refusal { exit_code: exit::USAGE, sentence });
+            }
+            options.log.warn(format!("{listener}: {danger} (--insecure)"));
+        }
+        listeners.push(listener);
+    }
+    Ok(listeners)
+}
+
+fn listen_for_http(options: &ServeOptions, secured: &Secured) -> Result<Option<TcpListener>, Refusal> {
+    let page = http::listen(&options.http, options.log).map_err(|error| cannot_listen(&options.http, &error))?;
+    if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
+        && let Some(danger) = exposure(address.ip().is_loopback(), false, secured.users.is_some())
+    {
+        if !options.insecure {
+            let sentence = format!(
+                "--http {address}: {danger}; let a web server with TLS forward to --http 127.0.0.1:7718, or say --insecure if that is wanted"
+            );
+            return Err(Refusal { exit_code: exit::USAGE, sentence });
+        }
+        options.log.warn(format!("http://{address}: {danger} (--insecure)"));
+    }
+    Ok(page)
 }
 
 fn cannot_listen(address: &HttpAddress, error: &io::Error) -> Refusal {

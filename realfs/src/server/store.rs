@@ -1,9 +1,9 @@
 //! The copy in an object store. The default build has none, because the libraries for it take longer to compile than everything else.
 
 #[cfg(not(feature = "store"))]
-pub(crate) use not_built_in::{Store, measure_puts, remove_all};
+pub(crate) use not_built_in::{Checked, Monitor, Store, check, measure_puts, remove_all};
 #[cfg(feature = "store")]
-pub(crate) use plimsoll_store::{Store, measure_puts, remove_all};
+pub(crate) use plimsoll_store::{Checked, Monitor, Store, check, measure_puts, remove_all};
 
 /// Whether a text is the address of a store, and not the path of a directory.
 pub(crate) fn is_address(text: &str) -> bool {
@@ -30,6 +30,33 @@ mod not_built_in {
         pub(crate) fn submit(&self, _: Vec<(EffectId, Effect)>) {
             match *self {}
         }
+    }
+
+    pub(crate) enum Monitor {}
+
+    impl Monitor {
+        pub(crate) fn open(address: &str) -> Result<Monitor, String> {
+            Err(refusal(address))
+        }
+
+        pub(crate) fn last_write(&mut self, _: &dyn Fn() -> bool) -> Result<Option<String>, String> {
+            match *self {}
+        }
+
+        pub(crate) fn logged_bytes(&self) -> u64 {
+            match *self {}
+        }
+    }
+
+    pub(crate) struct Checked {
+        pub(crate) credentials: Option<&'static str>,
+        pub(crate) has_database: bool,
+        pub(crate) put: Duration,
+        pub(crate) danger: Option<String>,
+    }
+
+    pub(crate) fn check(address: &str) -> Result<Checked, String> {
+        Err(refusal(address))
     }
 
     pub(crate) fn measure_puts(address: &str, _: usize, _: Duration) -> Result<Vec<Duration>, String> {
