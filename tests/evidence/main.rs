@@ -16,6 +16,7 @@ mod full_disk;
 mod limits;
 mod queues;
 mod rig;
+mod stores;
 
 use plimsoll_tests::broker::{binary, injecting_binary};
 use plimsoll_tests::workspace;
@@ -92,6 +93,16 @@ cases! {
         "the same; another broker takes over; the first one gets a message DURABLE, and finds out; `plimsoll export` there, from the offset that it names", copies::superseded;
     standby: "lost machine", "P18, P19",
         "the same; two standbys wait with `--takeover-after 15s`; a producer as above; SIGKILL", copies::standbys;
+    store_ignores_conditions: "object store", "P19",
+        "a mock of S3 begins to ignore `If-None-Match`; `doctor`; a takeover; a new broker on the empty store", stores::ignores_conditions;
+    store_transient_faults: "object store", "P18, P19",
+        "the mock has 3 keys on a page; it answers puts with 409, with 500 after storing, with 503; it hangs; it answers one put with 412; a takeover meets 409", stores::transient_faults;
+    store_refusals: "object store", "P18",
+        "403 under a running broker; then `doctor` and a takeover meet 403, a wrong key, an expired token, no bucket, another region, an `http://` endpoint, and a missing key", stores::refusals;
+    store_emptied: "object store", "P18",
+        "all objects are deleted while a producer publishes REPLICATED", stores::emptied;
+    store_monitored_standby: "object store", "P19",
+        "a standby with `--http`; USR1 to the broker that serves; SIGKILL; 403 for a while; USR1 to the standby", stores::monitored_standby;
     consumer_redelivery_dedup_by_offset: "consumer", "P5, P6",
         "60 events; a consumer inserts each one into PostgreSQL with its offset as the key (`on conflict do nothing`), and sends an ACK after every 10; it crashes when it has applied 25; a second consumer continues", consumers::dedup_by_offset;
     control_consumer_without_dedup: "negative control", "P6",

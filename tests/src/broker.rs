@@ -108,7 +108,14 @@ impl Broker {
     }
 
     /// Like [`Broker::spawn`]. Also appends its standard output to this file.
-    pub fn spawn_logged(mut command: Command, mut log: Option<std::fs::File>) -> Broker {
+    pub fn spawn_logged(command: Command, log: Option<std::fs::File>) -> Broker {
+        let mut broker = Broker::launch(command, log);
+        broker.wait_until_ready();
+        broker
+    }
+
+    /// Like [`Broker::spawn_logged`], but does not wait. A standby is ready only when it has taken over.
+    pub fn launch(mut command: Command, mut log: Option<std::fs::File>) -> Broker {
         let mut child = command.stdout(Stdio::piped()).spawn().expect("plimsoll serve can be started");
         let stdout = child.stdout.take().expect("piped");
         let printed = Arc::new(Printed::default());
@@ -125,11 +132,14 @@ impl Broker {
             collector.changed.notify_all();
         });
         // From here on a panic kills the child.
-        let mut broker = Broker { child, address: String::new(), printed };
-        let ready = broker.wait_for_line("READY ");
+        Broker { child, address: String::new(), printed }
+    }
+
+    /// Waits until it serves. From then on it has an address.
+    pub fn wait_until_ready(&mut self) {
+        let ready = self.wait_for_line("READY ");
         let address = ready.split_whitespace().find_map(|word| word.strip_prefix("address="));
-        broker.address = address.unwrap_or_else(|| panic!("no address in {ready:?}")).to_string();
-        broker
+        self.address = address.unwrap_or_else(|| panic!("no address in {ready:?}")).to_string();
     }
 
     /// The address on which it listens, as `host:port`.
@@ -223,6 +233,11 @@ impl Broker {
     /// Sends SIGHUP. The broker then reads its configuration again.
     pub fn reload(&self) {
         kill_process(Pid::from_child(&self.child), Signal::HUP).expect("the child is ours");
+    }
+
+    /// Sends SIGUSR1.
+    pub fn ask_to_take_over(&self) {
+        kill_process(Pid::from_child(&self.child), Signal::USR1).expect("the child is ours");
     }
 
     /// Sends SIGTERM, and returns the exit status of the clean stop.

@@ -11,6 +11,7 @@ pub mod mount;
 pub mod orders;
 pub mod page;
 pub mod postgres;
+pub mod s3;
 pub mod takeovers;
 pub mod web;
 pub mod work;
