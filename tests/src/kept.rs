@@ -10,12 +10,55 @@
 //!
 //! The bytes of each file follow its path. Each frame of a segment has its own line, and so has each line of a text
 //! file. `\0`, `\n`, `\x1f`, `\\` and `\{` stand for one byte. A number in braces says how often the byte before it is
-//! repeated. The lock file and empty directories are left out, because a start creates them again.
+//! repeated. A path that ends in `/` is an empty directory. The lock file is left out, because a start creates it again.
 
 use crate::broker::Connection;
 use crate::contents;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+/// Where a broker kept its data. The paths are relative to the folder that was packed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Setup {
+    /// The folder is the data directory.
+    Single,
+    /// The primary and two copies, in [`DISKS`].
+    Copies,
+    /// The same, but the third disk was away during the last run.
+    LeftBehind,
+    /// The first of [`DISKS`], and the object store [`STORE`].
+    Store,
+    /// The same, after a takeover from a broker on the second disk.
+    TakenOver,
+    /// What `plimsoll backup` wrote into [`BACKUPS`] in two runs.
+    Backup,
+}
+
+/// Data directories on three disks.
+pub const DISKS: [&str; 3] = ["disk1/data", "disk2/data", "disk3/data"];
+/// The folder of an object store.
+pub const STORE: &str = "store";
+/// The folder of backups.
+pub const BACKUPS: &str = "backups";
+
+impl Setup {
+    /// The folder of the repository that has the kept files.
+    pub fn folder(self) -> PathBuf {
+        crate::workspace().join("tests/data").join(match self {
+            Setup::Single => "directories",
+            Setup::Copies => "copies",
+            Setup::LeftBehind => "left-behind",
+            Setup::Store => "stores",
+            Setup::TakenOver => "taken-over",
+            Setup::Backup => "backups",
+        })
+    }
+}
+
+/// The address of [`STORE`] in this folder.
+pub fn store_in(root: &Path) -> String {
+    format!("file://{}", root.join(STORE).display())
+}
 
 /// A data directory as text.
 pub fn pack(dir: &Path) -> String {
@@ -31,7 +74,20 @@ pub fn pack(dir: &Path) -> String {
             rest = behind;
         }
     }
+    for empty in empty_directories(dir) {
+        text += &format!("{}/\n", empty.strip_prefix(dir).expect("it is below").display());
+    }
     text
+}
+
+fn empty_directories(dir: &Path) -> Vec<PathBuf> {
+    let mut entries: Vec<_> =
+        fs::read_dir(dir).expect("a folder").map(|entry| entry.expect("an entry").path()).collect();
+    if entries.is_empty() {
+        return vec![dir.to_owned()];
+    }
+    entries.sort();
+    entries.iter().filter(|path| path.is_dir()).flat_map(|path| empty_directories(path)).collect()
 }
 
 /// Where the first frame ends. `None` if there is no frame.
@@ -55,6 +111,7 @@ pub fn unpack(text: &str, dir: &Path) {
     for line in text.lines() {
         match (line.strip_prefix("  "), files.last_mut()) {
             (Some(piece), Some((_, bytes))) => bytes.extend(unescape(piece)),
+            _ if line.ends_with('/') => fs::create_dir_all(dir.join(line)).expect("a folder"),
             _ => files.push((line, Vec::new())),
         }
     }
@@ -136,11 +193,13 @@ mod tests {
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, bytes).unwrap();
         }
+        fs::create_dir(from.path().join("b/empty")).unwrap();
         let text = pack(from.path());
         assert!(text.contains("b/c.log\n  \\0\\0\\0\\x03\\x07\\x07\\x07\\x07\\x07\\x07\\x07\\x07\\x07\\x07\\x07\\x07\\n\\{9\n  \\0{5000}\n"), "{text}");
         unpack(&text, to.path());
         let files = |dir: &Path| contents(dir).into_values().collect::<Vec<_>>();
         assert_eq!(files(from.path()), files(to.path()));
+        assert!(to.path().join("b/empty").is_dir());
         assert_eq!(pack(to.path()), text);
     }
 }

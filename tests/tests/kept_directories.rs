@@ -1,48 +1,173 @@
-//! Every version must be able to open what any released version has written. `tests/data/directories/` holds data
-//! directories as text, each with requests and the expected replies. `tests/src/bin/keep-directories.rs` writes them
-//! when a version is released.
+//! Every version must be able to open what any released version has written. `tests/data/` holds data directories,
+//! copies, object stores and backups as text, each with requests and the expected replies.
+//! `tests/src/bin/keep-directories.rs` writes them when a version is released.
 
-use plimsoll_tests::broker::{Broker, Connection, run};
-use plimsoll_tests::kept::{replies, unpack};
+use plimsoll_tests::broker::{Broker, Connection, injecting_binary, run, serve};
+use plimsoll_tests::files;
+use plimsoll_tests::kept::{BACKUPS, DISKS, Setup, replies, store_in, unpack};
 use plimsoll_tests::page::expects;
-use plimsoll_tests::{files, workspace};
 use std::collections::VecDeque;
 use std::fs;
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use tempfile::TempDir;
 
-fn kept() -> Vec<PathBuf> {
-    files(&workspace().join("tests/data/directories"), ".files")
-}
+const COPIES: [&str; 4] = ["--copy", DISKS[1], "--copy", DISKS[2]];
+const ALL_COPIES: &str = "COPIES needed=2 complete=3";
+const WITH_STORE: &str = "COPIES needed=1 complete=2";
 
 #[test]
 fn what_each_released_version_has_written_is_read_as_it_was_meant() {
-    let kept = kept();
-    assert!(!kept.is_empty());
-    for path in kept {
-        let (name, scratch) = (path.display(), tempfile::tempdir().unwrap());
-        unpack(&fs::read_to_string(&path).unwrap(), scratch.path());
-        let verified = run(["verify".as_ref(), scratch.path()]);
-        assert!(verified.status.success(), "{name}: {}", String::from_utf8_lossy(&verified.stdout));
+    for kept in kept(&[Setup::Single]) {
         // The first start repairs what a crash has left. The second start reads the result.
-        for start in ["first", "second"] {
-            assert_eq!(difference(scratch.path(), &path), None, "{name}, {start} start");
+        kept.is_whole_alone(".");
+        kept.is_whole_alone(".");
+    }
+}
+
+#[test]
+fn kept_copies_go_on_together() {
+    for kept in kept(&[Setup::Copies, Setup::LeftBehind]) {
+        kept.is_whole(DISKS[0], &COPIES, ALL_COPIES);
+        kept.is_whole(DISKS[0], &COPIES, ALL_COPIES);
+        DISKS.iter().for_each(|data| kept.is_whole_alone(data));
+    }
+}
+
+#[test]
+fn each_kept_copy_is_whole_alone() {
+    for (setups, current) in
+        [(&[Setup::Copies][..], 3), (&[Setup::LeftBehind], 2), (&[Setup::Store, Setup::TakenOver], 1)]
+    {
+        for kept in kept(setups) {
+            DISKS[..current].iter().for_each(|data| kept.is_whole_alone(data));
+        }
+    }
+}
+
+#[test]
+fn kept_copies_replace_a_lost_primary() {
+    for kept in kept(&[Setup::Copies, Setup::LeftBehind]) {
+        kept.lose(DISKS[0]);
+        kept.is_whole(DISKS[0], &COPIES, ALL_COPIES);
+        kept.is_whole_alone(DISKS[0]);
+    }
+}
+
+#[test]
+fn a_kept_copy_that_was_left_behind_is_not_taken_for_the_newest() {
+    for kept in kept(&[Setup::LeftBehind]) {
+        kept.lose(DISKS[0]);
+        kept.lose(DISKS[1]);
+        kept.is_refused(DISKS[0], &COPIES, "1 of 3 copies");
+    }
+}
+
+#[test]
+fn the_owner_of_a_kept_store_goes_on() {
+    for kept in kept(&[Setup::Store, Setup::TakenOver]) {
+        let store = store_in(kept.root.path());
+        kept.is_whole(DISKS[0], &["--copy", &store], WITH_STORE);
+        kept.is_whole("other", &["--from", &store], WITH_STORE);
+    }
+}
+
+#[test]
+fn another_machine_takes_over_from_a_kept_store() {
+    for kept in kept(&[Setup::Store, Setup::TakenOver]) {
+        let store = store_in(kept.root.path());
+        kept.is_whole("other", &["--from", &store], WITH_STORE);
+        kept.is_refused(DISKS[0], &["--copy", &store], "another broker has taken over");
+        kept.is_whole("other", &["--from", &store], WITH_STORE);
+    }
+}
+
+#[test]
+fn a_kept_directory_that_was_fenced_stays_fenced() {
+    for kept in kept(&[Setup::TakenOver]) {
+        kept.is_refused(DISKS[1], &["--copy", &store_in(kept.root.path())], "another broker has taken over");
+    }
+}
+
+#[test]
+fn a_kept_backup_is_restored_and_continued() {
+    for kept in kept(&[Setup::Backup]) {
+        let backups = kept.root.path().join(BACKUPS);
+        for name in ["restored", "restored-from-a-new-backup"] {
+            let data = kept.root.path().join(name);
+            kept.succeeds(&["restore".as_ref(), &backups, &data]);
+            kept.is_whole_alone(name);
+            kept.succeeds(&["backup".as_ref(), "--data".as_ref(), &data, &backups]);
         }
     }
 }
 
 #[test]
 fn what_another_broker_has_written_is_noticed() {
-    let [one, .., other] = &kept()[..] else { panic!("there are two") };
-    let scratch = tempfile::tempdir().unwrap();
-    unpack(&fs::read_to_string(one).unwrap(), scratch.path());
-    assert_ne!(difference(scratch.path(), other), None);
+    let [one, .., other] = &kept(&[Setup::Single])[..] else { panic!("there are two") };
+    assert_ne!(difference(Broker::spawn(one.serve(".", &[])), &other.path), None);
 }
 
-/// Starts a broker on a data directory, and sends it the requests that were saved with it. Returns the first request
-/// with another reply.
-fn difference(data: &Path, kept: &Path) -> Option<String> {
+/// Kept files, unpacked.
+struct Kept {
+    path: PathBuf,
+    root: TempDir,
+}
+
+fn kept(setups: &[Setup]) -> Vec<Kept> {
+    let paths = setups.iter().map(|setup| files(&setup.folder(), ".files")).inspect(|paths| assert!(!paths.is_empty()));
+    let unpacked = |path: PathBuf| {
+        let root = tempfile::tempdir().unwrap();
+        unpack(&fs::read_to_string(&path).unwrap(), root.path());
+        Kept { path, root }
+    };
+    paths.flatten().map(unpacked).collect()
+}
+
+impl Kept {
+    /// Only the program for tests is built with object stores.
+    fn serve(&self, data: &str, args: &[&str]) -> Command {
+        let mut command = serve(injecting_binary(), &self.root.path().join(data), args);
+        command.args(["--ballast-bytes", "0"]).current_dir(&self.root);
+        command
+    }
+
+    fn lose(&self, data: &str) {
+        fs::remove_dir_all(self.root.path().join(data)).unwrap();
+    }
+
+    fn succeeds(&self, args: &[&Path]) {
+        let output = run(args);
+        assert!(output.status.success(), "{}: {args:?}: {output:?}", self.path.display());
+    }
+
+    fn is_whole_alone(&self, data: &str) {
+        self.succeeds(&["verify".as_ref(), &self.root.path().join(data)]);
+        self.is_whole(data, &[], "READY");
+    }
+
+    /// Starts a broker, waits for this line, and compares the replies.
+    fn is_whole(&self, data: &str, args: &[&str], line: &str) {
+        println!("{}: serve --data {data} {args:?}", self.path.display());
+        let broker = Broker::spawn(self.serve(data, args));
+        broker.wait_for_line(line);
+        assert_eq!(difference(broker, &self.path), None);
+    }
+
+    fn is_refused(&self, data: &str, args: &[&str], reason: &str) {
+        let mut child = self.serve(data, args).stdout(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
+        let verdict = lines.find(|line| line.starts_with("READY ") || line.starts_with("REFUSE_START "));
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert!(verdict.as_ref().is_some_and(|line| line.contains(reason)), "{}: {verdict:?}", self.path.display());
+    }
+}
+
+/// Sends a broker the requests that were saved with its files, and stops it. Returns the first request with another reply.
+fn difference(broker: Broker, kept: &Path) -> Option<String> {
     let transcript = fs::read_to_string(kept.with_extension("answers")).unwrap();
-    let broker = Broker::start(data, &["--ballast-bytes", "0"]);
     let mut connection = Connection::open(broker.address());
     let difference = exchanges(&transcript).into_iter().find_map(|(question, expected)| {
         let came = replies(&mut connection, &question);

@@ -1,14 +1,14 @@
 //! Saves data directories of a released version. `tests/tests/kept_directories.rs` opens them with every later version.
 //!
-//! `cargo run --bin keep-directories -- <the released program>`
+//! `cargo run --bin keep-directories -- <the released program, with the feature store> [<a name other than its version>]`
 //!
-//! It writes two data directories to `tests/data/directories/`: one of a broker that was stopped, and one of a broker
-//! that was killed. They contain everything that the format has. Next to each one it writes requests, and the replies
+//! It writes to `tests/data/` what a broker leaves when it is stopped or killed: alone, with copies, with an object store, and
+//! its backups. They contain everything that the format has. Next to each one it writes requests, and the replies
 //! of the released program after a restart.
 
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, serve};
-use plimsoll_tests::kept::{pack, replies, unpack};
-use plimsoll_tests::{files, workspace};
+use plimsoll_tests::files;
+use plimsoll_tests::kept::{BACKUPS, DISKS, Setup, pack, replies, store_in, unpack};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -33,14 +33,28 @@ const LASTING: [&str; 13] = [
 ];
 /// Requests whose replies change with the end of the broker: leases end, and written messages become durable.
 const CHANGED: [&str; 4] = ["QUEUES @jobs", "PENDING @jobs laundry", "READ @telemetry 0 100 META", "TOPICS"];
+/// The same for copies and backups, which may or may not have the messages that were never forced.
+const CHANGED_IN_COPIES: [&str; 3] = ["QUEUES @jobs", "PENDING @jobs laundry", "READ @telemetry 0 1 META"];
 
 fn main() {
     let binary = PathBuf::from(std::env::args().nth(1).expect("the path of the released program"));
     let version = Command::new(&binary).arg("--version").output().expect("it runs").stdout;
     let version = String::from_utf8(version).expect("text").trim().replace("plimsoll ", "");
-    for (end, is_killed) in [("stopped", false), ("killed", true)] {
-        let (directory, answers) = make(&binary, is_killed);
-        let path = workspace().join(format!("tests/data/directories/{version}-{end}.files"));
+    let version = std::env::args().nth(2).unwrap_or(version);
+    for (setup, end) in [
+        (Setup::Single, "stopped"),
+        (Setup::Single, "killed"),
+        (Setup::Copies, "stopped"),
+        (Setup::Copies, "killed"),
+        (Setup::LeftBehind, "killed"),
+        (Setup::Store, "stopped"),
+        (Setup::Store, "killed"),
+        (Setup::TakenOver, "killed"),
+        (Setup::Backup, "running"),
+    ] {
+        let (directory, answers) = make(&binary, setup, end == "killed");
+        let path = setup.folder().join(format!("{version}-{end}.files"));
+        println!("{}: {} bytes", path.display(), directory.len());
         fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
         fs::write(&path, directory).expect("the directory is kept");
         fs::write(path.with_extension("answers"), answers).expect("the answers are kept");
@@ -48,24 +62,56 @@ fn main() {
 }
 
 /// Creates a data directory. Returns it as text, and the requests with their replies.
-fn make(binary: &Path, is_killed: bool) -> (String, String) {
+fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     let scratch = tempfile::tempdir().expect("a temporary directory");
-    let data = scratch.path().join("data");
+    let (root, away) = (scratch.path().join("kept"), scratch.path().join("away"));
+    let store = store_in(&root);
+    let (disks, copies) = match setup {
+        Setup::Single => (0, vec![]),
+        Setup::Backup => (1, vec![]),
+        Setup::Copies | Setup::LeftBehind => (3, vec!["--copy", DISKS[1], "--copy", DISKS[2]]),
+        Setup::Store => (1, vec!["--copy", &store]),
+        Setup::TakenOver => (2, vec!["--copy", &store]),
+    };
+    let disk = |n: usize| root.join(DISKS[n]).parent().expect("a disk").to_owned();
+    fs::create_dir(&root).expect("a folder");
+    (0..disks).for_each(|n| fs::create_dir(disk(n)).expect("a folder"));
+    let primary = if setup == Setup::Single { "." } else { DISKS[0] };
+    let data = root.join(primary);
     // The broker forces only what a request asks for.
-    let start = |data: &Path, args: &[&str]| {
+    let start = |data: &Path, copies: &[&str], args: &[&str]| {
         let always = ["--ballast-bytes", "0", "--idle-anchor", "1h", "--max-delay", "36525d"];
-        let broker = Broker::spawn(serve(binary, data, &[&always, args].concat()));
+        let mut command = serve(binary, data, &[&always, copies, args].concat());
+        command.current_dir(&root);
+        let broker = Broker::spawn(command);
+        match copies.len() / 2 {
+            0 => {}
+            1 => drop(broker.wait_for_line("COPIES needed=1 complete=2")),
+            _ => drop(broker.wait_for_line(&format!("COPIES needed=2 complete={}", if away.exists() { 2 } else { 3 }))),
+        }
         let connection = Connection::open(broker.address());
         (broker, connection)
     };
+    let back_up = |broker: &Broker| {
+        if setup == Setup::Backup {
+            let args = ["backup", "--address", broker.address(), BACKUPS];
+            assert!(Command::new(binary).args(args).current_dir(&root).status().expect("it runs").success());
+        }
+    };
 
     // A segment that is large enough for an index, and padding.
-    let (broker, mut client) = start(&data, &["--segment-bytes", "128KiB", "--pad-forces", "512"]);
+    let first = if setup == Setup::TakenOver { root.join(DISKS[1]) } else { data.clone() };
+    let (broker, mut client) = start(&first, &copies, &["--segment-bytes", "128KiB", "--pad-forces", "512"]);
     say(&mut client, &format!("PUBN DURABLE 65500 key=large\n{}", ".".repeat(65500)));
     say(&mut client, "PUB DURABLE small");
+    back_up(&broker);
     assert!(broker.stop().success());
 
-    let (broker, mut client) = start(&data, &["--segment-bytes", "1KiB", "--journal-bytes", "512"]);
+    if setup == Setup::LeftBehind {
+        fs::rename(disk(2), &away).expect("a folder");
+    }
+    let copies = if setup == Setup::TakenOver { vec!["--from", &store] } else { copies };
+    let (broker, mut client) = start(&data, &copies, &["--segment-bytes", "1KiB", "--journal-bytes", "512"]);
     say(&mut client, "PUBN DURABLE 27 h.bytes=%00%FF h.empty=\ntwo lines, and a zero\nbyte\0");
     write_orders(&mut client);
     write_jobs(&mut client);
@@ -76,8 +122,13 @@ fn make(binary: &Path, is_killed: bool) -> (String, String) {
          dedup-ms=3000000000000 pack-below-percent=25 max-deliveries=9",
     );
     let before = answers(&mut client, &LASTING);
+    if setup != Setup::Single {
+        let level = if copies.is_empty() { "DURABLE" } else { "REPLICATED" };
+        assert_eq!(client.ask(&format!("PUB @telemetry {level} in every copy")), format!("OK 0 {level}"));
+    }
     say(&mut client, "PUB @telemetry WRITTEN never forced");
     say(&mut client, "PUB @telemetry WRITTEN never forced, and torn by a power loss");
+    back_up(&broker);
     if is_killed {
         broker.kill();
         drop(broker);
@@ -86,16 +137,23 @@ fn make(binary: &Path, is_killed: bool) -> (String, String) {
         assert!(broker.stop().success());
     }
 
-    let directory = pack(&data);
+    match setup {
+        Setup::LeftBehind => fs::rename(&away, disk(2)).expect("a folder"),
+        Setup::Backup => fs::remove_dir_all(disk(0)).expect("a folder"),
+        _ => {}
+    }
+    let directory = pack(&root);
     for part in [".index\n", "/producers\n", "/billing.offset\n", "/queue.toml\n"] {
-        assert!(directory.contains(part), "there is no {part}");
+        // A backup leaves out the index files.
+        assert!(directory.contains(part) || (setup == Setup::Backup && part == ".index\n"), "there is no {part}");
     }
     let opened = scratch.path().join("opened");
     unpack(&directory, &opened);
-    let (_broker, mut client) = start(&opened, &[]);
+    let opened = if setup == Setup::Backup { opened.join(BACKUPS).join("000002") } else { opened.join(primary) };
+    let (_broker, mut client) = start(&opened, &[], &[]);
     let after = answers(&mut client, &LASTING);
     assert_eq!(before, after, "the released program does not keep what it was given");
-    (directory, after + &answers(&mut client, &CHANGED))
+    (directory, after + &answers(&mut client, if setup == Setup::Single { &CHANGED } else { &CHANGED_IN_COPIES }))
 }
 
 /// Messages with ids, keys and headers, a batch, two groups, and a start in the middle of a segment.
