@@ -8,8 +8,9 @@ use crate::group::cursor::Group;
 use crate::io::Progress;
 use crate::log::anchor::{self, SlotRole};
 use crate::log::{CleanMark, Roll, Trouble, clean};
-use crate::protocol::Reply;
+use crate::protocol::{Hello, Reply};
 use crate::recovery::start::{self, Role, Started, StartedLog};
+use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -31,13 +32,15 @@ pub(super) struct Start {
     is_slow: bool,
 }
 
-/// The state of a clean stop.
+/// The state of a clean stop or a halt.
 #[derive(Default)]
 pub(super) struct Stop {
     /// A stop was requested, perhaps before the start had ended.
     wanted: bool,
     /// The number of logs that were anchored since the timer was set.
     progress: usize,
+    /// The broker has halted because another one has taken over.
+    is_fenced: bool,
 }
 
 impl Broker {
@@ -242,16 +245,33 @@ impl Broker {
             // The start has reported the damage of each topic.
             HaltKind::Corrupt => {}
         }
+        self.stop.is_fenced = halt.kind == HaltKind::Superseded;
         self.halt = Some(halt);
         self.tasks.clear();
         self.timers.clear();
         self.logs.to_pump.clear();
-        self.clients.answer_all(&Reply::Error(halted()));
+        self.clients.answer_all(&Reply::Error(self.refusal()));
     }
 
     /// Whether the broker takes requests.
     pub(super) fn is_serving(&self) -> bool {
         self.phase == Phase::Serving
+    }
+
+    /// The reply to `HELLO`. Clients with several addresses choose their broker by it.
+    pub(super) fn hello(&self) -> Reply {
+        let hello = Box::new(Hello {
+            version: env!("CARGO_PKG_VERSION"),
+            payload_bytes_max: self.config.payload_bytes_max,
+            publish_batch_bytes_max: self.config.publish_batch_bytes_max,
+            queue_messages: self.config.queue_messages,
+            unanswered_max: self.config.unanswered_max,
+            fetch_wait_ms_max: self.config.fetch_wait_ms_max,
+            fetch_bytes_max: self.config.fetch_bytes_max,
+        });
+        let copies = self.copies.as_ref().map(|copies| copies.borrow());
+        let is_detached = copies.is_some_and(|copies| copies.has_store() && copies.store().is_none());
+        if is_detached { Reply::DetachedHello(hello) } else { Reply::Hello(hello) }
     }
 
     /// Whether clients can sign in. They can do so while the broker starts.
@@ -267,6 +287,7 @@ impl Broker {
     /// The error for a request that arrives while the broker starts or stops, or after it has halted.
     pub(super) fn refusal(&self) -> RequestError {
         match self.phase {
+            Phase::Halted if self.stop.is_fenced => fenced(),
             Phase::Halted => halted(),
             Phase::Starting => starting(self.io.progress()),
             _ => stopping(),
@@ -289,6 +310,14 @@ fn stopping() -> RequestError {
     RequestError::new(
         Code::Stopping,
         "the broker is stopping; nothing of this request was done; try again after its restart",
+    )
+}
+
+/// P19. The code is that of any halt: a client that knows no better must not take the request for refused.
+fn fenced() -> RequestError {
+    RequestError::new(
+        Code::Halted,
+        "fenced: another broker has taken over, so connect to that one; what was not answered REPLICATED may or may not be there",
     )
 }
 

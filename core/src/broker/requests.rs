@@ -7,7 +7,7 @@ use crate::access::{Right, Rights};
 use crate::error::RequestError;
 use crate::format::layout;
 use crate::group::share::after_ms;
-use crate::protocol::{Hello, Reply, Request, Ticket, TopicRef};
+use crate::protocol::{Reply, Request, Ticket, TopicRef};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
@@ -138,15 +138,7 @@ impl Broker {
             }
             Request::Force { level } => self.force(ticket, *level),
             Request::Ping => Ok(Outcome::Answered(Reply::Pong)),
-            Request::Hello => Ok(Outcome::Answered(Reply::Hello(Box::new(Hello {
-                version: env!("CARGO_PKG_VERSION"),
-                payload_bytes_max: self.config.payload_bytes_max,
-                publish_batch_bytes_max: self.config.publish_batch_bytes_max,
-                queue_messages: self.config.queue_messages,
-                unanswered_max: self.config.unanswered_max,
-                fetch_wait_ms_max: self.config.fetch_wait_ms_max,
-                fetch_bytes_max: self.config.fetch_bytes_max,
-            })))),
+            Request::Hello => Ok(Outcome::Answered(self.hello())),
             Request::Quit => {
                 if let Some(client) = self.clients.get_mut(ticket.connection) {
                     client.closing = true;

@@ -327,6 +327,8 @@ pub enum Reply {
     Pong,
     /// `HELLO …`.
     Hello(Box<Hello>),
+    /// The same from a broker whose object store is not up to date. Another broker may have taken over without its knowing.
+    DetachedHello(Box<Hello>),
     /// `BYE`.
     Bye,
 }

@@ -208,7 +208,7 @@ pub(in crate::protocol) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Reset => out.extend_from_slice(b"RESET"),
         Reply::Consuming { name } => text(out, "CONSUMING ", name),
         Reply::Pong => text(out, "PONG", ""),
-        Reply::Hello(hello) => {
+        Reply::Hello(hello) | Reply::DetachedHello(hello) => {
             text(out, "HELLO version=", hello.version);
             number(out, " maxPayload=", hello.payload_bytes_max);
             number(out, " maxPublishBatch=", hello.publish_batch_bytes_max);
@@ -216,6 +216,9 @@ pub(in crate::protocol) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             number(out, " maxUnanswered=", hello.unanswered_max);
             number(out, " maxFetchWaitMs=", hello.fetch_wait_ms_max);
             number(out, " maxFetchBytes=", hello.fetch_bytes_max);
+            if matches!(reply, Reply::DetachedHello(_)) {
+                text(out, " store=", "detached");
+            }
         }
         Reply::Bye => text(out, "BYE", ""),
     }

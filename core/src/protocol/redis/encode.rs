@@ -123,6 +123,7 @@ impl Dialect {
             | Reply::Description { .. }
             | Reply::Scrub(_)
             | Reply::Hello(_)
+            | Reply::DetachedHello(_)
             | Reply::Frames { .. }
             | Reply::Topics(_)
             | Reply::Metrics(_) => {
