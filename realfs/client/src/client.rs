@@ -59,7 +59,8 @@ pub(crate) use requests;
 macro_rules! client {
     ($client:ident, $($async:ident)?, $($await:ident)?, $now:path) => {
         impl $client {
-            /// Connects to `host:port`, or to the Unix socket `unix:/path`.
+            /// Connects to `host:port`, or to the Unix socket `unix:/path`. Of several addresses with commas between them, it takes the
+            /// broker that serves, now and after each lost connection.
             ///
             /// # Errors
             /// [`Error::Connect`], and [`Error::Broker`] if the broker refuses the user.
@@ -80,6 +81,18 @@ macro_rules! client {
             /// The broker's address, as it was given when the client connected.
             pub fn address(&self) -> &str {
                 &self.0.address
+            }
+
+            /// The one of several addresses to which the client is connected, or was last.
+            pub fn current_address(&self) -> &str {
+                self.0.current_address()
+            }
+
+            /// Makes a client with one address act as with several: for a name or a proxy that leads to another broker after a takeover.
+            #[must_use]
+            pub fn with_failover(mut self) -> $client {
+                self.0.fails_over = self.0.reconnects;
+                self
             }
 
             /// Why the last lost connection was lost.

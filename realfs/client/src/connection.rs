@@ -1,6 +1,7 @@
 //! One connection with its buffers.
 
 use crate::error::Error;
+use crate::socket::LINE_BYTES_MAX;
 use crate::transport::{Moved, Transport};
 use crate::wire::Inbox;
 use std::io::{self, ErrorKind};
@@ -8,8 +9,6 @@ use std::time::Duration;
 
 /// When the outbox has this many bytes, it should be sent.
 pub(crate) const OUTBOX_BYTES: usize = 64 << 10;
-/// Every reply of one line is far shorter than this.
-const LINE_BYTES_MAX: usize = 64 << 10;
 
 /// A socket with its buffers.
 #[derive(Debug)]
@@ -26,6 +25,8 @@ pub(crate) struct Connection<T> {
     /// Why sending failed. Replies that the broker had sent before are still received: they tell which requests were carried
     /// out, and perhaps why the broker closed the connection.
     send_failure: Option<io::Error>,
+    /// Why the client leaves this broker. Nothing more is sent, and the next request ends with this error.
+    pub(crate) abandoned: Option<Error>,
 }
 
 impl<T: Transport> Connection<T> {
@@ -39,6 +40,7 @@ impl<T: Transport> Connection<T> {
             inbox: Inbox::default(),
             lent: 0,
             send_failure: None,
+            abandoned: None,
         }
     }
 
@@ -51,7 +53,10 @@ impl<T: Transport> Connection<T> {
 
     /// Sends the outbox. If that fails, the next [`Connection::fill`] returns the error.
     pub(crate) async fn flush(&mut self, timeout: Duration) {
-        while (self.sent < self.outbox.len() || self.transport.has_unsent()) && self.send_failure.is_none() {
+        while (self.sent < self.outbox.len() || self.transport.has_unsent())
+            && self.send_failure.is_none()
+            && self.abandoned.is_none()
+        {
             let failure = |kind, words: &str| Some(io::Error::new(kind, words));
             match self.transport.exchange(&self.outbox[self.sent..], self.inbox.room(), timeout).await {
                 Ok(Moved::Sent(n)) => self.sent += n,
@@ -92,6 +97,9 @@ impl<T: Transport> Connection<T> {
     /// # Errors
     /// [`Error::Timeout`], [`Error::Disconnected`].
     pub(crate) async fn fill(&mut self, timeout: Duration) -> Result<(), Error> {
+        if let Some(reason) = &self.abandoned {
+            return Err(reason.clone());
+        }
         loop {
             match self.transport.receive(self.inbox.room(), timeout).await {
                 Ok(0) => {
@@ -112,7 +120,7 @@ impl<T: Transport> Connection<T> {
         }
     }
 
-    fn disconnected(&self, reason: &io::Error) -> Error {
+    pub(crate) fn disconnected(&self, reason: &dyn std::fmt::Display) -> Error {
         Error::Disconnected { address: self.address.clone(), detail: reason.to_string() }
     }
 }

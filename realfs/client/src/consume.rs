@@ -44,18 +44,16 @@ requests! {
     }
 
     /// Messages from `offset` on, at most `max`, without a group. With `meta` each message has its time, key, headers and id.
+    ///
+    /// With several addresses each message has them anyway, and after a failover the result can be
+    /// [`Error::Diverged`](crate::Error::Diverged).
     fn read(topic: Option<&str>, offset: u64, max: u64, meta: bool) -> Batch<'_> {
-        messages("READ", topic, &[Word::Number(offset), Word::Number(max), Word::Meta(meta)], 0)
+        read(topic, offset, max, None, meta)
     }
 
     /// As `read`. If there is no message yet, the broker waits up to `wait_ms` for the first one.
     fn read_wait(topic: Option<&str>, offset: u64, max: u64, wait_ms: u64, meta: bool) -> Batch<'_> {
-        messages(
-            "READ",
-            topic,
-            &[Word::Number(offset), Word::Number(max), Word::Number(wait_ms), Word::Meta(meta)],
-            wait_ms,
-        )
+        read(topic, offset, max, Some(wait_ms), meta)
     }
 
     /// The offset of the first message that was accepted at this time or later, milliseconds since 1970. If there is none: the

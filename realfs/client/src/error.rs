@@ -37,6 +37,17 @@ pub enum Error {
     /// The request can't be sent as it is. Nothing was sent.
     #[error("{0}")]
     Request(String),
+    /// After a failover: this broker lacks messages that the client has read by offset, and gives their offsets to other messages. To go
+    /// on behind them would skip those. Read from `resume` instead.
+    #[error(
+        "{address} lacks messages that were read before, and uses their offsets again; read again from offset {resume}"
+    )]
+    Diverged {
+        /// The broker's address.
+        address: String,
+        /// The first offset at which the broker can have a message that the client has not read.
+        resume: u64,
+    },
 }
 
 impl Error {
@@ -62,6 +73,11 @@ pub struct BrokerError {
 }
 
 impl BrokerError {
+    /// Whether the broker has halted because another one has taken over (P19).
+    pub fn is_fenced(&self) -> bool {
+        self.known() == Some(Code::Halted) && self.sentence.starts_with("fenced:")
+    }
+
     /// The code, if this client knows it.
     pub fn known(&self) -> Option<Code> {
         Code::ALL.iter().copied().find(|code| code.as_str() == self.code)
@@ -105,7 +121,8 @@ codes! {
     QueueFull = "QUEUE_FULL",
     /// The broker's disk is full. Nothing was stored.
     DiskFull = "DISK_FULL",
-    /// The broker's disk failed. The broker acknowledges nothing any more and is about to end.
+    /// The broker's disk failed, or it is fenced ([`BrokerError::is_fenced`]). It acknowledges nothing any more and is about to end. The
+    /// request may have been carried out or not.
     Halted = "HALTED",
     /// The topic, or all topics together, have reached their capacity. Nothing was stored.
     OverCapacity = "OVER_CAPACITY",

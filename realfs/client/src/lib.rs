@@ -95,6 +95,12 @@
 //! | to `reserve` or `confirm` | the leases of the connection have ended | reserve again; messages that were not confirmed come again |
 //! | the same, with [`Options::consumer`] | the leases go on until they run out | confirm again; what is refused was confirmed before, or comes again |
 //!
+//! # Several addresses
+//!
+//! Name a broker and its standbys, as in `"one:7717,two:7717"`, and the client connects to the one that serves. A broker that hangs for
+//! [`Options::reply_timeout`], halts, is fenced or stops counts as a lost connection, and the next request looks for another. Set
+//! [`Options::reconnect_for`] to more than a takeover takes. A program that reads by offset must handle [`Error::Diverged`].
+//!
 //! # When the broker is newer than the client
 //!
 //! - It may refuse a request with a code that this client doesn't know. [`BrokerError::known`] is then `None`, and
@@ -117,6 +123,8 @@ mod client;
 mod connection;
 mod consume;
 mod error;
+mod failover;
+mod history;
 mod level;
 mod login;
 mod options;
@@ -126,6 +134,7 @@ mod publisher;
 mod queue;
 #[cfg(feature = "raw-frames")]
 mod raw;
+mod resume;
 mod session;
 mod socket;
 #[cfg(test)]
@@ -140,6 +149,7 @@ pub use admin::{GroupStatus, Hello, Measured, ScrubStatus, TopicStatus, TopicSum
 pub use client::AsyncClient;
 pub use client::Client;
 pub use error::{BrokerError, Code, Error};
+pub use failover::addresses;
 pub use level::Level;
 pub use login::Login;
 pub use options::Options;

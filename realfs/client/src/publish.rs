@@ -13,7 +13,7 @@ pub enum Outcome {
         /// How safe it is: at least the level that was asked for.
         level: Level,
     },
-    /// The broker refused it. Nothing was stored.
+    /// The broker refused it. Nothing was stored, except perhaps with [`Code::Halted`](crate::Code::Halted).
     Refused(BrokerError),
     /// The connection was lost before the reply came ([`Client::loss`](crate::Client::loss) says why). The message was stored once and
     /// completely, or not at all.

@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 ///   again after a pause. By then later messages may have been stored, so the order can change. With a window of 1 it never changes.
 /// - If the reply to a message is lost, the publisher counts the message as unknown. With `retry` it sends the message again
 ///   instead. The message may then be stored twice, unless it has an id ([`Publisher::with_ids`]).
+/// - A broker that halts may have stored the message, so that counts as a lost reply.
 pub struct Publisher {
     client: Client,
     topic: Option<String>,
@@ -32,6 +33,11 @@ pub struct Publisher {
     label: u64,
     /// Since when the broker has refused every message because the queue is full.
     full_since: Option<Instant>,
+    /// Messages that were answered below [`Level::Replicated`].
+    unreplicated: u64,
+    receipts: Option<Vec<(u64, u64)>>,
+    /// The client's count of failovers when the last message was stored.
+    failovers: u64,
 }
 
 /// A request in flight.
@@ -73,6 +79,8 @@ pub struct Summary {
     pub refused: u64,
     /// The label of the first of them ([`Publisher::label`]). Of a batch: that of its last message.
     pub refused_label: Option<u64>,
+    /// Messages that a broker answered below [`Level::Replicated`] before the client left it for another, which may lack them.
+    pub before_failover: u64,
 }
 
 /// If the queue stays full for this long, the publisher gives up.
@@ -84,7 +92,8 @@ impl Publisher {
     /// A publisher without batches and ids. `window` is at least 1.
     pub fn new(client: Client, topic: Option<&str>, level: Level, window: usize, retry: bool) -> Publisher {
         Publisher {
-            client,
+            failovers: client.0.failovers,
+            client: if retry { client.with_failover() } else { client },
             topic: topic.map(str::to_owned),
             level,
             window: window.max(1),
@@ -96,6 +105,8 @@ impl Publisher {
             summary: Summary::default(),
             label: 0,
             full_since: None,
+            unreplicated: 0,
+            receipts: None,
         }
     }
 
@@ -115,6 +126,26 @@ impl Publisher {
     pub fn with_ids(mut self, producer: u64, first: u32) -> Publisher {
         self.producer = Some((producer, Some(first)));
         self
+    }
+
+    /// Collects the offset of each stored message (or batch), for [`Publisher::take_receipts`].
+    pub fn with_receipts(mut self) -> Publisher {
+        self.receipts = Some(Vec::new());
+        self
+    }
+
+    /// The label and the offset of each message that was stored since the last call. Needs [`Publisher::with_receipts`].
+    pub fn take_receipts(&mut self) -> Vec<(u64, u64)> {
+        self.receipts.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Waits until no request is in flight, and lends the client for other requests to the same broker.
+    ///
+    /// # Errors
+    /// As [`Publisher::push`].
+    pub fn settled_client(&mut self) -> Result<&mut Client, Error> {
+        self.settle()?;
+        Ok(&mut self.client)
     }
 
     /// Labels the messages that are pushed next, for example with the number of their line. [`Summary::refused_label`] then tells which
@@ -171,7 +202,8 @@ impl Publisher {
 
     /// Waits until the window has room for a request, and returns a buffer for it.
     fn next_request(&mut self) -> Result<Vec<u8>, Error> {
-        while self.pending.len() >= self.window {
+        let window = if self.client.0.is_check_due() { 1 } else { self.window };
+        while self.pending.len() >= window {
             self.settle_one()?;
         }
         let mut bytes = self.spare.pop().unwrap_or_default();
@@ -204,6 +236,12 @@ impl Publisher {
 
     /// Waits for the requests in flight. Returns what happened to all messages, and the first error.
     pub fn finish(mut self) -> (Summary, Option<Error>) {
+        let error = self.drain();
+        (self.summary, error)
+    }
+
+    /// As [`Publisher::finish`], for a caller that wants the last receipts. Returns the first error.
+    pub fn drain(&mut self) -> Option<Error> {
         let mut first = None;
         while !self.pending.is_empty() {
             // After an error nothing more is sent. The other replies are only counted.
@@ -212,7 +250,7 @@ impl Publisher {
                 first.get_or_insert(error);
             }
         }
-        (self.summary, first)
+        first
     }
 
     fn send(&mut self, request: Request) -> Result<(), Error> {
@@ -263,11 +301,22 @@ impl Publisher {
         match outcome {
             Outcome::Stored { offset, level } => {
                 self.full_since = None;
+                if std::mem::replace(&mut self.failovers, self.client.0.failovers) != self.failovers {
+                    summary.before_failover = self.unreplicated;
+                }
+                self.unreplicated += if level < Level::Replicated { count } else { 0 };
+                if let Some(receipts) = &mut self.receipts {
+                    receipts.push((label, offset));
+                }
                 summary.stored += count;
                 summary.first_offset.get_or_insert(offset);
                 summary.last_offset = Some(offset + count - 1);
                 summary.level = Some(summary.level.map_or(level, |least| least.min(level)));
                 Ok(())
+            }
+            Outcome::Refused(error) if error.known() == Some(Code::Halted) => {
+                summary.unknown += count;
+                Err(Error::Broker(error))
             }
             Outcome::Refused(error) => {
                 summary.refused += count;

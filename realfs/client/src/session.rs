@@ -2,6 +2,8 @@
 
 use crate::connection::{Connection, OUTBOX_BYTES};
 use crate::error::{Code, Error};
+use crate::failover;
+use crate::history::History;
 use crate::level::Level;
 use crate::options::Options;
 use crate::publish::Outcome;
@@ -11,7 +13,7 @@ use crate::wire::{
     Batch, BatchParser, Progress, Publication, Word, encode_publish, encode_publish_batch, encode_request,
     expect_reply, parse_number, publish_reply, unexpected,
 };
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
 
@@ -20,13 +22,25 @@ const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// The pause before a request is sent again to a broker that is starting.
 const STARTING_PAUSE: Duration = Duration::from_millis(200);
+const DEFAULT_TOPIC: &str = "default";
 
 /// A connection to a broker, which is made again when it is lost.
 #[derive(Debug)]
 pub(crate) struct Session<T> {
     pub(crate) address: String,
     /// Whether it can connect again after the connection was lost.
-    reconnects: bool,
+    pub(crate) reconnects: bool,
+    /// The addresses in `address`, beginning with that of the last connection.
+    addresses: Vec<String>,
+    /// Whether the next connection can lead to another broker.
+    pub(crate) fails_over: bool,
+    /// How many connections were made.
+    pub(crate) connections: u64,
+    /// How many of them went to another address than the one before.
+    pub(crate) failovers: u64,
+    /// When the broker last said whether it is healthy.
+    checked: Instant,
+    histories: BTreeMap<String, History>,
     options: Options,
     /// `None` after it was lost. The next request connects again.
     connection: Option<Connection<T>>,
@@ -42,9 +56,16 @@ pub(crate) struct Session<T> {
 
 impl<T: Transport> Session<T> {
     fn new(address: &str, reconnects: bool, options: Options) -> Session<T> {
+        let addresses = if reconnects { failover::addresses(address) } else { vec![address.to_owned()] };
         Session {
             address: address.to_owned(),
             reconnects,
+            fails_over: addresses.len() > 1,
+            addresses,
+            connections: 0,
+            failovers: 0,
+            checked: Instant::now(),
+            histories: BTreeMap::new(),
             options,
             connection: None,
             is_asking: false,
@@ -72,11 +93,15 @@ impl<T: Transport> Session<T> {
     fn connection_over(&self, socket: Socket) -> Result<Connection<T>, Error> {
         let transport = T::over(socket)
             .map_err(|error| Error::Connect { address: self.address.clone(), detail: error.to_string() })?;
-        Ok(Connection::new(&self.address, transport))
+        Ok(Connection::new(self.current_address(), transport))
+    }
+
+    pub(crate) fn current_address(&self) -> &str {
+        &self.addresses[0]
     }
 
     /// The connection, ready for a request. Connects if there is none.
-    async fn connected(&mut self) -> Result<&mut Connection<T>, Error> {
+    pub(crate) async fn connected(&mut self) -> Result<&mut Connection<T>, Error> {
         if std::mem::take(&mut self.is_asking) {
             // The reply to the request before this one may still come.
             self.connection = None;
@@ -91,16 +116,67 @@ impl<T: Transport> Session<T> {
         let connection = self.connection.as_mut().expect("there is one now");
         let lent = std::mem::take(&mut connection.lent);
         connection.inbox.consume(lent);
-        Ok(connection)
+        if self.in_flight() == 0 && self.is_check_due() {
+            self.check().await;
+        }
+        Ok(self.connection.as_mut().expect("there is one now"))
     }
 
-    async fn connect_patiently(&self) -> Result<Connection<T>, Error> {
+    /// The check happens before the next request that finds nothing in flight.
+    pub(crate) fn is_check_due(&self) -> bool {
+        self.addresses.len() > 1 && self.checked.elapsed() >= failover::CHECK_INTERVAL
+    }
+
+    /// Leaves a broker that has lost its store, if another one serves. It can't learn that it is fenced, and would answer for ever.
+    ///
+    /// The next request then fails as after any lost connection: its caller must know that leases and unforced publishes stay behind.
+    async fn check(&mut self) {
+        let connection = self.connection.as_mut().expect("the caller has connected");
+        self.is_asking = true;
+        connection.outbox.extend_from_slice(failover::PROBE);
+        connection.flush(self.options.reply_timeout).await;
+        let health = connection.receive_line(self.options.reply_timeout).await.and_then(|end| {
+            let health = failover::is_healthy(&connection.inbox.unused()[..end]);
+            connection.inbox.consume(end + 1);
+            health
+        });
+        connection.abandoned = match health {
+            Ok(true) => None,
+            Ok(false) => {
+                let (others, options) = (self.addresses[1..].to_vec(), self.options.clone());
+                let other = T::run(move || failover::first_healthy(others, &options)).await;
+                other.map(|other| connection.disconnected(&format!("{other} has taken over")))
+            }
+            Err(error) if error.is_indeterminate() => Some(error),
+            Err(error) => Some(connection.disconnected(&error)),
+        };
+        (self.is_asking, self.checked) = (false, Instant::now());
+    }
+
+    /// One attempt to connect. The broker of the lost connection is tried last.
+    async fn open(&mut self) -> Result<Socket, Error> {
+        let (mut addresses, options, fails_over) = (self.addresses.clone(), self.options.clone(), self.fails_over);
+        let first = usize::from(self.connections > 0);
+        addresses.rotate_left(first);
+        let (index, socket) = T::run(move || match fails_over {
+            true => failover::find(&addresses, &options),
+            false => Socket::open_one(&addresses[0], &options).map(|socket| (0, socket)),
+        })
+        .await?;
+        let index = (first + index) % self.addresses.len();
+        self.addresses.rotate_left(index);
+        self.failovers += u64::from(self.connections > 0 && index > 0);
+        self.connections += 1;
+        self.checked = Instant::now();
+        Ok(socket)
+    }
+
+    async fn connect_patiently(&mut self) -> Result<Connection<T>, Error> {
         let deadline = Instant::now() + self.options.reconnect_for;
         let mut pause = FIRST_PAUSE;
         let mut on_wait = self.options.on_wait;
         loop {
-            let (address, options) = (self.address.clone(), self.options.clone());
-            match T::run(move || Socket::open(&address, &options)).await {
+            match self.open().await {
                 // Another attempt would not make the password right.
                 Err(error) if !error.is(Code::Denied) && Instant::now() + pause <= deadline => {
                     if let Some(tell) = on_wait.take() {
@@ -234,6 +310,18 @@ impl<T: Transport> Session<T> {
         Ok(self.parser.batch(&connection.inbox.unused()[..connection.lent]))
     }
 
+    pub(crate) fn history(&mut self, topic: Option<&str>) -> &mut History {
+        self.histories.entry(topic.unwrap_or(DEFAULT_TOPIC).to_owned()).or_default()
+    }
+
+    /// Adds the messages that were just received to the topic's history, and returns them.
+    pub(crate) fn remember_reply(&mut self, topic: Option<&str>) -> Batch<'_> {
+        let connection = self.connection.as_ref().expect("the reply has just been received");
+        let batch = self.parser.batch(&connection.inbox.unused()[..connection.lent]);
+        self.histories.entry(topic.unwrap_or(DEFAULT_TOPIC).to_owned()).or_default().remember(batch);
+        batch
+    }
+
     async fn receive_messages(&mut self, wait: Duration) -> Result<(), Error> {
         let timeout = self.options.reply_timeout + wait;
         let connection = self.connection.as_mut().expect("the request was sent on this connection");
@@ -303,6 +391,11 @@ impl<T: Transport> Session<T> {
 
     /// After an error that leaves open where the next reply begins, the connection can't be used any more.
     fn note_loss<R>(&mut self, result: Result<R, Error>) -> Result<R, Error> {
+        let result =
+            result.map_err(|error| match self.fails_over && (error.is(Code::Halted) || error.is(Code::Stopping)) {
+                true => Error::Disconnected { address: self.current_address().to_owned(), detail: error.to_string() },
+                false => error,
+            });
         if let Err(error) = &result
             && error.is_indeterminate()
         {

@@ -15,6 +15,8 @@ use std::time::Duration;
 
 /// Begins the address of a Unix socket. Its path follows.
 const UNIX: &str = "unix:";
+/// Every reply of one line is far shorter than this.
+pub(crate) const LINE_BYTES_MAX: usize = 64 << 10;
 
 /// Connects to the first address of the name that answers.
 fn connect(address: &str, timeout: Duration) -> io::Result<OwnedFd> {
@@ -83,11 +85,8 @@ impl AsFd for Socket {
 }
 
 impl Socket {
-    /// Connects to `host:port`, or to the Unix socket `unix:/path`. Encrypts the connection and signs in, if the options say so.
-    ///
-    /// # Errors
-    /// [`Error::Connect`], [`Error::Request`], and [`Error::Broker`] if the broker refuses the user.
-    pub fn open(address: &str, options: &Options) -> Result<Socket, Error> {
+    /// Connects to one address. Encrypts the connection and signs in, if the options say so.
+    pub(crate) fn open_one(address: &str, options: &Options) -> Result<Socket, Error> {
         let failed = |error: io::Error| Error::Connect { address: address.to_owned(), detail: error.to_string() };
         let socket = Raw(connect(address, options.connect_timeout).map_err(failed)?);
         #[cfg(feature = "tls")]
@@ -125,7 +124,7 @@ impl Socket {
     }
 
     /// Sends a request and receives its reply of one line. Nothing else may be on its way.
-    fn exchange(&mut self, request: &[u8], timeout: Duration) -> io::Result<Vec<u8>> {
+    pub(crate) fn exchange(&mut self, request: &[u8], timeout: Duration) -> io::Result<Vec<u8>> {
         let mut sent = 0;
         while sent < request.len() || self.has_unsent() {
             match self.send(&request[sent..]) {
@@ -138,9 +137,15 @@ impl Socket {
         }
         let (mut line, mut room) = (Vec::new(), [0; 512]);
         while line.last() != Some(&b'\n') {
-            match self.receive_within(&mut room, timeout)? {
-                0 => return Err(ErrorKind::UnexpectedEof.into()),
-                n => line.extend_from_slice(&room[..n]),
+            match self.receive_within(&mut room, timeout) {
+                Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                Ok(_) if line.len() > LINE_BYTES_MAX => return Err(io::Error::other("the reply has no end")),
+                Ok(n) => line.extend_from_slice(&room[..n]),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
+                    return Err(io::Error::other(format!("no reply within {} s", timeout.as_secs_f64())));
+                }
+                Err(error) => return Err(error),
             }
         }
         line.pop();

@@ -12,7 +12,7 @@ when a connection is lost.
 
 from ._asynchronous import AsyncClient
 from ._client import Client
-from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused
+from ._errors import CannotConnect, ConnectionLost, Diverged, PlimsollError, Refused
 from ._protocol import Gap, Level, Message, Publication, Published
 
 __all__ = [
@@ -20,6 +20,7 @@ __all__ = [
     "CannotConnect",
     "Client",
     "ConnectionLost",
+    "Diverged",
     "Gap",
     "Level",
     "Message",

@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
 import ssl
 from collections.abc import AsyncIterator, Iterable, Sequence
 from types import TracebackType
-from typing import TypeVar, Union
+from typing import TypeVar
 
 from . import _requests as requests
-from ._connection import FIRST_PAUSE, FULL_PAUSE, LONGEST_PAUSE, STARTING_PAUSE, Options
-from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused
-from ._protocol import Buffer, Gap, Level, Message, Publication, Published, Request, Text, Window, publish, publish_batch, published
+from ._connection import Options
+from ._drivers import run_async
+from ._protocol import Gap, Level, Message, Publication, Published, Request, Text, Window, publish, publish_batch
+from ._reader import Reader
 from ._requests import Setting
+from ._session import Outcome, Session
 
 T = TypeVar("T")
-Outcome = Union[Published, Refused, ConnectionLost]
 
 
 class AsyncClient:
@@ -25,11 +25,15 @@ class AsyncClient:
     With a name in `consumer`, what the client has reserved and the group that it holds stay with the name when the connection is lost; two
     consumers that run at the same time need two names. A reply may take `timeout` seconds. For `retry_for` seconds the client tries to
     connect, and repeats a request while the broker is starting. A request whose task was cancelled was carried out, or not.
+
+    Of several addresses, in a list or with commas between them, the client uses the broker that serves. One that hangs, halts, is fenced or
+    stops then counts as a lost connection, and `read` can raise `Diverged`. `failover` asks for the same with one address, which leads to
+    another broker after a takeover.
     """
 
     def __init__(
         self,
-        address: str = "127.0.0.1:7717",
+        address: str | Sequence[str] = "127.0.0.1:7717",
         *,
         user: str | None = None,
         password: str | None = None,
@@ -37,10 +41,16 @@ class AsyncClient:
         tls: ssl.SSLContext | None = None,
         timeout: float = 30.0,
         retry_for: float = 30.0,
+        failover: bool = False,
     ) -> None:
-        self._options = Options(address, user, password, consumer, tls, timeout, retry_for)
-        self._buffer = Buffer()
-        self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
+        self._tls = tls
+        self._session = Session(Options(address, user, password, consumer, timeout, retry_for, failover))
+        self._reader = Reader(self._session)
+
+    @property
+    def current_address(self) -> str:
+        """The one of several addresses to which the client is connected, or was last."""
+        return str(self._session.addresses[0])
 
     async def __aenter__(self) -> AsyncClient:
         return self
@@ -50,9 +60,7 @@ class AsyncClient:
 
     def close(self) -> None:
         """Ends the connection."""
-        if self._streams is not None:
-            self._streams[1].close()
-            self._streams = None
+        self._session.close()
 
     async def publish(
         self,
@@ -95,7 +103,7 @@ class AsyncClient:
             for number, message in enumerate(messages, first):
                 publication = message if isinstance(message, Publication) else Publication(message)
                 under_way.add(publish(topic, level, publication, None if producer is None else (producer, number)))
-                while len(under_way) >= window:
+                while not self._session.has_room(under_way, window):
                     for outcome in await self._settle(under_way):
                         yield outcome
             while len(under_way) > 0:
@@ -124,7 +132,7 @@ class AsyncClient:
 
     async def read(self, offset: int, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """Messages from an offset on, without a group."""
-        return await self._ask(requests.read(topic, offset, max, wait_ms))
+        return await run_async(self._reader.read(topic, offset, max, wait_ms), self._tls)
 
     async def find_time(self, time_ms: int, *, topic: str | None = None) -> int:
         """The offset of the first message that was accepted at this time or later, milliseconds since 1970."""
@@ -205,89 +213,7 @@ class AsyncClient:
         return await self._ask(requests.ping())
 
     async def _settle(self, under_way: Window) -> Sequence[Outcome]:
-        """Sends what is to be sent, and waits for a reply."""
-        outcome: Published | Refused
-        try:
-            await self._connected()
-            outcome = await self._exchange(Request(under_way.unsent(), published))
-        except Refused as refused:
-            outcome = refused
-        except OSError as error:
-            self.close()
-            return under_way.lost(ConnectionLost(f"the connection was lost: {error}"))
-        settled = under_way.answered(outcome)
-        if settled is not None:
-            return [settled]
-        await asyncio.sleep(FULL_PAUSE)
-        return []
+        return await run_async(self._session.settle(under_way), self._tls)
 
     async def _ask(self, request: Request[T]) -> T:
-        deadline = asyncio.get_running_loop().time() + self._options.retry_for
-        while True:
-            await self._connected()
-            try:
-                return await self._exchange(request)
-            except Refused as refused:
-                if refused.code != "STARTING" or asyncio.get_running_loop().time() > deadline:
-                    raise
-                await asyncio.sleep(STARTING_PAUSE)
-            except OSError as error:
-                self.close()
-                raise ConnectionLost(f"the connection was lost before the reply came: {error}") from error
-            except BaseException:
-                # The reply may still come, and would be taken for that to the next request.
-                self.close()
-                raise
-
-    async def _exchange(self, request: Request[T]) -> T:
-        assert self._streams is not None
-        reader, writer = self._streams
-        timeout = self._options.timeout + request.wait_ms / 1000
-        writer.write(request.data)
-        reply = request.read(self._buffer)
-        while True:
-            try:
-                next(reply)
-            except StopIteration as done:
-                result: T = done.value
-                return result
-            try:
-                data = await asyncio.wait_for(reader.read(1 << 16), timeout)
-            except asyncio.TimeoutError:
-                raise TimeoutError("timed out") from None
-            if not data:
-                raise ConnectionResetError("the broker closed it")
-            self._buffer.feed(data)
-
-    async def _connected(self) -> None:
-        loop = asyncio.get_running_loop()
-        deadline, pause = loop.time() + self._options.retry_for, FIRST_PAUSE
-        while self._streams is None:
-            try:
-                self._streams = await asyncio.wait_for(self._open(), self._options.timeout)
-                self._buffer = Buffer()
-                for request in self._options.introduction():
-                    await self._exchange(request)
-            except (OSError, asyncio.TimeoutError, Refused) as error:
-                self.close()
-                # Another attempt would not make the password right.
-                if loop.time() + pause > deadline or (isinstance(error, Refused) and error.code == "DENIED"):
-                    if isinstance(error, PlimsollError):
-                        raise
-                    raise CannotConnect(f"cannot connect to {self._options.address}: {error}") from error
-                await asyncio.sleep(pause)
-                pause = min(2 * pause, LONGEST_PAUSE)
-            except BaseException:
-                self.close()
-                raise
-
-    async def _open(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        if self._options.unix is not None:
-            return await asyncio.open_unix_connection(self._options.unix)
-        host, port = self._options.host_and_port
-        reader, writer = await asyncio.open_connection(host, port, ssl=self._options.tls)
-        if writer.get_extra_info("sockname") == writer.get_extra_info("peername"):
-            # If nobody listens on a port of this machine, the kernel may connect a socket with itself.
-            writer.close()
-            raise ConnectionRefusedError("nobody listens there")
-        return reader, writer
+        return await run_async(self._session.ask(request), self._tls)

@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import socket
 import ssl
-import time
 from collections.abc import Iterable, Iterator, Sequence
 from types import TracebackType
-from typing import TypeVar, Union
+from typing import TypeVar
 
 from . import _requests as requests
-from ._connection import FIRST_PAUSE, FULL_PAUSE, LONGEST_PAUSE, STARTING_PAUSE, Options
-from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused
-from ._protocol import Buffer, Gap, Level, Message, Publication, Published, Request, Text, Window, publish, publish_batch, published
+from ._connection import Options
+from ._drivers import run
+from ._protocol import Gap, Level, Message, Publication, Published, Request, Text, Window, publish, publish_batch
+from ._reader import Reader
 from ._requests import Setting
+from ._session import Outcome, Session
 
 T = TypeVar("T")
-Outcome = Union[Published, Refused, ConnectionLost]
 
 
 class Client:
@@ -26,11 +25,15 @@ class Client:
     With a name in `consumer`, what the client has reserved and the group that it holds stay with the name when the connection is lost; two
     consumers that run at the same time need two names. A reply may take `timeout` seconds. For `retry_for` seconds the client tries to
     connect, and repeats a request while the broker is starting.
+
+    Of several addresses, in a list or with commas between them, the client uses the broker that serves. One that hangs, halts, is fenced or
+    stops then counts as a lost connection, and `read` can raise `Diverged`. `failover` asks for the same with one address, which leads to
+    another broker after a takeover.
     """
 
     def __init__(
         self,
-        address: str = "127.0.0.1:7717",
+        address: str | Sequence[str] = "127.0.0.1:7717",
         *,
         user: str | None = None,
         password: str | None = None,
@@ -38,10 +41,16 @@ class Client:
         tls: ssl.SSLContext | None = None,
         timeout: float = 30.0,
         retry_for: float = 30.0,
+        failover: bool = False,
     ) -> None:
-        self._options = Options(address, user, password, consumer, tls, timeout, retry_for)
-        self._buffer = Buffer()
-        self._socket: socket.socket | None = None
+        self._tls = tls
+        self._session = Session(Options(address, user, password, consumer, timeout, retry_for, failover))
+        self._reader = Reader(self._session)
+
+    @property
+    def current_address(self) -> str:
+        """The one of several addresses to which the client is connected, or was last."""
+        return str(self._session.addresses[0])
 
     def __enter__(self) -> Client:
         return self
@@ -51,9 +60,7 @@ class Client:
 
     def close(self) -> None:
         """Ends the connection."""
-        if self._socket is not None:
-            self._socket.close()
-            self._socket = None
+        self._session.close()
 
     def publish(
         self,
@@ -102,7 +109,7 @@ class Client:
             for number, message in enumerate(messages, first):
                 publication = message if isinstance(message, Publication) else Publication(message)
                 under_way.add(publish(topic, level, publication, None if producer is None else (producer, number)))
-                while len(under_way) >= window:
+                while not self._session.has_room(under_way, window):
                     yield from self._settle(under_way)
             while len(under_way) > 0:
                 yield from self._settle(under_way)
@@ -129,7 +136,7 @@ class Client:
 
     def read(self, offset: int, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """Messages from an offset on, without a group."""
-        return self._ask(requests.read(topic, offset, max, wait_ms))
+        return run(self._reader.read(topic, offset, max, wait_ms), self._tls)
 
     def find_time(self, time_ms: int, *, topic: str | None = None) -> int:
         """The offset of the first message that was accepted at this time or later, milliseconds since 1970."""
@@ -209,91 +216,8 @@ class Client:
         """Checks that the broker answers."""
         return self._ask(requests.ping())
 
-    def _settle(self, under_way: Window) -> Iterator[Outcome]:
-        """Sends what is to be sent, and waits for a reply."""
-        outcome: Published | Refused
-        try:
-            connection = self._connected()
-            connection.sendall(under_way.unsent())
-            outcome = self._receive(Request(b"", published))
-        except Refused as refused:
-            outcome = refused
-        except OSError as error:
-            self.close()
-            yield from under_way.lost(ConnectionLost(f"the connection was lost: {error}"))
-            return
-        settled = under_way.answered(outcome)
-        if settled is None:
-            time.sleep(FULL_PAUSE)
-        else:
-            yield settled
+    def _settle(self, under_way: Window) -> Sequence[Outcome]:
+        return run(self._session.settle(under_way), self._tls)
 
     def _ask(self, request: Request[T]) -> T:
-        deadline = time.monotonic() + self._options.retry_for
-        while True:
-            connection = self._connected()
-            try:
-                connection.sendall(request.data)
-                return self._receive(request)
-            except Refused as refused:
-                if refused.code != "STARTING" or time.monotonic() > deadline:
-                    raise
-                time.sleep(STARTING_PAUSE)
-            except OSError as error:
-                self.close()
-                raise ConnectionLost(f"the connection was lost before the reply came: {error}") from error
-            except BaseException:
-                # The reply may still come, and would be taken for that to the next request.
-                self.close()
-                raise
-
-    def _receive(self, request: Request[T]) -> T:
-        assert self._socket is not None
-        self._socket.settimeout(self._options.timeout + request.wait_ms / 1000)
-        reply = request.read(self._buffer)
-        while True:
-            try:
-                next(reply)
-            except StopIteration as done:
-                result: T = done.value
-                return result
-            data = self._socket.recv(1 << 16)
-            if not data:
-                raise ConnectionResetError("the broker closed it")
-            self._buffer.feed(data)
-
-    def _connected(self) -> socket.socket:
-        deadline, pause = time.monotonic() + self._options.retry_for, FIRST_PAUSE
-        while self._socket is None:
-            try:
-                self._socket = self._open()
-                self._buffer = Buffer()
-                for request in self._options.introduction():
-                    self._socket.sendall(request.data)
-                    self._receive(request)
-            except (OSError, Refused) as error:
-                self.close()
-                # Another attempt would not make the password right.
-                if time.monotonic() + pause > deadline or (isinstance(error, Refused) and error.code == "DENIED"):
-                    if isinstance(error, PlimsollError):
-                        raise
-                    raise CannotConnect(f"cannot connect to {self._options.address}: {error}") from error
-                time.sleep(pause)
-                pause = min(2 * pause, LONGEST_PAUSE)
-        return self._socket
-
-    def _open(self) -> socket.socket:
-        if self._options.unix is not None:
-            connection = socket.socket(socket.AF_UNIX)
-            connection.settimeout(self._options.timeout)
-            connection.connect(self._options.unix)
-            return connection
-        connection = socket.create_connection(self._options.host_and_port, self._options.timeout)
-        if connection.getsockname() == connection.getpeername():
-            # If nobody listens on a port of this machine, the kernel may connect a socket with itself.
-            connection.close()
-            raise ConnectionRefusedError("nobody listens there")
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        if self._options.tls is None:
-            return connection
-        return self._options.tls.wrap_socket(connection, server_hostname=self._options.host_and_port[0])
+        return run(self._session.ask(request), self._tls)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import ssl
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ._protocol import Request, ask
@@ -15,16 +15,13 @@ FULL_PAUSE = 0.005
 
 
 @dataclass(frozen=True)
-class Options:
-    """The options of a client. `Client` explains them."""
+class Address:
+    """One address of a broker."""
 
     address: str
-    user: str | None
-    password: str | None
-    consumer: str | None
-    tls: ssl.SSLContext | None
-    timeout: float
-    retry_for: float
+
+    def __str__(self) -> str:
+        return self.address
 
     @property
     def unix(self) -> str | None:
@@ -35,6 +32,25 @@ class Options:
     def host_and_port(self) -> tuple[str, int]:
         host, _, port = self.address.rpartition(":")
         return (host.strip("[]"), int(port)) if host and port.isdigit() else (self.address.strip("[]"), PORT)
+
+
+@dataclass(frozen=True)
+class Options:
+    """The options of a client. `Client` explains them."""
+
+    address: str | Sequence[str]
+    user: str | None
+    password: str | None
+    consumer: str | None
+    timeout: float
+    retry_for: float
+    failover: bool
+
+    def addresses(self) -> list[Address]:
+        texts = _split(self.address) if isinstance(self.address, str) else list(self.address)
+        if not texts or not all(isinstance(text, str) for text in texts):
+            raise ValueError(f'an address is "host:port", or a list of such texts, not {self.address!r}')
+        return [Address(text) for text in texts]
 
     def introduction(self) -> list[Request[None]]:
         """What a new connection begins with."""
@@ -49,3 +65,14 @@ class Options:
         if self.consumer is not None:
             requests.append(ask("CONSUMER", None, [self.consumer], "CONSUMING ", lambda _: None))
         return requests
+
+
+def _split(text: str) -> list[str]:
+    """The path of a Unix socket may have a comma, so only an address with a colon ends it."""
+    found: list[str] = []
+    for part in text.split(","):
+        if found and found[-1].startswith("unix:") and ":" not in part:
+            found[-1] += "," + part
+        elif part.strip():
+            found.append(part.lstrip())
+    return [address.rstrip() for address in found] if "," in text else [text]

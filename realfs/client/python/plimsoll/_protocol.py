@@ -262,6 +262,10 @@ class Window:
         self._pending.append(request.data)
         self._unsent += request.data
 
+    def awaits_reply(self) -> bool:
+        """Whether a publish was sent and not answered."""
+        return sum(map(len, self._pending)) > len(self._unsent)
+
     def unsent(self) -> bytes:
         """What is to be sent now."""
         unsent, self._unsent = bytes(self._unsent), bytearray()

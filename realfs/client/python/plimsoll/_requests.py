@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Generator, Mapping, Sequence
 from typing import Union
 
-from ._protocol import Gap, Level, Message, Request, ask, ask_list, ask_messages, number_and_level
+from ._errors import Refused
+from ._protocol import Buffer, Gap, Level, Message, Request, ask, ask_list, ask_messages, fields, number_and_level
 
 Setting = Union[str, int]
 
@@ -94,6 +95,21 @@ def groups(topic: str | None) -> Request[list[dict[str, str]]]:
 
 def queues(topic: str | None) -> Request[list[dict[str, str]]]:
     return ask_list("QUEUES", topic, [], "QUEUE ")
+
+
+def is_healthy() -> Request[bool]:
+    """`False`: the broker is starting, or has lost its object store. Another one may have taken over then, and this one would not know."""
+    hello = ask("HELLO", None, [], "HELLO ", lambda text: fields(text).get("store") != "detached")
+
+    def reply(buffer: Buffer) -> Generator[None, None, bool]:
+        try:
+            return (yield from hello.read(buffer))
+        except Refused as refused:
+            if refused.code != "STARTING":
+                raise
+            return False
+
+    return Request(hello.data, reply)
 
 
 def ping() -> Request[None]:

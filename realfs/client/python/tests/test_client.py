@@ -66,7 +66,7 @@ class Waiting:
 
     def __getattr__(self, name: str) -> Any:
         method = getattr(self.client, name)
-        if name == "close":
+        if name in ("close", "current_address"):
             return method
         if name == "publish_all":
             return lambda *words, **options: self.each(method(*words, **options))

@@ -222,6 +222,8 @@ pub struct Batch<'a> {
 }
 
 impl<'a> Batch<'a> {
+    pub(crate) const EMPTY: Batch<'a> = Batch { entries: &[], messages: 0, reply: &[] };
+
     /// How many messages there are, without gaps.
     pub fn messages(&self) -> u64 {
         self.messages

@@ -1,0 +1,111 @@
+"""Reading by offset across a failover. The new broker may lack the last messages that were read, and give their offsets to others.
+
+So on a new connection the client first compares what it has read with what this broker has.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import defaultdict
+from enum import Enum, auto
+from typing import NamedTuple
+
+from . import _requests as requests
+from ._errors import Diverged, Refused
+from ._protocol import Gap, Message
+from ._session import Session, Steps
+
+REMEMBERED_MAX = 4096
+"""The most messages that are remembered of a topic. The newest half is complete, and older ones get sparser with their age."""
+
+
+class Fingerprint(NamedTuple):
+    offset: int
+    time_ms: int
+    hash: int
+
+
+def _fingerprint(message: Message) -> Fingerprint:
+    return Fingerprint(message.offset, message.time_ms, hash(message.value))
+
+
+class NoMessage(Enum):
+    """Why a broker shows no message at an offset."""
+
+    REMOVED = auto()
+    BEHIND_THE_END = auto()
+    INVISIBLE = auto()
+    """Consumers don't get it yet (`visible=replicated`)."""
+
+
+class Reader:
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._histories: dict[str, list[Fingerprint]] = defaultdict(list)
+        self._compared: dict[str, int] = {}
+        """The number of the connection whose broker is known to have a topic's history."""
+
+    def read(self, topic: str | None, offset: int, max: int, wait_ms: int) -> Steps[list[Message | Gap]]:
+        session, request = self._session, requests.read(topic, offset, max, wait_ms)
+        if not session.fails_over or not isinstance(offset, int):
+            return (yield from session.ask(request))
+        yield from session.connect()
+        topic = topic or "default"
+        history = self._histories[topic]
+        del history[bisect_left(history, (offset,)) :]
+        if not history:
+            yield from self._begin(topic, offset)
+        elif self._compared.get(topic) != session.connections and not (yield from self._compare(topic, wait_ms)):
+            return []
+        self._compared[topic] = session.connections
+        messages = yield from session.ask(request)
+        for message in messages:
+            if isinstance(message, Message):
+                if len(history) == REMEMBERED_MAX:
+                    del history[1 : REMEMBERED_MAX // 2 : 2]
+                history.append(_fingerprint(message))
+        return messages
+
+    def _begin(self, topic: str, offset: int) -> Steps[None]:
+        """A reader that waits at the end has read nothing yet, and still relies on what is before it."""
+        try:
+            before = (yield from self._look_up(topic, offset - 1, 0)) if offset > 0 else None
+        except Refused:
+            return
+        if isinstance(before, Fingerprint):
+            self._histories[topic].append(before)
+
+    def _compare(self, topic: str, wait_ms: int) -> Steps[bool]:
+        """Goes back through the history to the newest message that this broker has too. `False`: it does not show them yet."""
+        shared = oldest_missing = None
+        for read in reversed(self._histories[topic]):
+            found = yield from self._look_up(topic, read.offset, wait_ms)
+            if found == read:
+                shared = read
+                break
+            if found is NoMessage.INVISIBLE:
+                return False
+            if found is not NoMessage.REMOVED:
+                oldest_missing = read
+        if oldest_missing is None:
+            return True
+        if shared is not None:
+            resume = shared.offset + 1
+        else:
+            # The logs part before the first message that was read. What the new broker has accepted is younger than that one.
+            resume = min(oldest_missing.offset, (yield from self._session.ask(requests.find_time(topic, oldest_missing.time_ms))))
+        # The history stays, so a caller that ignores the error gets it again.
+        raise Diverged(str(self._session.addresses[0]), resume)
+
+    def _look_up(self, topic: str, offset: int, wait_ms: int) -> Steps[Fingerprint | NoMessage]:
+        # The reply is empty both at the end of the log and for an invisible message. Only the next offset tells which it is.
+        for at, wait in ((offset, 0), (offset + 1, 0), (offset, wait_ms)):
+            try:
+                found = yield from self._session.ask(requests.read(topic, at, 1, wait))
+            except Refused as refused:
+                if refused.code == "OUT_OF_RANGE":
+                    return NoMessage.BEHIND_THE_END
+                raise
+            if found and at == offset:
+                return _fingerprint(found[0]) if isinstance(found[0], Message) else NoMessage.REMOVED
+        return NoMessage.INVISIBLE
