@@ -78,6 +78,8 @@ fn time_of(client: &mut Client, topic: &str, offset: u64) -> Result<Option<i64>,
         })),
         // The topic was deleted meanwhile, or the message is damaged.
         Err(Error::Broker(_)) => Ok(None),
+        // After a failover the client reads on only when it has gone back.
+        Err(Error::Diverged { resume, .. }) => time_of(client, topic, resume).map(|_| None),
         Err(error) => Err(error),
     }
 }

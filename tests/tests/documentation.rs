@@ -106,7 +106,8 @@ fn commands_print_what_the_pages_show() {
         let consoles: Vec<Block> = blocks_of(&page).into_iter().filter(|block| block.info == "console").collect();
         if !consoles.is_empty() {
             // Only the program for tests is built with object stores.
-            let program = if page.ends_with("takeover.md") { injecting_binary() } else { binary() };
+            let needs_store = page.ends_with("takeover.md") || page.ends_with("failover.md");
+            let program = if needs_store { injecting_binary() } else { binary() };
             let mut shell = Shell::start(program);
             for block in &consoles {
                 run += shell.run_block(&page, block);

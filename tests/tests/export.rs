@@ -14,7 +14,7 @@ use std::time::Instant;
 const TOPIC: &str = "topics/default";
 
 /// Runs `plimsoll` with this input: exit code, standard output, standard error.
-fn run(address: &str, args: &[&str], input: &[u8]) -> (i32, String, String) {
+pub(crate) fn run(address: &str, args: &[&str], input: &[u8]) -> (i32, String, String) {
     let mut child = Command::new(binary())
         .args(args)
         .env("PLIMSOLL_ADDRESS", address)

@@ -1,20 +1,30 @@
 //! The arguments that say which broker a verb talks to, and who asks.
 
 use super::failure::Failure;
+use super::values;
+use crate::server::one_line;
 use plimsoll_client::tls::Tls;
-use plimsoll_client::{Client, Login, Options};
+use plimsoll_client::{Client, Error, Login, Options, addresses};
 use std::convert::Infallible;
 use std::fs;
+use std::io::{self, Write};
 use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
+use std::time::Duration;
 
 /// The broker.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Connection {
-    /// Address of the broker: host, host:port, or unix:/path
+    /// Address of the broker: host, host:port, or unix:/path. Of several, with commas between them, the one that serves is used
     #[arg(long, value_name = "ADDR", env = "PLIMSOLL_ADDRESS", default_value = "127.0.0.1:7717", value_parser = address)]
     pub(crate) address: String,
+    /// Try to connect for this long [default: once; 1m with several addresses]
+    #[arg(long, value_name = "TIME", env = "PLIMSOLL_CONNECT_FOR", value_parser = values::duration)]
+    connect_for: Option<Duration>,
+    /// Leave a broker that does not reply for this long [default: 30s]
+    #[arg(long, value_name = "TIME", env = "PLIMSOLL_REPLY_TIMEOUT", value_parser = timeout)]
+    reply_timeout: Option<Duration>,
     #[command(flatten)]
     pub(crate) security: Security,
 }
@@ -25,23 +35,49 @@ impl Connection {
         self.connect_with(Options::default())
     }
 
-    /// Connects.
+    /// Connects. The arguments go before these options.
     pub(crate) fn connect_with(&self, options: Options) -> Result<Client, Failure> {
-        Ok(Client::connect(&self.address, self.security.complete(options)?)?)
+        Ok(Client::connect(&self.address, self.options(options)?)?)
     }
+
+    /// The options together with what the arguments say.
+    pub(crate) fn options(&self, options: Options) -> Result<Options, Failure> {
+        let usual = if addresses(&self.address).len() > 1 { TAKEOVER_PATIENCE } else { Duration::ZERO };
+        self.security.complete(Options {
+            reconnect_for: self.connect_for.unwrap_or(options.reconnect_for.max(usual)),
+            reply_timeout: self.reply_timeout.unwrap_or(options.reply_timeout),
+            on_wait: options.on_wait.filter(|_| self.connect_for.is_none()).or(Some(report_wait)),
+            ..options
+        })
+    }
+}
+
+/// While a standby takes over, no broker serves.
+const TAKEOVER_PATIENCE: Duration = Duration::from_secs(60);
+
+fn report_wait(error: &Error) {
+    let _ = writeln!(io::stderr(), "plimsoll: {}; trying again (--connect-for)", one_line(&error.to_string()));
+}
+
+fn timeout(text: &str) -> Result<Duration, String> {
+    values::duration(text).and_then(|time| if time.is_zero() { Err("must be more than 0s".into()) } else { Ok(time) })
 }
 
 /// The port of a broker that was not told another one.
 const PORT: u16 = 7717;
 
-/// Reads an address. Without a port it gets the default one.
+/// Reads one or more addresses. Without a port an address gets the default one.
 pub(crate) fn address(text: &str) -> Result<String, Infallible> {
+    Ok(addresses(text).iter().map(|address| with_port(address)).collect::<Vec<_>>().join(","))
+}
+
+fn with_port(text: &str) -> String {
     let behind_host = text.rsplit(']').next().unwrap_or(text);
-    Ok(match text.parse::<Ipv6Addr>() {
+    match text.parse::<Ipv6Addr>() {
         Ok(host) => format!("[{host}]:{PORT}"),
         Err(_) if text.is_empty() || behind_host.contains(':') => text.to_owned(),
         Err(_) => format!("{text}:{PORT}"),
-    })
+    }
 }
 
 /// How the connection is protected.
@@ -123,6 +159,7 @@ mod tests {
             ("localhost", "localhost:7717"),
             ("localhost:1", "localhost:1"),
             ("192.0.2.1", "192.0.2.1:7717"),
+            ("one, two:1,::1", "one:7717,two:1,[::1]:7717"),
             ("::1", "[::1]:7717"),
             ("[::1]", "[::1]:7717"),
             ("[::1]:1", "[::1]:1"),

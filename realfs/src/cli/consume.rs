@@ -4,7 +4,7 @@ use super::failure::{Failure, complain, exit_code, output};
 use super::place::Place;
 use super::values;
 use clap::ValueEnum;
-use plimsoll_client::{Batch, Client, Code, Delivered, Message, Options};
+use plimsoll_client::{Batch, Client, Code, Delivered, Error, Message};
 use serde::Serialize;
 use std::io::Write;
 use std::thread;
@@ -21,7 +21,8 @@ Examples:
 
 With --group the messages are acknowledged after they were printed. If the consumer is killed before that, they are printed again \
 next time: each message is delivered at least once. `plimsoll seek` moves a group. Where messages were removed before they were read, \
-a line GAP <first> <next> is printed on standard error.
+a line GAP <first> <next> is printed on standard error. If another broker takes over that lacks messages which were printed, their offsets come again with other \
+messages. Without a group, a line on standard error then says from which offset.
 
 Exit codes: 0 done, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown.")]
 pub(crate) struct Args {
@@ -62,6 +63,8 @@ enum Format {
 
 /// The broker doesn't wait for new messages when it is asked without a group. So with --follow it is asked again after this pause.
 const POLL_PAUSE: Duration = Duration::from_millis(200);
+/// How long a request waits with --follow. A broker that hangs is noticed only after this and the timeout for a reply.
+const FOLLOW_WAIT: Duration = Duration::from_secs(5);
 /// If another consumer has the group, try again after this pause.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -78,6 +81,9 @@ pub(crate) fn run(args: Args) -> i32 {
 fn consume(args: &Args) -> Result<(), Failure> {
     // If the first connection fails, stop. If it is lost later, --follow connects again.
     let mut client = args.at.connection.connect()?;
+    if args.follow {
+        client = client.with_failover();
+    }
     let mut out = output();
     let mut left = args.count.unwrap_or(u64::MAX);
     let mut position = match (&args.group, args.offset) {
@@ -91,8 +97,12 @@ fn consume(args: &Args) -> Result<(), Failure> {
             Ok(messages) => left -= messages,
             Err(Failure::Client(error)) if args.follow && error.is_indeterminate() => {
                 complain("consume", format_args!("{error}; connecting again"));
-                let patient = Options { reconnect_for: Duration::MAX / 4, ..Options::default() };
-                client = args.at.connection.connect_with(patient)?;
+            }
+            Err(Failure::Client(Error::Connect { .. })) if args.follow => thread::sleep(POLL_PAUSE),
+            Err(Failure::Client(Error::Diverged { address, resume })) => {
+                let what = "lacks messages that were printed, and uses their offsets again";
+                complain("consume", format_args!("{address} {what}; going back from offset {position} to {resume}"));
+                position = resume;
             }
             // The broker is starting. Or another consumer has the group, which can be our own lost connection.
             Err(Failure::Client(error)) if args.follow && (error.is(Code::GroupBusy) || error.is(Code::Starting)) => {
@@ -121,7 +131,7 @@ fn round(
     let topic = Some(&args.at.topic[..]);
     let max = left.min(args.ack_every);
     let meta = args.format == Format::Json;
-    let wait = args.wait.unwrap_or(if args.follow { Duration::from_secs(30) } else { Duration::ZERO });
+    let wait = args.wait.unwrap_or(if args.follow { FOLLOW_WAIT } else { Duration::ZERO });
     let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
     let Some(group) = &args.group else {
         let messages = {

@@ -58,7 +58,7 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Directory(sentence) => (exit::DIRECTORY, sentence),
         Failure::Bench(sentence) | Failure::Refused(sentence) => (exit::REFUSED, sentence),
         Failure::Interrupted(sentence) => (exit::INTERRUPTED, sentence),
-        Failure::Client(Error::Broker(error)) => (exit::REFUSED, error.to_string()),
+        Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => (exit::REFUSED, error.to_string()),
         Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => (exit::USAGE, sentence),
         Failure::Start(sentence) => (exit::NO_CONNECTION, format!("cannot start a broker: {sentence}")),
         Failure::Client(error @ Error::Connect { .. }) => (

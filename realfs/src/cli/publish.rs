@@ -172,6 +172,14 @@ fn publish(args: &Args, client: Client, source: Source) -> i32 {
     if summary.repeated > 0 && args.producer.is_none() {
         complain("pub", format_args!("{} messages were repeated and may be stored twice", summary.repeated));
     }
+    if summary.before_failover > 0 {
+        let count = messages(summary.before_failover);
+        let advice = "if the new broker lacks them, export them from the old one's directory and import them";
+        complain(
+            "pub",
+            format_args!("another broker took over after {count} that were not answered REPLICATED; {advice}"),
+        );
+    }
     let code = exit_code("pub", failure.map_or(Ok(()), Err));
     match printed {
         _ if summary.unknown > 0 => exit::UNKNOWN,

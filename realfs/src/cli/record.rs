@@ -48,7 +48,7 @@ struct Header<'a> {
 }
 
 /// What `import` publishes of a record.
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 pub(crate) struct Content {
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
@@ -56,6 +56,15 @@ pub(crate) struct Content {
 }
 
 impl Content {
+    /// That of a message that a broker has sent.
+    pub(crate) fn received(message: &plimsoll_client::Message<'_>) -> Content {
+        Content {
+            key: message.key().map(Cow::into_owned),
+            headers: message.headers().map(|(name, value)| (name.to_vec(), value.into_owned())).collect(),
+            value: message.value.to_vec(),
+        }
+    }
+
     /// The bytes that the broker's limit counts.
     pub(crate) fn bytes(&self) -> usize {
         let headers: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
@@ -105,6 +114,12 @@ impl<'a> Record<'a> {
         serde_json::from_slice(line)
             // The library counts lines within this one.
             .map_err(|error| error.to_string().replace(" at line 1 column ", " at column "))
+    }
+
+    /// The id with which it was published.
+    pub(crate) fn id(&self) -> Option<(u64, u32)> {
+        let (producer, sequence) = self.id.as_ref()?.split_once(':')?;
+        producer.parse().ok().zip(sequence.parse().ok())
     }
 
     /// The bytes of the message.

@@ -63,14 +63,19 @@ pub(crate) fn run(args: Args) -> i32 {
 
 fn top(args: Args) -> Result<(), Failure> {
     let options = Options { reply_timeout: PATIENCE, start_timeout: Duration::ZERO, ..Options::default() };
-    let mut client = args.connection.connect_with(options)?;
+    let options = args.connection.options(options)?;
+    let mut client = Client::connect(&args.connection.address, options.clone())?;
     let mut ages = Ages::default();
     let first = Sample::take(&mut client, &mut ages)?;
-    let address = args.connection.address.clone();
+    let address = client.current_address().to_owned();
     if args.once || !io::stdout().is_terminal() {
         thread::sleep(args.every);
         let second = Sample::take(&mut client, &mut ages)?;
         return print(&Snapshot::new(address, &second, Some(&first)));
+    }
+    if !options.reconnect_for.is_zero() {
+        // From here on the screen tells of a lost broker. A client that waits would freeze it.
+        client = Client::connect(client.address(), Options { reconnect_for: Duration::ZERO, ..options })?;
     }
     // A signal must not leave the terminal as it is now.
     let is_over = Arc::new(AtomicBool::new(false));
@@ -96,14 +101,14 @@ fn watch(mut client: Client, mut ages: Ages, first: Sample, every: Duration, sen
         next = Instant::now() + every;
         let snapshot = match Sample::take(&mut client, &mut ages) {
             Ok(sample) => {
-                let snapshot = Snapshot::new(client.address().to_owned(), &sample, Some(&last));
+                let snapshot = Snapshot::new(client.current_address().to_owned(), &sample, Some(&last));
                 last = sample;
                 snapshot
             }
             Err(error) => {
                 let seconds = last.taken.elapsed().as_secs();
                 let trouble = format!("no answer for {seconds} s, trying again: {error}");
-                Snapshot { trouble: Some(trouble), ..Snapshot::new(client.address().to_owned(), &last, None) }
+                Snapshot { trouble: Some(trouble), ..Snapshot::new(client.current_address().to_owned(), &last, None) }
             }
         };
         if sender.send(snapshot).is_err() {

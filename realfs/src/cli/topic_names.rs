@@ -16,6 +16,7 @@ pub(crate) fn completer() -> ArgValueCompleter {
 /// The topics of the broker whose names begin like this. None if it doesn't answer.
 fn complete(begun: &OsStr) -> Vec<CompletionCandidate> {
     let address = std::env::var("PLIMSOLL_ADDRESS").unwrap_or_else(|_| "127.0.0.1:7717".into());
+    let Ok(address) = super::connection::address(&address);
     let options = Options {
         connect_timeout: PATIENCE,
         reply_timeout: PATIENCE,

@@ -107,10 +107,13 @@ impl From<Trouble<Failure>> for Failure {
 
 fn redrive(args: &Args, client: Client, tally: &mut Tally) -> Result<(), Failure> {
     let mut out = output();
+    let options = args.at.connection.options(Default::default())?;
+    // The other connections must go to the broker that has the leases of the first.
+    let address = client.current_address().to_owned();
     let mut first = Some(client);
     let mut connect = || match first.take() {
         Some(client) => Ok(client),
-        None => Client::connect(&args.at.connection.address, Default::default()),
+        None => Client::connect(&address, options.clone()),
     };
     let tell = |letter: &Letter, fate: Fate<'_>| match fate {
         Fate::CameBack(offset) if args.json => {

@@ -91,9 +91,23 @@ const PAUSE: Duration = Duration::from_secs(1);
 const MERCY: Duration = Duration::from_secs(10);
 /// While a command runs, the worker checks this often whether it should stop.
 const LOOK: Duration = Duration::from_millis(200);
-/// For connecting again. Each attempt is short, so that the worker can stop in between.
-fn patience() -> Options {
-    Options { reconnect_for: WAIT_STEP, ..Options::default() }
+
+/// Tries to connect for this long, or as the arguments say. Each attempt is short, so that the worker can stop in between.
+fn connect(args: &Args, shared: &Shared, patience: Option<Duration>) -> Result<Client, Failure> {
+    let options = args.at.connection.options(Options::default())?;
+    let (begun, mut on_wait) = (Instant::now(), options.on_wait.filter(|_| patience.is_none()));
+    let patience = patience.unwrap_or(options.reconnect_for);
+    let options = Options { reconnect_for: patience.min(WAIT_STEP), on_wait: None, ..options };
+    loop {
+        match Client::connect(&args.at.connection.address, options.clone()) {
+            Err(error @ Error::Connect { .. }) if begun.elapsed() < patience && !shared.is_stopping() => {
+                if let Some(report) = on_wait.take() {
+                    report(&error);
+                }
+            }
+            connected => return Ok(connected?),
+        }
+    }
 }
 
 fn lease(text: &str) -> Result<Duration, String> {
@@ -238,7 +252,7 @@ struct Job<'a> {
 
 impl<'a> Job<'a> {
     fn new(args: &'a Args, shared: &'a Shared) -> Result<Job<'a>, Failure> {
-        let mut client = args.at.connection.connect()?;
+        let mut client = connect(args, shared, None)?;
         if let Some(from) = args.from {
             client.open(Some(&args.at.topic), &args.group, from)?;
         }
@@ -325,12 +339,9 @@ impl<'a> Job<'a> {
     /// Tries until the broker answers again, or a signal comes.
     fn connect_again(&mut self, error: &Error) -> Result<(), Failure> {
         complain("queue work", format_args!("{error}; connecting again"));
-        while !self.shared.is_stopping() {
-            match self.args.at.connection.connect_with(patience()) {
-                Ok(client) => {
-                    self.client = client;
-                    return Ok(());
-                }
+        if !self.shared.is_stopping() {
+            match connect(self.args, self.shared, Some(Duration::MAX)) {
+                Ok(client) => self.client = client,
                 Err(Failure::Client(Error::Connect { .. })) => {}
                 Err(failure) => return Err(failure),
             }
@@ -361,7 +372,9 @@ impl<'a> Job<'a> {
             (Ended::By(status), Ok(())) if status.success() => ("confirmed", &self.shared.confirmed),
             (_, Ok(())) if self.is_last(task.deliveries) => ("dead letter", &self.shared.dead),
             (_, Ok(())) => ("given back", &self.shared.given_back),
-            (Ended::By(_), Err(error)) if error.is_indeterminate() => ("unknown", &self.shared.unknown),
+            (Ended::By(_), Err(error)) if error.is_indeterminate() || error.is(Code::Halted) => {
+                ("unknown", &self.shared.unknown)
+            }
             (_, Err(_)) => ("lost", &self.shared.lost),
         };
         count.fetch_add(1, Ordering::AcqRel);

@@ -1,0 +1,98 @@
+//! The ids of imported messages, and an index that finds messages by their ids.
+
+use std::collections::BTreeMap;
+
+/// A producer and a sequence.
+pub(super) type Id = (u64, u32);
+
+/// Where an exported message was.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Origin {
+    pub(super) log: u64,
+    pub(super) offset: u64,
+}
+
+const VARIANT_SHIFT: u32 = 56;
+
+impl Origin {
+    /// The id of the imported message. A sequence has only 32 bits, so the other bits of the offset are added to the producer's number.
+    ///
+    /// The broker takes a known id for a repetition (P16). So another message from the same origin needs another `variant`.
+    pub(super) fn id(self, variant: u8) -> Id {
+        (self.log.wrapping_add(u64::from(variant) << VARIANT_SHIFT | self.offset >> 32), self.offset as u32)
+    }
+
+    /// The origin and the variant of an id. `None`: the message was not imported from this log.
+    pub(super) fn of(log: u64, (producer, sequence): Id) -> Option<(Origin, u8)> {
+        let added = producer.wrapping_sub(log);
+        let high = u32::try_from(added & ((1 << VARIANT_SHIFT) - 1)).ok()?;
+        Some((Origin { log, offset: u64::from(high) << 32 | u64::from(sequence) }, (added >> VARIANT_SHIFT) as u8))
+    }
+}
+
+/// A run does not cross a multiple of this sequence. That bounds the search, though an id can be in several runs.
+const BLOCK: u32 = 256;
+
+/// The offsets of messages by their ids. Consecutive sequences at consecutive offsets are one run, which takes one entry.
+#[derive(Default, Debug)]
+pub(super) struct Index {
+    /// The length of each run, by its first id and offset.
+    runs: BTreeMap<(Id, u64), u32>,
+    last: (Id, u64),
+}
+
+impl Index {
+    pub(super) fn runs(&self) -> usize {
+        self.runs.len()
+    }
+
+    pub(super) fn insert(&mut self, id: Id, offset: u64) {
+        let ((producer, sequence), first) = self.last;
+        if let Some(length) = self.runs.get_mut(&self.last)
+            && (id, offset) == ((producer, sequence.wrapping_add(*length)), first + u64::from(*length))
+            && !id.1.is_multiple_of(BLOCK)
+        {
+            *length += 1;
+        } else {
+            self.last = (id, offset);
+            self.runs.entry(self.last).or_insert(1);
+        }
+    }
+
+    pub(super) fn offsets(&self, id @ (producer, sequence): Id) -> Vec<u64> {
+        let runs = self.runs.range(((producer, sequence - sequence % BLOCK), 0)..=(id, u64::MAX));
+        runs.filter(|(((_, first), _), length)| sequence - first < **length)
+            .map(|(((_, first), offset), _)| offset + u64::from(sequence - first))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_id_says_where_the_message_comes_from() {
+        for offset in [0, 17, u64::from(u32::MAX), 1 << 32, 5 << 40 | 3, u64::MAX] {
+            for (log, variant) in [(0, 0), (12_345, 1), ((1 << 53) - 1, 255)] {
+                let origin = Origin { log, offset };
+                assert_eq!(Origin::of(log, origin.id(variant)), Some((origin, variant)));
+            }
+        }
+        assert_eq!(Origin::of(1 << 50, (17, 3)), None);
+        // Imports of earlier versions have these ids.
+        assert_eq!(Origin { log: 77, offset: 2 << 32 | 5 }.id(0), (79, 5));
+    }
+
+    #[test]
+    fn neighbours_become_one_run_and_an_id_can_come_twice() {
+        let mut index = Index::default();
+        (0..600).for_each(|sequence| index.insert((7, sequence), 1000 + u64::from(sequence)));
+        index.insert((7, 300), 2000);
+        assert_eq!(index.runs(), 4);
+        assert_eq!(
+            [(7, 300), (7, 301), (7, 600), (8, 0)].map(|id| index.offsets(id)),
+            [&[1300, 2000][..], &[1301], &[], &[]]
+        );
+    }
+}

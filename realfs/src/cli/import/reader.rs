@@ -1,0 +1,153 @@
+//! Reads the topic of an import, between the publishes and on the same connection. So both go to the same broker.
+
+use super::super::failure::Failure;
+use super::super::record::Content;
+use super::ids::Id;
+use indicatif::ProgressBar;
+use plimsoll_client::{Batch, Delivered, Level, Publisher, TopicStatus};
+use std::collections::BTreeMap;
+use std::hash::{BuildHasher, RandomState};
+use std::ops::Range;
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// How many messages are asked for at once, in a search and for comparisons. The broker limits the bytes of a reply, so fewer may come.
+const MESSAGES_A_SEARCH: u64 = 100_000;
+const MESSAGES_A_PAGE: u64 = 1000;
+/// The most messages whose digests are kept.
+const CACHED_MAX: usize = 100_000;
+/// The pause before the broker is asked again how safe its messages are.
+const PAUSE: Duration = Duration::from_millis(20);
+/// How long the import waits for copies.
+const COPIES_PATIENCE_MS: u64 = 10_000;
+
+/// What is compared of a message in the topic.
+#[derive(Clone, Copy)]
+pub(super) struct Digest {
+    pub(super) time_ms: Option<i64>,
+    pub(super) sent_ms: Option<i64>,
+    pub(super) has_id: bool,
+    hash: u64,
+}
+
+pub(super) struct Reader {
+    pub(super) publisher: Publisher,
+    topic: String,
+    bar: ProgressBar,
+    /// Behind the last message that is known to be durable.
+    durable: u64,
+    hasher: RandomState,
+    /// `None`: removed.
+    cache: BTreeMap<u64, Option<Digest>>,
+}
+
+impl Reader {
+    pub(super) fn new(publisher: Publisher, status: &TopicStatus, bar: ProgressBar) -> Reader {
+        let (topic, durable) = (status.topic.clone(), status.durable);
+        Reader { publisher, topic, bar, durable, hasher: RandomState::new(), cache: BTreeMap::new() }
+    }
+
+    /// The message at this offset, if it has this content.
+    pub(super) fn with_content(&mut self, content: &Content, offset: u64) -> Result<Option<Digest>, Failure> {
+        Ok(self.digest(offset)?.filter(|found| found.hash == self.hasher.hash_one(content)))
+    }
+
+    pub(super) fn is_removed(&mut self, offset: u64) -> Result<bool, Failure> {
+        Ok(self.digest(offset)?.is_none())
+    }
+
+    /// The first message that was accepted at this time or later. Without a time, the first of all.
+    pub(super) fn offset_at(&mut self, time_ms: Option<i64>) -> Result<u64, Failure> {
+        let Some(time_ms) = time_ms else { return Ok(0) };
+        Ok(self.publisher.settled_client()?.find_time(Some(&self.topic), time_ms)?)
+    }
+
+    /// Calls `found` with the id and the offset of each message that has an id.
+    pub(super) fn search(&mut self, mut range: Range<u64>, mut found: impl FnMut(Id, u64)) -> Result<(), Failure> {
+        while !range.is_empty() {
+            let left = range.end - range.start;
+            self.bar.set_message(format!("searching the topic, {left} messages left"));
+            for delivered in self.read(range.start, left.min(MESSAGES_A_SEARCH))?.iter() {
+                range.start = match delivered {
+                    Delivered::Message(message) => {
+                        if let Some(id) = message.id().filter(|_| message.offset < range.end) {
+                            found(id, message.offset);
+                        }
+                        message.offset + 1
+                    }
+                    Delivered::Gap { next, .. } => next,
+                };
+            }
+        }
+        self.bar.set_message("");
+        Ok(())
+    }
+
+    /// Fails unless the copies get every message below this offset.
+    pub(super) fn wait_for_copies(&mut self, end: u64) -> Result<(), Failure> {
+        let deadline = Instant::now() + Duration::from_millis(COPIES_PATIENCE_MS);
+        loop {
+            match self.publisher.settled_client()?.status(Some(&self.topic))?.replicated {
+                replicated if replicated.unwrap_or(0) >= end => return Ok(()),
+                Some(_) if Instant::now() < deadline => self.pause("waiting for the copies"),
+                _ => {
+                    let sentence =
+                        "the messages are not REPLICATED, because the broker has too few copies; keep their source";
+                    return Err(Failure::Refused(sentence.into()));
+                }
+            }
+        }
+    }
+
+    fn digest(&mut self, offset: u64) -> Result<Option<Digest>, Failure> {
+        if !self.cache.contains_key(&offset) {
+            let (hasher, mut page) = (self.hasher.clone(), Vec::new());
+            for delivered in self.read(offset, MESSAGES_A_PAGE)?.iter() {
+                match delivered {
+                    Delivered::Message(message) => {
+                        let (time_ms, sent_ms, has_id) = (message.time_ms(), message.sent_ms(), message.id().is_some());
+                        let hash = hasher.hash_one(Content::received(&message));
+                        page.push((message.offset, Some(Digest { time_ms, sent_ms, has_id, hash })));
+                    }
+                    Delivered::Gap { first, next } => {
+                        page.extend(
+                            (first.max(offset)..next.min(offset + CACHED_MAX as u64 / 2))
+                                .map(|removed| (removed, None)),
+                        );
+                    }
+                }
+            }
+            if self.cache.len() + page.len() > CACHED_MAX {
+                self.cache.clear();
+            }
+            self.cache.extend(page);
+        }
+        Ok(self.cache.get(&offset).copied().flatten())
+    }
+
+    /// Reads from an offset that a message has got. The reply is never empty: to miss a message would store it twice.
+    fn read(&mut self, offset: u64, max: u64) -> Result<Batch<'_>, Failure> {
+        // The end of an interrupted import may not be durable yet, and only durable messages can be read.
+        while self.durable <= offset {
+            let client = self.publisher.settled_client()?;
+            client.force(Level::Durable)?;
+            self.durable = client.status(Some(&self.topic))?.durable;
+            if self.durable <= offset {
+                self.pause("waiting until the topic is durable");
+            }
+        }
+        let batch =
+            self.publisher.settled_client()?.read_wait(Some(&self.topic), offset, max, COPIES_PATIENCE_MS, true)?;
+        if batch.is_empty() {
+            return Err(Failure::Refused(format!(
+                "offset {offset} of the topic can't be compared before the copies have it (visible=replicated)"
+            )));
+        }
+        Ok(batch)
+    }
+
+    fn pause(&self, reason: &'static str) {
+        self.bar.set_message(reason);
+        thread::sleep(PAUSE);
+    }
+}

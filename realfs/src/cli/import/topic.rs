@@ -1,0 +1,305 @@
+//! The topic of an import: which messages it has, and publishing the others.
+//!
+//! The topic can have the message of a line in three places. Ids and offsets only say where to look; the content decides.
+//!
+//! 1. At its old offset, if the export is of this very log: the message reached the store before the takeover.
+//! 2. Under the id that an import gives it.
+//! 3. Under its producer's id, again only in this very log: the producer got no reply, and repeated it to the new broker.
+
+use super::super::failure::Failure;
+use super::super::record::{Content, Record};
+use super::ids::{Id, Index, Origin};
+use super::reader::Reader;
+use indicatif::ProgressBar;
+use plimsoll_client::{Error, Level, Publication, Publisher, TopicStatus};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most runs of producers' ids that are kept. A producer repeats its publishes as soon as it has found the new broker.
+const REPEATED_RUNS_MAX: usize = 1_000_000;
+/// How much the clocks of two brokers may differ.
+const CLOCKS_DIFFER_MS: i64 = 24 * 60 * 60 * 1000;
+
+/// A line of the input.
+pub(super) struct Line {
+    number: u64,
+    pub(super) origin: Option<Origin>,
+    time_ms: Option<i64>,
+    sent_ms: Option<i64>,
+    id: Option<Id>,
+    pub(super) content: Content,
+}
+
+impl Line {
+    pub(super) fn new(number: u64, record: Record<'_>) -> Result<Line, String> {
+        let origin = record.log.zip(record.offset).map(|(log, offset)| Origin { log, offset });
+        let sent_ms = record.sent.or(record.time);
+        Ok(Line { number, origin, time_ms: record.time, sent_ms, id: record.id(), content: record.content()? })
+    }
+}
+
+/// What an import has done.
+#[derive(Default)]
+pub(super) struct Summary {
+    pub(super) stored: u64,
+    pub(super) first_offset: Option<u64>,
+    pub(super) last_offset: Option<u64>,
+    pub(super) level: Option<Level>,
+    pub(super) left_out: u64,
+    /// Stored messages that could not be compared, because the topic has removed the message that may have been the same.
+    pub(super) removed_earlier: u64,
+    pub(super) unknown: u64,
+    pub(super) refused_label: Option<u64>,
+}
+
+struct InFlight {
+    line: Line,
+    variant: u8,
+    was_removed: bool,
+}
+
+pub(super) struct Topic {
+    reader: Reader,
+    /// As it was before the import.
+    status: TopicStatus,
+    summary: Summary,
+    /// Behind the last message that is known to be there. A new message gets at least this offset.
+    end: u64,
+    /// Behind the last message of the input, whether it was stored now or earlier.
+    input_end: u64,
+    imported: Index,
+    variant_max: u8,
+    /// For each log: the time of the oldest line that `imported` can answer for, and the offset at which the search began.
+    searched: BTreeMap<u64, (Option<i64>, u64)>,
+    /// The ids that producers have used since the takeover.
+    repeated: Index,
+    /// The lowest offset of a line that `repeated` can answer for, and the offset at which the search began.
+    searched_repeated: (u64, u64),
+    /// The offsets of repeated publishes, each with the old offset of the one line that it stands for.
+    matched: BTreeMap<u64, u64>,
+    /// The offset and the time of the last such line, and those of its repetition. Only the first message of a batch has the id.
+    batch: Option<[(u64, Option<i64>); 2]>,
+    in_flight: BTreeMap<u64, InFlight>,
+    origins_in_flight: BTreeSet<Origin>,
+}
+
+impl Topic {
+    pub(super) fn new(publisher: Publisher, status: TopicStatus, bar: ProgressBar) -> Topic {
+        Topic {
+            reader: Reader::new(publisher.with_receipts(), &status, bar),
+            summary: Summary::default(),
+            end: status.next,
+            input_end: 0,
+            imported: Index::default(),
+            variant_max: 0,
+            searched: BTreeMap::new(),
+            repeated: Index::default(),
+            searched_repeated: (u64::MAX, status.next),
+            matched: BTreeMap::new(),
+            batch: None,
+            in_flight: BTreeMap::new(),
+            origins_in_flight: BTreeSet::new(),
+            status,
+        }
+    }
+
+    /// Whether the topic has the message of this line. If so, it counts as left out.
+    pub(super) fn has(&mut self, line: &Line) -> Result<bool, Failure> {
+        let found = self.find(line)?;
+        if let Some(offset) = found {
+            self.leave_out(offset);
+        }
+        Ok(found.is_some())
+    }
+
+    pub(super) fn publish(&mut self, line: Line) -> Result<(), Failure> {
+        let was_removed = match self.old_offset(&line) {
+            Some(offset) => self.reader.is_removed(offset)?,
+            None => false,
+        };
+        self.send(line, was_removed)?;
+        self.check_receipts()
+    }
+
+    /// Waits until every message is stored.
+    pub(super) fn settle(&mut self) -> Result<(), Failure> {
+        while !self.in_flight.is_empty() {
+            self.reader.publisher.settle()?;
+            self.check_receipts()?;
+        }
+        Ok(())
+    }
+
+    /// Fails unless the copies have every message of the input, also those that were left out. The operator removes the source next.
+    pub(super) fn wait_for_copies(&mut self) -> Result<(), Failure> {
+        self.reader.wait_for_copies(self.input_end)
+    }
+
+    pub(super) fn finish(mut self) -> (Summary, Option<Error>) {
+        let error = self.reader.publisher.drain();
+        for (label, offset) in self.reader.publisher.take_receipts() {
+            let sent = self.in_flight.remove(&label).expect("each receipt is of a line");
+            if offset >= self.end {
+                self.count_stored(&sent, offset);
+            }
+        }
+        let told = self.reader.publisher.summary();
+        (Summary { level: told.level, unknown: told.unknown, refused_label: told.refused_label, ..self.summary }, error)
+    }
+
+    // ---- finding ----
+
+    fn find(&mut self, line: &Line) -> Result<Option<u64>, Failure> {
+        let Some(origin) = self.first_origin(line) else { return Ok(None) };
+        if let Some(offset) = self.old_offset(line)
+            && self
+                .reader
+                .with_content(&line.content, offset)?
+                .is_some_and(|found| line.time_ms.is_none() || found.time_ms == line.time_ms)
+        {
+            return Ok(Some(offset));
+        }
+        if self.origins_in_flight.contains(&origin) {
+            self.settle()?;
+        }
+        self.search_imported(origin.log, line.time_ms)?;
+        for variant in 0..=self.variant_max {
+            for offset in self.imported.offsets(origin.id(variant)) {
+                if self.is_import_of(line, offset)? {
+                    return Ok(Some(offset));
+                }
+            }
+        }
+        let is_of_a_producer = self.status.log == Some(origin.log) && line.origin == Some(origin);
+        if is_of_a_producer { self.find_repeated(line, origin.offset) } else { Ok(None) }
+    }
+
+    /// The offset of a line of this very log, if the topic has used it.
+    fn old_offset(&self, line: &Line) -> Option<u64> {
+        let own = line.origin.filter(|origin| Some(origin.log) == self.status.log)?;
+        (own.offset < self.status.next).then_some(own.offset)
+    }
+
+    /// A rescued message can be left behind by the next takeover too. It keeps its first origin, so that both exports store it once.
+    fn first_origin(&self, line: &Line) -> Option<Origin> {
+        let origin = line.origin?;
+        let earlier = line.id.filter(|_| Some(origin.log) == self.status.log).and_then(|id| Origin::of(origin.log, id));
+        Some(earlier.map_or(origin, |(earlier, _)| earlier))
+    }
+
+    fn find_repeated(&mut self, line: &Line, old_offset: u64) -> Result<Option<u64>, Failure> {
+        let batch =
+            self.batch.take().filter(|[last, _]| (last.0.saturating_add(1), last.1) == (old_offset, line.time_ms));
+        let candidates = match (line.id, batch) {
+            (Some(id), _) => {
+                self.search_repeated(old_offset, line.time_ms)?;
+                self.repeated.offsets(id)
+            }
+            (None, Some([_, (offset, _)])) if offset + 1 < self.status.next => vec![offset + 1],
+            (None, _) => Vec::new(),
+        };
+        for offset in candidates {
+            let Some(found) = self.reader.with_content(&line.content, offset)? else { continue };
+            let is_repetition = match line.id {
+                Some(_) => *self.matched.entry(offset).or_insert(old_offset) == old_offset,
+                None => !found.has_id && batch.is_some_and(|[_, (_, time_ms)]| time_ms == found.time_ms),
+            };
+            if is_repetition {
+                self.batch = Some([(old_offset, line.time_ms), (offset, found.time_ms)]);
+                return Ok(Some(offset));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Indexes the messages that were imported from this log. None was imported before it was accepted there, at `time_ms` or later.
+    fn search_imported(&mut self, log: u64, time_ms: Option<i64>) -> Result<(), Failure> {
+        let (time_ms, end) = match self.searched.get(&log) {
+            Some((oldest_ms, _)) if *oldest_ms <= time_ms => return Ok(()),
+            // The lines are not in order, so any time can come.
+            Some((_, first)) => (None, *first),
+            None => (time_ms, self.status.next),
+        };
+        let first = self.reader.offset_at(time_ms.map(|time_ms| time_ms.saturating_sub(CLOCKS_DIFFER_MS)))?;
+        self.reader.search(first..end, |id, offset| {
+            if let Some((_, variant)) = Origin::of(log, id) {
+                self.variant_max = self.variant_max.max(variant);
+                self.imported.insert(id, offset);
+            }
+        })?;
+        self.searched.insert(log, (time_ms, first.min(end)));
+        Ok(())
+    }
+
+    /// Indexes the ids of the messages that came after a line which the topic lacks. Earlier ones are no repetitions of it.
+    fn search_repeated(&mut self, old_offset: u64, time_ms: Option<i64>) -> Result<(), Failure> {
+        let (lowest, end) = self.searched_repeated;
+        if lowest <= old_offset {
+            return Ok(());
+        }
+        let first = self.reader.offset_at(time_ms)?.min(old_offset).min(end);
+        self.searched_repeated = (old_offset, first);
+        self.reader.search(first..end, |id, offset| {
+            if self.repeated.runs() < REPEATED_RUNS_MAX {
+                self.repeated.insert(id, offset);
+            }
+        })
+    }
+
+    fn is_import_of(&mut self, line: &Line, offset: u64) -> Result<bool, Failure> {
+        Ok(self.reader.with_content(&line.content, offset)?.is_some_and(|found| found.sent_ms == line.sent_ms))
+    }
+
+    fn leave_out(&mut self, offset: u64) {
+        self.summary.left_out += 1;
+        self.input_end = self.input_end.max(offset + 1);
+    }
+
+    // ---- publishing ----
+
+    /// Publishes with the first id that no message of the topic is known to have.
+    fn send(&mut self, line: Line, was_removed: bool) -> Result<(), Failure> {
+        let origin = self.first_origin(&line);
+        let is_free = |variant: &u8| origin.is_none_or(|origin| self.imported.offsets(origin.id(*variant)).is_empty());
+        let variant = (0..=u8::MAX).find(is_free).ok_or_else(|| {
+            Failure::Refused("256 other messages had the same log and offset; leave out both fields".into())
+        })?;
+        let Content { key, headers, value } = &line.content;
+        let id = origin.map(|origin| origin.id(variant));
+        self.reader.publisher.label(line.number);
+        self.reader.publisher.push(&Publication { value, key: key.as_deref(), headers, sent_ms: line.sent_ms, id })?;
+        self.origins_in_flight.extend(origin);
+        self.in_flight.insert(line.number, InFlight { line, variant, was_removed });
+        Ok(())
+    }
+
+    /// The broker remembers the ids of removed messages too, and answers `OK` with the old offset. Then nothing was stored.
+    fn check_receipts(&mut self) -> Result<(), Failure> {
+        let mut duplicates = Vec::new();
+        for (label, offset) in self.reader.publisher.take_receipts() {
+            let sent = self.in_flight.remove(&label).expect("each receipt is of a line");
+            if let Some(origin) = self.first_origin(&sent.line) {
+                self.origins_in_flight.remove(&origin);
+                self.imported.insert(origin.id(sent.variant), offset);
+                self.variant_max = self.variant_max.max(sent.variant);
+            }
+            if offset >= self.end { self.count_stored(&sent, offset) } else { duplicates.push((sent, offset)) }
+        }
+        for (sent, offset) in duplicates {
+            if !self.is_import_of(&sent.line, offset)? {
+                let was_removed = self.reader.is_removed(offset)?;
+                self.send(sent.line, was_removed)?;
+            } else {
+                self.leave_out(offset);
+            }
+        }
+        Ok(())
+    }
+
+    fn count_stored(&mut self, sent: &InFlight, offset: u64) {
+        (self.end, self.input_end) = (offset + 1, offset + 1);
+        self.summary.stored += 1;
+        self.summary.removed_earlier += u64::from(sent.was_removed);
+        self.summary.first_offset.get_or_insert(offset);
+        self.summary.last_offset = Some(offset);
+    }
+}
