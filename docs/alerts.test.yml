@@ -8,6 +8,12 @@ tests:
         values: 1x9 0x9
       - series: plimsoll_ready{instance="a"}
         values: 0x20
+      - series: plimsoll_ready{instance="standby"}
+        values: 0x20
+      - series: plimsoll_standby{instance="standby"}
+        values: 1x20
+      - series: plimsoll_standby_store_unavailable{instance="standby"}
+        values: 0x4 1x15
       - series: plimsoll_disk_alert_level{instance="a"}
         values: 0x4 1x14 2
       - series: plimsoll_scrub_damaged_segments{instance="a"}
@@ -27,6 +33,8 @@ tests:
       - { alertname: PlimsollDown, eval_time: 12m, exp_alerts: [{ exp_labels: { job: plimsoll, instance: a }, exp_annotations: { summary: "The broker a does not answer.", action: 'Look at its last printed lines and its exit code (docs/operations.md, "Exit codes").' } }] }
       - { alertname: PlimsollNotReady, eval_time: 4m, exp_alerts: [] }
     promql_expr_test:
+      - { expr: 'count(ALERTS{alertname="PlimsollStandbyWithoutStore", alertstate="firing"})', eval_time: 9m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="PlimsollStandbyWithoutStore", alertstate="firing"})', eval_time: 11m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollNotReady", alertstate="firing"})', eval_time: 6m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollDiskNearlyFull", alertstate="firing"})', eval_time: 16m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollDiskFull", alertstate="firing"})', eval_time: 16m, exp_samples: [] }

@@ -11,11 +11,18 @@ groups:
           action: Look at its last printed lines and its exit code (docs/operations.md, "Exit codes").
 
       - alert: PlimsollNotReady
-        expr: plimsoll_ready == 0
+        expr: plimsoll_ready == 0 unless plimsoll_standby == 1
         for: 5m
         annotations:
           summary: The broker {{ $labels.instance }} runs, but takes no requests.
           action: Its address /readyz says why. A start that reads much data says how far it is.
+
+      - alert: PlimsollStandbyWithoutStore
+        expr: plimsoll_standby_store_unavailable == 1
+        for: 5m
+        annotations:
+          summary: The standby {{ $labels.instance }} could not take over, because its store is empty or can't be read.
+          action: Run plimsoll doctor with the address of the store on that machine (docs/stores.md).
 
       - alert: PlimsollDiskFull
         expr: plimsoll_disk_alert_level == 2

@@ -22,6 +22,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const AHEAD_INTERVAL: Duration = Duration::from_secs(60);
 /// It copies only if the log of the store has grown by so much, because each time costs a hundred requests. Heartbeats alone take minutes for that.
 const AHEAD_LOGGED_BYTES: u64 = 128 << 10;
+/// It reads the last heartbeat so long before the takeover is due, so that this takes none of its time.
+const PREPARATION: Duration = Duration::from_secs(7);
 /// How long the store may take to answer.
 const PATIENCE: Duration = Duration::from_secs(30);
 const STORE: CopyId = CopyId(0);
@@ -106,32 +108,31 @@ pub(super) fn wait(
     let mut standby = Standby::new(silence.map(|silence| silence.as_nanos() as u64));
     let is_stop = || signals.is_stop();
     let mut last_failure = None;
-    // The last write to a store that could not be read then, and why. A list alone does not show that it works again.
-    let mut unreadable: Option<(Option<String>, String)> = None;
+    // Read after the last write. It is forgotten at the next one, so a new heartbeat never passes for the last one.
+    let mut heartbeat: Option<Result<String, String>> = None;
+    let (mut last_write, mut read_at) = (Ok(None), Instant::now());
     loop {
         let write = monitor.last_write(&is_stop);
         ahead.logged_bytes.store(monitor.logged_bytes(), Ordering::Release);
-        unreadable.take_if(|(then, _)| write.as_ref() != Ok(then));
-        if standby.saw(now(), write.clone()) {
-            match read_heartbeat(address) {
-                // A heartbeat that has come meanwhile must not pass for the last one.
-                Ok(heartbeat) if standby.saw(now(), monitor.last_write(&is_stop)) => {
-                    takes_over("the other broker was silent for --takeover-after");
-                    return Ok(Over::TakeOver(Some(heartbeat)));
-                }
-                Ok(_) => {}
-                Err(reason) => {
-                    standby.saw(now(), Err(reason.clone()));
-                    unreadable = Some((write.clone().unwrap_or_default(), reason));
-                }
-            }
+        if std::mem::replace(&mut last_write, write.clone()) != write {
+            heartbeat = None;
         }
-        let failure = write.err().or_else(|| unreadable.clone().map(|(_, reason)| reason));
+        if standby.saw(now(), write.clone())
+            && let Some(Ok(heartbeat)) = heartbeat
+        {
+            takes_over("the other broker was silent for --takeover-after");
+            return Ok(Over::TakeOver(Some(heartbeat)));
+        }
+        let silent = standby.silent_ns(now()).map(Duration::from_nanos);
+        let is_near = silent.zip(silence).is_some_and(|(silent, limit)| silent + PREPARATION >= limit);
+        if is_near && heartbeat.as_ref().is_none_or(|read| read.is_err() && read_at.elapsed() >= PREPARATION) {
+            (heartbeat, read_at) = (Some(read_heartbeat(address)), Instant::now());
+        }
+        let failure = write.err().or_else(|| heartbeat.clone()?.err());
         if let Some(reason) = failure.as_ref().filter(|_| failure != last_failure && !is_stop()) {
             log.warn(format!("the standby can't reach {address}: {reason}"));
         }
-        let silent_ns = standby.silent_ns(now()).filter(|_| failure.is_none());
-        status.set(silent_ns.map(Duration::from_nanos).map_or(StandbyState::NoStore, StandbyState::Watching));
+        status.set(silent.filter(|_| failure.is_none()).map_or(StandbyState::NoStore, StandbyState::Watching));
         last_failure = failure;
         for _ in 0..10 {
             thread::sleep(INTERVAL / 10);

@@ -3,7 +3,7 @@
 //! Crash story: somebody deleted the objects of a store. Every put still succeeded, so the broker went on answering `REPLICATED`, and no takeover was
 //! possible. So the store is audited again and again, and a force succeeds only while the last good audit is recent.
 
-use crate::clock::WriterClock;
+use crate::clock::{MERGE_INTERVAL, WriterClock};
 use crate::content::Ledger;
 use crate::errors::{RequestError, emptied, fenced, from_database, from_store, other};
 use crate::inventory::{CLAIMS, Inventory, admin, clear_debris, mark_incomplete};
@@ -13,8 +13,8 @@ use crate::probe::require_conditional_puts;
 use object_store::ObjectStoreExt;
 use plimsoll_core::effect::{IoError, IoErrorKind};
 use slatedb::config::{
-    CloseOptions, CompactorOptions, FlushOptions, FlushType, GarbageCollectorDirectoryOptions, GarbageCollectorOptions,
-    Settings,
+    CloseOptions, CompactionWorkerOptions, CompactorOptions, FlushOptions, FlushType, GarbageCollectorDirectoryOptions,
+    GarbageCollectorOptions, Settings,
 };
 use slatedb::db_cache::DbCache;
 use slatedb::{Db, SstBlockSize, WalReader, WriteBatch, WriteHandle};
@@ -31,6 +31,8 @@ const LEASE: Duration = Duration::from_secs(19);
 const FLUSH_INTERVAL: Duration = Duration::from_millis(500);
 /// So many parts of 16 MiB can wait to be merged. While there are more of them, nothing is stored.
 const UNMERGED_MAX: usize = 32;
+/// SlateDB merges when there are so many.
+const MERGED_AT_LEAST: usize = 4;
 /// How often the manifest is read. A busy broker must see a new claim soon: the fence of its successor can't catch up with its log.
 const POLL_IDLE: Duration = Duration::from_secs(10);
 const POLL_BUSY: Duration = Duration::from_millis(500);
@@ -83,7 +85,7 @@ impl Claim {
         let epoch = db.manifest().writer_epoch();
         let claim = Arc::new(Claim { db, place, epoch, ledger, lease_end: watch::Sender::new(Instant::now()) });
         let begun = claim.begin(&clock).await.map_err(|error| claim.lose(error));
-        tokio::spawn(claim.clone().maintain());
+        tokio::spawn(claim.clone().maintain(clock));
         begun.map(|()| claim)
     }
 
@@ -146,10 +148,10 @@ impl Claim {
     }
 
     /// Runs as long as the claim lasts, and then closes the database. Its tasks and its memory would stay otherwise.
-    async fn maintain(self: Arc<Claim>) {
+    async fn maintain(self: Arc<Claim>, clock: Arc<WriterClock>) {
         tokio::select! {
             _ = self.gate().lost.wait() => {}
-            _ = async { tokio::join!(self.keep_auditing(), self.poll_while_busy(), self.keep_wal_short()) } => {}
+            _ = async { tokio::join!(self.keep_auditing(), self.poll_while_busy(&clock), self.keep_wal_short()) } => {}
         }
         let _ = self.db.close_with_options(CloseOptions::default().with_flush_type(None)).await;
     }
@@ -194,12 +196,15 @@ impl Claim {
         Ok(whole)
     }
 
-    async fn poll_while_busy(&self) {
+    async fn poll_while_busy(&self, clock: &WriterClock) {
         loop {
             let before = self.gate().last_wal.load(Ordering::Acquire);
             sleep(POLL_BUSY).await;
             let is_writing = self.gate().last_wal.load(Ordering::Acquire) > before + HEARTBEAT_OBJECTS;
-            let awaits_merge = self.db.manifest().l0().len() >= UNMERGED_MAX / 2;
+            let awaits_merge = self.db.manifest().l0().len() >= MERGED_AT_LEAST;
+            if awaits_merge {
+                clock.wake_merges();
+            }
             if (is_writing || awaits_merge)
                 && let Err(error) = self.db.refresh_manifest().await
             {
@@ -210,7 +215,7 @@ impl Claim {
 
     async fn keep_wal_short(&self) {
         loop {
-            sleep(AUDIT_INTERVAL).await;
+            sleep(AUDIT_INTERVAL / 2).await;
             let limit = self.db.manifest().replay_after_wal_id() + WAL_OBJECTS_MAX;
             if self.gate().last_wal.load(Ordering::Acquire) >= limit
                 && let Err(error) = self.db.flush_with_options(FlushOptions { flush_type: FlushType::MemTable }).await
@@ -231,7 +236,14 @@ fn settings(backend: Backend, clock_lead: Duration) -> Settings {
         manifest_poll_interval: POLL_IDLE,
         l0_sst_size_bytes: 16 << 20,
         max_unflushed_bytes: 64 << 20,
-        compactor_options: Some(CompactorOptions::default()),
+        compactor_options: Some(CompactorOptions {
+            poll_interval: MERGE_INTERVAL,
+            worker: Some(CompactionWorkerOptions {
+                compactions_poll_interval: MERGE_INTERVAL,
+                ..CompactionWorkerOptions::default()
+            }),
+            ..CompactorOptions::default()
+        }),
         l0_max_ssts: UNMERGED_MAX,
         l0_max_ssts_per_key: UNMERGED_MAX,
         garbage_collector_options: Some(GarbageCollectorOptions {

@@ -5,6 +5,10 @@ use futures::future::BoxFuture;
 use slatedb_common::{DefaultSystemClock, SystemClock, SystemClockTicker};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
+use tokio::sync::Notify;
+
+/// How often the database looks for tables to merge, unless it is woken. Each time costs six requests. No other timer has this interval.
+pub(crate) const MERGE_INTERVAL: Duration = Duration::from_secs(20);
 
 /// A clock that is never behind the timestamps in the store.
 ///
@@ -13,6 +17,7 @@ use std::time::{Duration, Instant};
 #[derive(Debug, Default)]
 pub(crate) struct WriterClock {
     wall: DefaultSystemClock,
+    merges: WakeableTimers,
     /// The time to which it was set forward, and when.
     floor: Mutex<Option<(DateTime<Utc>, Instant)>>,
 }
@@ -24,6 +29,11 @@ impl WriterClock {
             let mut floor = self.floor.lock().expect("no thread panics");
             *floor = Some(((time + margin).max(self.time_above(*floor)), Instant::now()));
         }
+    }
+
+    /// The database looks for tables to merge now.
+    pub(crate) fn wake_merges(&self) {
+        self.merges.wake.notify_waiters();
     }
 
     /// How far it is ahead of the clock of this machine.
@@ -48,7 +58,30 @@ impl SystemClock for WriterClock {
     }
 
     fn ticker(&self, duration: Duration) -> SystemClockTicker<'_> {
-        self.wall.ticker(duration)
+        if duration == MERGE_INTERVAL { self.merges.ticker(duration) } else { self.wall.ticker(duration) }
+    }
+}
+
+/// SlateDB polls at fixed intervals. A short one is expensive while the broker is idle, and a long one stalls it under load.
+#[derive(Debug, Default)]
+struct WakeableTimers {
+    wall: DefaultSystemClock,
+    wake: Notify,
+}
+
+impl SystemClock for WakeableTimers {
+    fn now(&self) -> DateTime<Utc> {
+        self.wall.now()
+    }
+
+    fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let _ = tokio::time::timeout(duration, self.wake.notified()).await;
+        })
+    }
+
+    fn ticker(&self, duration: Duration) -> SystemClockTicker<'_> {
+        SystemClockTicker::new(self, duration)
     }
 }
 

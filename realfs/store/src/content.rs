@@ -26,7 +26,7 @@ use tokio::task::JoinSet;
 
 pub(crate) const PAGE: u64 = 4 << 10;
 /// Fewer pages of a file than this are kept in the database, so that a short message takes one request to the store and not two.
-pub(crate) const PAGES_MIN: usize = 32;
+const PAGES_MIN: usize = 32;
 /// A long object takes long to put, and several are put at the same time.
 const PAGES_MAX: usize = 256;
 /// Objects of a removed file stay for so long, for another machine that is reading it.

@@ -3,7 +3,7 @@
 //! The hashes answer [`Effect::Compare`]: a start compares each closed segment with the copy, and need not fetch the content for that.
 
 use crate::claim::Claim;
-use crate::content::{Content, PAGE, PAGES_MIN, Page};
+use crate::content::{Content, PAGE, Page};
 use crate::database::Database;
 use crate::errors::failed;
 use crate::keys::{PIECE, hash_key, is_hash_of, key, number, page_key};
@@ -444,7 +444,7 @@ impl Files {
     /// A hash says what was put, not what is still there. So it is trusted only while the file has all its objects, and no read of it has met damage.
     async fn compare(&mut self, number: u64, position: u64, bytes: &Bytes) -> Result<bool, IoError> {
         let file = self.files.get_mut(&number).expect("it has a name");
-        if !file.is_listed && file.length.max(file.object_bytes) >= PAGES_MIN as u64 * PAGE {
+        if !file.is_listed && file.object_bytes > 0 {
             self.content.ledger.adopt(&self.place, number, file.object_bytes).await?;
             file.is_listed = true;
         }
@@ -503,7 +503,10 @@ impl Files {
                 self.keep(number, page, content.clone());
                 content
             };
-            self.changes.put_page(number, page, content);
+            // The space ahead in a segment is zeros, which need no key. A takeover would fetch them for each topic.
+            if page * PAGE < written || content != [0; PAGE as usize][..] {
+                self.changes.put_page(number, page, content);
+            }
         }
         let end = position + bytes.len() as u64;
         let file = self.files.get_mut(&number).expect("seen above");

@@ -98,7 +98,11 @@ impl Objects {
 
 #[async_trait]
 impl ObjectStore for Objects {
-    async fn put_opts(&self, location: &Path, payload: PutPayload, options: PutOptions) -> Result<PutResult> {
+    async fn put_opts(&self, location: &Path, payload: PutPayload, mut options: PutOptions) -> Result<PutResult> {
+        if self.backend == Backend::Directory {
+            // It has none. The database would find that out again with each put.
+            options.attributes = object_store::Attributes::new();
+        }
         let mut retries = 0;
         loop {
             self.before_put(location).await?;

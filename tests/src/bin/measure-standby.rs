@@ -112,8 +112,9 @@ fn take_over(broker: Broker, mut standby: Broker) -> Broker {
     let due = Instant::now() + TAKEOVER_AFTER;
     standby.wait_until_ready();
     let ready = due.elapsed();
+    println!("the standby serves {ready:.1?} after --takeover-after");
     standby.wait_for_line(COMPLETE);
-    println!("the standby serves {ready:.1?} after --takeover-after, and replicates after {:.1?}", due.elapsed());
+    println!("it answers REPLICATED after {:.1?}", due.elapsed());
     assert!(ready <= TAKEOVER_MAX);
     standby
 }

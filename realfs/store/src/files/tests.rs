@@ -88,6 +88,9 @@ fn files_are_as_on_a_disk_and_another_process_finds_them() {
         put(&mut one, end, vec![number as u8 + 1; length]);
         end += length;
     }
+    // Zeros over content, and behind it.
+    put(&mut one, 40_000, vec![0; 10_000]);
+    put(&mut one, end, vec![0; 200_000]);
     put(&mut one, 50, vec![77; 10_000]);
     one.done(Effect::Reserve { file, position: 20_000, length: 9_000 });
     expected[20_000..29_000].fill(0);
