@@ -7,6 +7,11 @@ pub fn resident_kib(pid: u32) -> u64 {
     field(pid, "VmRSS:")
 }
 
+/// The same without the pages of the program file, which the kernel takes away and brings back as it likes.
+pub fn anonymous_kib(pid: u32) -> u64 {
+    field(pid, "RssAnon:")
+}
+
 /// The most that it ever was, in KiB: `VmHWM` of proc(5).
 pub fn peak_kib(pid: u32) -> u64 {
     field(pid, "VmHWM:")

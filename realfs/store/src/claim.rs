@@ -183,8 +183,11 @@ impl Claim {
         if inventory.as_ref().is_some_and(|found| found.manifest.writer_epoch() > self.epoch) {
             return Err(lose(fenced()));
         }
-        let Some(whole) = inventory.filter(|found| found.manifest.id() >= manifest && found.last_wal() >= last_wal)
-        else {
+        let is_current = match &inventory {
+            Some(found) => found.reaches(&self.place, manifest, last_wal).await?,
+            None => false,
+        };
+        let Some(whole) = inventory.filter(|_| is_current) else {
             self.lease_end.send_replace(begun);
             mark_incomplete(&self.place).await?;
             return Err(lose(emptied()));

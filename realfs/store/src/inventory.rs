@@ -61,7 +61,14 @@ impl Inventory {
         Err(RequestError { error: other("the store changes faster than it can be read"), is_permanent: false })
     }
 
-    pub(crate) fn last_wal(&self) -> u64 {
+    /// Whether the store has this manifest and this object of the log, or later ones. A list that lags behind is no proof of a loss.
+    pub(crate) async fn reaches(&self, place: &Place, manifest: u64, wal: u64) -> object_store::Result<bool> {
+        let manifest_path = place.path(MANIFESTS).join(format!("{manifest:020}.manifest"));
+        Ok((self.manifest.id() >= manifest || place.objects.exists(&manifest_path).await?)
+            && (self.last_wal() >= wal || place.objects.exists(&wal_path(place, wal)).await?))
+    }
+
+    fn last_wal(&self) -> u64 {
         self.wal.keys().next_back().copied().unwrap_or(self.manifest.replay_after_wal_id())
     }
 
@@ -118,11 +125,7 @@ pub(crate) async fn refuse_foreign(place: &Place) -> Result<(), RequestError> {
 /// What is in the store if this is interrupted: the mark that it is incomplete, which goes last. Without it an older manifest could look whole.
 pub(crate) async fn clear_debris(place: &Place) -> Result<bool, RequestError> {
     // Listed first, so that nothing of a database that is made meanwhile is among them.
-    let mut debris = Vec::new();
-    for dir in DIRS {
-        let listed: Vec<Path> = list_paths(place, dir).await?;
-        debris.extend(listed.into_iter().filter(is_named_by_us));
-    }
+    let debris = list_all(place).await?;
     if Inventory::take(place).await?.is_some() {
         return Ok(false);
     }
@@ -132,6 +135,16 @@ pub(crate) async fn clear_debris(place: &Place) -> Result<bool, RequestError> {
         place.objects.delete(&place.path(INCOMPLETE)).await?;
     }
     Ok(true)
+}
+
+/// All objects that a broker has put.
+pub(crate) async fn list_all(place: &Place) -> object_store::Result<Vec<Path>> {
+    let mut all = Vec::new();
+    for dir in DIRS {
+        let listed: Vec<Path> = list_paths(place, dir).await?;
+        all.extend(listed.into_iter().filter(is_named_by_us));
+    }
+    Ok(all)
 }
 
 /// A wrong address can name a place where somebody else has a directory `content`.

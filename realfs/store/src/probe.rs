@@ -1,7 +1,7 @@
 //! Tries out whether a store keeps the rules on which P18 and P19 rest.
 
 use crate::errors::{from_store, other};
-use crate::inventory::{Inventory, refuse_foreign};
+use crate::inventory::{Inventory, list_all, refuse_foreign};
 use crate::objects::Backend;
 use crate::place::{Place, random_name};
 use object_store::path::Path;
@@ -49,14 +49,19 @@ pub(crate) async fn check(place: &Place) -> Result<Checked, IoError> {
         Backend::Directory => None,
     };
     let has_database = Inventory::take(place).await?.is_some();
+    let mut loss = None;
     if !has_database {
         refuse_foreign(place).await?;
+        if !list_all(place).await.map_err(|error| from_store(&error))?.is_empty() {
+            loss =
+                Some("objects of its database are missing; find out what deletes them, and rebuild the store".into());
+        }
     }
     let path = probe_path(place);
     let tried = try_requests(place, &path).await;
     let deleted = place.objects.delete(&path).await;
     let (put, danger) = tried.and_then(|tried| deleted.map(|()| tried)).map_err(|error| from_store(&error))?;
-    Ok(Checked { credentials, has_database, put, danger })
+    Ok(Checked { credentials, has_database, put, danger: danger.or(loss) })
 }
 
 async fn try_requests(place: &Place, path: &Path) -> object_store::Result<(Duration, Option<String>)> {

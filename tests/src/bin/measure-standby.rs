@@ -1,7 +1,7 @@
 //! Measures a broker and its standby on a mock of S3 that takes 20 ms for each request. `tests/long/standby` runs it.
 
 use plimsoll_tests::broker::{Broker, Connection, injecting_binary, serve};
-use plimsoll_tests::memory::resident_kib;
+use plimsoll_tests::memory::anonymous_kib;
 use plimsoll_tests::s3::{MockS3, STORE};
 use std::path::PathBuf;
 use std::thread::sleep;
@@ -42,7 +42,7 @@ fn idle(site: &Site, minutes: usize) {
     let rate = site.count_requests("idle", || {
         for minute in 1..=minutes {
             sleep(MINUTE);
-            let [broker, standby] = [&broker, &standby].map(|process| resident_kib(process.pid()));
+            let [broker, standby] = [&broker, &standby].map(|process| anonymous_kib(process.pid()));
             let requests: u64 = site.s3.requests().iter().sum();
             eprintln!("minute {minute}: broker {broker} KiB, standby {standby} KiB, {requests} requests");
             memory.push([broker, standby]);

@@ -112,6 +112,7 @@ fn a_store_without_the_end_of_its_log_is_not_taken_for_an_older_one() {
     fs::remove_file(entries(&root.join("wal")).last().unwrap()).unwrap();
     eventually(|| process.run(Effect::Force { file: LOG }).err());
     assert!(Process::new(&address(&dir)).names("").is_empty());
+    assert!(crate::check(&address(&dir)).unwrap().danger.unwrap().contains("are missing"));
 }
 
 #[test]
