@@ -106,7 +106,7 @@ fn commands_print_what_the_pages_show() {
         let consoles: Vec<Block> = blocks_of(&page).into_iter().filter(|block| block.info == "console").collect();
         if !consoles.is_empty() {
             // Only the program for tests is built with object stores.
-            let needs_store = page.ends_with("takeover.md") || page.ends_with("failover.md");
+            let needs_store = ["takeover.md", "failover.md", "stores.md"].iter().any(|name| page.ends_with(name));
             let program = if needs_store { injecting_binary() } else { binary() };
             let mut shell = Shell::start(program);
             for block in &consoles {
