@@ -34,6 +34,8 @@ pub(crate) struct Session<T> {
     addresses: Vec<String>,
     /// Whether the next connection can lead to another broker.
     pub(crate) fails_over: bool,
+    /// A broker that halts or stops accepts connections until its process ends. So from now on even a single address is probed.
+    has_met_an_ending_broker: bool,
     /// How many connections were made.
     pub(crate) connections: u64,
     /// How many of them went to another address than the one before.
@@ -62,6 +64,7 @@ impl<T: Transport> Session<T> {
             reconnects,
             fails_over: addresses.len() > 1,
             addresses,
+            has_met_an_ending_broker: false,
             connections: 0,
             failovers: 0,
             checked: Instant::now(),
@@ -155,10 +158,11 @@ impl<T: Transport> Session<T> {
 
     /// One attempt to connect. The broker of the lost connection is tried last.
     async fn open(&mut self) -> Result<Socket, Error> {
-        let (mut addresses, options, fails_over) = (self.addresses.clone(), self.options.clone(), self.fails_over);
+        let (mut addresses, options) = (self.addresses.clone(), self.options.clone());
+        let probes = addresses.len() > 1 || self.has_met_an_ending_broker;
         let first = usize::from(self.connections > 0);
         addresses.rotate_left(first);
-        let (index, socket) = T::run(move || match fails_over {
+        let (index, socket) = T::run(move || match probes {
             true => failover::find(&addresses, &options),
             false => Socket::open_one(&addresses[0], &options).map(|socket| (0, socket)),
         })
@@ -391,11 +395,13 @@ impl<T: Transport> Session<T> {
 
     /// After an error that leaves open where the next reply begins, the connection can't be used any more.
     fn note_loss<R>(&mut self, result: Result<R, Error>) -> Result<R, Error> {
-        let result =
-            result.map_err(|error| match self.fails_over && (error.is(Code::Halted) || error.is(Code::Stopping)) {
-                true => Error::Disconnected { address: self.current_address().to_owned(), detail: error.to_string() },
-                false => error,
-            });
+        let result = match result {
+            Err(error) if self.fails_over && (error.is(Code::Halted) || error.is(Code::Stopping)) => {
+                self.has_met_an_ending_broker = true;
+                Err(Error::Disconnected { address: self.current_address().to_owned(), detail: error.to_string() })
+            }
+            result => result,
+        };
         if let Err(error) = &result
             && error.is_indeterminate()
         {

@@ -104,8 +104,13 @@ fn consume(args: &Args) -> Result<(), Failure> {
                 complain("consume", format_args!("{address} {what}; going back from offset {position} to {resume}"));
                 position = resume;
             }
-            // The broker is starting. Or another consumer has the group, which can be our own lost connection.
-            Err(Failure::Client(error)) if args.follow && (error.is(Code::GroupBusy) || error.is(Code::Starting)) => {
+            // The broker is starting or ending. Or another consumer has the group, which can be our own lost connection.
+            Err(Failure::Client(error))
+                if args.follow
+                    && [Code::GroupBusy, Code::Starting, Code::Stopping, Code::Halted]
+                        .iter()
+                        .any(|code| error.is(*code)) =>
+            {
                 if !was_busy {
                     complain("consume", format_args!("{error}; waiting for it"));
                 }
