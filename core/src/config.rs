@@ -92,6 +92,9 @@ macro_rules! settings {
             /// The disk gives space in blocks of this size. 0: `total_capacity_bytes` counts the lengths of the segments of
             /// topics, and nothing else.
             pub block_bytes: u64,
+            /// For simulations: the sizes and counts that have no setting, such as that of one read, are divided by this. So a
+            /// small log takes the paths of a large one.
+            pub threshold_divisor: u64,
             /// Random bytes from outside, from which the log ids of new topics are derived.
             pub entropy: [u8; 16],
             /// Where the data directory is. The core never uses this path. It tells it to a client that makes a backup.
@@ -108,6 +111,7 @@ macro_rules! settings {
                     copy_whole_bytes_max: 1 << 20,
                     index_stride_bytes: 64 << 10,
                     block_bytes: 4096,
+                    threshold_divisor: 1,
                     entropy: [0; 16],
                     directory: String::new(),
                 }
@@ -154,7 +158,8 @@ settings! {
         /// After this time without a publish, force the topic and store on disk how far its log is durable.
         idle_anchor_ms: u64 = 500, "idle-anchor", Milliseconds, 0..=MS_MAX, Applied;
         /// Disk space that is kept in reserve. When the disk is full, the broker uses it so that consumers can go on and
-        /// messages can be removed. The reserve also has 32 bytes for each publish that --dedup-sequences remembers.
+        /// messages can be removed. The reserve also has 32 bytes for each publish that --dedup-sequences remembers. A
+        /// second file keeps room for a start.
         ballast_bytes: u64 = 4 << 20, "ballast-bytes", Or("off", &Bytes), 0..=1 << 40,
             NeedsRestart("the file has the old size");
         /// Size at which the journal of a work queue begins a new file. The checkpoint in it does not count.

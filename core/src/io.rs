@@ -87,6 +87,7 @@ struct Shared {
     waiting: BTreeMap<EffectId, Waiting>,
     progress: Progress,
     meter: Meter,
+    threshold_divisor: u64,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
 }
@@ -113,10 +114,14 @@ impl Default for Reads {
 }
 
 impl Shared {
+    fn scaled(&self, threshold: u64) -> u64 {
+        if self.threshold_divisor <= 1 { threshold } else { (threshold / self.threshold_divisor).max(2) }
+    }
+
     /// Emits the first of the waiting reads if there is room for it. Returns whether it did.
     fn emit_next_read(&mut self) -> bool {
         let Some((_, Effect::Read { length, .. })) = self.reads.waiting.front() else { return false };
-        if self.reads.bytes > 0 && self.reads.bytes + u64::from(*length) > self.reads.bytes_max {
+        if self.reads.bytes > 0 && self.reads.bytes + u64::from(*length) > self.scaled(self.reads.bytes_max) {
             return false;
         }
         let next = self.reads.waiting.pop_front().expect("just seen");
@@ -203,11 +208,22 @@ impl Io {
         shared.meter.begin_event();
     }
 
+    /// See [`Config::threshold_divisor`](crate::config::Config::threshold_divisor).
+    pub(crate) fn set_threshold_divisor(&self, divisor: u64) {
+        self.shared.borrow_mut().threshold_divisor = divisor;
+    }
+
+    /// The value of a size or count that has no setting. Only a simulation changes it, and never to less than 2.
+    pub(crate) fn scaled(&self, threshold: u64) -> u64 {
+        self.shared.borrow().scaled(threshold)
+    }
+
     /// Counts work. Returns whether the turn is over.
     pub(crate) fn spend(&self, work: u64) -> bool {
-        let meter = &mut self.shared.borrow_mut().meter;
-        meter.add(work);
-        meter.is_turn_over()
+        let shared = &mut *self.shared.borrow_mut();
+        // Small thresholds make turns short too, but still long enough for some requests.
+        shared.meter.add(if shared.threshold_divisor > 1 { 32 * work } else { work });
+        shared.meter.is_turn_over()
     }
 
     pub(crate) fn begin_turn(&self) {
@@ -436,11 +452,13 @@ impl Io {
     /// If one of them failed because the disk was full, the caller has handled that. But the backend still refuses the
     /// next force once ([`IoErrorKind::AfterFailedWrite`]), so this function then forces again.
     pub(crate) async fn force(&self, file: FileId) -> IoResult<()> {
-        match self.call(Effect::Force { file }).await {
-            Err(error) if error.kind == IoErrorKind::AfterFailedWrite => self.call(Effect::Force { file }).await,
-            forced => forced,
+        loop {
+            match self.call(Effect::Force { file }).await {
+                // Also more than once: meanwhile a write of somebody else can have found the disk full.
+                Err(error) if error.kind == IoErrorKind::AfterFailedWrite => {}
+                forced => return forced.map(|_| ()),
+            }
         }
-        .map(|_| ())
     }
 
     /// Forces files and directories at the same time. All writes of the caller to them must have ended. The first error

@@ -93,6 +93,31 @@ fn flip(path: &Path, position: usize) {
 }
 
 #[test]
+fn backup_and_restore_read_back_what_they_copy() {
+    let (data, scratch) = (written(&filled(true)), tempfile::tempdir().unwrap());
+    let (backups, restored) = (scratch.path().join("backups"), scratch.path().join("restored"));
+    let [from, to, back] = [data.path(), &backups, &restored].map(|path| path.to_str().unwrap());
+    let backup = || plimsoll(&["backup", "--keep", "1", "--data", from, to]);
+    let oldest = layout::segment(TOPIC, 0);
+    assert_eq!(backup().0, 0);
+
+    // Bit rot in a backup does not change the time of the file.
+    let rotten = backups.join("000001").join(&oldest);
+    let time = fs::metadata(&rotten).unwrap().modified().unwrap();
+    flip(&rotten, 40);
+    fs::File::open(&rotten).unwrap().set_modified(time).unwrap();
+    assert_eq!(backup().0, 0);
+
+    flip(&data.path().join(&oldest), 40);
+    for (code, _, error) in [backup(), plimsoll(&["restore", to, back])] {
+        assert!(code == 3 && error.contains(&oldest), "{code}: {error}");
+    }
+    assert_eq!(verify(&backups.join("000002")).0, 0, "the last whole backup stays");
+    assert_eq!(verify(&restored).0, 3);
+    assert_eq!(plimsoll(&["backup", "--no-verify", "--data", from, to]).0, 0);
+}
+
+#[test]
 fn a_whole_directory_is_ok() {
     for stop in [false, true] {
         let dir = written(&filled(stop));

@@ -432,7 +432,7 @@ fn a_purge_without_any_room_is_refused_and_does_not_prevent_a_stop() {
         h.advance_ms(100);
         let free = (3 << 20) - h.disk.used();
         h.disk.put("other", &vec![0; free as usize - 1000]);
-        let refused = ask(&mut h, "PURGE @default 30000\n");
+        let refused = ask(&mut h, "PURGE @default 24000\n");
         assert!(refused.starts_with("ERR DISK_FULL ") && refused.contains("as soon as there is room"), "{refused}");
         h.advance_ms(2000);
         assert_eq!((reports(&h, "DISK_FULL").len(), reports(&h, "DISK_FREE").len()), (1, 0));
@@ -443,7 +443,7 @@ fn a_purge_without_any_room_is_refused_and_does_not_prevent_a_stop() {
             h.advance_ms(10_000);
             assert_eq!(ask(&mut h, "ALTER @default dedup-ms=5000\n"), "ALTERED default\n");
             h.advance_ms(1000);
-            assert_eq!(status(&mut h, "start"), 30000);
+            assert_eq!(status(&mut h, "start"), 24000);
         }
         assert_eq!(h.halted, None);
     }
@@ -464,4 +464,58 @@ fn p11_a_first_work_queue_can_be_created_on_a_full_disk() {
         assert!(reserved.starts_with("ERR DISK_FULL "), "{reserved}");
     }
     panic!("it was never created");
+}
+
+/// The task that makes the ballast larger has found the file, and opens it next.
+#[test]
+fn p11_the_disk_fills_while_the_ballast_grows() {
+    let mut h = started(Config { ballast_bytes: 1000, ..plain() });
+    h.hold(|effect, path| matches!(effect, Effect::Create { .. }) && path == "ballast");
+    assert_eq!(ask(&mut h, "PUBN DURABLE 1 id=1:0\nx\n"), "OK 0 DURABLE\n");
+    assert_eq!(h.held(), 1);
+    h.fail_next(|effect, _| matches!(effect, Effect::MakeDir { .. }), IoErrorKind::NoSpace);
+    assert!(ask(&mut h, "CREATE @t\n").starts_with("ERR DISK_FULL "));
+    h.release();
+    h.run();
+    assert_eq!((h.halted.clone(), h.disk.file("ballast")), (None, None));
+    h.advance_ms(1000);
+    assert_eq!(ask(&mut h, "PUB DURABLE y\n"), "OK 1 DURABLE\n");
+}
+
+/// Crash stories: *the ballast that was spent*, *the tail that did not fit*. Each start is killed one step later than the last.
+#[test]
+fn p11_a_start_needs_no_free_byte_however_often_it_is_killed() {
+    let config = Config { ballast_bytes: 16 << 10, threshold_divisor: 1024, copy_whole_bytes_max: 0, ..plain() };
+    let mut h = started(config.clone());
+    let tails = [0, 1, 7, 7, 7, 300, 300];
+    for (topic, tail) in tails.into_iter().enumerate() {
+        ask(&mut h, &format!("CREATE @t{topic} flush-interval-ms=3600000\n"));
+        ask(&mut h, &format!("PUB @t{topic} DURABLE {HUNDRED}\n").repeat(1 + 4 * topic));
+        assert!(ask(&mut h, &format!("FETCH @t{topic} g 1 0\nACK @t{topic} g 0\n")).ends_with("ACKED 1\n"));
+        for _ in 0..tail {
+            ask(&mut h, &format!("PUB @t{topic} WRITTEN {HUNDRED}\n"));
+        }
+    }
+    h.kill(config.clone());
+    h.disk.take_away("ballast");
+    h.disk.set_capacity(Some(h.disk.used()));
+    let reserve = h.disk.file("reserve").expect("a reserve").len();
+    for steps in 0.. {
+        h = Harness::with_disk(config.clone(), h.disk.clone());
+        h.stop_before(|_, _| true);
+        h.start();
+        h.stop_before(|_, _| false);
+        let has_ended = (0..steps).any(|_| !h.step());
+        assert_eq!(h.halted, None, "after {steps} steps");
+        if has_ended {
+            assert!(steps > 100, "{steps}");
+            break;
+        }
+        h.kill(config.clone());
+    }
+    assert_eq!(h.disk.file("reserve").map(<[u8]>::len), Some(reserve));
+    for (topic, tail) in tails.into_iter().enumerate() {
+        let read = ask(&mut h, &format!("READ @t{topic} 0 1000\n"));
+        assert!(read.ends_with(&format!("END {}\n", 1 + 4 * topic + tail)), "t{topic}");
+    }
 }

@@ -4,6 +4,7 @@
 
 use plimsoll_core::config::Config;
 use plimsoll_core::planted::Planted;
+use plimsoll_sim::batch;
 use plimsoll_sim::copies::{self, takeover};
 use plimsoll_sim::enumerate::{Settings, WORKLOADS, enumerate, replay};
 use plimsoll_sim::mutant::Mutant;
@@ -103,6 +104,26 @@ fn first_of(seeds: Range<u64>, shows: &(dyn Fn(u64) -> bool + Sync)) -> Option<u
         }
     });
     Some(found.into_inner()).filter(|seed| *seed < seeds.end)
+}
+
+/// Small thresholds and small disks let plain seeds find the bugs that need large data or a full disk. The search begins at a
+/// seed that has shown the bug, as for [`RARE`].
+#[test]
+fn every_bug_of_size_is_found_by_a_seed() {
+    for (bug, promises, first) in [
+        (Planted::VerifyLikeAStart, &["P7"][..], 0),
+        (Planted::NoReserve, &["P11"], 0),
+        (Planted::LargeTailCopied, &["P11"], 0),
+        (Planted::BallastRemovedWhileGrowing, &["P11"], 0),
+        (Planted::TailBelieved, &["P1", "P3", "P4", "P8"], 0),
+    ] {
+        let verdict = |seed, mutant| batch::run_seed(seed, mutant, false).verdict;
+        let found = first_of(first..first + 10_000, &|seed| {
+            promises.contains(&verdict(seed, Some(Mutant::Planted(bug))).promise())
+                && verdict(seed, None) == Verdict::Clean
+        });
+        println!("{bug:?}: seed {}", found.unwrap_or_else(|| panic!("{bug:?} was not found")));
+    }
 }
 
 /// Seeds that lose disks and machines find every bug of the copies.

@@ -228,7 +228,7 @@ impl Log {
     }
 
     fn after_a_flip(&self, path: &str, at: usize, damaged: &NaiveDisk) -> Expected {
-        if path == WATERMARK || path == "ballast" {
+        if path == WATERMARK || path == "ballast" || path == "reserve" {
             return Expected::Whole(self.end);
         }
         if path == TOML {

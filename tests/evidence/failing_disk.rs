@@ -79,6 +79,24 @@ pub(crate) fn read_at_start(run: &Run) -> String {
 /// After that the page cache still has the bytes, marked as clean, although the device never got them. The next broker
 /// starts on this page cache. Everything that it serves must be on the device all the same.
 pub(crate) fn device_fills_up(run: &Run) -> String {
+    let (unacknowledged, missing, different) = fail_a_force(run, 60_000);
+    assert_eq!(unacknowledged, 1);
+    format!(
+        "fdatasync fails with ENOSPC; HALTED, exit {HALTED}; the restart serves all acknowledged messages, and one more that was only in the page cache; of what it served, after mounting again: {missing} missing, {different} different"
+    )
+}
+
+/// The same with a tail that is too large to be copied. Whether it can be saved depends on the kernel.
+pub(crate) fn device_fills_up_under_a_large_tail(run: &Run) -> String {
+    let (_, missing, different) = fail_a_force(run, 1_500_000);
+    format!(
+        "the restart serves all acknowledged messages; of what it served, after mounting again: {missing} missing, {different} different"
+    )
+}
+
+/// Returns how many messages the restart serves that were not acknowledged, and how many of all that it serves are missing or
+/// different on the device.
+fn fail_a_force(run: &Run, payload_bytes: usize) -> (usize, usize, usize) {
     let events = events();
     // The blocks of the device are in a sparse file in memory, which has an end.
     let backing = Mounted::tmpfs(24 << 20);
@@ -86,7 +104,8 @@ pub(crate) fn device_fills_up(run: &Run) -> String {
     // start on it.
     let image = Image::ext4_with(backing.path(), 64 << 20, &["-O", "^has_journal"]);
     let data = image.path().join("data");
-    let broker = run.broker(&data, &["--ballast-bytes", "0"]);
+    // With space ahead, the force could fail for the next zeros, while the message goes into blocks that the device has.
+    let broker = run.broker(&data, &["--ballast-bytes", "0", "--space-ahead", "0", "--max-payload", "2MiB"]);
     let mut talk = run.connect(&broker);
     for (offset, event) in events[..20].iter().enumerate() {
         talk.publish("DURABLE", event, offset as u64);
@@ -95,7 +114,7 @@ pub(crate) fn device_fills_up(run: &Run) -> String {
     fs::write(backing.path().join("something-else"), vec![1; free as usize]).expect("it fits exactly");
     let mut sent: Vec<String> = events[..20].to_vec();
     loop {
-        sent.push(format!("{}end-{}", "f".repeat(60_000), sent.len()));
+        sent.push(format!("{}end-{}", "f".repeat(payload_bytes), sent.len()));
         match talk.ask_or_lost(&format!("PUB DURABLE {}", sent[sent.len() - 1])) {
             Some(reply) if reply.starts_with("OK ") => {}
             reply => {
@@ -114,7 +133,10 @@ pub(crate) fn device_fills_up(run: &Run) -> String {
 
     let broker = run.broker(&data, &["--ballast-bytes", "0"]);
     let served = broker.read_all(None);
-    assert!(served.len() == sent.len() && served.iter().zip(&sent).all(|(found, sent)| found == sent.as_bytes()));
+    assert!(
+        (last..=sent.len()).contains(&served.len())
+            && served.iter().zip(&sent).all(|(found, sent)| found == sent.as_bytes())
+    );
     run.note(format!("{last} acknowledged, {} served after the restart", served.len()));
     broker.kill();
     drop(broker);
@@ -126,9 +148,7 @@ pub(crate) fn device_fills_up(run: &Run) -> String {
     let (missing, different) = compare(&log, (0..).zip(served.iter().map(|value| &value[..])));
     assert!(broker.stop().success());
     drop(image);
-    format!(
-        "fdatasync fails with ENOSPC; HALTED, exit {HALTED}; the restart serves all acknowledged messages, and one more that was only in the page cache; of what it served, after mounting again: {missing} missing, {different} different"
-    )
+    (served.len() - last, missing, different)
 }
 
 /// The broker reads and rewrites data that the device can't read any more.

@@ -53,6 +53,51 @@ pub(crate) fn start(run: &Run) -> String {
     "READY; everything that was acknowledged WRITTEN or DURABLE can be read, an ACK is stored, publishing: DISK_FULL; when there is room: stored, without a restart".into()
 }
 
+/// Nothing but the broker's own files is on the disk, so nobody can make room. Clients use up what the ballast gives back.
+pub(crate) fn filled_by_itself(run: &Run) -> String {
+    const KILLS: u64 = 4;
+    let image = Image::ext4(run.scratch(), 24 << 20);
+    let disk = Disk { data: image.path().join("data"), image };
+    let settings = ["--idle-anchor", "1h", "--space-ahead", "4KiB", "--ballast-bytes", "2MiB"];
+    let mut broker = run.broker(&disk.data, &settings);
+    let mut client = connect(&broker);
+    assert_eq!(run.connect(&broker).ask("CREATE @small"), "CREATED small");
+    let value = [b'v'; 60_000];
+    for _ in 0..15 {
+        client.publish(Some("small"), Level::Durable, &Publication::new(&value)).unwrap();
+    }
+    client.alter("default", &[("flush-interval-ms", "3600000".to_owned())]).unwrap();
+    let mut stored = Stored::new();
+    while let Outcome::Stored { offset, level } =
+        client.publish(None, Level::Written, &Publication::new(&value)).unwrap()
+    {
+        stored.insert(offset, (level, value.to_vec()));
+    }
+    assert!(stored.len() > 150, "only {} messages fit", stored.len());
+    for kill in 0..KILLS {
+        let mut talk = run.connect(&broker);
+        // So that the next start has to copy this topic.
+        talk.ask(&format!("ALTER @small flush-messages={}", kill + 1));
+        let replies = (0..).map(|n| talk.ask(&format!("CREATE @t{kill}-{n}")));
+        for refusal in replies.filter(|reply| !reply.starts_with("CREATED ")).take(20) {
+            assert!(refusal.starts_with("ERR DISK_FULL "), "{refusal}");
+        }
+        broker.kill();
+        drop(broker);
+        run.note(format!("{} bytes are free", room(disk.image.path()).1));
+        Broker::start_and_kill(&disk.data, &settings, Duration::from_millis(20 + 60 * kill));
+        broker = run.broker(&disk.data, &settings);
+        check(&broker, &stored, Waiting::None);
+        assert_eq!(broker.read_all(Some("small")).len(), 15);
+    }
+    let mut client = connect(&broker);
+    assert_eq!(run.connect(&broker).ask("DELETE @small"), "DELETED small");
+    client.purge(None, stored.len() as u64).unwrap();
+    publish_until_stored(&mut client, LAST);
+    assert!(broker.stop().success());
+    format!("{KILLS} of {KILLS} starts are READY, with every message; after DELETE and PURGE publishing resumes")
+}
+
 /// Retention frees space, and does not need any for that. So nobody else has to free space.
 pub(crate) fn retention(run: &Run) -> String {
     let settings = ["--segment-bytes", "1MiB", "--retain-consumed", "yes"];

@@ -123,6 +123,8 @@ cases! {
         "the same with `--space-ahead 0`, so that the write itself meets the full disk", full_disk::appending;
     full_disk_start: "full disk", "P8, P11",
         "the disk filled as above, with default settings; SIGKILL when it is full; a start; then room is made", full_disk::start;
+    full_disk_of_its_own: "full disk", "P9, P11",
+        "ext4 of 24 MiB with only the broker's files; WRITTEN messages that are never forced fill it; four times: new topics take what is free, SIGKILL, a start that is killed too, a start", full_disk::filled_by_itself;
     full_disk_retention: "full disk", "P11, P12",
         "the disk filled as above, and nobody makes room: half of the messages are acknowledged with `--retain-consumed yes`; then half are purged; then all are too old by `retain-ms`; before each of the three the disk is full, and a client does not take its READRAW of the first segment", full_disk::retention;
     full_disk_work_queue: "full disk", "P11, P15",
@@ -139,6 +141,8 @@ cases! {
         "20 events DURABLE, SIGKILL; EIO on the first read of the log during the start (injected); restart", failing_disk::read_at_start;
     device_fills_under_force: "failing disk", "P10",
         "DURABLE publishing on an ext4 whose device runs out of blocks (thin provisioning); the device gets blocks again; a restart with the same page cache; SIGKILL, mounted again, restart", failing_disk::device_fills_up;
+    device_fills_under_large_tail: "failing disk", "P10",
+        "the same with a message of 1.5 MB, which recovery does not copy", failing_disk::device_fills_up_under_a_large_tail;
     device_unreadable: "failing disk", "P7, P10",
         "ext4 on a device that answers reads with EIO; a READ, then a PUB; the device works again, restart", failing_disk::device_is_unreadable;
 }

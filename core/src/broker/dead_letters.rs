@@ -29,7 +29,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 /// The most messages of one queue that are moved at the same time. This bounds the memory (P13).
-const BURIALS_MAX: usize = 16;
+const BURIALS_MAX: u64 = 16;
 /// The deduplication window of a dead-letter topic, in messages of one queue. A crash can only repeat the moves since
 /// the last force of the journal, and these are far fewer.
 const LETTERS_KNOWN: u64 = 1_000;
@@ -89,7 +89,7 @@ impl Broker {
     fn begin_burials(&mut self, journal: LogKey) {
         loop {
             let queue = self.queues.at(journal);
-            if queue.burials.len() >= BURIALS_MAX {
+            if queue.burials.len() >= self.io.scaled(BURIALS_MAX) as usize {
                 return;
             }
             let next = queue.share.dying().find(|(offset, _)| !queue.burials.contains_key(offset));

@@ -3,7 +3,7 @@
 
 use super::timers::Timer;
 use super::{Broker, Phase};
-use crate::ballast;
+use crate::ballast::{self, Sizes};
 use crate::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::format::layout;
 use crate::io::Owner;
@@ -24,13 +24,18 @@ pub(super) struct DiskFull {
     no_space: bool,
     /// The size of the ballast. `None`: it was removed, and its space is in use.
     ballast: Option<u64>,
-    /// The size of the ballast is being changed.
-    grows: bool,
+    /// The size that the reserve has whenever there is a ballast. It never shrinks, because a `producers` file can be larger
+    /// than what is remembered.
+    reserve: u64,
+    /// A task changes the sizes of both files.
+    resizing: bool,
+    /// The ballast is removed when that task has ended.
+    removal_waits: bool,
 }
 
 impl DiskFull {
-    pub(super) fn set_ballast(&mut self, bytes: Option<u64>) {
-        self.ballast = bytes;
+    pub(super) fn started(&mut self, ballast: Option<u64>, reserve: u64) {
+        (self.ballast, self.reserve) = (ballast, reserve);
     }
 
     pub(super) fn is_full(&self) -> bool {
@@ -69,39 +74,50 @@ impl Broker {
         }
     }
 
-    fn remove_ballast(&self) {
-        self.io.owned_by(Owner::BallastRemoved).start(Effect::Remove { path: layout::BALLAST.into() });
+    /// Removes the ballast, but not under a task that has just found it and is about to open it.
+    fn remove_ballast(&mut self) {
+        self.disk.removal_waits = self.disk.resizing;
+        if !self.disk.removal_waits {
+            self.io.owned_by(Owner::BallastRemoved).start(Effect::Remove { path: layout::BALLAST.into() });
+        }
     }
 
-    /// How large the ballast must be now.
-    pub(super) fn ballast_size(&self) -> u64 {
-        ballast::size(self.config.ballast_bytes, self.topics.producers_bytes())
+    /// How large the ballast and the reserve must be now.
+    pub(super) fn ballast_sizes(&self) -> Sizes {
+        let sizes = Sizes::new(&self.io, &self.config, self.logs.len(), self.topics.producers_bytes());
+        Sizes { reserve: sizes.reserve.max(self.disk.reserve), ..sizes }
     }
 
-    /// Makes the ballast larger if more publishes are remembered than it has room for.
+    /// Makes both files larger if more publishes are remembered than they have room for.
     pub(super) fn grow_ballast(&mut self) {
-        let bytes = self.ballast_size();
-        let is_small = self.disk.ballast.is_some_and(|size| size < bytes);
-        if !is_small || self.disk.full || self.disk.grows || !self.is_serving() {
+        let sizes = self.ballast_sizes();
+        let is_small = self.disk.ballast.is_some_and(|size| size < sizes.ballast || self.disk.reserve < sizes.reserve);
+        if !is_small || self.disk.full || self.disk.resizing || !self.is_serving() {
             return;
         }
-        self.disk.grows = true;
-        self.spawn(
-            None,
-            move |io| async move { ballast::make(&io, bytes).await },
-            move |broker, result| {
-                broker.disk.grows = false;
-                match result {
-                    Ok(()) => match &mut broker.disk.ballast {
-                        Some(size) => *size = bytes,
-                        // The disk was full in the meantime, and the ballast was given back.
-                        None => broker.remove_ballast(),
-                    },
-                    Err(Trouble::Full(error)) => broker.disk_is_full(Some(&error)),
-                    Err(Trouble::Halt(error)) => broker.halt("making the ballast larger", &error),
+        self.disk.resizing = true;
+        let grow = move |io| async move {
+            ballast::make_reserve(&io, sizes.reserve).await?;
+            ballast::make(&io, sizes.ballast).await
+        };
+        self.spawn(None, grow, move |broker, result| {
+            match result {
+                Ok(()) => {
+                    broker.disk.ballast = broker.disk.ballast.and(Some(sizes.ballast));
+                    broker.disk.reserve = sizes.reserve;
                 }
-            },
-        );
+                Err(Trouble::Full(error)) => broker.disk_is_full(Some(&error)),
+                Err(Trouble::Halt(error)) => return broker.halt("making the ballast larger", &error),
+            }
+            broker.resizing_ended();
+        });
+    }
+
+    fn resizing_ended(&mut self) {
+        self.disk.resizing = false;
+        if self.disk.removal_waits {
+            self.remove_ballast();
+        }
     }
 
     fn arm_full(&mut self) {
@@ -112,27 +128,30 @@ impl Broker {
     /// Creates the ballast again, if it fits and there is room beside it. If the ballast took the last free space, the
     /// disk would be full again at the next write, and what consumers and removals need would be missing each time.
     pub(super) fn try_for_room(&mut self) {
-        if self.disk.grows {
+        if self.disk.resizing {
             return self.arm_full();
         }
-        let bytes = self.ballast_size();
-        let with_room = bytes + self.config.space_ahead + PROBE_BYTES;
+        self.disk.resizing = true;
+        let sizes = self.ballast_sizes();
+        let with_room = sizes.ballast + self.config.space_ahead + self.io.scaled(PROBE_BYTES);
         let make = move |io| async move {
+            ballast::make_reserve(&io, sizes.reserve).await?;
             ballast::make(&io, with_room).await?;
-            ballast::make(&io, bytes).await
+            ballast::make(&io, sizes.ballast).await
         };
-        self.spawn(None, make, move |broker, result| broker.ballast_made(bytes, result));
+        self.spawn(None, make, move |broker, result| broker.ballast_made(sizes, result));
     }
 
-    fn ballast_made(&mut self, bytes: u64, result: Result<(), Trouble>) {
+    fn ballast_made(&mut self, Sizes { ballast, reserve }: Sizes, result: Result<(), Trouble>) {
         match result {
             Ok(()) => {
-                self.disk = DiskFull { ballast: (bytes > 0).then_some(bytes), ..DiskFull::default() };
+                self.disk = DiskFull { ballast: (ballast > 0).then_some(ballast), reserve, ..DiskFull::default() };
                 self.report("DISK_FREE", Vec::new());
                 self.logs.iter().for_each(|log| log.borrow_mut().space.full = false);
                 self.retry_writes();
             }
             Err(Trouble::Full(_)) => {
+                self.resizing_ended();
                 self.retry_writes();
                 self.arm_full();
             }

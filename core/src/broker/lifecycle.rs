@@ -49,6 +49,7 @@ impl Broker {
             return;
         }
         self.phase = Phase::Starting;
+        self.io.set_threshold_divisor(self.config.threshold_divisor);
         self.start.begun_ns = self.now().monotonic_ns;
         self.arm_start();
         let (config, indexes) = (self.config.clone(), self.indexes.clone());
@@ -105,7 +106,7 @@ impl Broker {
                 Role::Journal { group, replayed } => journals.push((topic, group, key, replayed)),
             }
         }
-        self.disk.set_ballast(started.ballast.then(|| self.ballast_size()));
+        self.disk.started(started.ballast.then(|| self.ballast_sizes().ballast), started.reserve_bytes);
         self.share_recent();
         self.phase = Phase::Serving;
         self.report("READY", Vec::new());

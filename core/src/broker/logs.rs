@@ -69,6 +69,10 @@ impl Logs {
         self.by_key.values()
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.by_key.len()
+    }
+
     pub(super) fn keys(&self) -> Vec<LogKey> {
         self.by_key.keys().copied().collect()
     }

@@ -38,7 +38,7 @@ impl Broker {
         }
         let left = self.memory.left_for_caches();
         // Let them grow again only when there is clearly room. Otherwise they would be filled and emptied all the time.
-        let may_grow = self.pressure.caches_max.is_some_and(|max| left / 2 > 2 * max + CACHES_STEP);
+        let may_grow = self.pressure.caches_max.is_some_and(|max| left / 2 > 2 * max + self.io.scaled(CACHES_STEP));
         if left < self.memory.account(Use::Caches).bytes() || may_grow {
             let wanted = self.config.recent_bytes + self.config.index_bytes;
             self.pressure.caches_max = Some(left / 2).filter(|max| *max < wanted);

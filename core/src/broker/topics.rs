@@ -29,7 +29,7 @@ use core::cell::RefCell;
 use core::ops::Bound;
 
 /// How many topics are looked at before the work is counted.
-const TOPICS_AT_ONCE: usize = 64;
+const TOPICS_AT_ONCE: u64 = 64;
 
 /// What a topic knows about one of its work queues.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -388,14 +388,15 @@ impl Broker {
         mut each: impl FnMut(&mut Broker, &mut T, &[String]) -> bool + 'static,
         then: impl FnOnce(&mut Broker, T) + 'static,
     ) {
+        let at_once = self.io.scaled(TOPICS_AT_ONCE) as usize;
         loop {
-            let mut names = self.topics.names_behind(&last, TOPICS_AT_ONCE);
+            let mut names = self.topics.names_behind(&last, at_once);
             if !names.is_empty() && !each(self, &mut result, &names) {
                 return;
             }
             let is_turn_over = self.io.spend(names.len() as u64 * meter::TOPIC);
             match names.pop() {
-                Some(name) if names.len() + 1 == TOPICS_AT_ONCE => last = name,
+                Some(name) if names.len() + 1 == at_once => last = name,
                 _ => return then(self, result),
             }
             if is_turn_over {

@@ -19,6 +19,8 @@ pub const SOCKET: &str = "socket";
 pub const FORMAT: &str = "plimsoll.toml";
 /// A file of zeros that is removed when the disk is full.
 pub const BALLAST: &str = "ballast";
+/// A file of zeros that only a start removes, when it finds the disk full.
+pub const RESERVE: &str = "reserve";
 /// The snapshot that a backup copies: a data directory in the data directory. Every start removes it.
 pub const SNAPSHOT: &str = "snapshot";
 /// The directory of all topics.
@@ -90,7 +92,7 @@ impl fmt::Display for LogName {
 
 /// Whether the data directory may hold an entry of this name.
 pub fn is_data_entry(name: &str) -> bool {
-    [LOCK, SOCKET, FORMAT, BALLAST, SNAPSHOT, TOPICS, TOPICS_NEW, TOPICS_OLD, COPIES, DAMAGED, REPAIRING]
+    [LOCK, SOCKET, FORMAT, BALLAST, RESERVE, SNAPSHOT, TOPICS, TOPICS_NEW, TOPICS_OLD, COPIES, DAMAGED, REPAIRING]
         .contains(&name)
         || FOREIGN_ALLOWED.contains(&name)
 }

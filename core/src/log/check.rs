@@ -63,7 +63,7 @@ impl Check {
             end: segment.end,
             position: 0,
             expected: base,
-            length: READ_BYTES_MAX,
+            length: log.io.scaled(READ_BYTES_MAX),
             index: log.indexes.new_index(),
             removed: 0,
         })
@@ -110,7 +110,7 @@ impl Check {
                     (position, "a record that does not end".to_string())
                 }
                 Ok((_, Walked::NeedBytes { position, bytes })) => {
-                    (self.position, self.length) = (position, READ_BYTES_MAX.max(bytes));
+                    (self.position, self.length) = (position, io.scaled(READ_BYTES_MAX).max(bytes));
                     if position < self.end {
                         return Progress::More;
                     }

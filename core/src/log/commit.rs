@@ -35,7 +35,7 @@ use core::ops::Range;
 const GATHER_STALE_NS: u64 = 5_000_000;
 
 /// How many writes of full batches can be in flight. More of them would only wait in front of a slow disk.
-const WRITES_MAX: usize = 16;
+const WRITES_MAX: u64 = 16;
 
 /// Frames that are written together.
 #[derive(Debug)]
@@ -331,7 +331,9 @@ impl Log {
             let may_be_last = with_last && commit.writes.is_empty();
             // Without group commit every message has its own force, and the next message waits for it.
             let ready = match self.config.group_commit {
-                true => may_be_last || (commit.queue.len() > 1 && commit.writes.len() < WRITES_MAX),
+                true => {
+                    may_be_last || (commit.queue.len() > 1 && commit.writes.len() < self.io.scaled(WRITES_MAX) as usize)
+                }
                 false => may_be_last && commit.force.is_none() && commit.emitted == commit.forced,
             };
             if !ready || self.commit.write_blocked() {

@@ -184,11 +184,11 @@ async fn write(io: &Io, log: &SharedLog, base: u64, live: &[u64], file: FileId) 
             return Ok(None);
         }
         written = flush(io, file, &mut out, written).await?;
-        if written - forced >= FORCE_BYTES {
+        if written - forced >= io.scaled(FORCE_BYTES) {
             io.force(file).await?;
             forced = written;
         }
-        let bytes = io.read(old, read_to, (length - read_to).min(READ_BYTES) as u32).await?;
+        let bytes = io.read(old, read_to, (length - read_to).min(io.scaled(READ_BYTES)) as u32).await?;
         if bytes.is_empty() {
             return Err(damaged(read_to, base, "the file is shorter than it was"));
         }

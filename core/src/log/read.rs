@@ -111,15 +111,16 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
         };
         sink.walked = offset;
         let wished = frame_bytes.saturating_mul(sink.messages_left());
-        let mut length = wished.clamp(READ_BYTES_MIN, READ_BYTES_MAX).min(sink.bytes_left()).max(READ_BYTES_MIN);
+        let (least, most) = (io.scaled(READ_BYTES_MIN), io.scaled(READ_BYTES_MAX));
+        let mut length = wished.min(most).min(sink.bytes_left()).max(least);
         let base = place.origin.base;
         // Read until this segment ends.
         while !sink.is_full() && place.position < place.end && place.is_there(&log) {
             let mut asked = length.min(place.end - place.position);
             let mut read = io.read(place.file, place.position, asked as u32).await;
-            if read.is_err() && asked > READ_BYTES_MIN {
+            if read.is_err() && asked > least {
                 // Perhaps only one sector can't be read. Get the messages before it.
-                asked = READ_BYTES_MIN;
+                asked = least;
                 read = io.read(place.file, place.position, asked as u32).await;
             }
             let damaged = match read {
@@ -146,8 +147,7 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
                             place.position = position;
                             // Double the length of each read. With the largest length at once, the last message of a
                             // small reply could cost 1 MiB.
-                            length =
-                                (2 * length).min(READ_BYTES_MAX).min(sink.bytes_left()).max(READ_BYTES_MIN).max(bytes);
+                            length = (2 * length).min(most).min(sink.bytes_left()).max(least).max(bytes);
                             None
                         }
                     }
@@ -203,15 +203,16 @@ async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expecte
         return known.next;
     }
     let mut search = Search::new(place.position, expected, place.salt).below(end.offset);
-    let (mut position, mut length) = (place.position, 16 * READ_BYTES_MIN);
+    let least = io.scaled(READ_BYTES_MIN);
+    let (mut position, mut length) = (place.position, 16 * least);
     while position < place.end && search.found().first.is_none() && place.is_there(log) {
         let asked = length.min(place.end - position);
         let bytes = match io.read(place.file, position, asked as u32).await {
             Ok(bytes) if bytes.is_empty() => break,
             Ok(bytes) => bytes,
             // Perhaps only one sector can't be read.
-            Err(_) if length > READ_BYTES_MIN => {
-                length = READ_BYTES_MIN;
+            Err(_) if length > least => {
+                length = least;
                 continue;
             }
             Err(_) => Bytes::from(vec![0; asked as usize]),

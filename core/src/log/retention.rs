@@ -254,7 +254,7 @@ impl Log {
         let new = closed.take_while(|segment| segment.base >= self.retention.prepared);
         let bytes: u64 = new.map(|segment| segment.end).sum();
         let stored = producers::file_bytes(self.dedup.len(), self.segments.len() as u64);
-        if !layout::is_queue(&self.dir) && bytes >= BYTES_PER_STORED_BYTE * stored {
+        if !layout::is_queue(&self.dir) && bytes >= self.io.scaled(BYTES_PER_STORED_BYTE) * stored {
             self.retention.closed = self.active().base;
         }
     }

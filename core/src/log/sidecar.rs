@@ -219,7 +219,7 @@ async fn load(io: &Io, closed: &Closed) -> Option<Places> {
 /// Whether the frame of this entry really is at its position.
 async fn stands(io: &Io, log: &SharedLog, closed: &Closed, entry: Entry) -> bool {
     const FRAME_BYTES_GUESSED: u64 = 4 << 10;
-    let mut wanted = FRAME_BYTES_GUESSED;
+    let mut wanted = io.scaled(FRAME_BYTES_GUESSED);
     loop {
         // Retention may have closed the file in the meantime.
         if !is_there(log, closed) {

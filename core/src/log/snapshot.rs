@@ -23,7 +23,7 @@ use bytes::Bytes;
 use core::cell::Cell;
 
 /// How much is copied at once. All clients wait while the checksums of one piece are computed.
-const COPY_BYTES: u32 = 128 << 10;
+const COPY_BYTES: u64 = 128 << 10;
 
 /// What a log had at the moment of the snapshot.
 pub(crate) struct Picture {
@@ -172,7 +172,7 @@ async fn copy(io: &Io, picture: &Picture, from: FileId, to: FileId, given_up: &C
                     position += length;
                 }
                 check(given_up)?;
-                piece = io.read(from, position, COPY_BYTES).await?;
+                piece = io.read(from, position, io.scaled(COPY_BYTES) as u32).await?;
                 scan.push(&piece);
                 if !piece.is_empty() {
                     continue;

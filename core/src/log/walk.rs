@@ -94,7 +94,7 @@ pub(super) async fn from(
     mut place: SegmentPosition,
     visit: &mut dyn FnMut(u64, Frame<'_>) -> bool,
 ) -> Result<(), u64> {
-    let (end, mut length) = (place.end, READ_BYTES_MIN * 16);
+    let (end, mut length) = (place.end, io.scaled(READ_BYTES_MIN * 16));
     while place.position < end && place.is_there(log) {
         let asked = length.min(end - place.position) as u32;
         let bytes = io.read(place.file, place.position, asked).await.map_err(|_| place.position)?;
@@ -107,7 +107,7 @@ pub(super) async fn from(
                     return Err(position);
                 }
                 place.position = position;
-                length = READ_BYTES_MAX.max(bytes);
+                length = io.scaled(READ_BYTES_MAX).max(bytes);
             }
         }
     }

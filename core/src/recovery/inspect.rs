@@ -199,6 +199,8 @@ pub struct TopicFindings {
     pub(crate) dedup: Dedup,
     /// The `producers` file has all remembered publishes below this offset.
     pub(crate) stored_below: u64,
+    /// The length of that file.
+    pub(crate) producers_bytes: u64,
     /// The index of the last segment up to `line_position`.
     pub(crate) index_below_line: Index,
 }
@@ -232,6 +234,7 @@ impl TopicFindings {
             replayed: Replayed::default(),
             dedup: Dedup::default(),
             stored_below: 0,
+            producers_bytes: 0,
             index_below_line: Index::new(stride),
         }
     }
@@ -382,7 +385,7 @@ impl DirectoryFindings {
 }
 
 /// How many topics are read at the same time. Each takes up to 2 MiB of memory for reading.
-const READ_AT_ONCE: usize = 32;
+const READ_AT_ONCE: u64 = 32;
 
 /// Reads every topic: first the small files of all topics, then their segments. How much of the closed segments is read
 /// depends on their sizes in all topics together.
@@ -399,17 +402,28 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
             findings.unknown.push(path);
         }
     }
-    let small =
-        side_by_side(io, READ_AT_ONCE, names, |io, name| async move { read_small_files(&io, config, &name).await });
+    let at_once = io.scaled(READ_AT_ONCE) as usize;
+    let small = side_by_side(io, at_once, names, |io, name| async move { read_small_files(&io, config, &name).await });
     let mut topics = small.await?;
     choose_what_to_read(&mut topics, config.check_before_ready_bytes);
-    let read = side_by_side(io, READ_AT_ONCE, topics, |io, topic| async move {
+    let read = side_by_side(io, at_once, topics, |io, topic| async move {
         let findings = read_segments(&io, config, topic).await?;
         io.has_read_topic();
         Ok(findings)
     });
     findings.topics = read.await?;
     Ok(findings)
+}
+
+/// Reads one log again, without its work queues, because its last segment has changed.
+pub(super) async fn again(io: &Io, config: &Config, found: &mut TopicFindings) -> Result<(), IoError> {
+    let log = TopicFindings::new(&found.name, found.group.as_deref(), config.index_stride_bytes);
+    let mut unread = read_small_files_of(io, log).await?;
+    choose_what_to_read(core::slice::from_mut(&mut unread), config.check_before_ready_bytes);
+    let mut log = read_segments(io, config, unread).await?;
+    log.leftovers = core::mem::take(&mut found.leftovers);
+    core::mem::replace(found, log).close(io);
+    Ok(())
 }
 
 /// A log whose small files were read, and whose segments were not.
@@ -556,6 +570,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
     let mut producers = Producers::default();
     if let Some(file) = read_whole(io, &path).await? {
         topic.dedup.is_stored = true;
+        topic.producers_bytes = file.len() as u64;
         producers = match producers::parse(&file, &topic.toml.log_id) {
             Some(producers) => producers,
             None => return ended(topic.damaged("producers-unreadable", path, 0, 0)),

@@ -21,15 +21,22 @@ impl Default for Inspector {
 impl Inspector {
     /// Creates an inspector. It begins with the event `Start`.
     pub fn new() -> Inspector {
-        Tool::running(look)
+        Inspector::with_config(Config::default())
+    }
+
+    /// The same with the settings of a broker. It reads every segment, however few of them that broker's start reads.
+    pub fn with_config(mut config: Config) -> Inspector {
+        config.check_before_ready_bytes = 0;
+        Tool::running(|io| look(io, config))
     }
 }
 
-async fn look(io: Io) -> Result<DirectoryFindings, String> {
+async fn look(io: Io, config: Config) -> Result<DirectoryFindings, String> {
+    io.set_threshold_divisor(config.threshold_divisor);
     if check_format(&io).await.map_err(|refusal| refusal.to_string())?.is_none() {
         return Ok(DirectoryFindings { never_started: true, ..DirectoryFindings::default() });
     }
-    let mut findings = inspect(&io, &Config::default()).await.map_err(|error| error.to_string())?;
+    let mut findings = inspect(&io, &config).await.map_err(|error| error.to_string())?;
     for entry in io.list(layout::DATA).await.map_err(|error| error.to_string())? {
         if entry.name.ends_with(layout::TMP) || entry.name == layout::SNAPSHOT {
             findings.leftovers.push(entry.name);

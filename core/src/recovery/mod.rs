@@ -4,11 +4,13 @@
 //! nothing. Only then does `restore.rs` change files. `repair/` is for a directory that is damaged.
 
 pub(crate) mod data_format;
+mod in_place;
 pub mod inspect;
 mod inspector;
 pub(crate) mod reading;
 pub mod repair;
 pub(crate) mod restore;
+mod room;
 pub mod salvage;
 pub mod search;
 pub(crate) mod start;

@@ -24,7 +24,7 @@ impl<'a> ReadAhead<'a> {
     }
 
     fn ask(&mut self) {
-        let length = (self.length - self.position).min(READ_BYTES) as u32;
+        let length = (self.length - self.position).min(self.io.scaled(READ_BYTES)) as u32;
         if length > 0 {
             let effect = Effect::Read { file: self.file, position: self.position, length };
             self.pending = Some(self.io.start(effect));

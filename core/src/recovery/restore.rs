@@ -8,7 +8,7 @@
 //!    segment is cut there and forced. Nothing that may be durable is overwritten (crash story: *exactness believed
 //!    twice*). After a crash at any point there are the old frames or the new ones. If they overlap, a segment ends
 //!    where the next one begins. If the last segment is small, it is copied completely and keeps its name, so that
-//!    repeated crashes don't create many small files.
+//!    repeated crashes don't create many small files. A tail for whose copy a full disk has no room stays [`in_place`].
 //! 2. Every group file, `producers` and `topic.toml` are written again (crash story: *ACKED from the cache*).
 //! 3. Every file that was read, and every directory, is forced (crash story: *the topic that was a tmp*).
 //! 4. The watermark and the log start are anchored, and the slot that may be torn is written first (crash story: *both
@@ -19,7 +19,7 @@
 //! done, because the files of a copied data directory may never have been forced.
 
 use crate::config::Config;
-use crate::effect::{Effect, FieldValue, Report};
+use crate::effect::{Effect, FieldValue, FileId, Report};
 use crate::format::frame::{self, Salt};
 use crate::format::layout;
 use crate::format::offset_file;
@@ -34,52 +34,45 @@ use crate::log::retention::Retention;
 use crate::log::sidecar::Indexes;
 use crate::log::{Checked, CleanMark, Log, Parts, Segment, SharedLog, Trouble, clean};
 use crate::protocol::Level;
+use crate::recovery::in_place;
 use crate::recovery::inspect::{FoundSegment, TopicFindings};
 use crate::recovery::reading::read_whole;
 use alloc::rc::Rc;
-use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::cell::RefCell;
 
 const COPY_BYTES: u64 = 1 << 20;
 
-/// Steps 1 to 3 for one log. It must not be served before [`settle`].
+/// Steps 1 to 3 for one log. It must not be served before [`settle`]. `is_tight`: it must give back all the space that it
+/// takes.
 pub(crate) async fn restore(
     io: &Io,
     config: &Rc<Config>,
     indexes: &Indexes,
     found: &mut TopicFindings,
+    is_tight: bool,
 ) -> Result<SharedLog, Trouble> {
     let dir = found.dir();
-    let watermark = found.watermark.expect("a topic that is not corrupt has its watermark file");
-    let io_of_log = io.owned_by(Owner::Nobody);
-    let parts = match &found.group {
-        None => Parts::of_topic(io_of_log, config, indexes, &found.name, &found.toml),
-        Some(group) => Parts::of_journal(io_of_log, config, indexes, &found.name, group, found.toml.log_id),
-    };
-    let mut log = Log::new(parts, watermark);
-    log.start = found.start;
-    // What was removed was stored before.
-    let first = found.segments.first().map_or(0, |segment| segment.base);
-    log.retention = Retention::recovered(found.start, found.stored_below.max(first));
-    Level::without_copies().for_each(|level| log.set_mark(level, found.end));
-    log.sequence = found.slots.current().map_or(0, |slot| slot.sequence);
+    let watermark =
+        |found: &TopicFindings| found.watermark.expect("a topic that is not corrupt has its watermark file");
+    let mut sequence = found.slots.current().map_or(0, |slot| slot.sequence);
     let is_clean = is_clean(config, found);
-    if is_clean {
-        (log.clean, log.anchored) = (CleanMark::Valid, found.end);
-    }
-
     if !is_clean {
         if let Some(marked) = found.slots.current().filter(|_| found.slots.is_marked_clean()) {
             // The log may end where the slot says when its tail is cut. Then the next start would believe the mark,
             // although the new files may be only in the page cache (crash story: *the mark that stayed*).
-            log.sequence += 1;
-            let slot = Slot { sequence: log.sequence, clean: false, ..marked };
-            anchor::write_slot(io, watermark, first_to_write(found), &slot).await?;
-            io.force(watermark).await.map_err(Trouble::Halt)?;
+            sequence += 1;
+            let slot = Slot { sequence, clean: false, ..marked };
+            anchor::write_slot(io, watermark(found), first_to_write(found), &slot).await?;
+            io.force(watermark(found)).await.map_err(Trouble::Halt)?;
         }
-        copy_tail(io, config, indexes, found, &dir).await?;
+        if in_place::is_needed(io, config, found, is_tight) {
+            in_place::keep_tail(io, config, found).await?;
+        } else {
+            copy_tail(io, config, indexes, found, &dir, is_tight).await?;
+        }
+        cut_segments(io, found).await?;
         let groups = layout::groups(&dir);
         for (group, offset) in &found.groups {
             let text = Bytes::from(offset_file::encode_offset(*offset));
@@ -96,6 +89,21 @@ pub(crate) async fn restore(
     }
     force_everything(io, found, &dir).await?;
 
+    let io_of_log = io.owned_by(Owner::Nobody);
+    let parts = match &found.group {
+        None => Parts::of_topic(io_of_log, config, indexes, &found.name, &found.toml),
+        Some(group) => Parts::of_journal(io_of_log, config, indexes, &found.name, group, found.toml.log_id),
+    };
+    let mut log = Log::new(parts, watermark(found));
+    log.start = found.start;
+    // What was removed was stored before.
+    let first = found.segments.first().map_or(0, |segment| segment.base);
+    log.retention = Retention::recovered(found.start, found.stored_below.max(first));
+    Level::without_copies().for_each(|level| log.set_mark(level, found.end));
+    log.sequence = sequence;
+    if is_clean {
+        (log.clean, log.anchored) = (CleanMark::Valid, found.end);
+    }
     log.dedup = core::mem::take(&mut found.dedup);
     let last = found.segments.len() - 1;
     for (at, mut segment) in core::mem::take(&mut found.segments).into_iter().enumerate() {
@@ -287,9 +295,11 @@ async fn copy_tail(
     indexes: &Indexes,
     found: &mut TopicFindings,
     dir: &str,
+    is_tight: bool,
 ) -> Result<(), Trouble> {
     let last = found.segments.last().expect("a log has a segment");
-    let whole = last.end <= config.copy_whole_bytes_max || found.line_position == 0;
+    let is_small = last.end <= config.copy_whole_bytes_max && in_place::may_copy(io, config, last.end);
+    let whole = is_small || is_tight || found.line_position == 0;
     let (base, from) = if whole { (last.base, 0) } else { (found.line, found.line_position) };
     if !whole && found.line <= found.start {
         store_publishes(io, found, dir).await?;
@@ -297,10 +307,13 @@ async fn copy_tail(
     let path = layout::segment(dir, base);
     let tmp = layout::tmp(&path);
     io.remove(&tmp).await.map_err(Trouble::Halt)?;
-    let copied = copy_frames(io, config, indexes, found, base, from, tmp.clone()).await;
+    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+    let copied = copy_frames(io, config, indexes, found, base, from, file).await;
     let new = match copied {
         Ok(new) => new,
         Err(trouble) => {
+            // A file that is open keeps its space.
+            io.close(file);
             if let Trouble::Full(_) = trouble {
                 io.remove(&tmp).await.map_err(Trouble::Halt)?;
             }
@@ -318,8 +331,13 @@ async fn copy_tail(
         // If the disk turns out to be full later, the second attempt copies the new segment completely.
         found.line_position = 0;
     }
-    // Cut every segment after its last frame. An interrupted recovery may have left frames there that are also in the
-    // next segment.
+    found.segments.push(new);
+    Ok(())
+}
+
+/// Cuts every segment after its last frame. This recovery or an interrupted one may have left frames there that are also in the
+/// next segment.
+async fn cut_segments(io: &Io, found: &mut TopicFindings) -> Result<(), Trouble> {
     for segment in &mut found.segments {
         if segment.length > segment.end {
             io.call(Effect::Truncate { file: segment.file, length: segment.end }).await.map_err(Trouble::Halt)?;
@@ -327,7 +345,6 @@ async fn copy_tail(
             segment.length = segment.end;
         }
     }
-    found.segments.push(new);
     Ok(())
 }
 
@@ -353,12 +370,12 @@ async fn copy_frames(
     found: &TopicFindings,
     base: u64,
     from: u64,
-    tmp: String,
+    file: FileId,
 ) -> Result<FoundSegment, Trouble> {
     let last = found.segments.last().expect("a log has a segment");
     let mut scan = Scan::new(Salt::new(&found.toml.log_id, last.base), from, base);
     let salt = Salt::new(&found.toml.log_id, base);
-    let file = io.create(tmp).await.map_err(Trouble::full_or_halt)?;
+    let piece = io.scaled(COPY_BYTES);
     let mut index = indexes.new_index();
     let mut out = Vec::new();
     let (mut read_to, mut written, mut end) = (from, 0, 0);
@@ -367,7 +384,7 @@ async fn copy_frames(
             index.note_frame(end, &frame);
             frame::seal(&mut out, salt, frame.offset, frame.payload);
             end = written + out.len() as u64;
-            if (out.len() as u64) < COPY_BYTES {
+            if (out.len() as u64) < piece {
                 continue;
             }
             let bytes = Bytes::from(core::mem::take(&mut out));
@@ -375,7 +392,7 @@ async fn copy_frames(
             io.write(file, end - bytes.len() as u64, bytes).await.map_err(Trouble::full_or_halt)?;
             continue;
         }
-        let length = (last.end - read_to).min(COPY_BYTES) as u32;
+        let length = (last.end - read_to).min(piece) as u32;
         let bytes = io.read(last.file, read_to, length).await.map_err(Trouble::Halt)?;
         read_to += bytes.len() as u64;
         if bytes.is_empty() {

@@ -3,19 +3,19 @@
 //!
 //! All topics are read and judged before anything is changed (crash story: *a refusal that changed something*).
 
-use crate::ballast;
 use crate::config::Config;
 use crate::effect::{Effect, FieldValue, Halt, HaltKind, Report};
 use crate::format::journal::Replayed;
 use crate::format::layout;
 use crate::format::topic_file::{self, TopicToml};
-use crate::io::{Io, Owner, side_by_side};
+use crate::io::{Io, Owner};
 use crate::log::create::{self, new_log_id};
 use crate::log::sidecar::Indexes;
 use crate::log::{Parts, SharedLog, Trouble, files};
 use crate::recovery::data_format::{Refusal, check_format};
 use crate::recovery::inspect::{self, Conclusion, Damage, DirectoryFindings, TopicFindings};
 use crate::recovery::restore::{self, remove_leftover};
+use crate::recovery::room::Room;
 use crate::settings::Settings;
 use alloc::boxed::Box;
 use alloc::format;
@@ -23,7 +23,7 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::cell::{Cell, RefCell};
+use core::cell::RefCell;
 
 /// What the broker serves after a start.
 pub(crate) struct Started {
@@ -31,7 +31,10 @@ pub(crate) struct Started {
     pub(crate) logs: Vec<StartedLog>,
     /// The topics that are not served, because they are damaged. Nothing in them was changed.
     pub(crate) quarantined: Vec<Quarantined>,
+    /// Whether there was room for the ballast and the reserve.
     pub(crate) ballast: bool,
+    /// The size that the reserve should have.
+    pub(crate) reserve_bytes: u64,
     /// How many logs had a torn tail.
     pub(crate) torn_tails: u64,
 }
@@ -62,10 +65,6 @@ pub(crate) enum Role {
     Journal { group: String, replayed: Replayed },
 }
 
-/// How many topics are restored at the same time. While one waits for a force, the others go on. So the backend can force
-/// the files of many topics at once.
-const RESTORED_AT_ONCE: usize = 2048;
-
 /// Recovers the data directory, or creates what a first start needs.
 pub(crate) async fn start(io: Io, config: Rc<Config>, indexes: Indexes) -> Result<Started, Halt> {
     let directory = |refusal: Refusal| Halt { kind: HaltKind::Directory, reason: refusal.0 };
@@ -89,19 +88,16 @@ pub(crate) async fn start(io: Io, config: Rc<Config>, indexes: Indexes) -> Resul
         // The steps below may need its space.
         remove_leftover(&io, layout::SNAPSHOT).await.map_err(|trouble| halt(trouble, "recovery"))?;
     }
-    let mut logs = restore_all(&io, &config, &indexes, findings).await.map_err(|trouble| halt(trouble, "recovery"))?;
+    let room = Room::new(&io, &config, &findings);
+    let mut logs =
+        restore_all(&io, &config, &indexes, &room, findings).await.map_err(|trouble| halt(trouble, "recovery"))?;
     let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;
     if !logs.iter().any(|log| is_default(&log.topic)) && !quarantined.iter().any(|other| is_default(&other.topic)) {
-        let made = default_topic(&io, &config, &indexes).await;
+        let made = room.retry(&io, async || default_topic(&io, &config, &indexes).await).await;
         logs.push(made.map_err(|trouble| halt(trouble, "making topic default"))?);
     }
-    let producers_bytes = logs.iter().map(|started| started.log.borrow().dedup.room.bytes()).sum();
-    let ballast = match ballast::make(&io, ballast::size(config.ballast_bytes, producers_bytes)).await {
-        Ok(()) => true,
-        Err(Trouble::Full(_)) => false,
-        Err(trouble) => return Err(halt(trouble, "making the ballast")),
-    };
-    Ok(Started { logs, quarantined, ballast, torn_tails })
+    let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
+    Ok(Started { logs, quarantined, ballast, reserve_bytes, torn_tails })
 }
 
 /// Takes the damaged topics out. A topic whose work queue is damaged goes as a whole: only the journal knows which of its
@@ -126,61 +122,38 @@ async fn restore_all(
     io: &Io,
     config: &Rc<Config>,
     indexes: &Indexes,
+    room: &Room,
     findings: DirectoryFindings,
 ) -> Result<Vec<StartedLog>, Trouble> {
-    let ballast = Ballast::default();
     let all = findings.topics.into_iter().flat_map(|mut topic| {
         let queues = core::mem::take(&mut topic.queues);
         [topic].into_iter().chain(queues)
     });
     let (unfinished, found): (Vec<_>, Vec<_>) = all.partition(TopicFindings::is_unfinished);
     if found.is_empty() || found.iter().any(|topic| !restore::is_clean(config, topic)) {
-        let before = ballast.is_given.get();
-        match write_format(io).await {
-            Err(Trouble::Full(_)) if ballast.give(io, before).await? => write_format(io).await?,
-            written => written?,
-        }
+        room.begin(io).await?;
+        room.retry(io, async || write_format(io).await).await?;
     }
     // A topic comes before its queues, because it forces the directory that contains them.
-    let mut topics: Vec<Vec<TopicFindings>> = Vec::new();
+    let mut topics: Vec<(Vec<TopicFindings>, Vec<SharedLog>)> = Vec::new();
     for log in found {
         match topics.last_mut() {
-            Some(topic) if log.group.is_some() => topic.push(log),
-            _ => topics.push(Vec::from([log])),
+            Some((topic, _)) if log.group.is_some() => topic.push(log),
+            _ => topics.push((Vec::from([log]), Vec::new())),
         }
     }
-    let restored = side_by_side(io, RESTORED_AT_ONCE, topics, |io, logs| {
-        let ballast = &ballast;
-        async move {
-            let mut restored = Vec::new();
-            for mut found in logs {
-                let before = ballast.is_given.get();
-                let log = match restore::restore(&io, config, indexes, &mut found).await {
-                    Err(Trouble::Full(_)) if ballast.give(&io, before).await? => {
-                        restore::restore(&io, config, indexes, &mut found).await?
-                    }
-                    restored => restored?,
-                };
-                restored.push((found, log));
-            }
-            Ok::<_, Trouble>(restored)
+    let restored = room.retry_each(io, &mut topics, async |io, (logs, restored)| {
+        for found in &mut logs[restored.len()..] {
+            restored.push(restore::restore(io, config, indexes, found, room.is_tight()).await?);
         }
+        Ok(())
     });
-    let found: Vec<(TopicFindings, SharedLog)> = restored.await?.into_iter().flatten().collect();
+    restored.await?;
+    let mut found: Vec<_> = topics.into_iter().flat_map(|(logs, restored)| logs.into_iter().zip(restored)).collect();
     files::force(io, layout::FORMAT.into()).await?;
     io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
     io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
-    let settled = side_by_side(io, RESTORED_AT_ONCE, &found, |io, (found, log)| {
-        let ballast = &ballast;
-        async move {
-            let before = ballast.is_given.get();
-            match restore::settle(&io, log, found).await {
-                Err(Trouble::Full(_)) if ballast.give(&io, before).await? => restore::settle(&io, log, found).await,
-                settled => settled,
-            }
-        }
-    });
-    settled.await?;
+    room.retry_each(io, &mut found, async |io, (found, log)| restore::settle(io, log, found).await).await?;
     remove_leftovers(io, &findings.leftovers, unfinished).await?;
     let started = |(found, log): (TopicFindings, SharedLog)| {
         let role = match found.group {
@@ -222,25 +195,6 @@ async fn default_topic(io: &Io, config: &Rc<Config>, indexes: &Indexes) -> Resul
     let log = create::create(io.clone(), parts, toml.render()).await?;
     let role = Role::Topic { toml: Box::new(toml), groups: Vec::new() };
     Ok(StartedLog { log: Rc::new(RefCell::new(log)), topic: name, role })
-}
-
-/// The ballast: recovery can remove it to continue on a full disk.
-#[derive(Default)]
-struct Ballast {
-    is_given: Cell<bool>,
-}
-
-impl Ballast {
-    /// Removes the ballast. `false`: it was removed before the attempt that has found the disk full, so another attempt
-    /// makes no sense.
-    async fn give(&self, io: &Io, was_given: bool) -> Result<bool, Trouble> {
-        if was_given {
-            return Ok(false);
-        }
-        self.is_given.set(true);
-        io.remove(layout::BALLAST).await.map_err(Trouble::Halt)?;
-        Ok(true)
-    }
 }
 
 /// Creates the first files. Each step is forced before the next one. So if there is a format, there is a topics

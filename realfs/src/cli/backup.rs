@@ -5,14 +5,16 @@
 //!
 //! A crash can come after each of these steps:
 //!
-//! 1. The files are copied to `000002.tmp`, and forced. After a crash there is the last backup, and `000002.tmp`, which the next backup
-//!    removes.
+//! 1. The files are copied to `000002.tmp`, forced, and read back. After a crash there is the last backup, and `000002.tmp`, which the
+//!    next backup removes.
 //! 2. `000002.tmp` is renamed to `000002`, and the directory is forced. So a backup that has its name is whole.
 //! 3. Old backups are renamed to `000001.tmp`, which is forced, and then removed. Crash story: an old backup is emptied under its own name,
 //!    and power is lost. Half of it is left, and looks whole to somebody who restores it.
 
+mod check;
 mod copy;
 
+pub(super) use check::damage_in;
 pub(super) use copy::{Copier, Held, Pace, cannot, force_dir, held_in};
 
 use super::connection::Connection;
@@ -42,11 +44,12 @@ Examples:
   plimsoll restore /mnt/backup /var/lib/plimsoll
 
 A backup has all messages that were DURABLE at one moment, and the groups and work queues of the same moment. It is a data \
-directory of its own: /mnt/backup/000001, 000002 and so on. Only segments that are new since the last backup are copied.
+directory of its own: /mnt/backup/000001, 000002 and so on. Only segments that are new since the last backup are copied. Then \
+the whole backup is read back. If it is damaged, it stays, and no older one is removed.
 
 Run it on the broker's machine, as the user that runs the broker. If it is interrupted, the older backups stay as they are.
 
-Exit codes: 0 done, 1 the broker answered ERR, 2 usage, 5 a directory can't be used, 6 cannot connect, 7 the connection was lost.")]
+Exit codes: 0 done, 1 the broker answered ERR, 2 usage, 3 the backup is damaged, 5 a directory can't be used, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
     /// Where the backups are. It is created if it is missing
     #[arg(value_name = "DIR")]
@@ -61,6 +64,9 @@ pub(crate) struct Args {
     /// go on. `off`: as fast as possible
     #[arg(long, value_name = "BYTES|off", value_parser = pace)]
     rate: Option<Pace>,
+    /// Don't read the backup back
+    #[arg(long)]
+    no_verify: bool,
     /// Print a JSON object
     #[arg(long)]
     json: bool,
@@ -90,11 +96,11 @@ fn backup(args: &Args) -> Result<(), Failure> {
         Some(data) => {
             // The lock keeps a broker from starting meanwhile.
             let _locked = Offline::open(data, Access::Read).map_err(Failure::Directory)?;
-            make(data, &args.dir, args.keep, args.rate.unwrap_or(Pace::Full), || Ok(()))?
+            make(data, &args.dir, args.keep, args.rate.unwrap_or(Pace::Full), !args.no_verify, || Ok(()))?
         }
         None => {
             let client = args.connection.connect_with(patience())?;
-            back_up_running(client, &args.dir, args.keep, args.rate.unwrap_or(Pace::GivesWay))?
+            back_up_running(client, &args.dir, args.keep, args.rate.unwrap_or(Pace::GivesWay), !args.no_verify)?
         }
     };
     let Made { path, held, copied, linked } = made;
@@ -119,7 +125,7 @@ fn patience() -> Options {
 }
 
 /// Makes a backup of the broker behind this connection.
-fn back_up_running(mut client: Client, dir: &Path, keep: u32, pace: Pace) -> Result<Made, Failure> {
+fn back_up_running(mut client: Client, dir: &Path, keep: u32, pace: Pace, verifies: bool) -> Result<Made, Failure> {
     // A backup without this topic would in time replace the last one that has it.
     let damaged = client.topic_list()?.into_iter().find_map(|topic| Some((topic.name, topic.quarantined?)));
     if let Some((topic, reason)) = damaged {
@@ -135,12 +141,12 @@ fn back_up_running(mut client: Client, dir: &Path, keep: u32, pace: Pace) -> Res
             snapshot.display()
         )));
     }
-    make(&snapshot, dir, keep, pace, || Ok(client.end_snapshot()?))
+    make(&snapshot, dir, keep, pace, verifies, || Ok(client.end_snapshot()?))
 }
 
 /// Makes a backup of the broker at this address, and keeps no other. For measurements.
 pub(super) fn measured(address: &str, dir: &Path) -> Result<(), Failure> {
-    back_up_running(Client::connect(address, patience())?, dir, 1, Pace::GivesWay).map(|_| ())
+    back_up_running(Client::connect(address, patience())?, dir, 1, Pace::GivesWay, false).map(|_| ())
 }
 
 /// Copies a data directory that does not change. `end` is called after that. If it fails, the copy may not be whole.
@@ -149,6 +155,7 @@ fn make(
     dir: &Path,
     keep: u32,
     pace: Pace,
+    verifies: bool,
     end: impl FnOnce() -> Result<(), Failure>,
 ) -> Result<Made, Failure> {
     if !data.join(layout::FORMAT).exists() {
@@ -168,12 +175,29 @@ fn make(
     let (number, last) = before.last().map_or((0, None), |(number, path)| (*number, Some(path)));
     let path = dir.join(format!("{:06}", number + 1));
     let growing = unfinished(&path);
-    let mut copier = Copier::new(last.cloned(), pace, progress::begin("backup", Unit::Bytes, progress::bytes_in(data)));
-    let copied = copier.copy_data(data, &growing);
+    let copy = |last: Option<&PathBuf>| -> Result<_, Failure> {
+        let mut copier =
+            Copier::new(last.cloned(), pace, progress::begin("backup", Unit::Bytes, progress::bytes_in(data)));
+        copier.copy_data(data, &growing)?;
+        Ok((copier, if verifies { damage_in(&growing, pace)? } else { None }))
+    };
+    let copied = match copy(last) {
+        // The damage may be in a file of the last backup. Every later one would link to it.
+        Ok((copier, Some(_))) if copier.linked > 0 && matches!(damage_in(data, pace), Ok(None)) => {
+            fs::remove_dir_all(&growing).map_err(cannot("remove", &growing)).and_then(|()| copy(None))
+        }
+        copied => copied,
+    };
     // If the broker has removed the snapshot, that is the reason why a file is missing. So report it first.
-    end().and(copied).inspect_err(|_| drop(fs::remove_dir_all(&growing)))?;
+    let (copier, damage) = end().and(copied).inspect_err(|_| drop(fs::remove_dir_all(&growing)))?;
     fs::rename(&growing, &path).map_err(cannot("rename", &growing))?;
     force_dir(dir)?;
+    if let Some(damage) = damage {
+        return Err(Failure::Corrupt(format!(
+            "{} was made, but is damaged ({damage}); no older backup was removed; check the data directory with plimsoll verify",
+            path.display()
+        )));
+    }
     let old = (before.len() + 1).saturating_sub(keep as usize);
     for (_, path) in &before[..old.min(before.len())] {
         let nameless = unfinished(path);

@@ -19,6 +19,8 @@ pub(crate) enum Failure {
     Start(String),
     /// A directory can't be used.
     Directory(String),
+    /// Durable messages are damaged.
+    Corrupt(String),
     /// A measurement failed.
     Bench(String),
     /// The broker refused a message of `import`, or a file can't be written.
@@ -56,6 +58,7 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
     let (code, sentence) = match failure {
         Failure::Output(error) => (exit::REFUSED, format!("cannot write to standard output: {error}")),
         Failure::Directory(sentence) => (exit::DIRECTORY, sentence),
+        Failure::Corrupt(sentence) => (exit::CORRUPT, sentence),
         Failure::Bench(sentence) | Failure::Refused(sentence) => (exit::REFUSED, sentence),
         Failure::Interrupted(sentence) => (exit::INTERRUPTED, sentence),
         Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => (exit::REFUSED, error.to_string()),

@@ -4,7 +4,7 @@
 //! to its place, and at last `plimsoll.toml`. A broker refuses a directory that has files but no `plimsoll.toml`, and the next `restore`
 //! begins again there.
 
-use super::backup::{Copier, Pace, backups, cannot, force_dir, held_in};
+use super::backup::{Copier, Pace, backups, cannot, damage_in, force_dir, held_in};
 use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
 use crate::server::Directory;
@@ -24,7 +24,7 @@ Examples:
 Takes the newest backup, or the one that you name. Nothing is overwritten: the data directory must be new or empty. Run it as the \
 user that runs the broker.
 
-Exit codes: 0 done, 2 usage, 5 a directory can't be used.")]
+Exit codes: 0 done, 2 usage, 3 restored but damaged, 5 a directory can't be used.")]
 pub(crate) struct Args {
     /// The directory of the backups, or one of them
     #[arg(value_name = "BACKUP")]
@@ -54,6 +54,7 @@ fn restore(args: &Args) -> Result<(), Failure> {
     }
     let bar = progress::begin("restore", Unit::Bytes, progress::bytes_in(&backup));
     Copier::new(None, Pace::Full, bar).copy_data(&backup, &growing)?;
+    let damage = damage_in(&growing, Pace::Full)?;
     for name in [layout::TOPICS, layout::FORMAT] {
         fs::rename(growing.join(name), dir.join(name)).map_err(cannot("rename", &growing))?;
         // After a power loss, `plimsoll.toml` must not be there without the topics.
@@ -62,6 +63,12 @@ fn restore(args: &Args) -> Result<(), Failure> {
     fs::remove_dir(&growing).map_err(cannot("remove", &growing))?;
     force_dir(dir)?;
     force_dir(&dir.join(".."))?;
+    if let Some(damage) = damage {
+        let (backup, dir) = (backup.display(), dir.display());
+        return Err(Failure::Corrupt(format!(
+            "{backup} was restored, but is damaged ({damage}); restore an older backup, or see what plimsoll repair {dir} can save"
+        )));
+    }
     let mut out = output();
     writeln!(out, "restored {} from {}", held_in(dir)?, backup.display())?;
     Ok(out.flush()?)

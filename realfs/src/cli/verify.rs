@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 /// Check every file of a data directory, without a change
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-Reads the files exactly as the broker does when it starts. A torn tail is what a crash can leave after the last forced \
+Reads every message, also in the old segments that a start leaves for later. A torn tail is what a crash can leave after the last forced \
 message. The next start of the broker cuts it off. No message that was acknowledged DURABLE is in it.
 
 Examples:
@@ -119,6 +119,7 @@ fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::
             writeln!(
                 out,
                 "{shown} is CORRUPT ({corrupt} of {} topics); a broker refuses to start on it\n\
+                 (damage beyond --check-before-ready is found only after the start)\n\
                  plimsoll repair {shown} says what can be saved",
                 findings.topics.len()
             )

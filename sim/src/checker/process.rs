@@ -24,6 +24,8 @@ pub(super) struct Life {
     pub(super) read_failed: bool,
     /// The broker was told that an effect failed.
     any_failed: bool,
+    /// The same, for another reason than a lack of space.
+    device_failed: bool,
     /// The broker was told that there is no space, or that too many files are open.
     pub(super) full: bool,
     /// A force has failed on the disk, whether or not the broker was told. The page cache may differ from the platter.
@@ -150,6 +152,7 @@ impl Checker {
         }
         self.life.any_failed |= !matches!(error.kind, IoErrorKind::NotFound | IoErrorKind::Exists);
         let must_halt = must_halt(effect, error);
+        self.life.device_failed |= must_halt || matches!(error.kind, IoErrorKind::Other | IoErrorKind::TooManyFiles);
         if must_halt && self.life.failure.is_none() {
             self.life.failure = Some(format!("{error}"));
         }
@@ -173,6 +176,11 @@ impl Checker {
     pub(crate) fn halted(&mut self, halt: &Halt) -> Check {
         self.life.halted = true;
         self.life.corrupt = matches!(halt.kind, HaltKind::Corrupt | HaltKind::Directory);
+        // A new log halts the broker if there is no room to overwrite its slots (`open_first` in log/create.rs).
+        self.life.device_failed |= halt.reason.starts_with("making topic");
+        if self.life.ready && self.life.full && !self.life.device_failed && !self.life.stopping && !self.damaged {
+            return broken("P11", format!("the broker halted, though the disk was only full: {}", halt.reason));
+        }
         let has_reason = self.life.any_failed || (self.life.stopping && self.life.may_give_up);
         if has_reason || self.damaged {
             return Ok(());

@@ -273,6 +273,26 @@ mod hunt {
             ]
             .concat(),
             Planted::NoTailCopy => [failing_forces(), vec![lean("force * of */log/", "fails", 20)]].concat(),
+            Planted::TailBelieved => [
+                failing_forces(),
+                vec![
+                    lean("force * of */log/", "fails", 20),
+                    lean("plan, thresholds divided by", "4096", 90),
+                    lean("plan, copy whole bytes", "0", 90),
+                    lean("plan, payload bytes", "700", 80),
+                ],
+            ]
+            .concat(),
+            Planted::NoReserve | Planted::LargeTailCopied => {
+                vec![lean("plan, small disk", "yes", 95), lean("plan, free sectors", "0", 30), lean("plan, payload bytes", "3000", 70)]
+            }
+            Planted::BallastRemovedWhileGrowing => vec![
+                lean("plan, producers with ids", "5", 90),
+                lean("client *, action", "publishes with an id", 50),
+                lean("plan, full at random", "one in 25", 90),
+                lean("completion of create * of ballast", "5000", 60),
+            ],
+            Planted::VerifyLikeAStart => [tiny_segments(), vec![lean("plan, check before ready", "1", 80)]].concat(),
             Planted::SidecarBelieved => [
                 tiny_segments(),
                 no_queues(),

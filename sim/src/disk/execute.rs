@@ -100,7 +100,8 @@ impl SimDisk {
                 return read.map(|bytes| Outcome::Read(bytes.into()));
             }
             Effect::DropCache { file } => {
-                self.handle(*file)?;
+                let ino = self.handle(*file)?.ino;
+                self.file_mut(ino).drop_cache();
             }
             Effect::CloseFile { file } => {
                 self.handle(*file)?;

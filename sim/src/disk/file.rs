@@ -131,6 +131,15 @@ pub(super) struct SectorOption {
     torn: Option<(Option<Sector>, Sector)>,
 }
 
+/// The page cache shows again what the device has of a sector.
+fn drop_page(cached: &mut Content, durable: &Content, index: u64, versions: &mut Vec<Version>) {
+    versions.retain(|version| version.by_cut);
+    match versions.last().map_or(durable.sectors.get(&index), |cut| cut.content.as_ref()) {
+        Some(sector) => cached.sectors.insert(index, sector.clone()),
+        None => cached.sectors.remove(&index),
+    };
+}
+
 impl File {
     /// A file with this content, all of it durable, and no older content.
     pub(super) fn settled(content: Content) -> File {
@@ -270,14 +279,19 @@ impl File {
                 FailedForce::MarkedClean | FailedForce::ReportedLate => {
                     versions.iter_mut().filter(|version| !version.by_cut).for_each(|version| version.clean = true);
                 }
-                FailedForce::Dropped => {
-                    versions.retain(|version| version.by_cut);
-                    let shown = versions.last().map_or(durable.sectors.get(index), |cut| cut.content.as_ref());
-                    match shown {
-                        Some(sector) => cached.sectors.insert(*index, sector.clone()),
-                        None => cached.sectors.remove(index),
-                    };
-                }
+                FailedForce::Dropped => drop_page(cached, durable, *index, versions),
+            }
+            !versions.is_empty()
+        });
+    }
+
+    /// Drops the pages that a failed force has marked clean. The device never got them.
+    pub(super) fn drop_cache(&mut self) {
+        self.hash.take();
+        let (cached, durable) = (&mut self.cached, &self.durable);
+        self.versions.retain(|index, versions| {
+            if versions.last().is_some_and(|last| last.clean) {
+                drop_page(cached, durable, *index, versions);
             }
             !versions.is_empty()
         });

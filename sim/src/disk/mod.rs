@@ -390,6 +390,21 @@ impl SimDisk {
         sectors.sum::<u64>() * self.unit()
     }
 
+    /// How many of them belong to this file in the root directory.
+    pub(crate) fn allocated_bytes(&self, name: &str) -> u64 {
+        let file = self.dirs[&ROOT].cached.get(name).and_then(|ino| self.files.get(ino));
+        file.map_or(0, |file| file.cached.sectors.len() as u64 * self.unit())
+    }
+
+    /// Empties this file in the root directory if it has holes.
+    pub(crate) fn empty_if_hollow(&mut self, name: &str) {
+        if let Some(ino) = self.dirs[&ROOT].cached.get(name).copied()
+            && self.files[&ino].cached.length > self.allocated_bytes(name)
+        {
+            *self.file_mut(ino) = File::default();
+        }
+    }
+
     /// Whether a [`Vandal`] has damaged the disk, so that damage must be detected and no other promise holds.
     pub fn is_damaged(&self) -> bool {
         self.damaged

@@ -66,6 +66,7 @@ const DAMAGES: [(Damage, &str); 8] = [
 impl World {
     /// Decides whether the disk is damaged in this run, and whether the process is stopped before.
     pub(super) fn damage(&mut self) -> Flow {
+        self.verify_finds_old_damage()?;
         let answers =
             [(When::Never, "nobody"), (When::Stopped, "while it is stopped"), (When::Running, "while it runs")];
         let question = format_args!("somebody is at the disk");
@@ -115,7 +116,9 @@ impl World {
             .tree()
             .into_iter()
             .filter_map(|(path, bytes)| Some((path, bytes?.len() as u64)))
-            .filter(|(path, length)| *length > 0 && path != layout::BALLAST && !path.ends_with(layout::TMP))
+            .filter(|(path, length)| {
+                *length > 0 && ![layout::BALLAST, layout::RESERVE].contains(&&path[..]) && !path.ends_with(layout::TMP)
+            })
             .filter(|(path, _)| !paths::is_in_snapshot(path))
             .collect();
         if files.is_empty() {

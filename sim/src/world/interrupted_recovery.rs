@@ -130,7 +130,7 @@ fn differs(topic: &str, what: &str, is: usize, expected: usize) -> Check {
 
 /// Recovers the copy to the end, without any failure. `None`: the broker does not become ready.
 fn uninterrupted(chain: Chain, mut mutation: Mutation) -> Option<BTreeMap<String, RecoveredTopic>> {
-    let Chain { mut disk, config, now, .. } = chain;
+    let Chain { mut disk, config, now, power_lost, .. } = chain;
     let mut broker = Broker::new(config).ok()?;
     let mut files: BTreeMap<FileId, String> = BTreeMap::new();
     let mut events = vec![Event::Start];
@@ -142,6 +142,11 @@ fn uninterrupted(chain: Chain, mut mutation: Mutation) -> Option<BTreeMap<String
         for (id, effect, tampering) in mutation.mutate(emitted, &files) {
             match &effect {
                 Effect::Report(report) if Notice::of(report) == Notice::Ready => return Some(outcome(&disk)),
+                // What a failed force has left in the page cache can be on the device all the same, and a power loss can show it.
+                Effect::DropCache { .. } if power_lost => {
+                    events.push(Event::Completed { id, result: Ok(Outcome::Done) });
+                    continue;
+                }
                 Effect::Halt(_) | Effect::Stopped => return None,
                 Effect::Create { file, path } | Effect::Open { file, path } => {
                     files.insert(*file, path.clone());

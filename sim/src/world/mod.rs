@@ -19,6 +19,8 @@
 //! | when an effect runs, and what a tape calls it | `effects.rs` |
 //! | how an effect fails | `faults.rs` |
 //! | what the operator does | `operator.rs` |
+//! | a disk that the broker fills itself | `small_disk.rs` |
+//! | what `verify` must find, and `repair` remove | `verify.rs` |
 //! | what may be removed from the disk | `removal.rs` |
 //! | what is read back at the end | `audit.rs` |
 //! | damage that can only be detected | `damage.rs` |
@@ -37,7 +39,9 @@ mod operator;
 mod plan;
 mod process;
 mod removal;
+mod small_disk;
 mod stranger;
+mod verify;
 
 pub use coverage::{Coverage, EffectFate, Phase};
 pub(crate) use process::note_panic;
@@ -316,7 +320,7 @@ impl World {
             self.step()?;
         }
         if self.checker.damaged {
-            return Ok(());
+            return self.repair_leaves_no_damage();
         }
         Ok(self.checker.everyone_got_everything()?)
     }

@@ -57,6 +57,7 @@ impl World {
         }
         match deed {
             Deed::Nothing => {}
+            Deed::FillDisk | Deed::MakeRoom if self.plan.free_sectors.is_some() => {}
             Deed::Stop => return self.ask_to_stop(),
             Deed::FillDisk => {
                 let left = [0, 1, 3, 12, 40];

@@ -169,6 +169,8 @@ pub(super) struct Plan {
     pub(super) deletes: bool,
     /// Whether segments are packed. Such a world has no ordered groups: they would keep every message that they have not acknowledged.
     pub(super) packs: bool,
+    /// How many sectors are free after the first start, on a disk that only the broker fills. `None`: the disk is large.
+    pub(super) free_sectors: Option<u64>,
 }
 
 fn number<T: Copy + ToString>(d: &mut Decider, what: &str, of: &[T]) -> T {
@@ -226,6 +228,7 @@ impl Plan {
             snapshots: false,
             deletes: one_of(d, "deletes", &[NO, NO, NO, YES]),
             packs: false,
+            free_sectors: None,
             config,
         };
         if !plan.queues.is_empty() && one_of(d, "packs", &[NO, NO, YES]) {
@@ -253,6 +256,18 @@ impl Plan {
         plan.snapshots = one_of(d, "snapshots", &[NO, NO, NO, NO, YES]);
         plan.config.memory_bytes = number(d, "memory", &[0, 0, 0, 0, 256 << 10]);
         plan.named = number(d, "clients that consume under a name", &[0, 0, 1, 2]);
+        plan.config.threshold_divisor = number(d, "thresholds divided by", &[1, 64, 1024, 4096]);
+        plan.config.scrub_every_ms = number(d, "scrub every ms", &[plan.config.scrub_every_ms, 5000]);
+        if one_of(d, "small disk", &[NO, NO, NO, NO, NO, YES]) {
+            plan.free_sectors = Some(number(d, "free sectors", &[30, 0, 8, 100]));
+            // The reserve is no larger than the ballast, and must have room for what recovery copies.
+            let config = &mut plan.config;
+            config.threshold_divisor = config.threshold_divisor.max(1024);
+            config.copy_whole_bytes_max = config.copy_whole_bytes_max.min(2048);
+            config.ballast_bytes = 10 << 10;
+            config.space_ahead = config.space_ahead.min(4096);
+            (plan.rates.no_space, plan.rates.too_many_files) = (Rate::NEVER, Rate::NEVER);
+        }
         plan
     }
 

@@ -131,6 +131,9 @@ impl World {
                 if notice.is_refusal() || notice == Notice::Ready {
                     self.chain_ends(notice.is_refusal())?;
                 }
+                if notice == Notice::Ready {
+                    self.limit_the_disk();
+                }
                 Ok(self.checker.reported(&report, &self.disk)?)
             }
             Effect::Halt(halt) => {
@@ -141,6 +144,7 @@ impl World {
                 if !self.checker.is_ready() && !self.checker.is_stopping() && !self.checker.has_failure() {
                     self.chain_ends(true)?;
                 }
+                self.start_had_room(&halt)?;
                 Ok(self.checker.halted(&halt)?)
             }
             Effect::Stopped => {
@@ -203,7 +207,9 @@ impl World {
     /// The disk loses what no force covers. The report shows what became of each file.
     fn crash_disk(&mut self) {
         let before = if self.trace.lines.is_some() { self.disk.tree() } else { BTreeMap::new() };
+        let data_bytes = self.data_bytes();
         self.disk.crash(&mut Loss { decider: &mut self.d, when: &self.died });
+        self.settle_space(data_bytes);
         self.show_survivors(&before);
     }
 

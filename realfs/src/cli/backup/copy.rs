@@ -28,7 +28,7 @@ pub(crate) enum Pace {
 
 impl Pace {
     /// The pause after a piece.
-    fn pause(self, bytes: u64, took: Duration) -> Duration {
+    pub(super) fn pause(self, bytes: u64, took: Duration) -> Duration {
         match self {
             Pace::Full => Duration::ZERO,
             Pace::GivesWay => took * 3,

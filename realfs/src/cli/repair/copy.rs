@@ -58,7 +58,9 @@ fn copy_dir(from: &Path, to: &Path, is_root: bool, progress: &mut dyn FnMut(&Pat
     let mut unreadable = 0;
     for entry in fs::read_dir(from).map_err(failed)? {
         let name = entry.map_err(failed)?.file_name();
-        let left_out = [layout::LOCK, layout::BALLAST, layout::REPAIRING].iter().any(|left_out| name == *left_out);
+        let left_out = [layout::LOCK, layout::BALLAST, layout::RESERVE, layout::REPAIRING]
+            .iter()
+            .any(|left_out| name == *left_out);
         if is_root && (left_out || layout::FOREIGN_ALLOWED.iter().any(|allowed| name == *allowed)) {
             continue;
         }

@@ -1,0 +1,80 @@
+//! `plimsoll verify` reads everything, however little a start reads, and `plimsoll repair` removes what it finds (P7).
+
+use super::{Flow, World};
+use crate::disk::{Replay, SimDisk, Vandal};
+use crate::promise::broken;
+use crate::stored::{Layer, StoredLog};
+use plimsoll_core::effect::{Effect, EffectId};
+use plimsoll_core::event::Event;
+use plimsoll_core::format::layout;
+use plimsoll_core::recovery::repair::{Options, Repairer};
+use plimsoll_core::recovery::{Inspector, Tool};
+
+impl World {
+    /// On copies of the disk: `verify` accepts it as it is, and refuses it with a flipped bit in the oldest closed segment of a topic.
+    pub(super) fn verify_finds_old_damage(&self) -> Flow {
+        let mut disk = self.disk.clone();
+        disk.kill(&mut Replay::default());
+        if !self.verifies(disk.clone()) {
+            return Ok(broken("P8", "verify refuses a directory that nobody has damaged")?);
+        }
+        for topic in &self.plan.topics {
+            let dir = layout::topic(topic);
+            let Some(first) = StoredLog::new(Layer::Cache, topic).first(&disk) else { continue };
+            let names = disk.cached_names(&layout::log(&dir)).unwrap_or_default();
+            if names.iter().any(|name| layout::parse_segment(name) > Some(first)) {
+                let (path, mut damaged) = (layout::segment(&dir, first), disk.clone());
+                Vandal::new(&mut damaged).flip(&path, 10, 1);
+                if self.verifies(damaged) {
+                    return Ok(broken("P7", format!("verify does not find a flipped bit in {path}"))?);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// On a copy of the damaged disk: a repair is killed again and again, each time later. When it ends, `verify` finds nothing.
+    pub(super) fn repair_leaves_no_damage(&self) -> Flow {
+        let mut disk = self.disk.clone();
+        let mut changes_max = 1;
+        let repaired = loop {
+            let repairer = Repairer::new(Options { in_place: true, advice: "repeat it".into(), ..Options::default() });
+            match self.run_tool(repairer, &mut disk, changes_max) {
+                Some(repaired) => break repaired,
+                None if changes_max > 100_000 => return Ok(broken("P9", "a repair never ends")?),
+                None => changes_max += 1 + changes_max / 2,
+            }
+        };
+        // Otherwise a person has to decide.
+        if repaired.is_ok_and(|repair| repair.questions.is_empty()) && !self.verifies(disk) {
+            return Ok(broken("P7", "verify finds damage after a repair")?);
+        }
+        Ok(())
+    }
+
+    fn verifies(&self, mut disk: SimDisk) -> bool {
+        #[cfg(feature = "planted")]
+        let _switched = plimsoll_core::planted::switch_on(self.plan.config.planted);
+        let found = self.run_tool(Inspector::with_config(self.plan.config.clone()), &mut disk, 1);
+        found.is_some_and(|found| found.is_ok_and(|found| found.refusal().is_none()))
+    }
+
+    /// Runs a tool in a new process. `None`: it was killed, after so many effects that change the disk.
+    fn run_tool<T>(&self, mut tool: Tool<T>, disk: &mut SimDisk, changes_max: u64) -> Option<Result<T, String>> {
+        disk.kill(&mut Replay::default());
+        let (mut events, mut changes) = (vec![Event::Start], 0);
+        while !events.is_empty() && changes < changes_max {
+            let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
+            if let Some(ended) = events.drain(..).find_map(|event| tool.handle(self.now(), event, &mut emitted)) {
+                return Some(ended);
+            }
+            for (id, effect) in emitted.into_iter().filter(|(_, effect)| SimDisk::takes(effect)) {
+                use Effect::{CloseFile, List, Open, Read};
+                changes += u64::from(!matches!(effect, List { .. } | Open { .. } | Read { .. } | CloseFile { .. }));
+                disk.submit(id, effect);
+            }
+            events.extend(disk.execute_all().into_iter().map(|(id, result)| Event::Completed { id, result }));
+        }
+        None
+    }
+}
