@@ -119,7 +119,7 @@ class Blocking(unittest.TestCase):
     def test_each_address_has_its_reason(self) -> None:
         down, fenced = f"127.0.0.1:{free_port()}", self.scripted({b"HELLO": FENCED})
         self.assertRaisesRegex(CannotConnect, f"{down}: .*; {fenced}: HALTED fenced", self.connect([down, fenced], retry_for=0).ping)
-        for wrong in ([], ",", ("127.0.0.1", 1)):
+        for wrong in ((), ",", ("127.0.0.1", 1)):
             self.assertRaises(ValueError, self.connect, wrong)
 
 
