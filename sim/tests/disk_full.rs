@@ -519,3 +519,20 @@ fn p11_a_start_needs_no_free_byte_however_often_it_is_killed() {
         assert!(read.ends_with(&format!("END {}\n", 1 + 4 * topic + tail)), "t{topic}");
     }
 }
+
+#[test]
+fn p11_an_ack_is_not_refused_because_the_broker_tries_for_room() {
+    let mut h = started(Config { ballast_bytes: 1000, ..plain() });
+    let c = h.connect();
+    h.ask(c, b"PUB DURABLE x\n");
+    h.ask(c, b"FETCH g 1 0\n");
+    h.disk.set_capacity(Some(h.disk.used()));
+    assert!(ask(&mut h, "CREATE @t\n").starts_with("ERR DISK_FULL "));
+    h.hold(|effect, path| matches!(effect, Effect::Reserve { .. }) && path == "ballast");
+    h.advance_ms(500);
+    h.fail_next(|effect, _| matches!(effect, Effect::Create { .. }), IoErrorKind::NoSpace);
+    assert_eq!(h.ask(c, b"ACK g 0\n"), "");
+    h.release();
+    h.run();
+    assert_eq!(h.replies(c), "ACKED 1\n");
+}

@@ -111,11 +111,11 @@ fn first_of(seeds: Range<u64>, shows: &(dyn Fn(u64) -> bool + Sync)) -> Option<u
 #[test]
 fn every_bug_of_size_is_found_by_a_seed() {
     for (bug, promises, first) in [
-        (Planted::VerifyLikeAStart, &["P7"][..], 0),
-        (Planted::NoReserve, &["P11"], 0),
-        (Planted::LargeTailCopied, &["P11"], 0),
-        (Planted::BallastRemovedWhileGrowing, &["P11"], 0),
-        (Planted::TailBelieved, &["P1", "P3", "P4", "P8"], 0),
+        (Planted::VerifyLikeAStart, &["P7"][..], 2),
+        (Planted::NoReserve, &["P11"], 20),
+        (Planted::LargeTailCopied, &["P11"], 637),
+        (Planted::BallastRemovedWhileGrowing, &["P11"], 45),
+        (Planted::TailBelieved, &["P1", "P3", "P4", "P8"], 513),
     ] {
         let verdict = |seed, mutant| batch::run_seed(seed, mutant, false).verdict;
         let found = first_of(first..first + 10_000, &|seed| {

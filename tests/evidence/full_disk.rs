@@ -56,9 +56,9 @@ pub(crate) fn start(run: &Run) -> String {
 /// Nothing but the broker's own files is on the disk, so nobody can make room. Clients use up what the ballast gives back.
 pub(crate) fn filled_by_itself(run: &Run) -> String {
     const KILLS: u64 = 4;
-    let image = Image::ext4(run.scratch(), 24 << 20);
+    let image = Image::ext4_with(run.scratch(), 24 << 20, &["-b", "4096"]);
     let disk = Disk { data: image.path().join("data"), image };
-    let settings = ["--idle-anchor", "1h", "--space-ahead", "4KiB", "--ballast-bytes", "2MiB"];
+    let settings = ["--idle-anchor", "1h", "--space-ahead", "4KiB", "--ballast-bytes", "1088KiB"];
     let mut broker = run.broker(&disk.data, &settings);
     let mut client = connect(&broker);
     assert_eq!(run.connect(&broker).ask("CREATE @small"), "CREATED small");

@@ -8,6 +8,7 @@ use crate::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::format::layout;
 use crate::io::Owner;
 use crate::log::Trouble;
+use alloc::boxed::Box;
 use alloc::string::ToString;
 use alloc::vec::Vec;
 use core::mem;
@@ -31,7 +32,14 @@ pub(super) struct DiskFull {
     resizing: bool,
     /// The ballast is removed when that task has ended.
     removal_waits: bool,
+    /// How many tries for room have ended. Each takes all free space for a moment.
+    probes: u64,
+    is_probing: bool,
+    /// What has found no room during the one that runs.
+    after_probe: Vec<Retry>,
 }
+
+type Retry = Box<dyn FnOnce(&mut Broker)>;
 
 impl DiskFull {
     pub(super) fn started(&mut self, ballast: Option<u64>, reserve: u64) {
@@ -40,6 +48,15 @@ impl DiskFull {
 
     pub(super) fn is_full(&self) -> bool {
         self.full
+    }
+
+    pub(super) fn probes(&self) -> u64 {
+        self.probes
+    }
+
+    /// Whether a try for room has run since [`DiskFull::probes`] was this.
+    pub(super) fn was_probed_since(&self, probes: u64) -> bool {
+        self.probes != probes || self.is_probing
     }
 
     pub(super) fn has_ballast(&self) -> bool {
@@ -131,7 +148,7 @@ impl Broker {
         if self.disk.resizing {
             return self.arm_full();
         }
-        self.disk.resizing = true;
+        (self.disk.resizing, self.disk.is_probing) = (true, true);
         let sizes = self.ballast_sizes();
         let with_room = sizes.ballast + self.config.space_ahead + self.io.scaled(PROBE_BYTES);
         let make = move |io| async move {
@@ -139,7 +156,19 @@ impl Broker {
             ballast::make(&io, with_room).await?;
             ballast::make(&io, sizes.ballast).await
         };
-        self.spawn(None, make, move |broker, result| broker.ballast_made(sizes, result));
+        self.spawn(None, make, move |broker, result| {
+            let (probes, waiting) = (broker.disk.probes + 1, mem::take(&mut broker.disk.after_probe));
+            broker.ballast_made(sizes, result);
+            (broker.disk.probes, broker.disk.is_probing) = (probes, false);
+            if !broker.has_ended() {
+                waiting.into_iter().for_each(|retry| retry(broker));
+            }
+        });
+    }
+
+    /// Does this as soon as no try for room runs.
+    pub(super) fn after_probe(&mut self, retry: impl FnOnce(&mut Broker) + 'static) {
+        if self.disk.is_probing { self.disk.after_probe.push(Box::new(retry)) } else { retry(self) }
     }
 
     fn ballast_made(&mut self, Sizes { ballast, reserve }: Sizes, result: Result<(), Trouble>) {

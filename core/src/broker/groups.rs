@@ -373,16 +373,25 @@ impl Broker {
     fn store_group(&mut self, key: LogKey, name: &str) {
         let begun = self.topics.groups_mut(key).get_mut(name).and_then(Group::begin);
         let Some((offset, purpose)) = begun else { return };
+        self.write_group(key, name.into(), offset, purpose, Some(self.disk.probes()));
+    }
+
+    /// `probes`: `None` for the second attempt, which is made if the broker's own try for room had taken the space (P11).
+    fn write_group(&mut self, key: LogKey, name: String, offset: u64, purpose: Purpose, probes: Option<u64>) {
         let log = self.logs[key].clone();
         let dir = log.borrow().dir.clone();
-        let (groups, path) = (layout::groups(&dir), layout::group_offset(&dir, name));
+        let (groups, path) = (layout::groups(&dir), layout::group_offset(&dir, &name));
         let store = |io| async move {
             clean::clear(&io, &log).await?;
             files::replace(&io, &groups, &path, Bytes::from(encode_offset(offset))).await?;
             if purpose == Purpose::Delete { files::remove(&io, &groups, &path).await } else { Ok(()) }
         };
-        let name = String::from(name);
-        self.spawn(None, store, move |broker, result| broker.stored(key, &name, result));
+        self.spawn(None, store, move |broker, result| match result {
+            Err(Trouble::Full(_)) if probes.is_some_and(|probes| broker.disk.was_probed_since(probes)) => {
+                broker.after_probe(move |broker| broker.write_group(key, name, offset, purpose, None));
+            }
+            result => broker.stored(key, &name, result),
+        });
     }
 
     fn stored(&mut self, key: LogKey, name: &str, result: Result<(), Trouble>) {

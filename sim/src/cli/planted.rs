@@ -284,13 +284,12 @@ mod hunt {
             ]
             .concat(),
             Planted::NoReserve | Planted::LargeTailCopied => {
-                vec![lean("plan, small disk", "yes", 95), lean("plan, free sectors", "0", 30), lean("plan, payload bytes", "3000", 70)]
+                vec![lean("plan, small disk", "yes", 95), lean("plan, free sectors", "0", 30), lean("plan, long tails", "yes", 70)]
             }
             Planted::BallastRemovedWhileGrowing => vec![
                 lean("plan, producers with ids", "5", 90),
                 lean("client *, action", "publishes with an id", 50),
-                lean("plan, full at random", "one in 25", 90),
-                lean("completion of create * of ballast", "5000", 60),
+                lean("create * of ballast, free space", "is used up", 90),
             ],
             Planted::VerifyLikeAStart => [tiny_segments(), vec![lean("plan, check before ready", "1", 80)]].concat(),
             Planted::SidecarBelieved => [

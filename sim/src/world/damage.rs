@@ -9,7 +9,7 @@ use crate::disk::{SimDisk, Vandal};
 use crate::paths;
 use crate::promise::broken;
 use crate::stored::{Layer, StoredLog};
-use crate::tape::Concern;
+use crate::tape::{Concern, Rate};
 use crate::trace::Lane;
 use plimsoll_core::format::layout;
 use plimsoll_core::format::offset_file::parse_offset;
@@ -73,6 +73,14 @@ impl World {
         let words = |picked: usize| answers[picked].1.to_owned();
         match answers[self.d.weighted(Concern::Operator, &[4, 2, 1], question, &words)].0 {
             When::Never => {
+                let copies = [(false, "nobody"), (true, "carelessly")];
+                if self
+                    .d
+                    .rarely_from(Concern::Operator, Rate::one_in(8), &copies, format_args!("somebody copies the files"))
+                    .0
+                {
+                    self.careless_copies_can_be_used()?;
+                }
                 self.part = Part::Over;
                 Ok(())
             }

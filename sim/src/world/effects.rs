@@ -135,7 +135,8 @@ impl World {
             format_args!("completion of {label}"),
             &|picked| format!("{} µs later", waits[picked] / MICROS),
         );
-        self.in_this_life(self.now_ns + waits[late], Todo::Complete { id, effect, result });
+        let wait = if self.fills_under_the_ballast(&effect, &result, &label) { 100 * MILLIS } else { waits[late] };
+        self.in_this_life(self.now_ns + wait, Todo::Complete { id, effect, result });
         self.maybe_crash(format_args!("after {label}"), kind)
     }
 

@@ -320,7 +320,7 @@ impl World {
             self.step()?;
         }
         if self.checker.damaged {
-            return self.repair_leaves_no_damage();
+            return self.repair_leaves_no_damage(self.disk.clone());
         }
         Ok(self.checker.everyone_got_everything()?)
     }

@@ -257,6 +257,10 @@ impl Plan {
         plan.config.memory_bytes = number(d, "memory", &[0, 0, 0, 0, 256 << 10]);
         plan.named = number(d, "clients that consume under a name", &[0, 0, 1, 2]);
         plan.config.threshold_divisor = number(d, "thresholds divided by", &[1, 64, 1024, 4096]);
+        if plan.packs && plan.config.threshold_divisor == 4096 {
+            // Even a packed segment of a few messages is then forced in pieces.
+            plan.config.threshold_divisor *= 8;
+        }
         plan.config.scrub_every_ms = number(d, "scrub every ms", &[plan.config.scrub_every_ms, 5000]);
         if one_of(d, "small disk", &[NO, NO, NO, NO, NO, YES]) {
             plan.free_sectors = Some(number(d, "free sectors", &[30, 0, 8, 100]));
@@ -267,6 +271,12 @@ impl Plan {
             config.ballast_bytes = 10 << 10;
             config.space_ahead = config.space_ahead.min(4096);
             (plan.rates.no_space, plan.rates.too_many_files) = (Rate::NEVER, Rate::NEVER);
+            if !plan.packs && one_of(d, "long tails", &[NO, YES]) {
+                // A few messages are more than the ballast and the reserve together.
+                (config.segment_bytes, config.payload_bytes_max) = (64 << 20, 64 << 10);
+                plan.payload_bytes = 30_000;
+                plan.free_sectors = Some((48 << 10) / u64::from(sector_bytes));
+            }
         }
         plan
     }

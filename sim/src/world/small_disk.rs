@@ -2,7 +2,8 @@
 
 use super::{Flow, Part, World};
 use crate::promise::broken;
-use plimsoll_core::effect::Halt;
+use crate::tape::{Concern, Rate};
+use plimsoll_core::effect::{Effect, Halt, IoError, IoErrorKind, Outcome};
 use plimsoll_core::format::layout;
 
 impl World {
@@ -11,6 +12,28 @@ impl World {
         if let Some(sectors) = self.plan.free_sectors.filter(|_| self.part == Part::Storm && !self.was_ready) {
             self.disk.set_capacity(Some(self.disk.used_bytes() + sectors * u64::from(self.plan.sector_bytes)));
         }
+    }
+
+    /// Decides whether the disk becomes full just when the broker begins to make its ballast larger. That takes a few effects
+    /// of a whole run, so chance alone would hardly ever meet it.
+    pub(super) fn fills_under_the_ballast(
+        &mut self,
+        effect: &Effect,
+        result: &Result<Outcome, IoError>,
+        label: &str,
+    ) -> bool {
+        let grows = matches!(effect, Effect::Create { path, .. } if path == layout::BALLAST)
+            && result.as_ref().is_err_and(|error| error.kind == IoErrorKind::Exists);
+        if !grows || self.part != Part::Storm || !self.checker.is_ready() {
+            return false;
+        }
+        let answers = [(false, "stays"), (true, "is used up")];
+        let (fills, _) =
+            self.d.rarely_from(Concern::Faults, Rate::one_in(8), &answers, format_args!("{label}, free space"));
+        if fills {
+            self.disk.set_capacity(Some(self.disk.used_bytes()));
+        }
+        fills
     }
 
     /// The broker halts.

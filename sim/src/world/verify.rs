@@ -2,8 +2,10 @@
 
 use super::{Flow, World};
 use crate::disk::{Replay, SimDisk, Vandal};
+use crate::harness::{Harness, NaiveDisk};
 use crate::promise::broken;
 use crate::stored::{Layer, StoredLog};
+use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, EffectId};
 use plimsoll_core::event::Event;
 use plimsoll_core::format::layout;
@@ -33,9 +35,30 @@ impl World {
         Ok(())
     }
 
+    /// Somebody copies the directory by hand. Without its empty directories a broker serves it. Without the files that have a
+    /// log id, a repair finds the salts in the frames.
+    pub(super) fn careless_copies_can_be_used(&self) -> Flow {
+        let mut files = NaiveDisk::default();
+        for (path, bytes) in self.disk.tree() {
+            bytes.inspect(|bytes| files.put(&path, bytes));
+        }
+        let mut broker = Harness::with_disk(Config { ballast_bytes: 0, ..Config::default() }, files);
+        broker.start();
+        let client = broker.connect();
+        let described = broker.ask(client, b"*3\r\n$5\r\nXINFO\r\n$6\r\nSTREAM\r\n$7\r\ndefault\r\n");
+        if !described.contains("last-entry") {
+            return Ok(broken("P8", format!("a copy of the files is not served: {:?} {described}", broker.halted))?);
+        }
+        let (mut disk, dir) = (self.disk.clone(), layout::topic(layout::DEFAULT_TOPIC));
+        disk.kill(&mut Replay::default());
+        for path in [layout::log_toml(&dir), layout::watermark(&dir)] {
+            Vandal::new(&mut disk).delete(&path);
+        }
+        self.repair_leaves_no_damage(disk)
+    }
+
     /// On a copy of the damaged disk: a repair is killed again and again, each time later. When it ends, `verify` finds nothing.
-    pub(super) fn repair_leaves_no_damage(&self) -> Flow {
-        let mut disk = self.disk.clone();
+    pub(super) fn repair_leaves_no_damage(&self, mut disk: SimDisk) -> Flow {
         let mut changes_max = 1;
         let repaired = loop {
             let repairer = Repairer::new(Options { in_place: true, advice: "repeat it".into(), ..Options::default() });
