@@ -21,7 +21,7 @@
 //!   in which the effects ran, and so do those of changes of names in one directory.
 //! - A copy can be in an **object store**, which other machines can reach too. Effects on it run in the order in which they were emitted. The store keeps
 //!   a beginning of them: at least everything up to the last force that has completed. Changes need an [`Effect::Claim`], which is lost when another
-//!   process claims the store, and when any effect fails. So no change can follow one that is missing.
+//!   process claims the store, and when a change fails. So no change can follow one that is missing.
 //! - After an `Open` or `Create`, the broker refers to the file only by its [`FileId`], until `CloseFile`. A rename
 //!   does not change the id. The backend may close and reopen the descriptor behind an id, as long as this loses no
 //!   unforced write and no error of a write.
@@ -109,7 +109,8 @@ pub enum Effect {
     /// Claim an object store, so that only this process can change it. Fails with [`IoErrorKind::Superseded`] if another one has claimed it since this
     /// process has read from it.
     Claim,
-    /// Compare the bytes at this place of a file with these. Only for a copy in an object store, whose content takes long to fetch. Completes with
+    /// Compare the bytes at this place of a file with these. Only for a copy in an object store, whose content takes long to fetch. If it has lost
+    /// content with the hash of these bytes, it may store them again. Completes with
     /// [`Outcome::Compared`].
     Compare {
         /// The file.

@@ -13,7 +13,7 @@ use alloc::rc::{Rc, Weak};
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::cell::RefCell;
+use core::cell::{Cell, RefCell};
 use core::future::{Future, poll_fn};
 use core::pin::Pin;
 use core::task::{Context, Poll, Waker};
@@ -90,6 +90,10 @@ struct Shared {
     threshold_divisor: u64,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
+    /// Effects that count as failed from a time on (see [`Io::with_timeout`]).
+    deadlines: BTreeMap<EffectId, (u64, Rc<Cell<u64>>)>,
+    /// The broker stops, so all of these fail at once.
+    is_hurried: bool,
 }
 
 /// The reads of all tasks. What was read takes memory until its task continues. So that a thousand clients that ask at the
@@ -166,22 +170,83 @@ pub(crate) struct Io {
     results: Option<Rc<Results>>,
     /// The copy of the data directory on which the effects are carried out. `None`: the one from which the broker serves.
     copy: Option<CopyId>,
+    /// How many nanoseconds an effect may take. 0 once one has taken longer.
+    timeout: Option<Rc<Cell<u64>>>,
 }
 
 impl Io {
     pub(crate) fn new() -> Io {
-        Io { shared: Rc::default(), owner: Owner::Nobody, lane: None, results: None, copy: None }
+        Io { shared: Rc::default(), owner: Owner::Nobody, lane: None, results: None, copy: None, timeout: None }
     }
 
     /// Returns an `Io` whose completions go to `owner`.
     pub(crate) fn owned_by(&self, owner: Owner) -> Io {
         let results = matches!(owner, Owner::Task(_)).then(Rc::default);
-        Io { shared: self.shared.clone(), owner, lane: None, results, copy: None }
+        Io { shared: self.shared.clone(), owner, lane: None, results, copy: None, timeout: None }
     }
 
     /// Returns an `Io` for the same owner whose effects are carried out on a copy of the data directory.
     pub(crate) fn on_copy(&self, copy: CopyId) -> Io {
         Io { copy: Some(copy), ..self.clone() }
+    }
+
+    /// The same `Io` for a future that [`side_by_side`] runs.
+    pub(crate) fn beside(&self, lane: &Io) -> Io {
+        Io { lane: lane.lane.clone(), ..self.clone() }
+    }
+
+    /// Returns an `Io` for a copy whose disk may hang. An effect fails when it has taken this long, and so do all later ones.
+    pub(crate) fn with_timeout(self, ns: u64) -> Io {
+        Io { timeout: Some(Rc::new(Cell::new(ns))), ..self }
+    }
+
+    pub(crate) fn has_timed_out(&self) -> bool {
+        self.timeout.as_ref().is_some_and(|ns| ns.get() == 0 || self.shared.borrow().is_hurried)
+    }
+
+    /// Lets every effect with a timeout fail, now and later.
+    pub(crate) fn hurry(&self) {
+        let mut shared = self.shared.borrow_mut();
+        shared.is_hurried = true;
+        shared.deadlines.values_mut().for_each(|(at_ns, _)| *at_ns = 0);
+    }
+
+    /// When the next effect or sleep times out.
+    pub(crate) fn next_deadline(&self) -> Option<u64> {
+        self.shared.borrow().deadlines.values().map(|(at_ns, _)| *at_ns).min()
+    }
+
+    /// Fails an effect that has timed out, and returns its task. Its real completion will be ignored.
+    pub(crate) fn time_out(&self) -> Option<TaskId> {
+        let id = {
+            let shared = self.shared.borrow();
+            let (id, (_, timeout)) =
+                shared.deadlines.iter().find(|(_, (at_ns, _))| *at_ns <= shared.now.monotonic_ns)?;
+            timeout.set(0);
+            *id
+        };
+        match self.complete(id, Err(IoError { kind: IoErrorKind::Other, detail: "it has not answered".into() })) {
+            Some((Owner::Task(task), _)) => Some(task),
+            _ => unreachable!("only tasks have timeouts"),
+        }
+    }
+
+    pub(crate) async fn sleep(&self, ns: u64) {
+        let (id, at_ns) = (self.park(), self.now().monotonic_ns.saturating_add(ns));
+        self.shared.borrow_mut().deadlines.insert(id, (at_ns, Rc::default()));
+        // It ends by its timeout.
+        let _ = self.wait(id).await;
+    }
+
+    /// Returns an id for which a task can wait, until [`Io::unpark`].
+    pub(crate) fn park(&self) -> EffectId {
+        let id = EffectId(self.unique());
+        self.shared.borrow_mut().waiting.insert(id, self.waiting());
+        id
+    }
+
+    pub(crate) fn unpark(&self, id: EffectId) {
+        self.shared.borrow_mut().gave_way.push_back(id);
     }
 
     /// Who gets the completion of what this `Io` emits.
@@ -244,12 +309,8 @@ impl Io {
     /// disk.
     pub(crate) async fn give_way(&self) {
         if self.spend(0) {
-            let id = EffectId(self.unique());
-            {
-                let mut shared = self.shared.borrow_mut();
-                shared.waiting.insert(id, self.waiting());
-                shared.gave_way.push_back(id);
-            }
+            let id = self.park();
+            self.unpark(id);
             // This is no effect, and can't fail.
             let _ = self.wait(id).await;
         }
@@ -310,7 +371,8 @@ impl Io {
         let mut shared = self.shared.borrow_mut();
         shared.next_effect += 1;
         let id = EffectId(shared.next_effect);
-        shared.outbox.push((id, self.addressed(effect)));
+        let is_on_disk = matches!(effect, Effect::CloseFile { .. });
+        shared.outbox.push((id, if is_on_disk { self.addressed(effect) } else { effect }));
     }
 
     /// Emits an effect on the disk; its completion goes to the owner.
@@ -319,7 +381,12 @@ impl Io {
         shared.next_effect += 1;
         let id = EffectId(shared.next_effect);
         shared.waiting.insert(id, self.waiting());
-        if self.copy.is_some() {
+        if let Some(timeout) = &self.timeout {
+            let ns = if shared.is_hurried { 0 } else { timeout.get() };
+            let at_ns = shared.now.monotonic_ns.saturating_add(ns);
+            shared.deadlines.insert(id, (at_ns, timeout.clone()));
+            shared.outbox.extend((ns > 0).then(|| (id, self.addressed(effect))));
+        } else if self.copy.is_some() {
             shared.outbox.push((id, self.addressed(effect)));
         } else if let Effect::Read { .. } = effect {
             shared.reads.waiting.push_back((id, effect));
@@ -349,6 +416,7 @@ impl Io {
     pub(crate) fn complete(&self, id: EffectId, result: IoResult) -> Option<(Owner, Option<IoResult>)> {
         let mut shared = self.shared.borrow_mut();
         let Waiting { owner, lane, results } = shared.waiting.remove(&id)?;
+        shared.deadlines.remove(&id);
         if let Some(length) = shared.reads.running.remove(&id) {
             shared.reads.bytes -= u64::from(length);
             while shared.emit_next_read() {}

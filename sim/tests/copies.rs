@@ -11,6 +11,8 @@ use plimsoll_sim::world::Verdict;
 use std::cell::RefCell;
 use std::rc::Rc;
 
+mod healing;
+
 fn config() -> Config {
     Config { segment_bytes: 512, ballast_bytes: 0, space_ahead: 0, idle_anchor_ms: 60_000, ..Config::default() }
 }

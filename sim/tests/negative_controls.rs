@@ -130,8 +130,12 @@ fn every_bug_of_size_is_found_by_a_seed() {
 #[test]
 fn every_bug_of_copies_is_found_by_a_seed() {
     const SEEDS_MAX: u64 = 30_000;
-    for (bug, promise) in Planted::ALL.into_iter().filter(|(_, promise)| matches!(*promise, "P18" | "P19")) {
-        let run = if promise == "P18" { copies::run } else { takeover::run };
+    for (bug, promise) in Planted::ALL.into_iter().filter(|(_, promise)| matches!(*promise, "P18" | "P19" | "P20")) {
+        let run = match promise {
+            "P18" => copies::run,
+            "P19" => takeover::run,
+            _ => copies::damage::run,
+        };
         let is_clean = |seed, mutant| run(seed, mutant, false).verdict == Verdict::Clean;
         let first = RARE.iter().find(|(rare, _)| *rare == bug).map_or(0, |(_, seed)| *seed);
         let found = first_of(first..first + SEEDS_MAX, &|seed| {

@@ -12,6 +12,7 @@ mod documentation;
 mod export;
 mod failover;
 mod golden_format;
+mod healing;
 mod hostile;
 mod http_api;
 mod kept_directories;

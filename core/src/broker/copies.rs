@@ -3,13 +3,16 @@
 use super::timers::Timer;
 use super::{Broker, Phase};
 use crate::copies::{
-    Choice, Copies, CopyStatus, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy, show_life,
+    Choice, Copies, CopyStatus, Location, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy, reader,
+    show_life,
 };
 use crate::effect::{CopyId, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
 use crate::error::{Code, RequestError};
+use crate::format::layout;
 use crate::io::{Io, IoResult, LogKey, Owner};
 use crate::log::commit::Answer;
 use crate::protocol::{Level, Reply, Ticket};
+use crate::recovery::reading::list_or_nothing;
 use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};
@@ -25,6 +28,7 @@ impl Broker {
     /// Serves from the directory that was chosen, and uses the others as its copies. Call this before the first event.
     pub fn serve_from(&mut self, choice: &Choice) {
         self.io.go_on_from(choice.last);
+        self.membership = choice.membership;
         if choice.copies.is_empty() {
             return;
         }
@@ -39,6 +43,15 @@ impl Broker {
             if let Some(reason) = &start.left_out {
                 self.report_copy("COPY_LEFT_OUT", &start.name, reason);
             }
+        }
+    }
+
+    /// Says where all directories and the store are, by [`CopyId`]. Call this after [`Broker::serve_from`].
+    pub fn locate_copies(&mut self, locations: Vec<Location>) {
+        if let Some(copies) = &self.copies {
+            let all = &mut copies.borrow_mut().locations.all;
+            assert_eq!(all.len(), locations.len(), "one for each directory, and one for the store");
+            *all = locations;
         }
     }
 
@@ -128,10 +141,29 @@ impl Broker {
 
     /// Writes signs of life into the object store from now on, for standbys. So a broker that serves nobody finds out too that another one has taken over.
     pub(super) fn show_life_again(&mut self) {
-        let has_store = self.copies.as_ref().is_some_and(|copies| copies.borrow().has_store());
-        if has_store && !self.has_ended() {
+        if !self.has_ended() {
             self.timers.set(self.now().monotonic_ns + SHOW_LIFE_NS, Timer::Alive);
             self.show_life();
+        }
+        if self.is_serving() {
+            self.probe_directories();
+            self.heal_for_readers();
+            self.save_history();
+        }
+    }
+
+    /// A directory that was emptied still takes writes, to files that have lost their names.
+    fn probe_directories(&mut self) {
+        let Some(copies) = self.copies.clone() else { return };
+        let members = copies.borrow().member_directories();
+        for copy in members {
+            let config = self.config.clone();
+            let list = |io: Io| async move { list_or_nothing(&reader(&io, copy, &config), layout::TOPICS).await };
+            self.spawn(None, list, move |broker, listed| {
+                if listed.is_ok_and(|entries| !entries.iter().any(|entry| entry.is_dir)) {
+                    broker.lose_copy(copy, "its topics have vanished");
+                }
+            });
         }
     }
 
@@ -139,7 +171,7 @@ impl Broker {
     /// found the file of the first, and the copy was given up. So there is one at a time.
     fn show_life(&mut self) {
         let Some(copies) = self.copies.clone() else { return };
-        let Some(store) = copies.borrow().store() else { return };
+        let Some(store) = copies.borrow().claimed_store() else { return };
         if core::mem::replace(&mut copies.borrow_mut().is_showing_life, true) {
             return;
         }
@@ -155,15 +187,22 @@ impl Broker {
     /// Does what has become possible for the copies. Tasks that make a copy can wait for something else than an effect of their own.
     pub(super) fn go_on_copying(&mut self) {
         let Some(copies) = self.copies.clone() else { return };
+        while let Some(task) = self.io.time_out() {
+            self.poll_task(task);
+        }
         if self.has_ended() {
             return;
         }
         let tasks = copies.borrow().tasks();
         tasks.into_iter().for_each(|task| self.poll_task(task));
+        if core::mem::take(&mut copies.borrow_mut().is_heartbeat_due) {
+            self.show_life();
+        }
         let too_far_behind = copies.borrow_mut().go_on(self.now().monotonic_ns);
         if let Some(store) = too_far_behind {
             self.lose_copy(store, "it is too far behind; it is brought up to date from the files");
         }
+        self.go_on_healing();
         while let Some((key, mark)) = self.next_replicated() {
             self.logs[key].borrow_mut().set_mark(Level::Replicated, mark);
             self.mark_moved(key, Level::Replicated);
@@ -257,10 +296,10 @@ impl Broker {
         let Some(copies) = self.copies.clone() else { return };
         copies.borrow_mut().get_mut(id).state = State::Making;
         let follows = self.io.owned_by(Owner::Follower(id)).on_copy(id);
-        let making = copies.clone();
+        let (making, expected, reserve) = (copies.clone(), self.expected_paths(), self.ballast_sizes().reserve);
         let task = self.spawn(
             None,
-            |io| make_copy(io, follows, making, id),
+            |io| make_copy(io, follows, making, id, expected, reserve),
             move |broker, made| match made {
                 Ok(()) => broker.copy_is_made(id),
                 Err(Unmade::Copy(error)) => broker.copy_has_failed(id, &error),
@@ -271,6 +310,7 @@ impl Broker {
     }
 
     fn copy_is_made(&mut self, id: CopyId) {
+        self.save_history();
         let Some(copies) = &self.copies else { return };
         let mut copies = copies.borrow_mut();
         let copy = copies.get_mut(id);
@@ -304,7 +344,7 @@ impl Broker {
         self.halt_with(Halt { kind: HaltKind::Superseded, reason: error.to_string() });
     }
 
-    fn lose_copy(&mut self, id: CopyId, reason: &str) {
+    pub(super) fn lose_copy(&mut self, id: CopyId, reason: &str) {
         let Some(copies) = self.copies.clone() else { return };
         let (name, was_known) = {
             let mut copies = copies.borrow_mut();
@@ -318,6 +358,7 @@ impl Broker {
         if let Some(task) = task {
             self.tasks.drop_task(task);
         }
+        self.save_history();
         if copies.borrow_mut().get_mut(id).is_news(reason) {
             self.report_copy("COPY_LOST", &name, reason);
         }
@@ -369,6 +410,8 @@ impl Broker {
     pub(super) fn stop_making_copies(&mut self) {
         let Some(copies) = self.copies.clone() else { return };
         copies.borrow_mut().hurry_from_now_on();
+        self.stop_scrubbing_copies();
+        self.io.hurry();
         let now_ns = self.now().monotonic_ns;
         let making: Vec<CopyId> =
             copies.borrow().iter().filter(|(_, copy)| copy.state == State::Making).map(|(id, _)| id).collect();

@@ -15,8 +15,10 @@ use super::topics::no_topic;
 use super::waits::Cause;
 use super::{Broker, Phase};
 use crate::error::{Code, RequestError};
+use crate::format::history::Removal;
 use crate::format::layout::{self, LogName};
 use crate::group::cursor::Group;
+use crate::history;
 use crate::io::{Io, LogKey};
 use crate::log::{Roll, Trouble, create, files};
 use crate::protocol::{Level, Reply, Ticket};
@@ -164,6 +166,8 @@ impl Broker {
     fn begin_deletion(&mut self, place: &LogName) {
         let key = self.deletions.0[place].log;
         let dir = self.logs[key].borrow().dir.clone();
+        let removals = self.logs_of(key).into_iter().map(|log| Removal::of_log(self.logs[log].borrow().id)).collect();
+        let recorder = self.recorder.clone();
         for log in self.logs_of(key) {
             self.forget_log(place, log);
         }
@@ -171,8 +175,11 @@ impl Broker {
         self.total_may_have_room();
         let place = place.clone();
         let remove = |io: Io| async move {
-            let nameless = create::unname(&io, &dir).await?;
-            files::remove_tree(&io, &nameless).await.map_err(Trouble::Halt)
+            let removing = async {
+                let nameless = create::unname(&io, &dir).await?;
+                files::remove_tree(&io, &nameless).await.map_err(Trouble::Halt)
+            };
+            history::remove(&io, recorder.as_deref(), removals, removing).await
         };
         self.spawn(None, remove, move |broker, result| broker.deleted(&place, result));
     }

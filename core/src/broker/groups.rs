@@ -7,10 +7,12 @@ use super::requests::{Carried, Outcome};
 use super::waits::{Cause, Stall};
 use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
+use crate::format::history::Removal;
 use crate::format::layout;
 use crate::format::offset_file::encode_offset;
 use crate::group::consumer::Consumer;
 use crate::group::cursor::{Group, Holder, Purpose, Replacement, Requester};
+use crate::history;
 use crate::io::LogKey;
 use crate::log::read::{self, Delivered, Wanted};
 use crate::log::{Trouble, clean, files};
@@ -381,10 +383,14 @@ impl Broker {
         let log = self.logs[key].clone();
         let dir = log.borrow().dir.clone();
         let (groups, path) = (layout::groups(&dir), layout::group_offset(&dir, &name));
+        let (recorder, removal) = (self.recorder.clone(), Removal::of_group(log.borrow().id, &name));
         let store = |io| async move {
             clean::clear(&io, &log).await?;
             files::replace(&io, &groups, &path, Bytes::from(encode_offset(offset))).await?;
-            if purpose == Purpose::Delete { files::remove(&io, &groups, &path).await } else { Ok(()) }
+            if purpose != Purpose::Delete {
+                return history::revive(&io, recorder.as_deref(), &removal).await;
+            }
+            history::remove(&io, recorder.as_deref(), Vec::from([removal]), files::remove(&io, &groups, &path)).await
         };
         self.spawn(None, store, move |broker, result| match result {
             Err(Trouble::Full(_)) if probes.is_some_and(|probes| broker.disk.was_probed_since(probes)) => {

@@ -2,16 +2,19 @@
 
 use super::timers::Timer;
 use super::{Broker, Phase};
+use crate::copies::start::start;
 use crate::effect::{Effect, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
 use crate::error::{Code, RequestError};
 use crate::group::cursor::Group;
+use crate::history::Recorder;
 use crate::io::Progress;
 use crate::log::anchor::{self, SlotRole};
 use crate::log::{CleanMark, Roll, Trouble, clean};
 use crate::protocol::{Hello, Reply};
-use crate::recovery::start::{self, Role, Started, StartedLog};
+use crate::recovery::start::{Role, Started, StartedLog};
 use alloc::boxed::Box;
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::vec::Vec;
 
 /// If a stop takes longer than this, the broker halts: for example because a full disk blocks its last writes. The
@@ -53,7 +56,8 @@ impl Broker {
         self.start.begun_ns = self.now().monotonic_ns;
         self.arm_start();
         let (config, indexes) = (self.config.clone(), self.indexes.clone());
-        self.spawn(None, |io| start::start(io, config, indexes), Broker::started);
+        let (membership, copies) = (self.membership, self.copies.clone());
+        self.spawn(None, |io| start(io, config, indexes, membership, copies), Broker::started);
     }
 
     /// The start's timer has fired: reports the progress, and answers the requests that have waited.
@@ -86,11 +90,12 @@ impl Broker {
         }
     }
 
-    fn started(&mut self, result: Result<Started, Halt>) {
-        let started = match result {
+    fn started(&mut self, result: Result<(Started, Option<Rc<Recorder>>), Halt>) {
+        let (started, recorder) = match result {
             Ok(started) => started,
             Err(halt) => return self.halt_with(halt),
         };
+        self.recorder = recorder;
         self.timers.remove(self.start.report_ns, Timer::Start);
         let Progress { topics, bytes_read, .. } = self.io.progress();
         let took_ns = self.now().monotonic_ns - self.start.begun_ns;
@@ -271,7 +276,7 @@ impl Broker {
             fetch_bytes_max: self.config.fetch_bytes_max,
         });
         let copies = self.copies.as_ref().map(|copies| copies.borrow());
-        let is_detached = copies.is_some_and(|copies| copies.has_store() && copies.store().is_none());
+        let is_detached = copies.is_some_and(|copies| copies.is_detached());
         if is_detached { Reply::DetachedHello(hello) } else { Reply::Hello(hello) }
     }
 

@@ -116,12 +116,15 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-static BROKER: [Row<Broker>; 14] = [
+static BROKER: [Row<Broker>; 15] = [
     row("connections", Gauge, "Clients that are connected", |of| number(of.clients.len())),
     row("connections_total", Counter, "Clients that have connected", |of| number(of.metrics.connections)),
     row("topics", Gauge, "Topics that are served", |of| number(of.topics.len())),
     row("quarantined_topics", Gauge, "Topics that are not served, because they are damaged", |of| {
         number(of.topics.quarantined.len())
+    }),
+    row("healed_files_total", Counter, "Damaged files that were healed while the broker served", |of| {
+        number(of.healing.healed)
     }),
     row("disk_bytes", Gauge, "Disk space that all topics take, as it counts towards --total-capacity", |of| {
         number(of.topics.disk.bytes())

@@ -13,6 +13,7 @@ mod dead_letters;
 mod deletion;
 mod disk_full;
 mod groups;
+mod healing;
 mod journal;
 mod leases;
 mod lifecycle;
@@ -41,6 +42,8 @@ use crate::config::Config;
 use crate::copies::SharedCopies;
 use crate::effect::{Effect, Effects, FieldValue, Halt, Report};
 use crate::event::{Event, Now};
+use crate::format::copies_file::Membership;
+use crate::history::Recorder;
 use crate::io::Io;
 use crate::log::sidecar::Indexes;
 use crate::memory::{Memory, Use};
@@ -51,6 +54,7 @@ use clients::Clients;
 use consumers::NamedHolds;
 use deletion::Deletions;
 use disk_full::DiskFull;
+use healing::Healing;
 use lifecycle::{Start, Stop};
 use logs::Logs;
 use memory::Pressure;
@@ -106,6 +110,11 @@ pub struct Broker {
     snapshot: Snapshot,
     /// `None`: the broker has only one directory.
     copies: Option<SharedCopies>,
+    /// What `copies.toml` said at the start.
+    membership: Membership,
+    /// `None`: the directory keeps no history.
+    recorder: Option<Rc<Recorder>>,
+    healing: Healing,
     disk: DiskFull,
     metrics: Metrics,
     tasks: Tasks,
@@ -161,6 +170,9 @@ impl Broker {
             scrub: Scrub::default(),
             snapshot: Snapshot::default(),
             copies: None,
+            membership: Membership::default(),
+            recorder: None,
+            healing: Healing::default(),
             disk: DiskFull::default(),
             metrics: Metrics::default(),
             tasks: Tasks::default(),
@@ -198,7 +210,8 @@ impl Broker {
     /// The time of the next [`Event::Wake`], in `monotonic_ns`. `None` if no timer is set. If the last call of
     /// [`Broker::handle`] has left work, this is the time of that call: pass on first what has happened meanwhile.
     pub fn next_wake(&self) -> Option<u64> {
-        if self.has_turns() { Some(self.now().monotonic_ns) } else { self.timers.next() }
+        let next = || self.timers.next().into_iter().chain(self.io.next_deadline()).min();
+        if self.has_turns() { Some(self.now().monotonic_ns) } else { next() }
     }
 
     /// Whether a client or a task waits for its turn.
@@ -217,6 +230,7 @@ impl Broker {
         while (!self.io.is_event_over() && self.run_turns())
             || self.pump_next()
             || self.begin_next_deletion()
+            || self.heal_next()
             || self.keep_to_memory()
             || self.go_on_stopping()
         {}

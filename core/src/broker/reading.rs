@@ -121,7 +121,8 @@ impl Broker {
         );
     }
 
-    pub(super) fn report_damage(&self, damage: &RequestError) {
+    pub(super) fn report_damage(&mut self, damage: &RequestError) {
+        self.heal_for_readers();
         self.report("CORRUPT_RECORD", Vec::from([("reason", FieldValue::Text(damage.sentence.clone()))]));
     }
 

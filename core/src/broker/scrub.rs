@@ -3,6 +3,8 @@
 //!
 //! After a start, a first round checks the segments that the start has not read. One piece of one segment is read at a
 //! time, at a limited rate, and more slowly while clients send requests.
+//!
+//! With copies, what is damaged is healed, and a round through everything has a second half (`copies/scrub.rs`).
 
 use super::Broker;
 use super::requests::{Carried, Outcome};
@@ -11,10 +13,12 @@ use crate::effect::{Effect, FieldValue, IoError};
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::group::share::after_ms;
+use crate::heal::small::Target;
 use crate::io::{Io, LogKey};
 use crate::log::check::{Check, Progress};
 use crate::log::{Checked, Segment, SharedLog};
 use crate::protocol::{Reply, ScrubStatus, Ticket};
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -22,6 +26,9 @@ use alloc::vec::Vec;
 const ACTIVE_NS: u64 = 100_000_000;
 /// While clients are active, the rate is divided by this.
 const SLOWER_WHEN_ACTIVE: u64 = 4;
+
+/// How often a round looks whether its second half and the healing have ended.
+const HEALING_NS: u64 = 100_000_000;
 
 /// The state of scrubbing.
 #[derive(Default)]
@@ -57,6 +64,8 @@ struct Round {
     checked_bytes: u64,
     total_bytes: u64,
     damaged: u64,
+    /// The copies are still to be checked.
+    has_second_half: bool,
 }
 
 impl Broker {
@@ -71,7 +80,9 @@ impl Broker {
 
     /// Sets the timer, if there is something to check now or later.
     pub(super) fn arm_scrubbing(&mut self) {
-        let has_closed = || self.topics.keys().into_iter().any(|key| self.logs[key].borrow().segments.len() > 1);
+        let has_closed = || {
+            self.has_copies() || self.topics.keys().into_iter().any(|key| self.logs[key].borrow().segments.len() > 1)
+        };
         if self.scrub.next_step == NextStep::Never && self.config.scrub_rate > 0 && self.is_serving() && has_closed() {
             self.scrub_at(if self.scrub.round.is_some() { 0 } else { self.next_round_ns() });
         }
@@ -79,6 +90,9 @@ impl Broker {
 
     /// The settings have changed.
     pub(super) fn rearm_scrubbing(&mut self) {
+        if self.config.scrub_rate == 0 {
+            self.stop_scrubbing_copies();
+        }
         if let NextStep::At(armed) = self.scrub.next_step {
             self.timers.remove(armed, Timer::Scrub);
             self.scrub.next_step = NextStep::Never;
@@ -107,7 +121,14 @@ impl Broker {
             let closed = log.segments.iter().rev().skip(1);
             closed.filter(|segment| wanted(segment)).map(|segment| segment.end).sum::<u64>()
         };
-        let total_bytes = self.topics.keys().into_iter().map(bytes_of).sum();
+        let has_second_half = !unread_only && self.has_copies();
+        let total_bytes = if has_second_half {
+            let directories = 1 + self.copies_status().iter().filter(|(_, copy)| copy.is_complete).count() as u64;
+            directories * self.logs.iter().map(|log| log.borrow().size.bytes()).sum::<u64>()
+        } else {
+            self.topics.keys().into_iter().map(bytes_of).sum()
+        };
+        self.forget_failed_heals();
         self.scrub.round = Some(Round {
             unread_only,
             begun_ns: now_ns,
@@ -116,6 +137,7 @@ impl Broker {
             checked_bytes: 0,
             total_bytes,
             damaged: 0,
+            has_second_half,
         });
         if !unread_only {
             self.scrub.last_ns = now_ns;
@@ -189,19 +211,44 @@ impl Broker {
                 ]);
                 drop(log);
                 self.report("DAMAGED", fields);
+                self.heal(key, Target::Segment(check.base()), None);
             }
         }
         let now_ns = self.now().monotonic_ns;
-        let is_active = self.clients.was_active_since(now_ns.saturating_sub(ACTIVE_NS));
-        let slower = if is_active { SLOWER_WHEN_ACTIVE } else { 1 };
+        let slower = self.scrub_slowdown();
         let pause_ns =
             u128::from(bytes) * u128::from(slower) * 1_000_000_000 / u128::from(self.config.scrub_rate.max(1));
         self.scrub_at(now_ns.saturating_add(u64::try_from(pause_ns).unwrap_or(u64::MAX)));
     }
 
+    fn scrub_slowdown(&self) -> u64 {
+        let is_active = self.clients.was_active_since(self.now().monotonic_ns.saturating_sub(ACTIVE_NS));
+        if is_active { SLOWER_WHEN_ACTIVE } else { 1 }
+    }
+
+    /// How many bytes a second may be read now.
+    pub(super) fn scrub_rate(&self) -> u64 {
+        self.config.scrub_rate / self.scrub_slowdown()
+    }
+
     fn end_round(&mut self) {
-        let Some(round) = self.scrub.round.take() else { return };
         let now_ns = self.now().monotonic_ns;
+        self.healing.pace.rate.set(self.scrub_rate());
+        let is_healing = self.is_healing();
+        let Some(round) = &mut self.scrub.round else { return };
+        // Segments that are closed from now on wait for the next round.
+        round.next = (LogKey(usize::MAX), 0);
+        round.checked_bytes += self.healing.pace.checked_bytes.take();
+        if !is_healing && core::mem::take(&mut round.has_second_half) {
+            self.scrub_copies();
+        }
+        if self.is_healing() {
+            return self.scrub_at(now_ns + HEALING_NS);
+        }
+        let Some(mut round) = self.scrub.round.take() else { return };
+        if self.has_copies() {
+            round.damaged = self.unhealed_files().count() as u64;
+        }
         if round.checked_bytes > 0 {
             let elapsed_ms = now_ns.saturating_sub(round.begun_ns) / 1_000_000;
             let fields = Vec::from([
@@ -264,10 +311,15 @@ impl Broker {
         log.segments.iter().filter(|segment| segment.checked == Checked::NotYet).map(|segment| segment.end).sum()
     }
 
-    /// The number of segments of a topic in which damage was found.
+    /// The number of segments of a topic in which damage was found. With copies, also other files that can't be healed.
     pub(super) fn damaged_segments(&self, key: LogKey) -> u64 {
         let log = self.logs[key].borrow();
-        log.segments.iter().filter(|segment| segment.checked == Checked::Damaged).count() as u64
+        let checked = log.segments.iter().filter(|segment| segment.checked == Checked::Damaged);
+        let mut files: BTreeSet<_> = checked.map(|segment| (key, Target::Segment(segment.base))).collect();
+        files.extend(
+            self.unhealed_files().filter(|(of, _)| layout::is_in(&self.logs[*of].borrow().dir, &log.dir)).cloned(),
+        );
+        files.len() as u64
     }
 }
 

@@ -105,8 +105,15 @@ impl Broker {
         let given_up = Rc::new(Cell::new(false));
         self.snapshot.given_up = given_up.clone();
         self.snapshot.progress = Progress::Linking(ticket.connection);
+        let history = self
+            .recorder
+            .as_ref()
+            .map(|recorder| recorder.get().for_backup(&pictures.iter().map(Picture::log_id).collect()));
         let link = |io| async move {
             link_all(&io, &pictures, &given_up).await?;
+            if let Some(history) = history {
+                snapshot::put(&io, layout::HISTORY, history.render().into()).await?;
+            }
             Ok(pictures)
         };
         self.spawn(None, link, move |broker, linked| {

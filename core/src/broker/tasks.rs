@@ -27,6 +27,10 @@ impl Tasks {
         self.running.is_empty()
     }
 
+    pub(super) fn has(&self, id: TaskId) -> bool {
+        self.running.contains_key(&id)
+    }
+
     /// Ends a task at once.
     pub(super) fn drop_task(&mut self, id: TaskId) {
         self.running.remove(&id);

@@ -11,21 +11,23 @@
 //!   story: *the disk that came back*). Only after a clean stop it is certain that the others have everything.
 //! - A start from nothing needs every directory, and all of them must be empty (crash story: *the new disk and the slow one*).
 
-use super::make::{Unmade, finish_exchange};
+use super::membership::{self, MembershipError};
 use super::store;
 use super::take_over::take_over;
-use crate::effect::{CopyId, IoError, IoErrorKind};
+use super::transfer::{Unmade, finish_exchange};
+use crate::ballast;
+use crate::effect::CopyId;
 use crate::format::copies_file::Membership;
 use crate::format::frame::LogId;
 use crate::format::layout;
+use crate::heal::aside::{Aside, report};
+use crate::history;
 use crate::io::{Io, Numbers};
 use crate::log::{Trouble, files};
 use crate::recovery::Tool;
-use crate::recovery::reading::read_whole;
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
-use bytes::Bytes;
 
 /// What to choose from.
 #[derive(Clone, Debug, Default)]
@@ -130,6 +132,8 @@ struct Found {
     name: String,
     /// `None`: there is nothing in it.
     membership: Option<Membership>,
+    /// It was repaired after a clean stop. The others may still have the damage.
+    is_repaired: bool,
 }
 
 impl Found {
@@ -164,8 +168,10 @@ async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<Found>, Refused> {
     let mut found = Vec::new();
     for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
         if directory.unusable.is_none() {
-            let membership = look(&io.on_copy(copy)).await.map_err(|reason| Refused::Failed(copy, reason))?;
-            found.push(Found { copy, name: directory.name.clone(), membership });
+            let membership = look(io, copy, &directory.name).await?;
+            let is_repaired = membership.is_some_and(|it| it.clean)
+                && matches!(history::read(&io.on_copy(copy)).await, Ok(Some(history)) if history.epoch().is_repair);
+            found.push(Found { copy, name: directory.name.clone(), membership, is_repaired });
         }
     }
     Ok(found)
@@ -278,14 +284,21 @@ async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Resul
     let before = chosen.data().unwrap_or_default();
     let known = || found.iter().filter_map(|found| found.membership.map(|membership| (found.copy, membership)));
     let run = known().map(|(_, membership)| membership.run.max(membership.tried)).max().unwrap_or(0) + 1;
+    let write = async |copy, membership| match write(&io.on_copy(copy), membership).await {
+        // To serve from another one would lose what is only here.
+        Err(Trouble::Full(error)) if copy == chosen.copy => {
+            Err(Refused::Unclear(format!("{} has no room ({error}); make some, and start again", chosen.name)))
+        }
+        written => written.map_err(|why| failed(copy, why)),
+    };
     for (copy, membership) in known().filter(|(_, membership)| membership.tried > 0) {
-        write(&io.on_copy(copy), Membership { tried: run, ..membership }).await.map_err(|why| failed(copy, why))?;
+        write(copy, Membership { tried: run, ..membership }).await?;
     }
     let directories = given.directories.len() as u64;
     let membership = Membership {
         set: if before.run == 0 { given.entropy } else { before.set },
         run,
-        begun: 0,
+        begun: before.served_run(),
         tried: run,
         first: true,
         clean: false,
@@ -295,21 +308,7 @@ async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Resul
         needed: given.needed.of(directories),
     };
     let serving = io.on_copy(chosen.copy);
-    let mut written = write(&serving, membership).await;
-    if let Err(Trouble::Full(_)) = written {
-        // The space that is kept free for this. The broker makes it again.
-        match serving.remove(layout::BALLAST).await {
-            Err(error) if error.kind != IoErrorKind::NotFound => return Err(failed(chosen.copy, Trouble::Halt(error))),
-            _ => written = write(&serving, membership).await,
-        }
-    }
-    match written {
-        // To serve from another one would lose what is only here.
-        Err(Trouble::Full(error)) => {
-            return Err(Refused::Unclear(format!("{} has no room ({error}); make some, and start again", chosen.name)));
-        }
-        written => written.map_err(|why| failed(chosen.copy, why))?,
-    }
+    write(chosen.copy, membership).await?;
     for leftover in [layout::TOPICS_NEW, layout::TOPICS_OLD] {
         files::remove_tree(&serving, leftover).await.map_err(|error| failed(chosen.copy, Trouble::Halt(error)))?;
     }
@@ -321,21 +320,43 @@ fn failed(copy: CopyId, trouble: Trouble) -> Refused {
     Refused::Failed(copy, error.to_string())
 }
 
-/// Reads what a directory says, and finishes what a crash has interrupted. An error says why the directory can't be used.
-async fn look(io: &Io) -> Result<Option<Membership>, String> {
-    let told = |error: IoError| error.to_string();
-    let entries = finish_exchange(io).await.map_err(told)?;
+/// Reads what a directory says, and finishes what a crash has interrupted.
+async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, Refused> {
+    let io = &io.on_copy(copy);
+    let entries = finish_exchange(io).await.map_err(|error| Refused::Failed(copy, error.detail))?;
     let has = |name: &str| entries.iter().any(|entry| entry.name == name);
-    match read_whole(io, layout::COPIES).await.map_err(told)? {
-        Some(file) => Membership::parse(&file).map(Some).map_err(|error| {
+    if let Ok(Some(membership)) = membership::read_file(io, layout::COPIES).await {
+        return Ok(Some(membership));
+    }
+    match membership::read(io).await {
+        Ok(Some(spare)) => {
+            let kept = Aside::new(io).keep(layout::COPIES).await.unwrap_or_default();
+            match write(io, spare).await {
+                Err(Trouble::Full(_)) => return Ok(Some(spare)),
+                written => written.map_err(|why| failed(copy, why))?,
+            }
+            // Without topics, a crash has come between the first two writes.
+            if has(layout::TOPICS) {
+                report(io, "COPY_HEALED", layout::COPIES, kept.as_deref(), ("directory", name));
+            }
+            Ok(Some(spare))
+        }
+        // A broker without copies has served from it.
+        Ok(None) => {
+            Ok((has(layout::FORMAT) || has(layout::TOPICS))
+                .then(|| Membership { first: true, ..Membership::default() }))
+        }
+        Err(MembershipError::Io(error)) => Err(Refused::Failed(copy, error.detail)),
+        Err(MembershipError::Newer(what)) => {
+            Err(Refused::Unclear(format!("{name} {what}; use the version that wrote it")))
+        }
+        Err(MembershipError::Damaged(error)) => Err(Refused::Failed(
+            copy,
             format!(
                 "its file {} can't be read ({error}), so it is unknown how new this copy is; to use it all the same, remove that file",
                 layout::COPIES
-            )
-        }),
-        // A broker without copies has served from it.
-        None if has(layout::FORMAT) || has(layout::TOPICS) => Ok(Some(Membership { first: true, ..Membership::default() })),
-        None => Ok(None),
+            ),
+        )),
     }
 }
 
@@ -343,6 +364,17 @@ async fn look(io: &Io) -> Result<Option<Membership>, String> {
 fn pick<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
     let data: Vec<(&Found, Membership)> = found.iter().filter_map(|found| Some((found, found.data()?))).collect();
     let Some((one, known)) = data.first() else { return pick_empty(found, given) };
+    if let Some(((plain, _), (copy, _))) =
+        data.iter().find(|(_, it)| it.run == 0).zip(data.iter().find(|(_, it)| it.run > 0))
+    {
+        return Err(format!(
+            "{} has no {}, as after a restore, so it may lack newer messages that the copy {} has; compare them with plimsoll verify, and \
+             move away the one that is not to be served",
+            plain.name,
+            layout::COPIES,
+            copy.name
+        ));
+    }
     if let Some((other, _)) = data[1..].iter().find(|(_, it)| it.run == 0 || it.set != known.set) {
         return Err(format!(
             "{} and {} hold different data, so neither is a copy of the other; remove the files of one of them, or start without it",
@@ -370,7 +402,7 @@ fn pick<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
             ));
         }
     }
-    if let Some((found, _)) = newest.iter().find(|(_, it)| it.clean) {
+    if let Some((found, _)) = newest.iter().filter(|(_, it)| it.clean).min_by_key(|(found, _)| !found.is_repaired) {
         return Ok(found);
     }
     let mut served = newest.iter().filter(|(_, it)| it.first);
@@ -407,6 +439,13 @@ fn reasons(given: &Given) -> String {
     if reasons.is_empty() { reasons } else { format!(" ({reasons})") }
 }
 
+/// On a full disk this takes the space that is kept free for a start. The broker sets it aside again.
 async fn write(io: &Io, membership: Membership) -> Result<(), Trouble> {
-    files::replace(io, layout::DATA, layout::COPIES, Bytes::from(membership.render())).await
+    match membership::write(io, membership).await {
+        Err(Trouble::Full(_)) => {
+            ballast::release(io).await?;
+            membership::write(io, membership).await
+        }
+        written => written,
+    }
 }

@@ -3,83 +3,127 @@
 //! 1. For a moment no name changes in the first directory. All its files and directories are listed. From now on the copy follows.
 //! 2. The files are copied into a new directory, beside what the copy had before. Clients go on meanwhile: what they change in a file is
 //!    carried out in the copy when the file is there.
-//! 3. The new directory is forced, and takes the place of the old one.
+//! 3. The old files are compared with the first directory, which may be damaged (`supersede.rs`).
+//! 4. The new directory is forced, and takes the place of the old one.
 //!
 //! The old files go only when the new ones are complete and forced (crash story: *the copy that was emptied first*).
 
-use super::{SharedCopies, store, until};
-use crate::effect::{CopyId, DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
+use super::membership::{self, MembershipError};
+use super::supersede::{Comparison, Objection};
+use super::transfer::{Unmade, closed_segments, copy, copy_unforced, finish_exchange, force_names, link, list};
+use super::{Copies, HELD_NS, SharedCopies, store, until};
+use crate::ballast;
+use crate::effect::{CopyId, IoError, IoErrorKind};
 use crate::format::copies_file::Membership;
-use crate::format::sidecar::FILE_BYTES_MAX;
 use crate::format::{layout, topic_file};
+use crate::heal::aside::{Aside, report};
+use crate::heal::small::Target;
+use crate::heal::source::Source;
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
-const READ_BYTES: u32 = 256 << 10;
-/// So many reads of a file run at the same time, because a store takes long to answer.
-const READS_AT_ONCE: usize = 8;
-const DIRS_AT_ONCE: usize = 64;
-
-/// A file that is closed when nobody needs it any more. A copy can be lost at any moment, and then its task ends in the middle.
-struct Opened {
-    io: Io,
-    file: FileId,
-}
-
-impl Opened {
-    /// Opens a file. `None` if there is none of this name.
-    async fn open(io: &Io, path: &str) -> IoResult<Option<(Opened, u64)>> {
-        let opened = Opened { io: io.clone(), file: io.file_id() };
-        match io.call(Effect::Open { file: opened.file, path: path.into() }).await {
-            Ok(Outcome::Opened { length }) => Ok(Some((opened, length))),
-            Err(error) if error.kind != IoErrorKind::NotFound => Err(error),
-            _ => Ok(None),
-        }
-    }
-
-    async fn create(io: &Io, path: String) -> IoResult<Opened> {
-        let opened = Opened { io: io.clone(), file: io.file_id() };
-        io.call(Effect::Create { file: opened.file, path }).await?;
-        Ok(opened)
-    }
-}
-
-impl Drop for Opened {
-    fn drop(&mut self) {
-        self.io.close(self.file);
-    }
-}
-
-/// Why a copy was not made.
-#[derive(Debug)]
-pub(crate) enum Unmade {
-    /// The first directory can't be read.
-    First(IoError),
-    /// The copy can't be written.
-    Copy(IoError),
-}
-
 /// Makes a copy. At the end it follows, and can be answered for in the next run. `follows`: for the effects that it carries out then.
-pub(crate) async fn make_copy(first: Io, follows: Io, copies: SharedCopies, id: CopyId) -> Result<(), Unmade> {
+/// `expected`: the directories and small files of all logs. `reserve_bytes`: the space that a start from the copy needs.
+pub(crate) async fn make_copy(
+    first: Io,
+    follows: Io,
+    copies: SharedCopies,
+    id: CopyId,
+    expected: BTreeSet<String>,
+    reserve_bytes: u64,
+) -> Result<(), Unmade> {
     let to = first.on_copy(id);
+    admit(&first, &copies, id).await.map_err(Unmade::Copy)?;
     prepare(&to, &copies, id).await.map_err(copy_failed)?;
+    if !copies.borrow_mut().get_mut(id).is_store {
+        ballast::make_reserve(&to, reserve_bytes).await.map_err(copy_failed)?;
+    }
+    let locations = copies.borrow().locations.clone();
+    locations.release(&first, id).await.map_err(copy_failed)?;
     let closed = begin_to_follow(&first, follows, &copies, id).await?;
-    copy_files(&first, &to, &copies, id, &closed).await?;
-    take_the_place(&to, &copies, id).await.map_err(copy_failed)
+    let linked = copy_files(&first, &to, &copies, id, &closed).await?;
+    let healed = let_old_files_go(&first, &copies, id, &linked, &expected).await?;
+    take_the_place(&to, &copies, id).await.map_err(copy_failed)?;
+    let mut copies = copies.borrow_mut();
+    let copy = copies.get_mut(id);
+    copy.damaged.clear();
+    healed
+        .iter()
+        .for_each(|(path, kept)| report(&first, "COPY_HEALED", path, kept.as_deref(), ("directory", &copy.name)));
+    Ok(())
+}
+
+/// Fails if the copy is not what it was (`location.rs`). Claims a store.
+async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
+    let (own, recorder, locations) = {
+        let copies = copies.borrow();
+        (copies.membership, copies.recorder(), copies.locations.clone())
+    };
+    let (name, is_store) = copies.borrow_mut().get_mut(id).name_and_kind();
+    let hold = async |objection: &str| {
+        copies.borrow_mut().get_mut(id).pause_ns = HELD_NS;
+        locations.hold(first, id, objection).await
+    };
+    if !is_store {
+        let has_data = |id| copies.borrow_mut().get_mut(id).membership.has_messages();
+        let objection = locations.objection(&recorder.get(), id, has_data);
+        if let Some(objection) = objection {
+            hold(&objection).await?;
+            recorder.change(|history| locations.accept(history, id));
+        }
+        return Ok(());
+    }
+    let to = first.on_copy(id);
+    let stores = recorder.get().stores.clone();
+    // A directory from before format 2 knows that it had a store, but not which.
+    let was_used = own.stored > 0 && (stores.is_empty() || stores.contains(&locations.of(id).key()));
+    let doubt = "so another broker may have taken over";
+    let there = match membership::read_file(&to, layout::COPIES).await {
+        Ok(None) if was_used => {
+            hold(&format!("it had a copy and is empty now, {doubt}; mount it or correct its address")).await?;
+            None
+        }
+        Err(MembershipError::Damaged(_)) if was_used => {
+            hold(&format!("its file {} is damaged, {doubt}; make sure that none serves", layout::COPIES)).await?;
+            None
+        }
+        there => there.map_err(store::explain)?,
+    };
+    store::claim(&to, &name, own, there).await?;
+    copies.borrow_mut().get_mut(id).membership = there.unwrap_or_default();
+    Ok(())
 }
 
 /// Removes what an earlier attempt has left, or a broker that has served from this directory. One that never was a copy says so from now on.
 async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Trouble> {
-    if copies.borrow_mut().get_mut(id).is_store {
-        let own = copies.borrow().membership;
-        let name = copies.borrow_mut().get_mut(id).name.clone();
-        let there = store::claim(to, &name, own).await.map_err(Trouble::Halt)?;
-        copies.borrow_mut().get_mut(id).membership = there.unwrap_or_default();
+    let entries = finish_exchange(to).await.map_err(Trouble::Halt)?;
+    let (membership, is_store) = {
+        let mut copies = copies.borrow_mut();
+        let Membership { set, run, directories, needed, .. } = copies.membership;
+        let copy = copies.get_mut(id);
+        if copy.membership.run == 0 || !entries.iter().any(|entry| entry.name == layout::TOPICS) {
+            copy.membership = Membership { set, begun: run, tried: run, directories, needed, ..Membership::default() };
+        }
+        (copy.membership, copy.is_store)
+    };
+    // A store names the features before it gets anything that needs them, so that an older standby leaves it alone.
+    if membership.run == 0 || is_store {
+        membership::write_to(to, is_store, membership).await?;
+        // The directory itself may be new.
+        to.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
+    }
+    if is_store {
+        let mut copies = copies.borrow_mut();
+        let (key, recorder) = (copies.locations.of(id).key(), copies.recorder());
+        if !recorder.get().stores.contains(&key) {
+            recorder.change(|history| history.stores.extend([key]));
+        }
+        (copies.get_mut(id).is_claimed, copies.is_heartbeat_due) = (true, true);
     }
     for leftover in [layout::TOPICS_NEW, layout::SNAPSHOT] {
         files::remove_tree(to, leftover).await.map_err(Trouble::Halt)?;
@@ -87,21 +131,6 @@ async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Troub
     match to.remove(layout::BALLAST).await {
         Err(error) if error.kind != IoErrorKind::NotFound => return Err(Trouble::Halt(error)),
         _ => {}
-    }
-    let membership = {
-        let mut copies = copies.borrow_mut();
-        let Membership { set, run, directories, needed, .. } = copies.membership;
-        let copy = copies.get_mut(id);
-        let is_new = copy.membership.run == 0;
-        if is_new {
-            copy.membership = Membership { set, begun: run, tried: run, directories, needed, ..Membership::default() };
-        }
-        is_new.then_some(copy.membership)
-    };
-    if let Some(membership) = membership {
-        files::replace(to, layout::DATA, layout::COPIES, Bytes::from(membership.render())).await?;
-        // The directory itself may be new.
-        to.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
     }
     Ok(())
 }
@@ -130,64 +159,57 @@ async fn begin_to_follow(
     Ok(closed_segments(&paths))
 }
 
-/// This directory and all below it, each after the one that contains it, and all files.
-pub(super) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<String>)> {
-    let (mut dirs, mut paths) = (Vec::new(), Vec::new());
-    let mut level = Vec::from([String::from(root)]);
-    while !level.is_empty() {
-        let listed = side_by_side(first, DIRS_AT_ONCE, &level, |io, dir| async move { io.list(dir).await }).await?;
-        let mut below = Vec::new();
-        for (dir, entries) in level.iter().zip(listed) {
-            for entry in entries {
-                let path = format!("{dir}/{}", entry.name);
-                if entry.is_dir { &mut below } else { &mut paths }.push(path);
-            }
-        }
-        dirs.append(&mut level);
-        level = below;
-    }
-    Ok((dirs, paths))
-}
-
-/// All segments but the last one of each log.
-pub(super) fn closed_segments(paths: &[String]) -> BTreeSet<String> {
-    let mut last: BTreeMap<&str, &String> = BTreeMap::new();
-    let mut closed = BTreeSet::new();
-    for path in paths.iter().filter(|path| path.ends_with(layout::LOG_SUFFIX)) {
-        // Within a directory the paths are in order, and the names are numbers of the same length.
-        if let Some(before) = last.insert(layout::parent(path), path) {
-            closed.insert(before.clone());
-        }
-    }
-    closed
-}
-
+/// Returns the files that the copy had already.
 async fn copy_files(
     first: &Io,
     to: &Io,
     copies: &SharedCopies,
     id: CopyId,
     closed: &BTreeSet<String>,
-) -> Result<(), Unmade> {
+) -> Result<BTreeSet<String>, Unmade> {
     let is_store = copies.borrow_mut().get_mut(id).is_store;
+    let mut linked = BTreeSet::new();
     loop {
         let paths = copies.borrow_mut().making(id).begin_filling();
         if paths.is_empty() {
-            return Ok(());
+            return Ok(linked);
         }
-        let one = |io: Io, path: &String| {
-            let (path, is_closed) = (path.clone(), closed.contains(path));
-            async move {
-                let is_linked = is_closed && link(&io, &io.on_copy(id), is_store, &path).await?;
-                Ok(if is_linked || copy(&io, &io.on_copy(id), &path).await? { Some(path) } else { None })
+        let one = async |io: Io, path: &String| {
+            let to = io.on_copy(id);
+            let may_link = (closed.contains(path) || (is_store && may_be_shared(path)))
+                && !copies.borrow_mut().get_mut(id).damaged.contains(path);
+            let transferred = async {
+                let is_linked = may_link && link(&io, &to, is_store, path).await?;
+                // A store keeps everything in order, so the force at the end is enough there.
+                let place = layout::in_copy(layout::TOPICS_NEW, path);
+                let is_there = is_linked
+                    || if is_store {
+                        copy_unforced(&io, path, &to, place).await?.is_some()
+                    } else {
+                        copy(&io, &to, path).await?
+                    };
+                Ok(is_there.then(|| (path.clone(), is_linked)))
+            };
+            let transferred = transferred.await;
+            if let Err(Unmade::First(_)) = transferred {
+                note_unreadable(&io, copies, path).await;
             }
+            transferred
         };
-        let copied: Vec<String> = side_by_side(first, paths.len(), &paths, one).await?.into_iter().flatten().collect();
-        let doubtful = {
+        let transferred = side_by_side(first, paths.len(), &paths, |io, path| one(io, path)).await?;
+        let copied: Vec<String> = transferred.iter().flatten().map(|(path, _)| path.clone()).collect();
+        let mut doubtful = {
             let mut copies = copies.borrow_mut();
             let in_flight = copies.stream.changes_of_names();
-            copies.making(id).doubtful(&copied, &in_flight)
+            copies.making(id).doubtful(&paths, &in_flight)
         };
+        // No effect will ever say what has become of it.
+        if let Some(path) = paths.iter().find(|path| !copied.contains(path) && !doubtful.contains(path)) {
+            return Err(refused(format!("{path} has vanished from the directory that is served")));
+        }
+        doubtful.retain(|path| copied.contains(path));
+        let same = transferred.into_iter().flatten().filter(|(path, is_linked)| *is_linked && !doubtful.contains(path));
+        linked.extend(same.map(|(path, _)| path));
         for path in &doubtful {
             to.remove(&layout::in_copy(layout::TOPICS_NEW, path)).await.map_err(Unmade::Copy)?;
         }
@@ -195,112 +217,101 @@ async fn copy_files(
         let position = copies.borrow().stream.position;
         copies.borrow_mut().making(id).end_filling(&certain);
         if certain.is_empty() {
-            // Their names are being changed. The next effects say how.
-            until(|| copies.borrow().stream.position > position).await;
+            // Their names are being changed. The next effects say how, or those that the copy has not carried out yet.
+            let is_settled = |copies: &mut Copies| {
+                copies.stream.changes_of_names().is_empty() && copies.making(id).applied() >= position
+            };
+            until(|| copies.borrow().stream.position > position || is_settled(&mut copies.borrow_mut())).await;
         }
     }
 }
 
-/// Copies a file as it is now, and forces it. Returns false if there is none of this name any more.
-pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, Unmade> {
-    let Some((from, length)) = Opened::open(first, path).await.map_err(Unmade::First)? else { return Ok(false) };
-    let copy = Opened::create(to, layout::in_copy(layout::TOPICS_NEW, path)).await.map_err(Unmade::Copy)?;
-    copy_range(&from, &copy, 0, length).await?;
-    to.force(copy.file).await.map_err(Unmade::Copy)?;
-    Ok(true)
+/// The primary can't read one of its files. It is healed for the next attempt.
+async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
+    if let Some((dir, target)) = Target::at(path) {
+        copies.borrow_mut().found_damage(dir.into(), target, None);
+    } else if path == layout::HISTORY {
+        copies.borrow().recorder().change(|_| {});
+    } else if path.ends_with(layout::INDEX_SUFFIX) {
+        // A reader builds it again.
+        let _ = first.remove(path).await;
+    }
 }
 
-/// Copies a part of a file. Returns where it ends: earlier if the file was cut off meanwhile.
-async fn copy_range(from: &Opened, to: &Opened, mut position: u64, end: u64) -> Result<u64, Unmade> {
-    let (mut reads, mut next) = (VecDeque::new(), position);
-    let mut result = Ok(());
-    loop {
-        while result.is_ok() && next < end && reads.len() < READS_AT_ONCE {
-            let length = (end - next).min(u64::from(READ_BYTES)) as u32;
-            reads.push_back((next, from.io.start(Effect::Read { file: from.file, position: next, length })));
-            next += u64::from(length);
+/// Whether the old and the new topics of a store can share a file. What is written to it shows in the old ones too, and those
+/// must stay fit for a takeover. More messages do no harm there, but a watermark or a journal that is ahead of them would.
+fn may_be_shared(path: &str) -> bool {
+    let is_of_journal = layout::is_queue(path) && path.ends_with(layout::LOG_SUFFIX);
+    !is_of_journal && *path != layout::watermark(layout::parent(path))
+}
+
+/// Fails if the old files have something that the primary has lost, and keeps aside what it never had. Returns the old files that
+/// are damaged, and where they are kept.
+async fn let_old_files_go(
+    first: &Io,
+    copies: &SharedCopies,
+    id: CopyId,
+    linked: &BTreeSet<String>,
+    expected: &BTreeSet<String>,
+) -> Result<Vec<(String, Option<String>)>, Unmade> {
+    let (name, is_store) = copies.borrow_mut().get_mut(id).name_and_kind();
+    let (to, recorder) = (first.on_copy(id), &copies.borrow().recorder());
+    let membership = copies.borrow_mut().get_mut(id).membership;
+    let source = &Source::open(name, to.clone(), membership).await;
+    let comparison =
+        Comparison { primary: first.clone(), copy: to.clone(), source, is_store, recorder, linked, expected };
+    let objections = comparison.objections().await.map_err(Unmade::Copy)?;
+    let mut lacking = None;
+    for objection in &objections {
+        if let Objection::Lacks(dir, target) = objection {
+            target.iter().for_each(|target| copies.borrow_mut().found_damage(dir.clone(), target.clone(), None));
+            lacking.get_or_insert(dir);
         }
-        let Some((at, read)) = reads.pop_front() else { return result.map(|()| position) };
-        // Also after an error: what was read takes memory until somebody takes it.
-        let read = from.io.wait_read(read).await.map_err(Unmade::First);
-        result = match (result, read) {
-            (Ok(()), Ok(bytes)) if at == position && !bytes.is_empty() => {
-                position += bytes.len() as u64;
-                to.io.write(to.file, at, bytes).await.map_err(Unmade::Copy)
+    }
+    copies.borrow_mut().get_mut(id).awaits_heal = lacking.is_some();
+    if let Some(dir) = lacking {
+        return Err(refused(format!(
+            "{dir} is damaged or missing in the directory that is served, so this copy stays as it is; if no line HEALED follows, \
+             stop the broker and run plimsoll repair"
+        )));
+    }
+    // Nobody could look at a file in a store, or remove it. So what only the store has is kept in the primary.
+    let mut aside = Aside::new(if is_store { first } else { &to });
+    let mut healed = Vec::new();
+    for objection in objections {
+        match objection {
+            Objection::Lacks(..) => {}
+            Objection::Damaged(path) => {
+                let kept = if is_store { None } else { aside.keep(&path).await.map_err(copy_failed)? };
+                healed.push((path, kept));
             }
-            (Ok(()), Ok(_)) => Ok(()),
-            (Err(error), _) | (_, Err(error)) => Err(error),
-        };
-    }
-}
-
-/// As [`copy`], from a store into a file that was copied ahead. What has the same bytes stays. The store compares hashes, so nothing is fetched for that.
-pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), Unmade> {
-    let place = layout::in_copy(layout::TOPICS_NEW, path);
-    let Some((own, length)) = Opened::open(to, &place).await.map_err(Unmade::Copy)? else {
-        return copy(store, to, path).await.map(|_| ());
-    };
-    let Some((from, wanted)) = Opened::open(store, path).await.map_err(Unmade::First)? else { return Ok(()) };
-    let mut position = 0;
-    while position < length.min(wanted) {
-        let bytes = to.read(own.file, position, READ_BYTES).await.map_err(Unmade::Copy)?;
-        let read = bytes.len() as u64;
-        let is_same = read > 0 && position + read <= wanted;
-        if !is_same || !store.compare(from.file, position, bytes).await.map_err(Unmade::First)? {
-            break;
+            Objection::Differs(path) => {
+                let kept = if is_store {
+                    fetch(first, &to, &mut aside, &path).await?
+                } else {
+                    aside.keep(&path).await.map_err(copy_failed)?
+                };
+                report(first, "COPY_DIFFERED", &path, kept.as_deref(), ("directory", &source.name));
+            }
         }
-        position += read;
     }
-    let end = copy_range(&from, &own, position, wanted).await?;
-    if end < length {
-        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(Unmade::Copy)?;
-    }
-    to.force(own.file).await.map_err(Unmade::Copy)
+    Ok(healed)
 }
 
-/// Takes a closed segment over from the old files of the copy, if it has the same bytes. Then nothing has to be written.
-///
-/// The same bytes can be read from a file whose force has failed, although the disk does not have them. So the copy must have the index too: it was
-/// written after a force of the whole segment had succeeded there.
-async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, Unmade> {
-    let index = layout::index_of(path);
-    // A small segment has none. It is copied.
-    let Some(content) = read(first, &index).await.map_err(Unmade::First)? else { return Ok(false) };
-    if read(to, &index).await.map_err(Unmade::Copy)? != Some(content) || !is_same(first, to, is_store, path).await? {
-        return Ok(false);
+/// Copies a file of the store into `damaged/` of the primary.
+async fn fetch(first: &Io, store: &Io, aside: &mut Aside, path: &str) -> Result<Option<String>, Unmade> {
+    let place = aside.place_for(path).await.map_err(copy_failed)?;
+    let copied = copy_unforced(store, path, first, place.clone()).await;
+    if copied.is_err() {
+        first.remove(&place).await.map_err(Unmade::First)?;
     }
-    let link = Effect::Link { from: path.into(), to: layout::in_copy(layout::TOPICS_NEW, path) };
-    to.call(link).await.map(|_| true).map_err(Unmade::Copy)
+    let Some(copy) = copied? else { return Ok(None) };
+    first.force_all(&[copy.file], &[layout::parent(&place).into()]).await.map_err(Unmade::First)?;
+    Ok(Some(place))
 }
 
-/// Whether a file has the same bytes in both directories. Then it is forced in the copy: a person may have copied it there a moment ago.
-async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, Unmade> {
-    let one = Opened::open(first, path).await.map_err(Unmade::First)?;
-    let other = Opened::open(to, path).await.map_err(Unmade::Copy)?;
-    let (Some((one, length)), Some((other, other_length))) = (one, other) else { return Ok(false) };
-    let mut position = 0;
-    while length == other_length && position < length {
-        let bytes = first.read(one.file, position, READ_BYTES).await.map_err(Unmade::First)?;
-        let read = bytes.len() as u64;
-        let is_same = match is_store {
-            true => to.compare(other.file, position, bytes).await,
-            false => to.read(other.file, position, READ_BYTES).await.map(|other| other == bytes),
-        };
-        if read == 0 || !is_same.map_err(Unmade::Copy)? {
-            return Ok(false);
-        }
-        position += read;
-    }
-    if length == other_length {
-        to.force(other.file).await.map_err(Unmade::Copy)?;
-    }
-    Ok(length == other_length)
-}
-
-/// Reads an index file.
-async fn read(io: &Io, path: &str) -> IoResult<Option<Bytes>> {
-    let Some((opened, length)) = Opened::open(io, path).await? else { return Ok(None) };
-    io.read(opened.file, 0, length.min(FILE_BYTES_MAX as u64) as u32).await.map(Some)
+fn refused(detail: String) -> Unmade {
+    Unmade::First(IoError { kind: IoErrorKind::Other, detail })
 }
 
 /// Forces all names, and gives the new directory the name of the old one.
@@ -310,8 +321,10 @@ async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<()
     until(|| copies.borrow_mut().making(id).applied() >= position).await;
     copies.borrow_mut().making(id).is_paused = true;
     until(|| copies.borrow_mut().making(id).is_idle()).await;
-    force_names(to).await.map_err(Trouble::Halt)?;
-    files::replace(to, layout::DATA, layout::FORMAT, Bytes::from(topic_file::render_data_format())).await?;
+    if !copies.borrow_mut().get_mut(id).is_store {
+        force_names(to).await.map_err(Trouble::Halt)?;
+    }
+    files::replace(to, layout::DATA, layout::FORMAT, Bytes::from(topic_file::render_format_with_history())).await?;
     files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)?;
     match to.rename(layout::TOPICS, layout::TOPICS_OLD).await {
         Err(error) if error.kind != IoErrorKind::NotFound => return Err(Trouble::Halt(error)),
@@ -327,37 +340,6 @@ async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<()
     files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)
 }
 
-/// If new topics were about to take the place of the old ones, the old ones stay. Returns what is in the directory.
-pub(super) async fn finish_exchange(io: &Io) -> IoResult<Vec<DirEntry>> {
-    let entries = io.list(layout::DATA).await?;
-    let has = |name: &str| entries.iter().any(|entry| entry.name == name);
-    if !has(layout::TOPICS_OLD) || has(layout::TOPICS) {
-        return Ok(entries);
-    }
-    io.rename(layout::TOPICS_OLD, layout::TOPICS).await?;
-    io.force_dir(layout::DATA).await?;
-    io.list(layout::DATA).await
-}
-
-/// Forces the names in all directories of the new copy. Nothing changes them meanwhile.
-pub(super) async fn force_names(to: &Io) -> IoResult<()> {
-    let mut level = Vec::from([String::from(layout::TOPICS_NEW)]);
-    while !level.is_empty() {
-        let forced = side_by_side(to, DIRS_AT_ONCE, &level, |io, dir| async move {
-            let entries = io.list(dir).await?;
-            io.force_dir(dir).await?;
-            Ok::<_, IoError>(entries)
-        });
-        let below = level.iter().zip(forced.await?).flat_map(|(dir, entries)| {
-            entries.into_iter().filter(|entry| entry.is_dir).map(move |entry| format!("{dir}/{}", entry.name))
-        });
-        level = below.collect();
-    }
-    Ok(())
-}
-
 fn copy_failed(trouble: Trouble) -> Unmade {
-    match trouble {
-        Trouble::Full(error) | Trouble::Halt(error) => Unmade::Copy(error),
-    }
+    Unmade::Copy(trouble.into_error())
 }

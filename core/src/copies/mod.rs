@@ -6,7 +6,9 @@
 //!
 //! - `choose.rs`: which directory a start serves from.
 //! - `follower.rs` carries out the effects in one copy.
-//! - `make.rs` makes a copy while the broker serves.
+//! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs` copies the
+//!   files, and `supersede.rs` decides whether the old ones may go.
+//! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
 //! - `standby.rs` decides when to take over.
 //! - `run.rs` begins a new run when the copies that are answered for change.
@@ -15,22 +17,35 @@
 
 mod choose;
 mod follower;
+mod location;
 mod make;
+pub(crate) mod membership;
+pub(crate) mod mend;
 mod names;
 mod run;
+pub(crate) mod scrub;
 mod standby;
+pub(crate) mod start;
 mod store;
 mod stream;
+mod supersede;
 mod take_over;
+mod transfer;
 
 pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
-pub(crate) use make::{Unmade, make_copy};
+pub use location::Location;
+pub(crate) use make::make_copy;
 pub(crate) use run::{NotBegun, begin_run, end_run};
 pub use standby::Standby;
 pub(crate) use take_over::show_life;
+pub(crate) use transfer::Unmade;
 
+use crate::config::Config;
 use crate::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError};
 use crate::format::copies_file::Membership;
+use crate::heal::small::Target;
+use crate::heal::source::Source;
+use crate::history::Recorder;
 use crate::io::{Io, IoResult, LogKey, TaskId};
 use crate::memory::{Memory, Use};
 use crate::protocol::{Level, Reply, Ticket};
@@ -42,6 +57,7 @@ use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
 use follower::Follower;
+use location::Locations;
 use stream::{Stream, changes_names, changes_open_file};
 
 /// If the effects that wait for a slow copy take more memory than this, the first directory waits too. So the slowest copy sets the pace, until
@@ -53,6 +69,10 @@ const MARKS_MAX: u32 = 16;
 /// The pause before a lost copy is made again: the first one, and the longest.
 const RETRY_NS: u64 = 1_000_000_000;
 const RETRY_NS_MAX: u64 = 60_000_000_000;
+/// A copy that waits for the operator is looked at this often.
+const HELD_NS: u64 = 2_000_000_000;
+/// Healing waits so many times `--copy-timeout` for a read from a copy, because the answer may save a message.
+const HEALING_PATIENCE: u64 = 6;
 /// A store is given up only after so many times `--copy-timeout`. Networks fail for seconds, and to make the copy again, the broker has to read all its
 /// messages. Nobody waits for a silent store meanwhile.
 const STORE_PATIENCE: u64 = 12;
@@ -102,9 +122,20 @@ pub(crate) struct Copy {
     pause_ns: u64,
     /// Why it was lost last, until it is answered for again. It is tried again and again, and the same reason is told once.
     lost_because: String,
+    /// It is a store that this process has claimed, so it gets heartbeats.
+    is_claimed: bool,
+    /// It waits until the primary is healed.
+    awaits_heal: bool,
+    /// Files in which the scrub has found damage. A store compares by the hashes of what was written, and would not see it.
+    damaged: BTreeSet<String>,
 }
 
 impl Copy {
+    /// Its name, and whether it is a store.
+    fn name_and_kind(&self) -> (String, bool) {
+        (self.name.clone(), self.is_store)
+    }
+
     /// Whether the operator does not know yet that it was lost for this reason.
     pub(crate) fn is_news(&mut self, reason: &str) -> bool {
         core::mem::replace(&mut self.lost_because, reason.into()) != reason
@@ -219,10 +250,21 @@ pub(crate) struct Copies {
     pub(crate) is_watched: bool,
     /// A sign of life is being written into the store.
     pub(crate) is_showing_life: bool,
+    /// The store was just claimed. Its standbys have heard nothing since the last process.
+    pub(crate) is_heartbeat_due: bool,
     /// The broker has stopped, and the last run has ended.
     pub(crate) has_ended: bool,
     waiting_bytes_max: u64,
     memory: Memory,
+    pub(crate) locations: Locations,
+    /// The history of the primary, from the end of the start on.
+    recorder: Option<Rc<Recorder>>,
+    /// A `copies.toml` is damaged. A new run writes it again.
+    is_run_due: bool,
+    /// What tasks have found, for the broker: the directory of a log, its file, and the copy. `None` is the primary.
+    damage: Vec<(String, Target, Option<CopyId>)>,
+    /// A file that is being healed, until something else replaces or removes it.
+    watched: Option<String>,
 }
 
 impl Copies {
@@ -242,10 +284,21 @@ impl Copies {
                 is_silent: false,
                 pause_ns: RETRY_NS,
                 lost_because: String::new(),
+                is_claimed: false,
+                awaits_heal: false,
+                damaged: BTreeSet::new(),
             };
             (start.copy, copy)
         });
+        let mut names: Vec<&String> = choice.copies.iter().map(|start| &start.name).collect();
+        names.insert(choice.first.0 as usize, &choice.name);
+        let all = names.into_iter().map(|name| Location::new(name.clone(), None)).collect();
         Copies {
+            locations: Locations { all, primary: choice.first },
+            recorder: None,
+            is_run_due: false,
+            damage: Vec::new(),
+            watched: None,
             membership: choice.membership,
             copies: copies.collect(),
             stream: Stream::default(),
@@ -260,6 +313,7 @@ impl Copies {
             run_after_ns: 0,
             is_watched: false,
             is_showing_life: false,
+            is_heartbeat_due: false,
             has_ended: false,
             memory: memory.clone(),
             waiting_bytes_max: if memory_bytes == 0 {
@@ -288,6 +342,56 @@ impl Copies {
         self.get_mut(id).follower.as_mut().expect("it follows from the beginning until it is lost")
     }
 
+    // ---- healing ----
+
+    /// The start has ended. Notes in the history where the copies are.
+    fn begin_epoch(&mut self, membership: Membership, recorder: &Rc<Recorder>) {
+        (self.membership, self.recorder) = (membership, Some(recorder.clone()));
+        let own_store = self.iter().find(|(_, copy)| copy.is_store && copy.membership.set == membership.set);
+        recorder.change(|history| {
+            self.locations.record(history);
+            history.stores.extend(own_store.map(|(id, _)| self.locations.of(id).key()));
+        });
+    }
+
+    fn recorder(&self) -> Rc<Recorder> {
+        self.recorder.clone().expect("the start has ended")
+    }
+
+    fn found_damage(&mut self, dir: String, target: Target, place: Option<CopyId>) {
+        if let Some(copy) = place {
+            self.get_mut(copy).damaged.insert(target.path(&dir));
+        }
+        self.damage.push((dir, target, place));
+    }
+
+    pub(crate) fn take_damage(&mut self) -> Vec<(String, Target, Option<CopyId>)> {
+        core::mem::take(&mut self.damage)
+    }
+
+    /// The primary has healed a file, so the copies that wait for that are tried again.
+    pub(crate) fn retry_soon(&mut self) {
+        for copy in self.copies.values_mut().filter(|copy| copy.awaits_heal) {
+            if let State::Lost { again_ns } = &mut copy.state {
+                (*again_ns, copy.pause_ns) = (0, RETRY_NS);
+            }
+        }
+    }
+
+    fn watch(&mut self, path: &str) {
+        let is_changing = self.stream.changes_of_names().iter().any(|effect| replaces(effect, path));
+        self.watched = (!is_changing).then(|| path.into());
+    }
+
+    fn has_watched_changed(&self) -> bool {
+        self.watched.is_none()
+    }
+
+    /// The copies that are answered for, except the store.
+    pub(crate) fn member_directories(&self) -> Vec<CopyId> {
+        self.iter().filter(|(_, copy)| copy.state == State::Member && !copy.is_store).map(|(id, _)| id).collect()
+    }
+
     // ---- effects ----
 
     /// Passes an effect to the backend, or holds it back.
@@ -312,6 +416,7 @@ impl Copies {
         let mut emitted = core::mem::take(&mut self.held.effects);
         io.drain(&mut emitted);
         for (id, effect) in emitted {
+            self.watched.take_if(|path| replaces(&effect, path));
             match self.held.holds(&effect) {
                 true => self.held.effects.push((id, effect)),
                 false => self.emit(now_ns, id, effect, to),
@@ -440,12 +545,18 @@ impl Copies {
     }
 
     /// The store, if it is answered for.
-    pub(crate) fn store(&self) -> Option<CopyId> {
+    fn store(&self) -> Option<CopyId> {
         self.iter().find(|(_, copy)| copy.is_store && copy.state == State::Member).map(|(id, _)| id)
     }
 
-    pub(crate) fn has_store(&self) -> bool {
-        self.copies.values().any(|copy| copy.is_store)
+    /// The store, if this process has claimed it. It may not be complete yet.
+    pub(crate) fn claimed_store(&self) -> Option<CopyId> {
+        self.iter().find(|(_, copy)| copy.is_claimed).map(|(id, _)| id)
+    }
+
+    /// Whether there is a store that is silent or not answered for. Then another broker can take over unnoticed.
+    pub(crate) fn is_detached(&self) -> bool {
+        self.copies.values().any(|copy| copy.is_store && (copy.is_silent || copy.state != State::Member))
     }
 
     /// How many directories have to have a message before it is answered `REPLICATED`.
@@ -473,13 +584,18 @@ impl Copies {
     ///
     /// Its number is used only if so many copies know it that every start meets one of them (crash story: *the same number on both sides*).
     pub(crate) fn needs_run(&self, now_ns: u64) -> bool {
-        let there = self.copies.values().filter(|copy| copy.is_complete() && !copy.is_store).count() as u64 + 1;
+        let there = self.complete_directories();
         self.run_task.is_none()
             && self.run_after_ns <= now_ns
             && there >= self.membership.enough()
             && (self.is_unsettled
+                || self.is_run_due
                 || self.has_old_run(now_ns, RUN_NS_MAX / 2)
                 || self.copies.values().any(|copy| copy.state == State::Whole))
+    }
+
+    fn complete_directories(&self) -> u64 {
+        self.copies.values().filter(|copy| copy.is_complete() && !copy.is_store).count() as u64 + 1
     }
 
     /// Whether a store is answered for, and something has changed in a run that is older than this.
@@ -499,6 +615,15 @@ impl Copies {
             follower.close();
         }
         let task = copy.task.take();
+        copy.is_claimed = false;
+        // If no new run can begin, the lost copy keeps the number of this one while it falls behind.
+        let run = self.membership.run;
+        if self.is_unsettled
+            && self.complete_directories() < self.membership.enough()
+            && self.recorder().get().epoch().broken_run != run
+        {
+            self.recorder().change(|history| history.epoch_mut().broken_run = run);
+        }
         self.hold_names(id, false);
         task
     }
@@ -564,4 +689,38 @@ impl Copies {
 /// Waits until something is true. The broker polls the tasks of copies after each event.
 async fn until(mut is_true: impl FnMut() -> bool) {
     poll_fn(|_| if is_true() { Poll::Ready(()) } else { Poll::Pending }).await;
+}
+
+/// Waits until the copies that are answered for have everything that is there now, and returns them.
+async fn caught_up(copies: &SharedCopies) -> Vec<CopyId> {
+    let position = copies.borrow().stream.position;
+    copies.borrow_mut().hurry();
+    let is_behind = |copy: &Copy| copy.follower.as_ref().is_some_and(|follower| follower.applied() < position);
+    let is_awaited = |copy: &Copy| copy.state == State::Member && !copy.is_silent && is_behind(copy);
+    until(|| !copies.borrow().copies.values().any(is_awaited)).await;
+    copies
+        .borrow()
+        .iter()
+        .filter(|(_, copy)| copy.state == State::Member && !is_behind(copy))
+        .map(|(id, _)| id)
+        .collect()
+}
+
+/// An `Io` on a copy for a task that goes on when the copy is lost.
+pub(crate) fn reader(io: &Io, copy: CopyId, config: &Config) -> Io {
+    io.on_copy(copy).with_timeout(config.copy_timeout_ms.saturating_mul(HEALING_PATIENCE * 1_000_000))
+}
+
+/// All copies that have said to which data they belong, also those that are lost or left out.
+async fn open_sources(io: &Io, copies: &SharedCopies, config: &Config) -> Vec<Source> {
+    let known: Vec<_> = copies.borrow().iter().map(|(id, copy)| (id, copy.name.clone(), copy.membership)).collect();
+    let mut sources = Vec::new();
+    for (id, name, membership) in known.into_iter().filter(|(.., membership)| membership.set != [0; 16]) {
+        sources.push(Source::open(name, reader(io, id, config), membership).await);
+    }
+    sources
+}
+
+fn replaces(effect: &Effect, file: &str) -> bool {
+    matches!(effect, Effect::Rename { to: path, .. } | Effect::Remove { path } if path == file)
 }

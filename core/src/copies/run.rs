@@ -3,15 +3,13 @@
 //! Before the broker answers without a copy, it writes a new number into all others (crash story: *the copy that had left*). First it writes to all of
 //! them that the number was tried. `choose.rs` says why.
 
-use super::{SharedCopies, State};
+use super::{SharedCopies, State, membership};
 use crate::effect::{CopyId, IoError, IoErrorKind};
 use crate::format::copies_file::Membership;
-use crate::format::layout;
 use crate::io::Io;
-use crate::log::{Trouble, files};
+use crate::log::Trouble;
 use alloc::string::String;
 use alloc::vec::Vec;
-use bytes::Bytes;
 use core::future::poll_fn;
 use core::pin::pin;
 use core::task::Poll;
@@ -31,6 +29,7 @@ pub(crate) enum NotBegun {
 pub(crate) async fn begin_run(first: Io, copies: SharedCopies) -> Result<(), NotBegun> {
     let run = copies.borrow().membership.tried + 1;
     let members = members(&copies);
+    copies.borrow_mut().is_run_due = false;
     let is_store = |id: &CopyId| copies.borrow_mut().get_mut(*id).is_store;
     let has_store = members.iter().filter_map(|(id, _)| id.as_ref()).any(is_store);
     let stored = if has_store { run } else { copies.borrow().membership.stored };
@@ -86,8 +85,8 @@ fn members(copies: &SharedCopies) -> Vec<(Option<CopyId>, Membership)> {
 
 async fn write(first: &Io, copies: &SharedCopies, id: Option<CopyId>, membership: Membership) -> Result<(), NotBegun> {
     let io = id.map_or_else(|| first.clone(), |id| first.on_copy(id));
-    let bytes = Bytes::from(membership.render());
-    let mut writing = pin!(files::replace(&io, layout::DATA, layout::COPIES, bytes));
+    let is_store = id.is_some_and(|id| copies.borrow_mut().get_mut(id).is_store);
+    let mut writing = pin!(membership::write_to(&io, is_store, membership));
     // A disk that hangs never answers.
     let written = poll_fn(|context| match id {
         Some(id) if !copies.borrow_mut().get_mut(id).is_complete() => {

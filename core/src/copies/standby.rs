@@ -1,8 +1,8 @@
 //! A broker on another machine that waits until it is needed. The broker that uses the object store writes a new sign of life into it every few seconds.
 
-use super::make::Unmade;
 use super::store::read_text;
 use super::take_over::copy_ahead;
+use super::transfer::Unmade;
 use crate::effect::CopyId;
 use crate::event::Now;
 use crate::format::copies_file::Membership;

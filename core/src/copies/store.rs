@@ -14,6 +14,7 @@
 //!
 //! A directory that is older than the store is refused too (crash story: *the image that was put back*).
 
+use super::membership::{self, MembershipError};
 use crate::effect::{Effect, IoError, IoErrorKind};
 use crate::format::copies_file::Membership;
 use crate::format::layout;
@@ -28,10 +29,16 @@ const NAMED_MAX: usize = 5;
 
 /// Reads what a store says about itself. `None`: it is empty.
 pub(super) async fn look(store: &Io) -> IoResult<Option<Membership>> {
-    let Some(file) = read_whole(store, layout::COPIES).await? else { return Ok(None) };
-    let unreadable =
-        |error| IoError { kind: IoErrorKind::Other, detail: format!("{} can't be read: {error}", layout::COPIES) };
-    Membership::parse(&file).map(Some).map_err(unreadable)
+    membership::read_file(store, layout::COPIES).await.map_err(explain)
+}
+
+pub(super) fn explain(error: MembershipError) -> IoError {
+    let detail = match error {
+        MembershipError::Io(error) => return error,
+        MembershipError::Damaged(reason) => format!("{} can't be read: {reason}", layout::COPIES),
+        MembershipError::Newer(what) => format!("the store {what}; use the version that wrote it"),
+    };
+    IoError { kind: IoErrorKind::Other, detail }
 }
 
 /// Reads a small text. `None`: there is none.
@@ -39,12 +46,11 @@ pub(super) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
     Ok(read_whole(io, path).await?.map(|file| String::from_utf8_lossy(&file).into_owned()))
 }
 
-/// Claims the store for a directory, if that can go on with it. Returns what the store says about itself.
-pub(super) async fn claim(store: &Io, name: &str, own: Membership) -> IoResult<Option<Membership>> {
-    let there = look(store).await?;
+/// Claims the store for a directory, if that can go on with it. `there`: what the store has just said about itself.
+pub(super) async fn claim(store: &Io, name: &str, own: Membership, there: Option<Membership>) -> IoResult<()> {
     check(store, name, own, there).await?.map_err(|detail| IoError { kind: IoErrorKind::Superseded, detail })?;
     store.call(Effect::Claim).await?;
-    Ok(there)
+    Ok(())
 }
 
 /// Checks whether a directory can go on with a store. An error is a sentence for a person.
@@ -65,7 +71,10 @@ pub(super) async fn check(
         )));
     }
     if own.stored == 0 {
-        return Ok(Err(format!("{name} has the messages of another broker; name another place with --copy")));
+        return Ok(Err(format!(
+            "{name} has the messages of another broker, or those from before this directory was restored; to go on with them, start with an empty \
+             --data and --from {name}; otherwise name another place with --copy"
+        )));
     }
     let taken = read_text(store, &layout::taken(&own.set)).await?;
     let only_here = taken.map_or_else(String::new, |taken| only_here(&taken));

@@ -1,7 +1,8 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
-use super::make::{Unmade, bring, closed_segments, copy, finish_exchange, force_names, list};
+use super::membership;
 use super::store::read_text;
+use super::transfer::{Unmade, bring, closed_segments, copy, finish_exchange, force_names, list};
 use crate::config::Config;
 use crate::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::format::copies_file::Membership;
@@ -93,7 +94,7 @@ pub(super) async fn take_over(
 ) -> Result<(), Unmade> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     let unfinished = Membership { set, ..Membership::default() };
-    replace(&to, layout::COPIES, Bytes::from(unfinished.render())).await.map_err(Unmade::Copy)?;
+    membership::write(&to, unfinished).await.map_err(|trouble| Unmade::Copy(trouble.into_error()))?;
     to.force_dir(layout::DATA_PARENT).await.map_err(Unmade::Copy)?;
     files::remove_tree(&to, layout::TOPICS).await.map_err(Unmade::Copy)?;
 
@@ -108,7 +109,7 @@ pub(super) async fn take_over(
     show_life(store.clone()).await.map_err(Unmade::First)?;
     with_heartbeats(&store, bring_topics(io, id)).await?;
     to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(Unmade::Copy)?;
-    replace(&to, layout::FORMAT, Bytes::from(topic_file::render_data_format())).await.map_err(Unmade::Copy)?;
+    replace(&to, layout::FORMAT, Bytes::from(topic_file::render_format_with_history())).await.map_err(Unmade::Copy)?;
     let taken = with_heartbeats(&store, async { ends(&to).await.map_err(Unmade::Copy) }).await?;
 
     let run = before.run.max(before.tried) + 1;
@@ -119,7 +120,7 @@ pub(super) async fn take_over(
 
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
-    replace(&to, layout::COPIES, Bytes::from(complete.render())).await.map_err(Unmade::Copy)
+    membership::write(&to, complete).await.map_err(|trouble| Unmade::Copy(trouble.into_error()))
 }
 
 /// Makes `topics.new` in the first directory the same as the topics in the store, and forces it.
@@ -158,14 +159,13 @@ async fn with_heartbeats<T>(store: &Io, work: impl Future<Output = Result<T, Unm
     .await
 }
 
-/// Where each topic ends: a line `<offset> <topic>` each. An error if something is damaged.
+/// Where each topic ends: a line `<offset> <topic>` each. Damage is left to the start, which refuses it: then the operator
+/// has a directory that can be repaired.
 async fn ends(io: &Io) -> IoResult<String> {
-    let found = inspect(io, &Config::default()).await?;
-    let is_damaged = found.refusal().is_some();
+    let found = inspect(io, &Config { check_before_ready_bytes: 1, ..Config::default() }).await?;
     let lines = found.topics.iter().map(|topic| format!("{} {}\n", topic.end, topic.name)).collect();
     found.topics.into_iter().for_each(|topic| topic.close(io));
-    let refused = IoError { kind: IoErrorKind::Other, detail: "its messages are damaged".into() };
-    if is_damaged { Err(refused) } else { Ok(lines) }
+    Ok(lines)
 }
 
 /// Writes a new sign of life into the store, for standbys. If another broker has taken over, this fails.

@@ -4,7 +4,7 @@
 //! the copies while the broker serves. `copies/choose.rs` says why a start needs these numbers.
 
 use crate::format::frame::LogId;
-use crate::format::topic_file::{FileError, Keys, render_with_checksum};
+use crate::format::topic_file::{FileError, Keys, render_with_features};
 use alloc::format;
 use alloc::string::String;
 
@@ -15,7 +15,8 @@ pub struct Membership {
     pub set: LogId,
     /// The last run of which this copy was a part. 0: it was never whole.
     pub run: u64,
-    /// If it was never whole: the run in which a broker began to make it. Otherwise 0.
+    /// If it was never whole: the run in which a broker began to make it. If it was chosen by a start that has not
+    /// got to serve: the last run that was served. Otherwise 0.
     pub begun: u64,
     /// The highest number that a start or a change has tried to use for a run.
     pub tried: u64,
@@ -41,12 +42,17 @@ impl Membership {
         self.run > 0 || self.first
     }
 
+    /// The last run in which its data can have changed. A start that is refused or interrupted does not count.
+    pub(crate) fn served_run(&self) -> u64 {
+        if self.run > 0 && self.begun > 0 { self.begun } else { self.run }
+    }
+
     /// How many directories a start or a new run needs, so that one of them has every message that was answered `REPLICATED`.
     pub fn enough(&self) -> u64 {
         (self.directories + 1).saturating_sub(self.needed)
     }
 
-    /// The text of the file.
+    /// The text of the file. It lists the features too: a standby reads nothing else before it claims a store.
     pub fn render(&self) -> String {
         let Membership { set, run, begun, tried, first, clean, alone, stored, directories, needed } = *self;
         let numbers = [run, begun, tried, first.into(), clean.into(), alone.into(), stored, directories, needed];
@@ -54,7 +60,7 @@ impl Membership {
         for (key, number) in KEYS[1..].iter().zip(numbers) {
             lines.push_str(&format!("{key} = {number}\n"));
         }
-        render_with_checksum("# This directory is one of several copies. Do not edit.\n", &lines)
+        render_with_features("# This directory is one of several copies. Do not edit.\n", &lines)
     }
 
     /// Parses the complete file.
@@ -62,7 +68,7 @@ impl Membership {
     /// # Errors
     /// As [`TopicToml::parse`](crate::format::topic_file::TopicToml::parse).
     pub fn parse(file: &[u8]) -> Result<Membership, FileError> {
-        let keys = Keys::read_checked(file, &KEYS)?;
+        let keys = Keys::read_with_features(file, &KEYS)?;
         let number = |name| {
             u64::try_from(keys.integer(name)?)
                 .map_err(|_| FileError::Damaged(format!("{name} is no number of this kind")))

@@ -31,6 +31,12 @@ pub const TOPICS_NEW: &str = "topics.new";
 pub const TOPICS_OLD: &str = "topics.old";
 /// The file that says how new a copy is.
 pub const COPIES: &str = "copies.toml";
+/// The same once more.
+pub(crate) const COPIES_SPARE: &str = "copies.spare";
+/// The epochs of the directory, and its recorded removals. No topic can have this name.
+pub const HISTORY: &str = "topics/.history";
+/// The directory with a file for each copy that does not count until the operator accepts it.
+pub(crate) const HELD: &str = "held";
 /// In an object store: the sign of life of the broker that uses it.
 pub const ALIVE: &str = "alive";
 /// In an object store: the directory that says where others have taken over.
@@ -92,8 +98,8 @@ impl fmt::Display for LogName {
 
 /// Whether the data directory may hold an entry of this name.
 pub fn is_data_entry(name: &str) -> bool {
-    [LOCK, SOCKET, FORMAT, BALLAST, RESERVE, SNAPSHOT, TOPICS, TOPICS_NEW, TOPICS_OLD, COPIES, DAMAGED, REPAIRING]
-        .contains(&name)
+    [LOCK, SOCKET, FORMAT, BALLAST, RESERVE, SNAPSHOT, TOPICS, DAMAGED, REPAIRING].contains(&name)
+        || [TOPICS_NEW, TOPICS_OLD, COPIES, COPIES_SPARE, HELD].contains(&name)
         || FOREIGN_ALLOWED.contains(&name)
 }
 
@@ -115,6 +121,26 @@ pub fn in_copy(root: &str, path: &str) -> String {
 /// The path with `.tmp` appended.
 pub fn tmp(path: &str) -> String {
     format!("{path}{TMP}")
+}
+
+/// The temporary name of something that is being healed. Nothing else uses it.
+pub(crate) fn healing(path: &str) -> String {
+    format!("{path}~heal{TMP}")
+}
+
+/// A short name for the absolute path or the URL of a copy.
+pub(crate) fn address_key(address: &str) -> u64 {
+    siphasher::sip::SipHasher24::new().hash(address.trim_end_matches('/').as_bytes())
+}
+
+/// The file by which the broker says that it holds the copy at this absolute path or URL.
+pub fn held(address: &str) -> String {
+    format!("{HELD}/{:016x}", address_key(address))
+}
+
+/// The name that the operator gives that file to accept the copy.
+pub fn accepted(address: &str) -> String {
+    format!("{}.accepted", held(address))
 }
 
 /// The file that says where another broker has taken over from the directories with this id.

@@ -6,6 +6,7 @@
 
 pub mod copies_file;
 pub mod frame;
+pub(crate) mod history;
 pub mod journal;
 pub mod kind;
 pub mod layout;

@@ -12,8 +12,14 @@ use alloc::vec::Vec;
 use core::str;
 use toml::de::{DeTable, DeValue};
 
-/// The format that this version writes and knows.
+/// The format of a log, and of a data directory that needs no feature.
 pub const FORMAT: i64 = 1;
+/// The format of a data directory that lists the features it needs.
+const FORMAT_WITH_FEATURES: i64 = 2;
+/// The key of that list.
+const FEATURES: &str = "features";
+/// The feature: every start records an epoch in `topics/.history`, and every deletion a removal.
+const HISTORY: &str = "history";
 
 /// Why one of these files can't be used: one line for the person who has to repair it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -108,7 +114,7 @@ impl TopicToml {
 }
 
 /// A file of `name = value` lines, with a checksum over them. `note` is for people who open it.
-pub(super) fn render_with_checksum(note: &str, lines: &str) -> String {
+fn render_with_checksum(note: &str, lines: &str) -> String {
     let checksum = crc32c::crc32c(lines.as_bytes());
     format!("{note}format = {FORMAT}\n{CHECKSUM} = \"{checksum:08x}\"\n{lines}")
 }
@@ -118,12 +124,37 @@ pub fn render_data_format() -> String {
     format!("# A Plimsoll data directory. Do not edit.\nformat = {FORMAT}\n")
 }
 
+/// The text of `plimsoll.toml` for a data directory that keeps a history of its epochs.
+pub fn render_format_with_history() -> String {
+    render_with_features("# A Plimsoll data directory. Do not edit.\n", "")
+}
+
+/// A file of format 2. The format comes last, so that a file that was cut off does not look like one of a newer version.
+pub(super) fn render_with_features(note: &str, lines: &str) -> String {
+    let lines = format!("{lines}{FEATURES} = [\"{HISTORY}\"]\nformat = {FORMAT_WITH_FEATURES}\n");
+    format!("{note}{CHECKSUM} = \"{:08x}\"\n{lines}", crc32c::crc32c(lines.as_bytes()))
+}
+
+/// Whether a directory with this `plimsoll.toml` keeps a history.
+pub(crate) fn has_history(file: &[u8]) -> bool {
+    Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).is_ok_and(|features| features.contains(HISTORY))
+}
+
+/// Says what this version lacks for a `plimsoll.toml` or `copies.toml` of an unknown format.
+pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
+    let features = Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();
+    match features.iter().find(|feature| *feature != HISTORY) {
+        Some(feature) => format!("needs the feature {feature}, which this version does not have"),
+        None => format!("has format {format}, this version knows format 1, and format 2 with the feature {HISTORY}"),
+    }
+}
+
 /// Checks whether this version can use a data directory with this `plimsoll.toml`.
 ///
 /// # Errors
 /// As [`TopicToml::parse`].
 pub fn check_data_format(file: &[u8]) -> Result<(), FileError> {
-    Keys::read(file, &[]).map(|_| ())
+    Keys::read_with_features(file, &[]).map(|_| ())
 }
 
 /// The keys of a file whose format is known.
@@ -131,32 +162,57 @@ pub(super) struct Keys<'a>(DeTable<'a>);
 
 impl<'a> Keys<'a> {
     /// Reads a file that [`render_with_checksum`] has written.
-    pub(super) fn read_checked(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
+    fn read_checked(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
         let keys = Keys::read(file, &[known, &[CHECKSUM]].concat())?;
         keys.check_sum(file)?;
         Ok(keys)
     }
 
-    fn read(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
+    /// Reads a file of format 1, or one that [`render_with_features`] has written.
+    pub(super) fn read_with_features(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
+        let keys = Keys::parse(file)?;
+        let has = |name: &str| keys.get(name).is_ok();
+        if keys.integer("format")? != FORMAT_WITH_FEATURES || !(has(FEATURES) || has(CHECKSUM)) {
+            return Keys::read_checked(file, known);
+        }
+        let (features, checked) = (keys.groups(FEATURES)?, keys.check_sum(file));
+        // Damage can garble the name of a feature, but does not add one.
+        if features.iter().any(|feature| feature != HISTORY) && (checked.is_ok() || features.contains(HISTORY)) {
+            return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
+        }
+        checked?;
+        keys.get(CHECKSUM)?;
+        keys.only(&[known, &[CHECKSUM, FEATURES]].concat())
+    }
+
+    fn parse(file: &'a [u8]) -> Result<Keys<'a>, FileError> {
         let text = str::from_utf8(file).map_err(|error| damaged(format!("byte {} is no text", error.valid_up_to())))?;
         let table = DeTable::parse(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or(text);
             let line = 1 + before.bytes().filter(|&byte| byte == b'\n').count();
             damaged(format!("line {line}: {}", error.message()))
         })?;
-        let keys = Keys(table.into_inner());
+        Ok(Keys(table.into_inner()))
+    }
+
+    fn read(file: &'a [u8], known: &[&str]) -> Result<Keys<'a>, FileError> {
+        let keys = Keys::parse(file)?;
         // Check the format first: another version may have other keys.
         match keys.integer("format")? {
             FORMAT => {}
             format => return Err(FileError::UnknownFormat(format)),
         }
-        for name in keys.0.keys() {
+        keys.only(known)
+    }
+
+    fn only(self, known: &[&str]) -> Result<Keys<'a>, FileError> {
+        for name in self.0.keys() {
             let name: &str = name.get_ref();
             if name != "format" && !known.contains(&name) {
                 return Err(damaged(format!("{name:?} is no setting that this version knows")));
             }
         }
-        Ok(keys)
+        Ok(self)
     }
 
     fn get(&self, name: &str) -> Result<&DeValue<'a>, FileError> {
@@ -278,6 +334,19 @@ mod tests {
         assert_eq!(TopicToml::parse(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
         assert_eq!(check_data_format(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
         assert_eq!(refused(newer), "format 2 is not known to this version, which knows 1");
+    }
+
+    #[test]
+    fn an_unknown_feature_is_refused_by_name_and_a_garbled_one_is_damage() {
+        let text = render_format_with_history();
+        assert!(check_data_format(text.as_bytes()).is_ok() && has_history(text.as_bytes()));
+        let newer = text.replace("\"history\"", "\"history\", \"commit-log\"");
+        assert_eq!(check_data_format(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
+        assert!(what_is_unknown(newer.as_bytes(), 2).starts_with("needs the feature commit-log,"));
+        let garbled = text.replace("history", "histora");
+        for file in (0..text.len()).map(|cut| &text[..cut]).chain([&garbled[..]]) {
+            assert!(matches!(check_data_format(file.as_bytes()), Err(FileError::Damaged(_))), "{file}");
+        }
     }
 
     #[test]

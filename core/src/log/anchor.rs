@@ -9,6 +9,7 @@
 //!   touched.
 
 use crate::effect::FileId;
+use crate::format::layout;
 use crate::format::watermark::{self, Slot};
 use crate::io::Io;
 use crate::log::{CleanMark, SharedLog, Trouble};
@@ -31,6 +32,10 @@ pub(crate) async fn anchor(io: &Io, log: &SharedLog, first: SlotRole) -> Result<
 }
 
 async fn write_both(io: &Io, log: &SharedLog, first: SlotRole) -> Result<(), Trouble> {
+    if log.borrow().mending.renews_watermark {
+        renew_watermark(io, log).await?;
+        log.borrow_mut().mending.renews_watermark = false;
+    }
     let first = log.borrow().torn.unwrap_or(first);
     let order = match first {
         SlotRole::Running => [SlotRole::Running, SlotRole::Anchored],
@@ -68,4 +73,48 @@ pub(crate) async fn write_slot(io: &Io, file: FileId, place: SlotRole, slot: &Sl
         SlotRole::Anchored => watermark::ANCHORED_POSITION,
     };
     io.write(file, position, Bytes::copy_from_slice(&watermark::encode(slot))).await.map_err(Trouble::full_or_halt)
+}
+
+/// Anchors if the slots have different starts: a new file with both slots replaces the old one.
+///
+/// Crash story: *the slot that was too old*.
+///
+/// 1. Power is lost while a slot is overwritten. The slot comes back in a version that is older than the one that was
+///    forced, with an old log start. The segments at that start are gone.
+/// 2. Recovery overwrites the other slot first, and this write is torn. Only the old start is left.
+///
+/// To overwrite the old slot first is not safe either: after a process crash the newer slot may be only in the page
+/// cache, and both could be torn. Recovery can't know which of the two has happened.
+///
+/// The name of the new file can be lost too (crash story: *the soft directory force*). The force of the directory
+/// fails. The next process finds the new file, and removes the segments below its start. A power loss brings back the
+/// old file with the old start. So if nothing was written to a watermark file since it was created, it is replaced once
+/// more.
+pub(crate) async fn renew_watermark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+    let (dir, slot) = {
+        let mut log = log.borrow_mut();
+        (log.dir.clone(), log.next_slot(false))
+    };
+    let path = layout::watermark(&dir);
+    let tmp = layout::tmp(&path);
+    io.remove(&tmp).await.map_err(Trouble::Halt)?;
+    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+    let bytes = Bytes::copy_from_slice(&watermark::encode(&slot));
+    for position in [watermark::RUNNING_POSITION, watermark::ANCHORED_POSITION] {
+        if let Err(error) = io.write(file, position, bytes.clone()).await {
+            io.close(file);
+            let trouble = Trouble::full_or_halt(error);
+            if let Trouble::Full(_) = trouble {
+                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            }
+            return Err(trouble);
+        }
+    }
+    io.force(file).await.map_err(Trouble::Halt)?;
+    io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
+    io.force_dir(&dir).await.map_err(Trouble::Halt)?;
+    let mut log = log.borrow_mut();
+    io.close(core::mem::replace(&mut log.watermark, file));
+    log.anchored = log.durable();
+    Ok(())
 }

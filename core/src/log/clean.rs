@@ -38,22 +38,23 @@ pub(crate) async fn mark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
 /// mark back into the page cache, while the change after it is only there.
 pub(crate) async fn clear(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
     log.borrow_mut().last_change_ns = io.now().monotonic_ns;
-    let file = log.borrow().watermark;
+    // Healing can replace the file at any time.
+    let file = || log.borrow().watermark;
     loop {
         let (mark, anchoring) = (log.borrow().clean, log.borrow().anchoring);
         match mark {
             CleanMark::Absent => return Ok(()),
             // An anchoring clears the mark itself, and nothing else may write to the file meanwhile. Forces of one file
             // run one after the other, so each turn waits for a force of the anchoring, or of whoever clears the mark.
-            _ if anchoring || mark == CleanMark::Clearing => io.force(file).await.map_err(Trouble::Halt)?,
+            _ if anchoring || mark == CleanMark::Clearing => io.force(file()).await.map_err(Trouble::Halt)?,
             _ => break,
         }
     }
     log.borrow_mut().clean = CleanMark::Clearing;
     let slot = log.borrow_mut().next_slot(false);
     let cleared = async {
-        write_slot(io, file, SlotRole::Running, &slot).await?;
-        io.force(file).await.map_err(Trouble::Halt)
+        write_slot(io, file(), SlotRole::Running, &slot).await?;
+        io.force(file()).await.map_err(Trouble::Halt)
     };
     let cleared = cleared.await;
     log.borrow_mut().clean = if cleared.is_ok() { CleanMark::Absent } else { CleanMark::Outdated };

@@ -106,7 +106,12 @@ async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId
     for (position, sequence) in [(watermark::RUNNING_POSITION, 1), (watermark::ANCHORED_POSITION, 2)] {
         let slot = Slot { sequence: watermark::SEQUENCE_UNFINISHED + sequence, ..first_slot(log_id) };
         let bytes = Bytes::copy_from_slice(&watermark::encode(&slot));
-        io.write(watermark, position, bytes).await.map_err(Trouble::Halt)?;
+        // A copy-on-write file system needs space even for this.
+        if let Err(error) = io.write(watermark, position, bytes).await {
+            io.close(watermark);
+            io.close(segment);
+            return Err(Trouble::full_or_halt(error));
+        }
         io.force(watermark).await.map_err(Trouble::Halt)?;
     }
     Ok((watermark, segment))

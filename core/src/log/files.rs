@@ -78,3 +78,16 @@ pub(crate) async fn force(io: &Io, path: String) -> Result<(), Trouble> {
     io.close(file);
     forced
 }
+
+/// Creates a directory with its parents, and forces their names.
+pub(crate) fn make_dirs<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), Trouble>> + 'a>> {
+    Box::pin(async move {
+        match io.list(dir).await {
+            Err(error) if error.kind == IoErrorKind::NotFound => {}
+            listed => return listed.map(|_| ()).map_err(Trouble::Halt),
+        }
+        make_dirs(io, layout::parent(dir)).await?;
+        io.make_dir(dir).await.map_err(Trouble::full_or_halt)?;
+        io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)
+    })
+}

@@ -19,6 +19,7 @@ pub(crate) mod dedup;
 pub(crate) mod files;
 mod gather;
 pub mod index;
+pub(crate) mod mending;
 pub(crate) mod pack;
 pub(crate) mod read;
 mod recent;
@@ -50,6 +51,7 @@ use commit::Commit;
 use core::cell::RefCell;
 use dedup::Dedup;
 use index::{Index, Places};
+use mending::Mending;
 use pack::PackState;
 use read::Damage;
 use retention::Retention;
@@ -67,6 +69,16 @@ pub(crate) enum Trouble {
 }
 
 impl Trouble {
+    /// For a step that may be left out on a full disk.
+    pub(crate) fn unless_full(self) -> Result<(), Trouble> {
+        if let Trouble::Full(_) = self { Ok(()) } else { Err(self) }
+    }
+
+    pub(crate) fn into_error(self) -> IoError {
+        let (Trouble::Full(error) | Trouble::Halt(error)) = self;
+        error
+    }
+
     /// For errors of creating a file and of writing. A full disk is no reason to halt.
     pub(crate) fn full_or_halt(error: IoError) -> Trouble {
         match error.kind {
@@ -91,6 +103,8 @@ pub(crate) struct Segment {
     pub(crate) removed: u64,
     /// How many unconfirmed messages it had when it was packed. `None`: it was not packed since the start.
     pub(crate) kept: Option<u64>,
+    /// How often it was healed since the start. That can move its frames.
+    pub(crate) heals: u32,
     pub(crate) checked: Checked,
 }
 
@@ -185,6 +199,7 @@ pub(crate) struct Log {
     /// The slot that may be half written, because the disk was full during an anchoring.
     pub(crate) torn: Option<anchor::SlotRole>,
     pub(crate) packing: PackState,
+    pub(crate) mending: Mending,
     /// The publishes with an id that are remembered.
     pub(crate) dedup: Dedup,
     /// The last damage that a reader has met, so that the next reader finds the messages behind it at once.
@@ -274,6 +289,7 @@ impl Log {
             clean: CleanMark::Absent,
             torn: None,
             packing: PackState::default(),
+            mending: Mending::default(),
             dedup: Dedup::default(),
             damage: None,
             retention: Retention::default(),
@@ -345,6 +361,7 @@ impl Log {
             index: self.indexes.new_index(),
             removed: 0,
             kept: None,
+            heals: 0,
             checked: Checked::Whole,
         });
         self.store_closed();

@@ -72,6 +72,7 @@ impl Log {
     pub(crate) fn worth_packing(&self, live: &[u64], next: u64, below_percent: u64) -> Option<Range<u64>> {
         let closed = self.segments.iter().zip(self.segments.iter().skip(1));
         let all = closed.map(|(segment, after)| (segment, segment.offsets(after)));
+        let all = all.filter(|(segment, _)| self.mending.segment != Some(segment.base));
         // Segments below the start are about to be removed.
         let mut settled = all.filter(|(_, offsets)| offsets.end > self.start && offsets.end <= next);
         let found = settled.find(|(segment, offsets)| {

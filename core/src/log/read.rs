@@ -93,7 +93,7 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
         }
         let recent = log.borrow_mut().commit.recent.find(sink.delivered.next);
         if let Some(batch) = recent {
-            let origin = Origin { base: batch.base, removed: 0 };
+            let origin = Origin { base: batch.base, removed: 0, heals: 0 };
             if let Walked::Damaged(position) = sink.take_frames(&io, origin, &batch.bytes, batch.salt, batch.position) {
                 sink.damage(batch.base, position, "a damaged record in memory");
             }
@@ -479,6 +479,7 @@ impl Sink {
 
 fn corrupt(log: &SharedLog, offset: u64, base: u64, position: u64, what: &str) -> RequestError {
     let log = log.borrow();
+    log.mending.unreadable.set(Some(offset));
     RequestError::new(
         Code::Corrupt,
         format!(

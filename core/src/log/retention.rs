@@ -215,8 +215,9 @@ impl Log {
         if mem::take(&mut self.retention.due) || self.retention.allowed > self.start {
             self.retention.allowed = self.policy_start(self.io.now().wall_ms, false);
         }
-        // Don't remove a segment that is being packed: the packed file would be renamed to its name afterwards.
-        let is_packed = self.packing.segment.is_some_and(|base| base < self.start);
+        // Don't remove a segment that is being packed or healed: the new file would be renamed to its name afterwards.
+        let is_packed =
+            [self.packing.segment, self.mending.segment].into_iter().flatten().any(|base| base < self.start);
         let is_prepared = self.segments.get(1).is_some_and(|second| second.base <= self.retention.prepared);
         let can_remove = !self.retention.removing && !self.retention.keeps_files && !is_packed;
         if self.is_removable() && is_prepared && can_remove {

@@ -8,7 +8,7 @@
 
 use super::Log;
 use crate::effect::{Effect, FileId, IoError, IoErrorKind};
-use crate::format::frame::Salt;
+use crate::format::frame::{LogId, Salt};
 use crate::format::layout;
 use crate::format::offset_file::encode_offset;
 use crate::format::producers;
@@ -36,6 +36,12 @@ pub(crate) struct Picture {
     closed: Vec<u64>,
     active: u64,
     salt: Salt,
+}
+
+impl Picture {
+    pub(crate) fn log_id(&self) -> LogId {
+        self.slot.log_id
+    }
 }
 
 /// Why a snapshot was not made.
@@ -149,7 +155,7 @@ async fn fill_producers(io: &Io, picture: &Picture) -> Result<(), Unmade> {
     Ok(io.remove(&newer).await?)
 }
 
-async fn put(io: &Io, path: &str, bytes: Vec<u8>) -> IoResult<()> {
+pub(crate) async fn put(io: &Io, path: &str, bytes: Vec<u8>) -> IoResult<()> {
     let file = io.create(layout::in_snapshot(path)).await?;
     let written = io.write(file, 0, Bytes::from(bytes)).await;
     io.close(file);

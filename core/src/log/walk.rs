@@ -9,17 +9,18 @@ use crate::meter;
 pub(super) const READ_BYTES_MIN: u64 = 4 << 10;
 pub(super) const READ_BYTES_MAX: u64 = 1 << 20;
 
-/// Identifies a segment until it is packed. Packing moves the frames, and increases `removed`.
+/// Identifies a segment until it is packed or healed. Packing moves the frames, and increases `removed`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Origin {
     pub(crate) base: u64,
     /// How many offsets packing has removed.
     pub(crate) removed: u64,
+    pub(crate) heals: u32,
 }
 
 impl Origin {
     pub(super) fn of(segment: &Segment) -> Origin {
-        Origin { base: segment.base, removed: segment.removed }
+        Origin { base: segment.base, removed: segment.removed, heals: segment.heals }
     }
 }
 

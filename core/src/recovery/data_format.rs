@@ -25,6 +25,7 @@ impl fmt::Display for Refusal {
 pub(crate) struct DataDirectory {
     /// The snapshot of a backup that was interrupted is in it.
     pub(crate) has_snapshot: bool,
+    pub(crate) has_history: bool,
 }
 
 /// Checks whether the directory belongs to Plimsoll. `None`: no broker has finished a first start in it.
@@ -39,7 +40,7 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
             Ok(()) => {
                 if entries.iter().any(|entry| entry.is_dir && entry.name == layout::TOPICS) {
                     let has_snapshot = entries.iter().any(|entry| entry.name == layout::SNAPSHOT);
-                    return Ok(Some(DataDirectory { has_snapshot }));
+                    return Ok(Some(DataDirectory { has_snapshot, has_history: topic_file::has_history(&bytes) }));
                 }
                 Err(Refusal(format!(
                     "{} is there but the directory {} is missing; restore it from a backup",
@@ -48,8 +49,9 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
                 )))
             }
             Err(FileError::UnknownFormat(format)) => Err(Refusal(format!(
-                "{}: the data directory has format {format}, this version knows format 1; use the version that wrote it",
-                layout::FORMAT
+                "{}: the data directory {}; use the version that wrote it",
+                layout::FORMAT,
+                topic_file::what_is_unknown(&bytes, format)
             ))),
             Err(FileError::Damaged(reason)) => {
                 Err(Refusal(format!("{} can't be read ({reason}); plimsoll repair writes it again", layout::FORMAT)))
@@ -69,6 +71,13 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
     }
     is_free(entries.iter().map(|entry| &entry.name[..])).map_err(Refusal)?;
     Ok(None)
+}
+
+/// Whether a directory may take part in healing: no repair is unfinished in it, and no newer version has written it.
+pub(crate) async fn may_heal(io: &Io) -> bool {
+    let format = read_small(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
+    let is_newer = matches!(topic_file::check_data_format(&format), Err(FileError::UnknownFormat(_)));
+    !is_newer && Marker::read(io).await == Ok(None)
 }
 
 /// Checks the names of all files in a directory before anything is created there. It belongs to Plimsoll, or has nothing

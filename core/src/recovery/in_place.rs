@@ -7,7 +7,8 @@
 //!   forced, dropped from the cache, and read back. A power loss meanwhile changes nothing that was durable, because the
 //!   overwrite is power-safe. With `--pad-forces` it is not, so then nothing is written, and what is read back decides alone.
 //! - **The name may be only in the page cache.** Not that of a large segment: a roll forces the name before the first write,
-//!   and recovery itself gives names only to small ones ([`copied_bytes_max`]).
+//!   and recovery itself gives names only to small ones ([`copied_bytes_max`]). If the name of a healed one is lost, it is
+//!   healed again.
 
 use crate::ballast::copied_bytes_max;
 use crate::config::Config;

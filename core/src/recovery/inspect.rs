@@ -374,6 +374,17 @@ impl DirectoryFindings {
         all.filter(|topic| topic.conclusion == Conclusion::Corrupt)
     }
 
+    /// Notes damage at this path in a topic that only its copies or the history show.
+    pub(crate) fn condemn(&mut self, dir: &str, reason: &'static str, expected: u64) {
+        let name = dir.split('/').nth(1).unwrap_or_default();
+        let at = self.topics.partition_point(|topic| *topic.name < *name);
+        let topic = match self.topics.get(at).is_some_and(|topic| topic.name == name) {
+            true => self.topics.remove(at),
+            false => TopicFindings::new(name, None, 1),
+        };
+        self.topics.insert(at, TopicFindings { tail: None, ..topic.damaged(reason, dir.into(), 0, expected) });
+    }
+
     /// Why the start must be refused, if it must (P7). If the only problem are topics of a newer format, nothing is
     /// damaged.
     pub fn refusal(&self) -> Option<HaltKind> {
@@ -398,7 +409,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
             findings.leftovers.push(path);
         } else if entry.is_dir && layout::is_topic_name(&entry.name) {
             names.push(entry.name);
-        } else {
+        } else if path != layout::HISTORY {
             findings.unknown.push(path);
         }
     }
@@ -701,7 +712,7 @@ async fn read_segments_of(
 }
 
 /// Reads the slots. A slot with the id of another log is ignored.
-fn slots_of(bytes: &[u8], log_id: &LogId) -> Watermark {
+pub(crate) fn slots_of(bytes: &[u8], log_id: &LogId) -> Watermark {
     let ours = |slot: &Slot| slot.log_id == *log_id && slot.start <= slot.durable;
     let slots = Watermark::read(bytes);
     Watermark { running: slots.running.filter(ours), anchored: slots.anchored.filter(ours) }

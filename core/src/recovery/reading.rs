@@ -59,7 +59,7 @@ pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, I
     };
     let mut bytes = Vec::new();
     let mut reader = ReadAhead::new(io, file, length);
-    while let Some(piece) = reader.next().await? {
+    while let Some(piece) = reader.next().await.inspect_err(|_| io.close(file))? {
         bytes.extend_from_slice(&piece);
     }
     io.close(file);
@@ -77,7 +77,7 @@ pub(super) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoE
     bytes.map(Some)
 }
 
-pub(super) async fn list_or_nothing(io: &Io, dir: &str) -> Result<Vec<DirEntry>, IoError> {
+pub(crate) async fn list_or_nothing(io: &Io, dir: &str) -> Result<Vec<DirEntry>, IoError> {
     match io.list(dir).await {
         Err(error) if error.kind == IoErrorKind::NotFound => Ok(Vec::new()),
         entries => entries,

@@ -8,12 +8,12 @@ use crate::effect::{Effect, FieldValue, Halt, HaltKind, Report};
 use crate::format::journal::Replayed;
 use crate::format::layout;
 use crate::format::topic_file::{self, TopicToml};
-use crate::io::{Io, Owner};
+use crate::io::{Io, IoResult, Owner};
 use crate::log::create::{self, new_log_id};
 use crate::log::sidecar::Indexes;
 use crate::log::{Parts, SharedLog, Trouble, files};
 use crate::recovery::data_format::{Refusal, check_format};
-use crate::recovery::inspect::{self, Conclusion, Damage, DirectoryFindings, TopicFindings};
+use crate::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
 use crate::recovery::restore::{self, remove_leftover};
 use crate::recovery::room::Room;
 use crate::settings::Settings;
@@ -35,6 +35,8 @@ pub(crate) struct Started {
     pub(crate) ballast: bool,
     /// The size that the reserve should have.
     pub(crate) reserve_bytes: u64,
+    /// The format of the directory says that it keeps a history.
+    pub(crate) has_history: bool,
     /// How many logs had a torn tail.
     pub(crate) torn_tails: u64,
 }
@@ -65,14 +67,20 @@ pub(crate) enum Role {
     Journal { group: String, replayed: Replayed },
 }
 
-/// Recovers the data directory, or creates what a first start needs.
-pub(crate) async fn start(io: Io, config: Rc<Config>, indexes: Indexes) -> Result<Started, Halt> {
+/// Recovers the data directory, or creates what a first start needs. `inspecting` reads and judges the topics.
+pub(crate) async fn start(
+    io: Io,
+    config: Rc<Config>,
+    indexes: Indexes,
+    inspecting: impl Future<Output = IoResult<DirectoryFindings>>,
+) -> Result<Started, Halt> {
     let directory = |refusal: Refusal| Halt { kind: HaltKind::Directory, reason: refusal.0 };
     let found = check_format(&io).await.map_err(directory)?;
+    let has_history = found.is_some_and(|found| found.has_history);
     if found.is_none() {
         first_start(&io).await.map_err(|trouble| halt(trouble, "the first start"))?;
     }
-    let findings = inspect::inspect(&io, &config).await;
+    let findings = inspecting.await;
     let mut findings = findings.map_err(|error| halt(Trouble::Halt(error), "recovery"))?;
     report(&io, &findings, config.serve_healthy);
     if let Some(kind) = findings.refusal().filter(|_| !config.serve_healthy) {
@@ -89,15 +97,16 @@ pub(crate) async fn start(io: Io, config: Rc<Config>, indexes: Indexes) -> Resul
         remove_leftover(&io, layout::SNAPSHOT).await.map_err(|trouble| halt(trouble, "recovery"))?;
     }
     let room = Room::new(&io, &config, &findings);
-    let mut logs =
-        restore_all(&io, &config, &indexes, &room, findings).await.map_err(|trouble| halt(trouble, "recovery"))?;
+    let mut logs = restore_all(&io, &config, &indexes, &room, findings, has_history)
+        .await
+        .map_err(|trouble| halt(trouble, "recovery"))?;
     let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;
     if !logs.iter().any(|log| is_default(&log.topic)) && !quarantined.iter().any(|other| is_default(&other.topic)) {
         let made = room.retry(&io, async || default_topic(&io, &config, &indexes).await).await;
         logs.push(made.map_err(|trouble| halt(trouble, "making topic default"))?);
     }
     let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
-    Ok(Started { logs, quarantined, ballast, reserve_bytes, torn_tails })
+    Ok(Started { logs, quarantined, ballast, reserve_bytes, has_history, torn_tails })
 }
 
 /// Takes the damaged topics out. A topic whose work queue is damaged goes as a whole: only the journal knows which of its
@@ -124,6 +133,7 @@ async fn restore_all(
     indexes: &Indexes,
     room: &Room,
     findings: DirectoryFindings,
+    has_history: bool,
 ) -> Result<Vec<StartedLog>, Trouble> {
     let all = findings.topics.into_iter().flat_map(|mut topic| {
         let queues = core::mem::take(&mut topic.queues);
@@ -132,7 +142,7 @@ async fn restore_all(
     let (unfinished, found): (Vec<_>, Vec<_>) = all.partition(TopicFindings::is_unfinished);
     if found.is_empty() || found.iter().any(|topic| !restore::is_clean(config, topic)) {
         room.begin(io).await?;
-        room.retry(io, async || write_format(io).await).await?;
+        room.retry(io, async || write_format(io, has_history).await).await?;
     }
     // A topic comes before its queues, because it forces the directory that contains them.
     let mut topics: Vec<(Vec<TopicFindings>, Vec<SharedLog>)> = Vec::new();
@@ -208,13 +218,14 @@ async fn first_start(io: &Io) -> Result<(), Trouble> {
     io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
     // Do this before there is a format: if there is one, the next start does not come here.
     io.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
-    write_format(io).await
+    write_format(io, false).await
 }
 
 /// Writes `plimsoll.toml`. Also needed after an unclean stop, because its name may be only in the page cache (crash
 /// story: *the soft directory force*).
-async fn write_format(io: &Io) -> Result<(), Trouble> {
-    files::replace(io, layout::DATA, layout::FORMAT, Bytes::from(topic_file::render_data_format())).await
+async fn write_format(io: &Io, has_history: bool) -> Result<(), Trouble> {
+    let text = if has_history { topic_file::render_format_with_history() } else { topic_file::render_data_format() };
+    files::replace(io, layout::DATA, layout::FORMAT, Bytes::from(text)).await
 }
 
 fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
@@ -235,7 +246,7 @@ fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
     }
 }
 
-fn halt(trouble: Trouble, during: &str) -> Halt {
+pub(crate) fn halt(trouble: Trouble, during: &str) -> Halt {
     let reason = match trouble {
         Trouble::Full(error) => format!("no room during {during}: {error}; make room and start again"),
         Trouble::Halt(error) => format!("I/O failure during {during}: {error}"),

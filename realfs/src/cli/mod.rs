@@ -5,6 +5,7 @@ mod bench;
 mod config;
 mod connection;
 mod consume;
+mod copy;
 mod demo;
 mod doctor;
 mod dump;
@@ -79,6 +80,7 @@ enum Command {
     Bench(bench::Args),
     Completions(generate::CompletionsArgs),
     Manual(generate::ManualArgs),
+    Copy(copy::Args),
     Backup(backup::Args),
     Restore(restore::Args),
     Verify(verify::Args),
@@ -91,7 +93,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "topic"]),
     ("Run a broker", &["serve", "config", "user", "backup", "restore"]),
     ("Look", &["status", "top", "find", "export", "import"]),
-    ("When something is wrong", &["doctor", "scrub", "verify", "repair", "dump"]),
+    ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "dump"]),
     ("Try and measure", &["demo", "bench"]),
     ("For your shell", &["completions", "manual"]),
 ];
@@ -151,6 +153,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Bench(args) => bench::run(args),
         Command::Completions(args) => generate::completions(args),
         Command::Manual(args) => generate::manual(args, command()),
+        Command::Copy(args) => copy::run(args),
         Command::Backup(args) => backup::run(args),
         Command::Restore(args) => restore::run(args),
         Command::Verify(args) => verify::run(args),

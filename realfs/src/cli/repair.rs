@@ -1,12 +1,14 @@
 //! `plimsoll repair`: says what is damaged in a data directory, and repairs it.
 
 mod copy;
+mod heal;
 
 use super::failure::{complain, output};
 use super::progress::{self, Unit};
 use super::verify::offline::{Access, Offline};
 use crate::exit;
-use plimsoll_core::recovery::repair::{GroupOffset, Hurt, Options, Repair, Repairer};
+use plimsoll_core::format::layout;
+use plimsoll_core::recovery::repair::{GroupOffset, Healed, Hurt, Options, Repair, Repairer};
 use serde_json::{Value, json};
 use std::io::{self, Write};
 use std::ops::Range;
@@ -22,6 +24,8 @@ const COLUMNS: usize = 80;
 #[command(after_help = "\
 Without --in-place or --output nothing is changed. Everything that is whole is kept, with its offset. Consumers are told of lost \
 messages by GAP.
+
+If the directory has copies, on other disks or in an object store, what they have whole is fetched first. They are not changed.
 
 Examples:
   plimsoll repair /var/lib/plimsoll
@@ -40,6 +44,9 @@ pub(crate) struct Args {
     /// Copy the directory to a new one, and repair the copy. Bad sectors are skipped
     #[arg(long, value_name = "NEW")]
     output: Option<PathBuf>,
+    /// Also fetch from this directory, store or backup. The copies of the last broker need not be named
+    #[arg(long, value_name = "PLACE")]
+    copy: Vec<String>,
     /// Only this topic
     #[arg(long)]
     topic: Option<String>,
@@ -62,8 +69,8 @@ fn group_offset(text: &str) -> Result<GroupOffset, String> {
 
 /// Repairs, or prints what is damaged.
 pub(crate) fn run(args: Args) -> i32 {
-    let repair = match repair(&args) {
-        Ok(repair) => repair,
+    let (healed, repair) = match repair(&args) {
+        Ok(both) => both,
         Err(sentence) => {
             complain("repair", sentence);
             return exit::DIRECTORY;
@@ -71,15 +78,15 @@ pub(crate) fn run(args: Args) -> i32 {
     };
     let mut out = output();
     let printed = match args.json {
-        true => writeln!(out, "{}", json(&repair)),
-        false => print(&mut out, &args, &repair),
+        true => writeln!(out, "{}", json(&args, &healed, &repair)),
+        false => print(&mut out, &args, &healed, &repair),
     };
     match printed.and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             complain("repair", format_args!("cannot write to standard output: {error}"));
             exit::REFUSED
         }
-        _ if !is_damaged(&repair) || repair.kept_in.is_some() => 0,
+        _ if status(&args, &healed, &repair) != "DAMAGED" => 0,
         _ if args.in_place || args.output.is_some() => exit::USAGE,
         _ => exit::CORRUPT,
     }
@@ -89,12 +96,22 @@ fn is_damaged(repair: &Repair) -> bool {
     !repair.hurts.is_empty() || !repair.questions.is_empty() || repair.was_interrupted
 }
 
-fn repair(args: &Args) -> Result<Repair, String> {
+fn status(args: &Args, healed: &Healed, repair: &Repair) -> &'static str {
+    match is_damaged(repair) {
+        false if healed.files.is_empty() && healed.missing.is_empty() => "OK",
+        false if args.in_place || args.output.is_some() => "REPAIRED",
+        true if repair.kept_in.is_some() => "REPAIRED",
+        _ => "DAMAGED",
+    }
+}
+
+fn repair(args: &Args) -> Result<(Healed, Repair), String> {
     let in_place = args.in_place || args.output.is_some();
     let dir = args.output.as_ref().unwrap_or(&args.dir);
     let shown = |sentence: String| format!("{}: {sentence}", dir.display());
-    // A copy reads everything once more.
-    let times = if args.output.is_some() { 2 } else { 1 };
+    let copies = heal::copies_of(&args.dir, &args.copy)?;
+    // A copy reads everything once more, and so does healing.
+    let times = 1 + u64::from(args.output.is_some()) + u64::from(!copies.is_empty());
     let bar = progress::begin("repair", Unit::Bytes, times * progress::bytes_in(&args.dir));
     if let Some(output) = &args.output {
         // The lock keeps brokers away while the files are copied.
@@ -122,19 +139,51 @@ fn repair(args: &Args) -> Result<Repair, String> {
         entropy,
     };
     let access = if in_place { Access::Change } else { Access::Read };
-    let repaired = Offline::open(dir, access)?.run(Repairer::new(options), &mut |path, bytes| {
+    let mut progress = |path: &str, bytes: usize| {
         bar.set_message(path.to_owned());
         bar.inc(bytes as u64);
-    });
+    };
+    let (healed, repairer) = if copies.is_empty() {
+        if args.dir.join(layout::COPIES).exists() {
+            bar.suspend(|| {
+                complain("repair", "it is unknown where the copies of this directory are; name them with --copy")
+            });
+        }
+        (Healed::default(), Repairer::new(options))
+    } else {
+        let healed = heal::heal(Offline::open(dir, access)?, copies, &options, &mut progress).map_err(shown)?;
+        for copy in &healed.unreached {
+            bar.suspend(|| complain("repair", format_args!("nothing is fetched from the copy {copy}")));
+        }
+        for copy in &healed.unrelated {
+            let advice = "nothing shows that its offsets mean the same; plimsoll export --data reads its messages";
+            bar.suspend(|| complain("repair", format_args!("nothing is fetched from {copy}: {advice}")));
+        }
+        (healed.clone(), Repairer::after(healed, options))
+    };
+    let repaired = Offline::open(dir, access)?.run(repairer, &mut progress);
     bar.finish_and_clear();
-    repaired.map_err(shown)
+    Ok((healed, repaired.map_err(shown)?))
 }
 
-fn print(out: &mut impl Write, args: &Args, repair: &Repair) -> io::Result<()> {
-    let dir = args.dir.display();
-    if !is_damaged(repair) {
+fn print_healed(out: &mut impl Write, args: &Args, healed: &Healed) -> io::Result<()> {
+    let verb = if args.in_place || args.output.is_some() { "healed" } else { "can be healed" };
+    for file in healed.files.iter().take(SHOWN_MAX) {
+        writeln!(out, "{}\n  {verb} from {}", file.file.escape_debug(), file.from.escape_debug())?;
+        file.kept.iter().try_for_each(|kept| writeln!(out, "  kept as {}", kept.escape_debug()))?;
+    }
+    if healed.files.len() > SHOWN_MAX {
+        writeln!(out, "… and {} more files; --json shows all", healed.files.len() - SHOWN_MAX)?;
+    }
+    healed.missing.iter().try_for_each(|dir| writeln!(out, "{dir}\n  is missing, and can't be fetched from a copy"))
+}
+
+fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) -> io::Result<()> {
+    let (dir, status) = (args.dir.display(), status(args, healed, repair));
+    if status == "OK" {
         return writeln!(out, "{}: nothing is damaged", args.output.as_ref().unwrap_or(&args.dir).display());
     }
+    print_healed(out, args, healed)?;
     let mut file = "";
     for hurt in repair.hurts.iter().take(SHOWN_MAX) {
         if hurt.file != file {
@@ -147,21 +196,28 @@ fn print(out: &mut impl Write, args: &Args, repair: &Repair) -> io::Result<()> {
         writeln!(out, "… and {more} more damaged places; --json shows all")?;
     }
     let (lost, durable) = lost_messages(repair);
-    let is_done = repair.kept_in.is_some();
+    let is_done = status == "REPAIRED";
     writeln!(out)?;
     match (lost, is_done) {
+        (0, _) if !healed.missing.is_empty() => writeln!(out, "Nothing else is lost.")?,
         (0, true) => writeln!(out, "No message is lost.")?,
         (0, false) => writeln!(out, "No message would be lost.")?,
         (_, true) => writeln!(out, "Lost: {}, {durable} of them DURABLE.", count(lost, "message"))?,
+        (_, false) if !healed.files.is_empty() => {
+            writeln!(out, "A repair would lose at most {}.", count(lost, "message"))?
+        }
         (_, false) => writeln!(out, "A repair would lose {}, {durable} of them DURABLE.", count(lost, "message"))?,
     }
     for question in &repair.questions {
         print_wrapped(out, "", question)?;
     }
-    if let Some(folder) = &repair.kept_in {
+    if is_done {
         let repaired = args.output.as_ref().unwrap_or(&args.dir).display();
         writeln!(out, "{repaired} is repaired.")?;
-        return writeln!(out, "The damaged files are kept in {repaired}/{folder}.");
+        return repair
+            .kept_in
+            .iter()
+            .try_for_each(|folder| writeln!(out, "The damaged files are kept in {repaired}/{folder}."));
     }
     if repair.was_interrupted {
         writeln!(out, "An earlier repair was interrupted. Repeat it with --in-place.")?;
@@ -171,7 +227,7 @@ fn print(out: &mut impl Write, args: &Args, repair: &Repair) -> io::Result<()> {
         return writeln!(out, "  plimsoll repair {} --in-place", copy.display());
     }
     if args.in_place {
-        return writeln!(out, "Nothing was changed.");
+        return writeln!(out, "Nothing {}was changed.", if healed.files.is_empty() { "" } else { "else " });
     }
     writeln!(out, "Nothing was changed. To repair, run one of these:")?;
     writeln!(out, "  plimsoll repair {dir} --output NEW   repairs a copy")?;
@@ -225,15 +281,14 @@ fn lost_messages(repair: &Repair) -> (u64, u64) {
     of_topics.fold((0, 0), |(lost, durable), hurt| (lost + hurt.lost.end - hurt.lost.start, durable + hurt.durable))
 }
 
-fn json(repair: &Repair) -> Value {
+fn json(args: &Args, healed: &Healed, repair: &Repair) -> Value {
     let (lost, durable) = lost_messages(repair);
-    let status = match (is_damaged(repair), &repair.kept_in) {
-        (false, _) => "OK",
-        (true, None) => "DAMAGED",
-        (true, Some(_)) => "REPAIRED",
-    };
     json!({
-        "status": status,
+        "status": status(args, healed, repair),
+        "healed": healed.files.iter().map(|it| json!({ "file": it.file, "from": it.from, "kept": it.kept })).collect::<Vec<_>>(),
+        "missing": healed.missing,
+        "unreached": healed.unreached,
+        "unrelated": healed.unrelated,
         "lostMessages": lost,
         "lostDurable": durable,
         "damages": repair.hurts.iter().map(|hurt| json!({

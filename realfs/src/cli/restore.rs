@@ -9,6 +9,7 @@ use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
 use crate::server::Directory;
 use plimsoll_core::format::layout;
+use plimsoll_core::format::topic_file::{render_data_format, render_format_with_history};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -55,6 +56,13 @@ fn restore(args: &Args) -> Result<(), Failure> {
     let bar = progress::begin("restore", Unit::Bytes, progress::bytes_in(&backup));
     Copier::new(None, Pace::Full, bar).copy_data(&backup, &growing)?;
     let damage = damage_in(&growing, Pace::Full)?;
+    // Offsets above the backup will be used again, so the first start has to record an epoch.
+    let format = growing.join(layout::FORMAT);
+    if fs::read(&format).is_ok_and(|file| file == render_data_format().as_bytes()) {
+        let written =
+            fs::write(&format, render_format_with_history()).and_then(|()| fs::File::open(&format)?.sync_all());
+        written.map_err(cannot("write", &format))?;
+    }
     for name in [layout::TOPICS, layout::FORMAT] {
         fs::rename(growing.join(name), dir.join(name)).map_err(cannot("rename", &growing))?;
         // After a power loss, `plimsoll.toml` must not be there without the topics.

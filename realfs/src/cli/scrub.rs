@@ -14,7 +14,8 @@ use std::time::Duration;
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 The broker reads its closed segments again and again in the background, and reports damage. This command shows how far it \
-is. With --now it begins at once, and the command waits until everything is checked.
+is. With --now it begins at once, and the command waits until everything is checked. With copies, the broker checks all files in all of them, \
+and heals what is whole in any.
 
 Examples:
   plimsoll scrub

@@ -37,7 +37,7 @@ pub(crate) fn run(args: Args) -> i32 {
             let served = server::serve(resolved.options, Box::new(move || settings::reload(&args.given, &first)));
             server::end_output();
             if let Ok(exit::CORRUPT) = served && has_copies {
-                complain("serve", "nothing was changed; move the directory away that the line DIRECTORY names, and the next start serves from a copy");
+                complain("serve", "the copies could not heal this; keep all of them, and run plimsoll repair on the directory that the line DIRECTORY names; with --serve-healthy the other topics are served");
             } else if let Ok(exit::CORRUPT) = served {
                 let data = data.display();
                 complain("serve", format_args!("nothing was changed; plimsoll repair {data} says what can be saved; with --serve-healthy the other topics are served"));

@@ -8,14 +8,15 @@ use super::clock::now;
 use super::directory::{Directory, Unopened};
 use super::disk::Completion;
 use super::options::ServeOptions;
-use super::store::Store;
+use super::store::{Store, is_address};
 use super::{descriptors, report::LogFormat};
 use mio::Waker;
-use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Standby};
-use plimsoll_core::effect::{CopyId, Effect, EffectId, IoError, IoErrorKind};
+use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
+use plimsoll_core::effect::{CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
 use plimsoll_core::event::Event;
 use plimsoll_core::recovery::Tool;
 use std::collections::{BTreeMap, VecDeque};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, OnceLock};
@@ -36,6 +37,8 @@ pub(super) struct Directories {
     pub(super) path: PathBuf,
     /// What the core has chosen.
     pub(super) choice: Choice,
+    /// Where all directories and the store are.
+    pub(super) locations: Vec<Location>,
     /// The other directories.
     pub(super) copies: Copies,
 }
@@ -96,11 +99,30 @@ pub(super) fn open(options: &ServeOptions, last_sign: Option<String>) -> Result<
     if let Some(store) = &store {
         copies.open_store(&store.name, CopyId(paths.len() as u32)).map_err(Refused::Unusable)?;
     }
-    let choice = copies.choose(given).map_err(Refused::Unsafe)?;
+    let choice = copies.choose(given, options.log).map_err(Refused::Unsafe)?;
+    let places = paths.iter().map(PathBuf::as_path).chain(store.iter().map(|store| Path::new(&store.name)));
+    let locate = |(copy, place)| locate(place, opened.get(&copy).and_then(Directory::device));
+    let locations = (0..).map(CopyId).zip(places).map(locate).collect();
     copies.give_up(choice.first);
     let first = opened.remove(&choice.first).expect("only a directory that is open can be chosen");
     copies.locked = opened;
-    Ok(Directories { first, path: paths[choice.first.0 as usize].clone(), choice, copies })
+    Ok(Directories { first, path: paths[choice.first.0 as usize].clone(), choice, locations, copies })
+}
+
+/// `device`: that of a directory that could be opened, so its path does not hang.
+fn locate(place: &Path, device: Option<u64>) -> Location {
+    let mut location = Location::new(address_of(place), device);
+    let above = Path::new(&location.address).ancestors().skip(1).filter(|_| device.is_some());
+    location.ancestors =
+        above.map(|dir| Location::new(address_of(dir), dir.metadata().ok().map(|it| it.dev()))).collect();
+    location
+}
+
+/// The name by which a copy is remembered. Links are not followed: where one leads can be what has changed.
+pub(crate) fn address_of(copy: &Path) -> String {
+    let text = copy.to_string_lossy();
+    let absolute = std::path::absolute(copy).ok().filter(|_| !is_address(&text));
+    absolute.map_or_else(|| text.into_owned(), |path| path.to_string_lossy().into_owned())
 }
 
 /// A standby copies from the store what does not change any more, into its directory. Returns how many files it has copied. Gives up when it `is_over`.
@@ -119,7 +141,7 @@ pub(super) fn copy_ahead(
     let copies = Copies::start(&paths, &opened, disk_threads, true);
     let mut copies = copies.map_err(|error| format!("cannot start threads: {error}"))?;
     copies.open_store(address, STORE)?;
-    let copied = copies.run(Standby::copy_ahead(STORE), PATIENCE, is_over);
+    let copied = copies.run(Standby::copy_ahead(STORE), PATIENCE, is_over, &|_| {});
     copies.give_up(CopyId(0));
     copied
 }
@@ -259,13 +281,19 @@ impl Copies {
     }
 
     /// Lets the core choose a directory. An error is a sentence.
-    fn choose(&mut self, given: Given) -> Result<Choice, String> {
+    fn choose(&mut self, given: Given, log: LogFormat) -> Result<Choice, String> {
         let patience = if given.directories.len() == 1 && given.store.is_none() { Duration::MAX } else { PATIENCE };
-        self.run(Chooser::new(given), patience, &|| false)
+        self.run(Chooser::new(given), patience, &|| false, &|report| log.print(report))
     }
 
     /// Runs a task of the core. A directory that does not answer for so long is given up. `is_over`: nobody needs the result any more.
-    fn run<T>(&mut self, mut tool: Tool<T>, patience: Duration, is_over: &dyn Fn() -> bool) -> Result<T, String> {
+    fn run<T>(
+        &mut self,
+        mut tool: Tool<T>,
+        patience: Duration,
+        is_over: &dyn Fn() -> bool,
+        print: &dyn Fn(&Report),
+    ) -> Result<T, String> {
         let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
         let mut pending = BTreeMap::new();
         let mut event = Event::Start;
@@ -275,6 +303,8 @@ impl Copies {
                 if let Effect::OnCopy { copy, effect } = effect {
                     pending.insert(id, copy);
                     self.submit(copy, id, *effect);
+                } else if let Effect::Report(report) = effect {
+                    print(&report);
                 }
             }
             self.begin();

@@ -141,7 +141,7 @@ impl Driver {
         mut options: ServeOptions,
         secured: Secured,
         (listeners, addresses): (Vec<Listener>, Vec<String>),
-        Directories { first, path, choice, copies }: Directories,
+        Directories { first, path, choice, locations, copies }: Directories,
         mut signals: Signals,
         reload: Reload,
     ) -> io::Result<Driver> {
@@ -178,6 +178,7 @@ impl Driver {
         options.config.users = secured.users;
         let mut broker = Broker::new(options.config.clone()).map_err(io::Error::other)?;
         broker.serve_from(&choice);
+        broker.locate_copies(locations);
         Ok(Driver {
             broker,
             backend,

@@ -32,6 +32,7 @@ use disk::Disk;
 #[cfg(feature = "inject")]
 use inject::Disk;
 
+pub(crate) use copies::address_of;
 pub(crate) use descriptors::{Shares, raise_limit};
 pub(crate) use directory::{Directory, is_free};
 pub(crate) use local::Connector;

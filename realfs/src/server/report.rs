@@ -27,9 +27,11 @@ enum Urgency {
 }
 
 /// The lines that somebody should see. All others inform.
-const URGENT: [(&str, Urgency); 21] = [
+const URGENT: [(&str, Urgency); 25] = [
     ("CLIENT_OVER_MEMORY", Urgency::Warning),
     ("CONFIG_REFUSED", Urgency::Warning),
+    ("COPY_DIFFERED", Urgency::Warning),
+    ("COPY_HEALED", Urgency::Warning),
     ("COPY_LEFT_OUT", Urgency::Warning),
     ("COPY_LOST", Urgency::Error),
     ("COPY_SILENT", Urgency::Warning),
@@ -38,6 +40,8 @@ const URGENT: [(&str, Urgency); 21] = [
     ("DEAD_LETTERS_WAIT", Urgency::Warning),
     ("DISK_FULL", Urgency::Error),
     ("HALTED", Urgency::Error),
+    ("HEALED", Urgency::Warning),
+    ("HEAL_FAILED", Urgency::Error),
     ("LINES_LOST", Urgency::Warning),
     ("ONLY_HERE", Urgency::Error),
     ("PACK_FAILED", Urgency::Warning),

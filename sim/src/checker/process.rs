@@ -176,8 +176,6 @@ impl Checker {
     pub(crate) fn halted(&mut self, halt: &Halt) -> Check {
         self.life.halted = true;
         self.life.corrupt = matches!(halt.kind, HaltKind::Corrupt | HaltKind::Directory);
-        // A new log halts the broker if there is no room to overwrite its slots (`open_first` in log/create.rs).
-        self.life.device_failed |= halt.reason.starts_with("making topic");
         if self.life.ready && self.life.full && !self.life.device_failed && !self.life.stopping && !self.damaged {
             return broken("P11", format!("the broker halted, though the disk was only full: {}", halt.reason));
         }

@@ -126,6 +126,7 @@ fn hunt(mutant: Mutant, round: u64, seeds_max: u64, threads: usize) -> Option<(&
     let of_copies = |finished: copies::Finished| (finished.verdict != Verdict::Clean).then(|| finished.verdict.promise());
     let broken = |seed, with: Option<Mutant>| match mutant.of_copies().map(CopyMutant::worlds) {
         Some(Worlds::Disks) => of_copies(copies::run(seed, with, false)),
+        Some(Worlds::Damage) => of_copies(copies::damage::run(seed, with, false)),
         Some(Worlds::Store) => of_copies(takeover::run(seed, with, false)),
         None => match batch::run_seed(seed, with, with.is_some()) {
             result if result.verdict != Verdict::Clean => Some(result.verdict.promise()),

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use plimsoll_core::access::Identity;
 use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
-use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, Standby};
+use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
 use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId, IoErrorKind, ReplyPart, Report};
 use plimsoll_core::event::{Event, Now};
 use plimsoll_core::recovery::Tool;
@@ -45,7 +45,7 @@ pub struct Reach {
     /// If the directories are empty, the next process takes over from it (`--from`).
     pub take_over: bool,
     store: Rc<RefCell<Store>>,
-    access: Access,
+    pub(super) access: Access,
     choices: Seeded,
 }
 
@@ -113,8 +113,10 @@ pub struct Machine {
     /// The bug that its processes have.
     pub mutant: Option<CopyMutant>,
     is_fenced: bool,
-    config: Config,
-    needed: Needed,
+    /// The directories that are on one file system. Each of the others has its own.
+    pub shared_file_system: Vec<CopyId>,
+    pub(super) config: Config,
+    pub(super) needed: Needed,
     process: Process,
     events: VecDeque<Event>,
     now: Now,
@@ -137,6 +139,7 @@ impl Machine {
             ended: None,
             mutant: None,
             is_fenced: false,
+            shared_file_system: Vec::new(),
             config,
             needed,
             process: Process::Off,
@@ -241,7 +244,7 @@ impl Machine {
     }
 
     /// The number of the copy in the object store.
-    fn store_id(&self) -> CopyId {
+    pub(super) fn store_id(&self) -> CopyId {
         CopyId(self.directories.len() as u32)
     }
 
@@ -330,7 +333,7 @@ impl Machine {
         self.handle_events();
     }
 
-    fn pass(&mut self, ns: u64) {
+    pub(super) fn pass(&mut self, ns: u64) {
         let before_ms = self.now.monotonic_ns / 1_000_000;
         self.now.monotonic_ns += ns;
         self.now.wall_ms += (self.now.monotonic_ns / 1_000_000 - before_ms) as i64;
@@ -412,6 +415,11 @@ impl Machine {
     fn serve(&mut self, choice: Choice) {
         let mut broker = Broker::new(self.config.clone()).expect("a valid configuration");
         broker.serve_from(&choice);
+        let locate = |place: CopyId| {
+            let file_system = if self.shared_file_system.contains(&place) { u64::MAX } else { place.0.into() };
+            Location::new(self.name_of(place), (place != self.store_id()).then_some(file_system))
+        };
+        broker.locate_copies(self.places().into_iter().map(locate).collect());
         self.process = Process::Serving { broker: Box::new(broker), first: choice.first };
         let disk = self.directories[choice.first.0 as usize].disk.clone();
         self.chosen = Some((choice, disk));

@@ -10,8 +10,10 @@
 //! - After a clean stop the first disk is lost, and nothing is missing.
 //! - A message that was answered `DURABLE` is still on the disk that had it, even if a broker had to go on without that disk.
 
+pub mod damage;
 mod machine;
 pub mod mutant;
+mod operator;
 mod store;
 pub mod takeover;
 
@@ -160,6 +162,7 @@ impl World {
             replicated_wait_ms: of(&[0, 50, 10_000]),
             memory_bytes: of(&[0, 0, 1 << 20]),
             index_stride_bytes: of(&[150, 64 << 10]),
+            threshold_divisor: if seed % 4 == 3 { 1024 } else { 1 },
             request_ms_max: 0,
             idle_ms_max: 0,
             block_bytes: 0,

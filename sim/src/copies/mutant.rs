@@ -10,6 +10,8 @@ pub enum CopyMutant {
     DropWriteOfCopy,
     /// A broker that is fenced takes the refusals of the store for success.
     IgnoreFence,
+    /// The segments of a copy are not found when they are needed for healing.
+    OverlookCopy,
 }
 
 /// The worlds in which a mutant can show.
@@ -19,12 +21,17 @@ pub enum Worlds {
     Disks,
     /// Those of `plimsoll-sim copies --store`.
     Store,
+    /// Those of `plimsoll-sim copies --damage`.
+    Damage,
 }
 
 impl CopyMutant {
     /// All of them, and where to look for each.
-    pub const ALL: &[(CopyMutant, Worlds)] =
-        &[(CopyMutant::DropWriteOfCopy, Worlds::Disks), (CopyMutant::IgnoreFence, Worlds::Store)];
+    pub const ALL: &[(CopyMutant, Worlds)] = &[
+        (CopyMutant::DropWriteOfCopy, Worlds::Disks),
+        (CopyMutant::IgnoreFence, Worlds::Store),
+        (CopyMutant::OverlookCopy, Worlds::Damage),
+    ];
 
     /// Where to look for it.
     pub fn worlds(self) -> Worlds {
@@ -36,6 +43,9 @@ impl CopyMutant {
         let Effect::OnCopy { effect, .. } = effect else { return None };
         match (self, &**effect) {
             (CopyMutant::DropWriteOfCopy, Effect::Write { position: 1.., .. }) if is_serving => Some(Ok(Outcome::Done)),
+            (CopyMutant::OverlookCopy, Effect::List { dir }) if dir.starts_with("topics/") && dir.ends_with("/log") => {
+                Some(Ok(Outcome::Listed(Vec::new())))
+            }
             _ => None,
         }
     }

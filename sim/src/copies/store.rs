@@ -4,9 +4,10 @@
 //! stored. Without a force, the store may keep any beginning of what was asked for.
 
 use crate::disk::{Choices, Options, Replay, SimDisk};
-use plimsoll_core::effect::{Effect, EffectId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::format::layout;
 use std::cell::RefCell;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
 /// The store itself.
@@ -44,6 +45,7 @@ pub(super) struct Access {
     claim: Option<u64>,
     /// What this process sees.
     seen: SimDisk,
+    open: BTreeSet<FileId>,
     queue: VecDeque<(EffectId, Effect)>,
 }
 
@@ -51,7 +53,7 @@ impl Access {
     /// The access of a process that begins.
     pub(super) fn new(store: &Rc<RefCell<Store>>) -> Access {
         let seen = store.borrow().stored.clone();
-        Access { store: store.clone(), known: None, claim: None, seen, queue: VecDeque::new() }
+        Access { store: store.clone(), known: None, claim: None, seen, open: BTreeSet::new(), queue: VecDeque::new() }
     }
 
     /// Takes an effect. The parts of [`Effect::Together`] are carried out one by one, and have the same id.
@@ -60,6 +62,25 @@ impl Access {
             Effect::Together { effects } => self.queue.extend(effects.into_iter().map(|effect| (id, effect))),
             effect => self.queue.push_back((id, effect)),
         }
+    }
+
+    /// What is stored.
+    pub(super) fn content(&self) -> SimDisk {
+        let mut content = self.store.borrow().stored.clone();
+        content.kill(&mut Replay::default());
+        content
+    }
+
+    /// Changes what is stored, and what is about to be.
+    pub(super) fn tamper(&mut self, change: &dyn Fn(&mut SimDisk)) {
+        let Store { stored, late, .. } = &mut *self.store.borrow_mut();
+        [stored, &mut self.seen].into_iter().chain(late).for_each(change);
+    }
+
+    /// All objects are deleted. That ends the claim.
+    pub(super) fn empty(&mut self) {
+        self.tamper(&|disk| *disk = SimDisk::new(disk.options().clone()));
+        self.claim = None;
     }
 
     /// The effect that comes next.
@@ -108,14 +129,18 @@ impl Access {
             Effect::Compare { file, position, bytes } => {
                 Ok(Outcome::Compared(self.seen.range(file, position, bytes.len() as u64)? == bytes))
             }
-            Effect::List { .. } | Effect::Open { .. } => {
-                if self.claim.is_none() {
+            Effect::List { dir: ref path } | Effect::Open { ref path, .. } => {
+                // Open files stay open, unless somebody asks whose the store is.
+                if self.claim.is_none() && (self.open.is_empty() || !path.starts_with(layout::TOPICS)) {
                     self.read_anew(choices);
                 }
-                self.apply(id, effect)
+                let file = if let Effect::Open { file, .. } = effect { Some(file) } else { None };
+                self.apply(id, effect).inspect(|_| self.open.extend(file))
             }
+            Effect::DropCache { .. } => Ok(Outcome::Done),
             Effect::Read { .. } => self.apply(id, effect),
-            Effect::CloseFile { .. } => {
+            Effect::CloseFile { file } => {
+                self.open.remove(&file);
                 // It fails if the file was open before the claim was lost.
                 let _ = self.apply(id, effect);
                 Ok(Outcome::Done)
@@ -141,6 +166,7 @@ impl Access {
         let mut store = self.store.borrow_mut();
         store.settle(choices);
         self.known = Some(store.claims);
+        self.open.clear();
         self.seen = store.stored.clone();
         self.seen.kill(&mut Replay::default());
     }

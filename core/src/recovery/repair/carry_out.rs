@@ -8,38 +8,33 @@
 //! After a crash the same command does all of this again, from the files that step 2 has kept (crash story: *the repair
 //! that read its own work*).
 
+use super::epoch;
 use super::marker::Marker;
 use super::originals::{Originals, READ_BYTES};
 use super::plan::{Content, Hurt, NewSegment, Plan};
-use crate::effect::{FileId, IoError, IoErrorKind};
-use crate::format::copies_file::Membership;
-use crate::format::frame::{self, Kind, Salt};
+use crate::effect::{FileId, IoError};
+use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::layout;
 use crate::io::Io;
+use crate::log::files::make_dirs;
 use crate::log::{Trouble, files};
-use crate::recovery::reading::read_whole;
 use crate::recovery::salvage::{Piece, Salvage};
-use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::pin::Pin;
 
-/// Changes the data directory. `marker` says in which folder the old files are kept.
-pub(super) async fn carry_out(originals: &Originals, plan: &Plan, mut marker: Marker) -> Result<(), Trouble> {
+/// Changes the data directory. `marker` says in which folder the old files are kept. `is_healed`: all copies were asked.
+pub(super) async fn carry_out(
+    originals: &Originals,
+    plan: &Plan,
+    mut marker: Marker,
+    entropy: LogId,
+    is_healed: bool,
+) -> Result<(), Trouble> {
     change(originals, plan, &mut marker).await?;
-    stand_behind_copies(&originals.io).await?;
+    epoch::begin(&originals.io, plan, entropy, is_healed).await?;
     finish(&originals.io, marker).await
-}
-
-/// The files of this directory were repaired, and something may be lost. So a copy that is not damaged goes before it.
-async fn stand_behind_copies(io: &Io) -> Result<(), Trouble> {
-    let file = read_whole(io, layout::COPIES).await.map_err(Trouble::Halt)?;
-    let Some(Ok(before)) = file.map(|file| Membership::parse(&file)) else { return Ok(()) };
-    let run = before.run.saturating_sub(1).max(1);
-    let repaired = Membership { run, first: true, clean: false, ..before };
-    files::replace(io, layout::DATA, layout::COPIES, Bytes::from(repaired.render())).await
 }
 
 /// Removes the marker, so that brokers start again.
@@ -84,19 +79,6 @@ async fn change(originals: &Originals, plan: &Plan, marker: &mut Marker) -> Resu
         }
     }
     Ok(())
-}
-
-/// Creates a directory with its parents, and forces their names.
-fn make_dirs<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), Trouble>> + 'a>> {
-    Box::pin(async move {
-        match io.list(dir).await {
-            Err(error) if error.kind == IoErrorKind::NotFound => {}
-            listed => return listed.map(|_| ()).map_err(Trouble::Halt),
-        }
-        make_dirs(io, layout::parent(dir)).await?;
-        io.make_dir(dir).await.map_err(Trouble::full_or_halt)?;
-        io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)
-    })
 }
 
 /// Copies a file into the folder. If an earlier run has done that, its copy is copied: its name may be only in the page

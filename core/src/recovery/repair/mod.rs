@@ -8,6 +8,7 @@
 //! - `originals.rs` reads the files as they were before, also if an earlier run was interrupted.
 
 mod carry_out;
+mod epoch;
 mod identify;
 mod marker;
 mod originals;
@@ -15,12 +16,15 @@ mod plan;
 mod segments;
 mod survey;
 
+pub use crate::heal::aside::HealedFile;
+pub use crate::heal::tool::{Healed, Healer};
 pub use marker::Marker;
 pub use plan::{Hurt, Repair};
 pub use survey::GroupOffset;
 
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
+use crate::heal::aside::next_folder;
 use crate::io::Io;
 use crate::recovery::tool::Tool;
 use alloc::format;
@@ -52,12 +56,24 @@ pub type Repairer = Tool<Repair>;
 impl Repairer {
     /// Creates a repairer. It begins with the event `Start`.
     pub fn new(options: Options) -> Repairer {
-        Tool::running(|io| repair(io, options))
+        Tool::running(|io| repair(io, options, None))
+    }
+
+    /// As [`Repairer::new`], after a [`Healer`] has run with the same options.
+    pub fn after(healed: Healed, options: Options) -> Repairer {
+        Tool::running(|io| repair(io, options, Some(healed)))
     }
 }
 
-async fn repair(io: Io, options: Options) -> Result<Repair, String> {
+async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repair, String> {
     let told = |error: crate::effect::IoError| error.to_string();
+    let is_healed = healed.as_ref().is_some_and(|healed| healed.unreached.is_empty());
+    // A preview has not changed the files, so what it would heal still looks damaged.
+    let preview = healed.filter(|_| !options.in_place).unwrap_or_default();
+    let would_be_whole = |path: &str| {
+        preview.files.iter().any(|healed| layout::is_in(&healed.file, path))
+            && !preview.damaged.iter().any(|dir| layout::is_in(dir, path))
+    };
     let marker = Marker::read(&io).await.map_err(told)?;
     if let Some(marker) = &marker
         && !marker.is_finished
@@ -77,11 +93,12 @@ async fn repair(io: Io, options: Options) -> Result<Repair, String> {
     let mut survey = Survey { originals: &originals, options: &options, plan: Plan::default() };
     let topics = originals.list(layout::TOPICS).await.map_err(told)?;
     let mut names = topics.iter().filter(|entry| entry.is_dir && layout::is_topic_name(&entry.name)).peekable();
-    if names.peek().is_none() {
+    if names.peek().is_none() && preview.files.is_empty() {
         return Err("there are no topics in it, so this is no data directory, or only a backup can help".into());
     }
     if let Some(topic) = &options.topic
         && !topics.iter().any(|entry| entry.name == *topic)
+        && preview.files.is_empty()
     {
         return Err(format!("there is no topic {topic}"));
     }
@@ -89,6 +106,14 @@ async fn repair(io: Io, options: Options) -> Result<Repair, String> {
     let (text, is_hurt) = format.unwrap_or_default();
     match topic_file::check_data_format(&text) {
         Ok(()) if !is_hurt => {}
+        _ if would_be_whole(layout::FORMAT) => {}
+        Err(FileError::UnknownFormat(format)) if topic_file::has_history(&text) => {
+            return Err(format!(
+                "{}: the directory {}; use the version that has written it; if that is this version, the file is damaged: remove it",
+                layout::FORMAT,
+                topic_file::what_is_unknown(&text, format)
+            ));
+        }
         Err(error @ FileError::UnknownFormat(_)) => {
             return Err(format!(
                 "{}: {error}; use the version that has written it; if that is this version, the number is damaged: write \
@@ -104,9 +129,14 @@ async fn repair(io: Io, options: Options) -> Result<Repair, String> {
                 note: format!("{note}; it is written again, nothing is lost"),
                 ..Hurt::default()
             });
-            survey.plan.write(layout::FORMAT.into(), topic_file::render_data_format().into());
+            let text = match topics.iter().any(|entry| layout::topic(&entry.name) == layout::HISTORY) {
+                true => topic_file::render_format_with_history(),
+                false => topic_file::render_data_format(),
+            };
+            survey.plan.write(layout::FORMAT.into(), text.into());
         }
     }
+    let names = names.filter(|entry| !would_be_whole(&layout::topic(&entry.name)));
     for entry in names.filter(|entry| options.topic.as_ref().is_none_or(|topic| *topic == entry.name)) {
         match survey.topic(&entry.name).await {
             Ok(()) => {}
@@ -124,23 +154,18 @@ async fn repair(io: Io, options: Options) -> Result<Repair, String> {
             Some(marker) => marker,
             None => Marker {
                 advice: options.advice,
-                folder: next_folder(&originals).await.map_err(told)?,
+                folder: next_folder(&io).await.map_err(told)?,
                 topic: options.topic.unwrap_or_default(),
                 ..Marker::default()
             },
         };
         plan.repair.kept_in = Some(marker.folder.clone());
-        carry_out::carry_out(&originals, &plan, marker).await.map_err(carry_out::explain)?;
+        carry_out::carry_out(&originals, &plan, marker, options.entropy, is_healed)
+            .await
+            .map_err(carry_out::explain)?;
     } else if let Some(marker) = finished {
         plan.repair.kept_in = Some(marker.folder.clone());
         carry_out::finish(&io, marker).await.map_err(carry_out::explain)?;
     }
     Ok(plan.repair)
-}
-
-/// The folder for a new repair.
-async fn next_folder(originals: &Originals) -> Result<String, crate::effect::IoError> {
-    let earlier = originals.list(layout::DAMAGED).await?;
-    let last = earlier.iter().filter_map(|entry| entry.name.parse::<u64>().ok()).max().unwrap_or(0);
-    Ok(layout::damaged(last + 1))
 }

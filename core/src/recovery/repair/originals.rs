@@ -9,21 +9,19 @@
 //! So every run of a repair reads the same bytes: if a file was kept, it reads the kept one, and it ignores the files
 //! that an earlier run has created. Then every run decides the same.
 
-use crate::effect::{DirEntry, FileId, IoError, IoErrorKind};
+use crate::effect::{DirEntry, IoError};
 use crate::format::layout;
 use crate::io::Io;
+use crate::opened::Opened;
 use crate::recovery::reading::list_or_nothing;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
-use alloc::vec;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// How much is read at once.
 pub(super) const READ_BYTES: u64 = 1 << 20;
-/// If a read fails, it is repeated in pieces of this size, and only the pieces that fail again are lost.
-const PIECE_BYTES: u64 = 4096;
 
 /// A data directory as it was before the repair began.
 pub(super) struct Originals {
@@ -61,11 +59,7 @@ impl Originals {
     }
 
     async fn open_now(&self, path: String) -> Result<Option<Original>, IoError> {
-        match self.io.open(path).await {
-            Ok((file, length)) => Ok(Some(Original { io: self.io.clone(), file, length, is_hurt: false })),
-            Err(error) if error.kind == IoErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
-        }
+        Ok(Opened::open(&self.io, &path).await?.map(|(file, length)| Original { file, length, is_hurt: false }))
     }
 
     /// Reads a whole file, and says whether it has to be written again because a part of it can't be read. `None` if
@@ -86,8 +80,7 @@ impl Originals {
 
 /// An open file.
 pub(super) struct Original {
-    io: Io,
-    file: FileId,
+    file: Opened,
     pub(super) length: u64,
     /// A part of it could not be read, or an earlier run has kept it.
     pub(super) is_hurt: bool,
@@ -97,28 +90,8 @@ impl Original {
     /// Reads up to `length` bytes. What the device can't read comes as zeros.
     pub(super) async fn read(&mut self, position: u64, length: u64) -> Bytes {
         let end = self.length.min(position.saturating_add(length));
-        if position >= end {
-            return Bytes::new();
-        }
-        if let Ok(bytes) = self.io.read(self.file, position, (end - position) as u32).await {
-            return bytes;
-        }
-        self.is_hurt = true;
-        let mut all = vec![0; (end - position) as usize];
-        let mut at = position;
-        while at < end {
-            let next = end.min((at / PIECE_BYTES + 1) * PIECE_BYTES);
-            if let Ok(bytes) = self.io.read(self.file, at, (next - at) as u32).await {
-                all[(at - position) as usize..][..bytes.len()].copy_from_slice(&bytes);
-            }
-            at = next;
-        }
-        all.into()
-    }
-}
-
-impl Drop for Original {
-    fn drop(&mut self) {
-        self.io.close(self.file);
+        let (bytes, has_failed) = self.file.read_around_errors(position..end).await;
+        self.is_hurt |= has_failed;
+        bytes
     }
 }

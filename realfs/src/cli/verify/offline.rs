@@ -4,7 +4,7 @@
 //! [`Tool`](plimsoll_core::recovery::Tool)s, one after the other.
 
 use crate::calls::{self, Reading, failure};
-use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{CopyId, Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use plimsoll_core::event::{Event, Now};
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::Tool;
@@ -53,10 +53,16 @@ impl Offline {
     ///
     /// # Errors
     /// One sentence: this is not a data directory, its format is unknown, or it can't be used.
-    pub(in crate::cli) fn run<T>(
+    pub(in crate::cli) fn run<T>(self, tool: Tool<T>, progress: &mut dyn FnMut(&str, usize)) -> Result<T, String> {
+        self.run_with_copies(tool, progress, &mut |_, _, _| None)
+    }
+
+    /// As [`Offline::run`]. `on_copy` carries out the effects on copies.
+    pub(in crate::cli) fn run_with_copies<T>(
         mut self,
         mut tool: Tool<T>,
         progress: &mut dyn FnMut(&str, usize),
+        on_copy: &mut impl FnMut(CopyId, EffectId, &Effect) -> Option<Result<Outcome, IoError>>,
     ) -> Result<T, String> {
         let begun = Instant::now();
         let now = || Now {
@@ -72,7 +78,11 @@ impl Offline {
                 return ended;
             }
             let (id, effect) = waiting.pop_front().ok_or("it has stopped without a result; this is a bug")?;
-            let Some(result) = self.perform(&effect) else { continue };
+            let result = match &effect {
+                Effect::OnCopy { copy, effect } => on_copy(*copy, id, effect),
+                own => self.perform(own),
+            };
+            let Some(result) = result else { continue };
             if let (Effect::Read { file, .. }, Ok(Outcome::Read(bytes))) = (&effect, &result) {
                 progress(self.files.get(file).map_or("", String::as_str), bytes.len());
             }
@@ -81,7 +91,7 @@ impl Offline {
     }
 
     /// Carries out an effect. `None` for an effect that has no completion.
-    fn perform(&mut self, effect: &Effect) -> Option<Result<Outcome, IoError>> {
+    pub(in crate::cli) fn perform(&mut self, effect: &Effect) -> Option<Result<Outcome, IoError>> {
         Some(match effect {
             Effect::List { dir } => match calls::list(self.root.as_fd(), dir) {
                 Ok(entries) => Ok(Outcome::Listed(entries)),
@@ -124,6 +134,8 @@ impl Offline {
             Effect::ForceDir { dir } => ("force the directory", dir.as_str(), calls::force_dir(root, dir)),
             Effect::Rename { from, to } => ("rename to", to.as_str(), calls::rename(root, from, to)),
             Effect::Remove { path } => ("remove", path.as_str(), calls::remove(root, path)),
+            Effect::RemoveDir { path } => ("remove", path.as_str(), calls::remove_dir(root, path)),
+            Effect::Link { from, to } => ("link to", to.as_str(), calls::link(root, from, to)),
             Effect::Create { file, path } => {
                 let created = calls::create(root, path).map(|fd| {
                     self.created.insert(*file, fd);
@@ -168,7 +180,10 @@ pub(in crate::cli) fn open_unused(
         Errno::NOTDIR => format!("{shown} is not a directory; for a single file there is plimsoll dump"),
         errno => format!("cannot open {shown}: {}", words(errno)),
     })?;
-    if access == Access::Change && calls::list(root.as_fd(), layout::TOPICS).is_err() {
+    if access == Access::Change
+        && calls::list(root.as_fd(), layout::TOPICS).is_err()
+        && !path.join(layout::COPIES).exists()
+    {
         return Err(format!("{shown} has no directory {}, so it is no data directory", layout::TOPICS));
     }
     let flags = OFlags::RDWR | OFlags::CREATE | OFlags::CLOEXEC | OFlags::NOFOLLOW;

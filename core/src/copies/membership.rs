@@ -1,0 +1,64 @@
+//! Reads and writes `copies.toml`.
+//!
+//! No other copy can say what this file said, so a directory has it twice. The spare is written first: after a crash it
+//! is never the older one, and to use it is the same as to finish the write.
+
+use crate::effect::IoError;
+use crate::format::copies_file::Membership;
+use crate::format::layout;
+use crate::format::topic_file::{self, FileError};
+use crate::io::Io;
+use crate::log::{Trouble, files};
+use crate::recovery::reading::read_whole;
+use alloc::string::String;
+use bytes::Bytes;
+
+/// Why it is unknown what a copy is.
+#[derive(Debug)]
+pub(crate) enum MembershipError {
+    Io(IoError),
+    Damaged(String),
+    /// A newer version has written it. The text says what this one lacks.
+    Newer(String),
+}
+
+/// Reads one of the two files. `None`: there is none.
+pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>, MembershipError> {
+    let Some(file) = read_whole(io, path).await.map_err(MembershipError::Io)? else { return Ok(None) };
+    Membership::parse(&file).map(Some).map_err(|error| match error {
+        FileError::Damaged(reason) => MembershipError::Damaged(reason),
+        FileError::UnknownFormat(format) => MembershipError::Newer(topic_file::what_is_unknown(&file, format)),
+    })
+}
+
+/// Reads the file, or else its spare.
+pub(crate) async fn read(io: &Io) -> Result<Option<Membership>, MembershipError> {
+    match read_file(io, layout::COPIES).await {
+        Ok(Some(membership)) => Ok(Some(membership)),
+        main => read_file(io, layout::COPIES_SPARE).await.unwrap_or_default().map_or(main, |spare| Ok(Some(spare))),
+    }
+}
+
+/// Writes both files of a directory. On a full disk the spare gives its space to the other one (P11).
+pub(crate) async fn write(io: &Io, membership: Membership) -> Result<(), Trouble> {
+    let replace = async |path| files::replace(io, layout::DATA, path, Bytes::from(membership.render())).await;
+    let both = async {
+        replace(layout::COPIES_SPARE).await?;
+        replace(layout::COPIES).await
+    };
+    match both.await {
+        Err(Trouble::Full(_)) if matches!(read_file(io, layout::COPIES).await, Ok(Some(_))) => {}
+        written => return written,
+    }
+    files::remove(io, layout::DATA, layout::COPIES_SPARE).await?;
+    replace(layout::COPIES).await?;
+    replace(layout::COPIES_SPARE).await.or_else(Trouble::unless_full)
+}
+
+/// As [`write()`]. A store has no spare: its database has checksums of its own, and the one file is the fence.
+pub(crate) async fn write_to(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
+    match is_store {
+        true => files::replace(io, layout::DATA, layout::COPIES, Bytes::from(membership.render())).await,
+        false => write(io, membership).await,
+    }
+}

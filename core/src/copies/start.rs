@@ -1,0 +1,111 @@
+//! What a start does beyond recovery if the directory has copies or a history: it heals, and begins an epoch.
+//!
+//! What is on disk if the power fails while the epoch begins:
+//!
+//! 1. `plimsoll.toml` names the feature. From now on no version starts that would reuse offsets without a record.
+//! 2. `topics/.history` has the new epoch. Nothing was served in it, so the next start only adds another one.
+//! 3. `copies.toml` says that this run is served. Until then the copies of the last run counted as current.
+
+use super::{SharedCopies, membership, open_sources};
+use crate::ballast;
+use crate::config::Config;
+use crate::effect::Halt;
+use crate::format::copies_file::Membership;
+use crate::format::history::{History, Removal};
+use crate::format::{layout, topic_file};
+use crate::heal::directory::{Healing, Mode};
+use crate::history::{self, Recorder};
+use crate::io::Io;
+use crate::log::create::new_log_id;
+use crate::log::sidecar::Indexes;
+use crate::log::{Trouble, files};
+use crate::recovery::data_format::may_heal;
+use crate::recovery::inspect::{TopicFindings, inspect};
+use crate::recovery::start::{self as recovery, Role, Started, halt};
+use alloc::rc::Rc;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// Starts a broker. `own` is what `copies.toml` says, if there is one.
+pub(crate) async fn start(
+    io: Io,
+    config: Rc<Config>,
+    indexes: Indexes,
+    own: Membership,
+    copies: Option<SharedCopies>,
+) -> Result<(Started, Option<Rc<Recorder>>), Halt> {
+    let new_id = || new_log_id(&io, &config, layout::HISTORY);
+    let mut healing = None;
+    if let Some(copies) = &copies
+        && may_heal(&io).await
+    {
+        let sources = open_sources(&io, copies, &config).await;
+        let begun = Healing::begin(&io, Mode::Start, own, sources, new_id()).await;
+        healing = Some(begun.map_err(|trouble| halt(trouble, "healing"))?);
+    }
+    let mut unfinished = Vec::new();
+    let inspecting = async {
+        let findings = match &mut healing {
+            Some(healing) => healing.inspect(&config).await.map_err(Trouble::into_error)??,
+            None => inspect(&io, &config).await?,
+        };
+        let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
+        unfinished.extend(logs.filter(|log| log.is_unfinished()).map(|log| Removal::of_log(log.toml.log_id)));
+        Ok(findings)
+    };
+    let mut started = recovery::start(io.clone(), config.clone(), indexes, inspecting).await?;
+    let mut history = match healing {
+        Some(healing) => healing.history,
+        None if own.run == 0 && !started.has_history => return Ok((started, None)),
+        None => history::read(&io).await.unwrap_or_default().unwrap_or_else(|| History::unknown(new_id())),
+    };
+    history.epoch_mut().last_run = (own.set, own.served_run());
+    unfinished.into_iter().for_each(|removal| history.add_removal(removal));
+    let logs = started.logs.iter().map(|found| found.log.borrow()).map(|log| (log.id, log.dir.clone(), log.next()));
+    history.begin_epoch(new_id(), io.now().wall_ms, logs.collect());
+    for found in &started.logs {
+        if let Role::Topic { groups, toml } = &found.role {
+            history.set_groups(toml.log_id, groups.iter().map(|(group, _)| group.clone()).collect());
+        }
+    }
+    let recorder = Rc::new(Recorder::new(history));
+    let served = Membership { begun: 0, ..own };
+    if let Some(copies) = &copies {
+        copies.borrow_mut().begin_epoch(served, &recorder);
+    }
+    let saved = save(&io, &mut started, &recorder, (served != own).then_some(served)).await;
+    saved.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
+    Ok((started, Some(recorder)))
+}
+
+/// A full disk must not prevent the start (P11). The space kept for it is used first. If that is not enough, the old history goes:
+/// without one no copy is trusted, which is safe, and the new one is written when there is room.
+async fn save(io: &Io, started: &mut Started, recorder: &Recorder, own: Option<Membership>) -> Result<(), Trouble> {
+    let has_history = started.has_history;
+    let write = async || {
+        if !has_history {
+            let text = Bytes::from(topic_file::render_format_with_history());
+            files::replace(io, layout::DATA, layout::FORMAT, text).await?;
+        }
+        recorder.save(io).await
+    };
+    let mut written = write().await;
+    let is_tight = matches!(written, Err(Trouble::Full(_)));
+    if is_tight {
+        started.ballast = false;
+        ballast::release(io).await?;
+        written = write().await;
+    }
+    if let Err(Trouble::Full(_)) = written {
+        files::remove(io, layout::TOPICS, layout::HISTORY).await?;
+        written = write().await;
+    }
+    written.or_else(Trouble::unless_full)?;
+    if let Some(own) = own {
+        membership::write(io, own).await?;
+    }
+    if is_tight {
+        ballast::make_reserve(io, started.reserve_bytes).await.or_else(Trouble::unless_full)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,183 @@
+//! Decides whether the old files of a copy may go, when new ones were made from the primary (P20; crash story: *the
+//! damage that was copied*).
+//!
+//! Each whole record in them must be whole in the primary too, or its removal must be recorded. Damage does not go away
+//! by itself, so what is whole in the primary now was whole when it was copied.
+//!
+//! | the copy has | the primary | so |
+//! |---|---|---|
+//! | anything | has the same, or has recorded its removal | it goes |
+//! | a whole record or small file | is damaged there | the copy stays as it is, until the primary is healed |
+//! | a log | lacks it, and would know of its removal | the same |
+//! | anything else | has another message there, or nothing | the file is kept aside |
+
+use crate::format::frame::{Kind, LogId};
+use crate::format::history::Removal;
+use crate::format::layout;
+use crate::heal::records::{self, Records};
+use crate::heal::small::{self, SmallFile, Target};
+use crate::heal::source::Source;
+use crate::history::Recorder;
+use crate::io::{Io, IoResult, side_by_side};
+use crate::recovery::reading::list_or_nothing;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+const TOPICS_AT_ONCE: usize = 8;
+
+/// Why an old file can't simply go.
+pub(super) enum Objection {
+    /// The primary lacks something of the log in this directory. `None`: all of it.
+    Lacks(String, Option<Target>),
+    /// It has something that the primary never had, or has given up.
+    Differs(String),
+    /// It is damaged.
+    Damaged(String),
+}
+
+/// The comparison of one copy with the primary.
+#[derive(Clone)]
+pub(super) struct Comparison<'a> {
+    pub(super) primary: Io,
+    pub(super) copy: Io,
+    pub(super) source: &'a Source,
+    pub(super) is_store: bool,
+    pub(super) recorder: &'a Recorder,
+    /// The old files that are among the new ones.
+    pub(super) linked: &'a BTreeSet<String>,
+    /// The directories of logs, and the small files, that the broker knows to exist.
+    pub(super) expected: &'a BTreeSet<String>,
+}
+
+impl Comparison<'_> {
+    pub(super) async fn objections(&self) -> IoResult<Vec<Objection>> {
+        let topics = small::topic_dirs(&self.copy).await?;
+        let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
+            Comparison { copy: self.copy.beside(&lane), primary: lane, ..self.clone() }.topic(&topic).await
+        });
+        Ok(all.await?.into_iter().flatten().collect())
+    }
+
+    async fn topic(&self, topic: &str) -> IoResult<Vec<Objection>> {
+        let (mut objections, mut is_same_topic) = (Vec::new(), true);
+        for dir in [topic.into()].into_iter().chain(small::queue_dirs(&self.copy, topic).await?) {
+            let own = small::log_id(&self.primary, &dir).await;
+            let is_linked = self.linked.contains(&layout::log_toml(&dir)) && own.is_some();
+            let id = if is_linked { own } else { small::log_id(&self.copy, &dir).await.or(own) };
+            let is_there = own.is_some() || !list_or_nothing(&self.primary, &dir).await?.is_empty();
+            let is_same = is_there && own.is_none_or(|own| Some(own) == id);
+            is_same_topic &= is_same || dir != topic;
+            let is_missed = || {
+                let would_know = self.source.has_known_removals(&self.recorder.get()) && id.is_some();
+                self.expected.contains(&dir) || (would_know && (is_same_topic || dir == topic))
+            };
+            let found = match id {
+                Some(id) if is_same => self.log(&dir, id).await?,
+                Some(id) if small::is_unfinished(&self.copy, &dir, &id).await => Vec::new(),
+                _ if !is_there && is_missed() => Vec::from([Objection::Lacks(dir.clone(), None)]),
+                _ => self.everything(&dir).await?,
+            };
+            // Asked last, because the log can be deleted while it is read.
+            match id.is_some_and(|id| self.recorder.get().is_removed(&Removal::of_log(id))) {
+                true if dir == topic => break,
+                true => {}
+                false => objections.extend(found),
+            }
+        }
+        Ok(objections)
+    }
+
+    async fn everything(&self, dir: &str) -> IoResult<Vec<Objection>> {
+        let small = SmallFile::list(&self.copy, dir).await?.into_iter().map(|file| file.path(dir));
+        let segments = records::bases(&self.copy, dir).await?.into_iter().map(|base| layout::segment(dir, base));
+        Ok(small.chain(segments).filter(|path| !self.linked.contains(path)).map(Objection::Differs).collect())
+    }
+
+    async fn log(&self, dir: &str, id: LogId) -> IoResult<Vec<Objection>> {
+        let mut objections = Vec::new();
+        for file in SmallFile::list(&self.copy, dir).await? {
+            objections.extend(self.small(dir, id, file).await?);
+        }
+        let bases = records::bases(&self.copy, dir).await?;
+        for (at, base) in bases.iter().enumerate() {
+            if !self.linked.contains(&layout::segment(dir, *base)) {
+                objections.extend(self.segment(dir, id, *base, bases.get(at + 1).copied()).await);
+            }
+        }
+        Ok(objections)
+    }
+
+    async fn small(&self, dir: &str, id: LogId, file: SmallFile) -> IoResult<Option<Objection>> {
+        let path = file.path(dir);
+        if self.linked.contains(&path) {
+            return Ok(None);
+        }
+        let is_removed = || file.removal(id).is_some_and(|removal| self.recorder.get().is_removed(&removal));
+        let is_superseded = is_removed() || file.whole(&self.primary, dir, &id).await.is_some() || is_removed();
+        if is_superseded && self.is_store {
+            return Ok(None);
+        }
+        Ok(match file.read(&self.copy, dir, &id).await {
+            Ok(Some(_)) if is_superseded => None,
+            _ if is_superseded => Some(Objection::Damaged(path)),
+            Ok(None) => Some(Objection::Differs(path)),
+            _ => {
+                let is_optional = matches!(file, SmallFile::Group(_) | SmallFile::Producers);
+                let is_there = SmallFile::list(&self.primary, dir).await?.contains(&file);
+                Some(match is_optional && !is_there && !self.expected.contains(&path) {
+                    true => Objection::Differs(path),
+                    false => Objection::Lacks(dir.into(), Some(Target::Small(file))),
+                })
+            }
+        })
+    }
+
+    async fn segment(&self, dir: &str, id: LogId, base: u64, next: Option<u64>) -> Option<Objection> {
+        let marks = async |io| small::slot(io, dir, &id).await.map_or((0, 0), |slot| (slot.start, slot.durable));
+        let (mut start, line) = marks(&self.primary).await;
+        let shared_end = self.source.shared_end(&self.recorder.get(), &id);
+        let forced = match next {
+            Some(next) => next,
+            None => marks(&self.copy).await.1,
+        };
+        let mut own = Records::open(&self.primary, dir, id).await;
+        let mut old = Records::of_segment(&self.copy, dir, id, base, next);
+        let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);
+        while next.is_none_or(|next| offset < next) {
+            old.seek(offset).await;
+            let record = old.current().filter(|record| record.offsets.start <= offset);
+            if record.is_none() {
+                (is_damaged, is_torn) = (is_damaged || offset < forced, offset >= forced);
+                // If the primary is damaged there too, nothing is healed, and the bytes may be worth a look.
+                differs |= offset < forced
+                    && own.seek(offset).await.is_none_or(|it| it.offsets.start > offset || it.kind == Kind::LostRun);
+                // What could not be read may be whole, so the primary must have it.
+                if !old.has_failed || offset >= line {
+                    let Some(behind) = old.current() else { break };
+                    offset = behind.offsets.start;
+                    continue;
+                }
+            }
+            let ours = own.seek(offset).await.filter(|ours| ours.offsets.start <= offset);
+            let is_given_up = ours.is_some_and(|ours| ours.kind == Kind::LostRun);
+            let is_lacking = match (record, ours) {
+                (_, None) => offset < line,
+                (Some(record), _) => is_given_up && !record.is_run() && offset < shared_end,
+                (None, _) => false,
+            };
+            if is_lacking {
+                // Retention may have removed it meanwhile.
+                start = marks(&self.primary).await.0;
+                if start <= offset {
+                    return Some(Objection::Lacks(dir.into(), Some(Target::Segment(offset))));
+                }
+            } else if let Some(record) = record.filter(|record| !record.is_run() && !is_torn) {
+                differs |= ours.is_none_or(|ours| ours.kind != Kind::RemovedRun && ours.payload != record.payload);
+            }
+            offset = record.or(ours).map_or(offset + 1, |passed| passed.offsets.end).max(start);
+        }
+        let path = layout::segment(dir, base);
+        if differs { Some(Objection::Differs(path)) } else { is_damaged.then_some(Objection::Damaged(path)) }
+    }
+}

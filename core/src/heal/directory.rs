@@ -1,0 +1,376 @@
+//! Heals a data directory before it is served: finds the logs that lack something, and lets `log.rs` heal each.
+//!
+//! Recovery alone does not see all damage. A topic or a group can vanish without a trace, and a damaged last message can
+//! look like a torn tail. So every log is compared with the copies: their names, and what follows the end of the log.
+
+use super::aside::{Aside, HealedFile, report};
+use super::log::Suspect;
+use super::records;
+use super::small::{self, SmallFile};
+use super::source::Source;
+use crate::config::Config;
+use crate::effect::IoError;
+use crate::format::copies_file::Membership;
+use crate::format::frame::{HEADER_BYTES, LogId};
+use crate::format::history::{History, Removal};
+use crate::format::layout;
+use crate::format::topic_file::{self, FileError};
+use crate::history;
+use crate::io::{Io, IoResult, side_by_side};
+use crate::log::{Trouble, files};
+use crate::opened::Opened;
+use crate::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings, inspect};
+use crate::recovery::reading::read_whole;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// A healed watermark can show that a segment is damaged too, and a healed journal that its topic is.
+const ROUNDS_MAX: usize = 4;
+const COMPARED_AT_ONCE: usize = 32;
+
+/// The reason for a topic or a work queue that is gone, although its removal was not recorded.
+const MISSING_LOG: &str = "missing-log";
+/// The same for an ordered group.
+const MISSING_GROUP: &str = "missing-group";
+/// The reason for a log that ends below what a copy knows to have been durable.
+const BELOW_COPY: &str = "below-copy";
+
+/// What to do with a log that the copies can't make whole.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    /// Leave it as it is (P7).
+    Start,
+    /// Fetch what there is, for the repair that follows.
+    Repair,
+    /// Change no log at all, and only say what a repair would fetch.
+    Preview,
+}
+
+/// The healing of one directory.
+pub(crate) struct Healing {
+    io: Io,
+    mode: Mode,
+    sources: Vec<Source>,
+    /// Its last epoch has ended.
+    pub(crate) history: History,
+    /// It was served, and has no history that says which topics it had. So at least the default topic must be there.
+    needs_default: bool,
+    /// The directory of the only topic to heal.
+    pub(crate) only: Option<String>,
+    aside: Aside,
+    pub(crate) healed: Vec<HealedFile>,
+    /// The logs that the last round has left damaged or missing, by their directories.
+    pub(crate) unhealed: BTreeMap<String, Unhealed>,
+}
+
+/// Why a log is not whole.
+pub(crate) enum Unhealed {
+    /// Recovery says why.
+    Corrupt,
+    Missing,
+    /// It lacks this durable offset, and recovery can't see that.
+    Short(u64),
+    /// It lacks the file of a group, and recovery can't see that.
+    Group(String),
+}
+
+impl Healing {
+    /// Reads the history, from a copy of the same run if need be. `new_id`: random, for a directory without any.
+    pub(crate) async fn begin(
+        io: &Io,
+        mode: Mode,
+        own: Membership,
+        sources: Vec<Source>,
+        new_id: LogId,
+    ) -> Result<Healing, Trouble> {
+        let found = history::read(io).await.unwrap_or_default();
+        let last_run = (own.set, own.served_run());
+        let of_source = |source: &Source| Some((source.history.clone()?, source.name.clone()));
+        let fetched = sources.iter().filter(|source| found.is_none() && source.is_of(last_run)).find_map(of_source);
+        let (fetched, from) = fetched.unzip();
+        let had_copies = own.run > 0 && (!own.alone || own.stored > 0);
+        let mut healing = Healing {
+            needs_default: had_copies && found.is_none() && fetched.is_none(),
+            only: None,
+            io: io.clone(),
+            mode,
+            sources,
+            history: found.or(fetched).unwrap_or_else(|| History::unknown(new_id)),
+            aside: Aside::new(io),
+            healed: Vec::new(),
+            unhealed: BTreeMap::new(),
+        };
+        if let Some(from) = from {
+            healing.replace(layout::HISTORY, healing.history.render(), from).await?;
+        }
+        healing.history.epoch_mut().last_run = last_run;
+        if had_copies {
+            healing.heal_root().await?;
+        }
+        Ok(healing)
+    }
+
+    /// The names of the copies that have no epoch in common with the directory.
+    pub(crate) fn strangers(&self) -> impl Iterator<Item = &String> {
+        self.sources.iter().filter(|source| source.common(&self.history).is_none()).map(|source| &source.name)
+    }
+
+    /// Without these two a start would take the directory for a new one. `copies.toml` has said which format it has.
+    async fn heal_root(&mut self) -> Result<(), Trouble> {
+        if self.mode != Mode::Preview {
+            files::make_dirs(&self.io, layout::TOPICS).await?;
+        }
+        let file = read_whole(&self.io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
+        if let Err(FileError::Damaged(_)) = topic_file::check_data_format(&file) {
+            self.replace(layout::FORMAT, topic_file::render_format_with_history(), layout::COPIES.into()).await?;
+        }
+        Ok(())
+    }
+
+    async fn replace(&mut self, path: &str, text: String, from: String) -> Result<(), Trouble> {
+        let mut healed = HealedFile { file: path.into(), from, kept: None };
+        if self.mode != Mode::Preview {
+            healed.kept = self.aside.keep(path).await?;
+            files::make_dirs(&self.io, layout::parent(path)).await?;
+            files::replace(&self.io, layout::parent(path), path, Bytes::from(text)).await?;
+        }
+        healed.report(&self.io);
+        self.healed.push(healed);
+        Ok(())
+    }
+
+    /// Heals what can be healed, and returns what recovery finds then, with the damage that only the copies show. The
+    /// inner error is that of a file that still can't be read.
+    pub(crate) async fn inspect(&mut self, config: &Config) -> Result<IoResult<DirectoryFindings>, Trouble> {
+        let mut findings = inspect(&self.io, config).await;
+        for _ in 0..ROUNDS_MAX {
+            let before = self.healed.len();
+            self.round(findings.as_ref().ok()).await.map_err(Trouble::Halt)?;
+            if self.healed.len() == before || self.mode == Mode::Preview {
+                break;
+            }
+            findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(&self.io));
+            findings = inspect(&self.io, config).await;
+        }
+        let Ok(mut findings) = findings else { return Ok(findings) };
+        for (dir, unhealed) in &self.unhealed {
+            match unhealed {
+                Unhealed::Corrupt => {}
+                Unhealed::Missing => findings.condemn(dir, MISSING_LOG, 0),
+                Unhealed::Short(offset) => findings.condemn(dir, BELOW_COPY, *offset),
+                Unhealed::Group(file) => findings.condemn(file, MISSING_GROUP, 0),
+            }
+        }
+        Ok(Ok(findings))
+    }
+
+    /// `findings`: `None` if the device could not read something. Then every log is read completely.
+    async fn round(&mut self, findings: Option<&DirectoryFindings>) -> IoResult<()> {
+        let all = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
+        let found: BTreeMap<String, &TopicFindings> = all.map(|log| (log.dir(), log)).collect();
+        let mut leftovers: BTreeSet<&String> = found.values().flat_map(|log| &log.leftovers).collect();
+        leftovers.extend(findings.iter().flat_map(|found| &found.leftovers));
+
+        let mut topics: BTreeSet<String> = small::topic_dirs(&self.io).await?.into_iter().collect();
+        topics.extend(self.history.logs.values().map(|log| log.dir.clone()).filter(|dir| !layout::is_queue(dir)));
+        topics.extend(self.needs_default.then(|| layout::topic(layout::DEFAULT_TOPIC)));
+        for source in &self.sources {
+            topics.extend(small::topic_dirs(&source.io).await.unwrap_or_default());
+        }
+        topics.retain(|topic| self.only.as_ref().is_none_or(|only| only == topic));
+        let listed: BTreeSet<&String> = self.history.logs.values().map(|log| &log.dir).collect();
+        let compare = |lane: Io, topic| self.suspects(lane, topic, &listed, &found);
+        let mut suspects = side_by_side(&self.io, COMPARED_AT_ONCE, topics, compare).await?;
+        // A journal must not say that a message is a dead letter before that is there.
+        suspects.sort_by_key(|dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
+
+        self.unhealed.clear();
+        for dirs in suspects {
+            // Whether the topic is whole, and whether it has all that its copies have.
+            let (mut is_whole, mut has_all) = (true, true);
+            for dir in dirs {
+                let log = found.get(&dir).copied().filter(|log| !log.is_unfinished());
+                let is_there = log.is_some() || (findings.is_none() && self.io.list(&dir).await.is_ok());
+                let is_leaving = leftovers.contains(&layout::tmp(&dir));
+                if !layout::is_queue(&dir) {
+                    has_all = self.heal(&dir, log, is_there, is_leaving).await?;
+                    is_whole = has_all || (is_there && (self.mode != Mode::Start || !self.unhealed.contains_key(&dir)));
+                // A journal that is whole must not get ahead of its topic.
+                } else if has_all || (is_whole && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
+                    self.heal(&dir, log, is_there, is_leaving).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The logs of a topic that may lack something. If there are any, the topic's own log is the first.
+    async fn suspects(
+        &self,
+        lane: Io,
+        topic: String,
+        listed: &BTreeSet<&String>,
+        found: &BTreeMap<String, &TopicFindings>,
+    ) -> IoResult<Vec<String>> {
+        let mut queues: BTreeSet<String> = small::queue_dirs(&lane, &topic).await?.into_iter().collect();
+        let parent = layout::queues(&topic);
+        let inside = listed.range::<&String, _>(&parent..).take_while(|dir| layout::is_in(dir, &parent));
+        queues.extend(inside.map(|dir| (*dir).clone()));
+        for source in &self.sources {
+            queues.extend(small::queue_dirs(&source.io.beside(&lane), &topic).await.unwrap_or_default());
+        }
+        let mut suspects = Vec::new();
+        for queue in queues {
+            if self.is_suspect(&lane, found.get(&queue).copied()).await {
+                suspects.push(queue);
+            }
+        }
+        if !suspects.is_empty() || self.is_suspect(&lane, found.get(&topic).copied()).await {
+            suspects.insert(0, topic);
+        }
+        Ok(suspects)
+    }
+
+    async fn is_suspect(&self, lane: &Io, log: Option<&TopicFindings>) -> bool {
+        let Some(log) = log.filter(|log| log.conclusion == Conclusion::Ok && !log.is_unfinished()) else { return true };
+        let groups: BTreeSet<&String> = log.groups.iter().map(|(group, _)| group).collect();
+        let mut is_suspect = self.given_up_from(log).is_some()
+            || self.history.groups_of(&log.toml.log_id).any(|it| !groups.contains(it));
+        for source in self.sources.iter().filter(|source| source.shared_end(&self.history, &log.toml.log_id) > log.end)
+        {
+            is_suspect =
+                is_suspect || has_more(&source.io.beside(lane), source.membership.clean, log).await == Ok(true);
+        }
+        is_suspect
+    }
+
+    /// The first segment in which a repair may have given up messages since the last start.
+    fn given_up_from(&self, log: &TopicFindings) -> Option<u64> {
+        let epoch = self.history.epoch();
+        let may_be_repaired = epoch.is_repair || epoch.number == 0 || self.mode != Mode::Start;
+        log.segments.iter().find(|segment| may_be_repaired && segment.removed > 0).map(|segment| segment.base)
+    }
+
+    /// Heals one log. Returns whether it has everything that the copies have.
+    async fn heal(
+        &mut self,
+        dir: &str,
+        log: Option<&TopicFindings>,
+        is_there: bool,
+        is_leaving: bool,
+    ) -> IoResult<bool> {
+        let own_id = if is_there { small::log_id(&self.io, dir).await } else { None };
+        let id = if own_id.is_some() { own_id } else { self.expected_id(dir).await };
+        let Some(id) = id else {
+            if is_there || (self.needs_default && dir == layout::topic(layout::DEFAULT_TOPIC)) {
+                self.unhealed.insert(dir.into(), if is_there { Unhealed::Corrupt } else { Unhealed::Missing });
+            }
+            return Ok(false);
+        };
+        if !is_there && is_leaving {
+            // A deletion on a full disk has not got to its record.
+            self.history.forget(dir);
+            self.history.add_removal(Removal::of_log(id));
+            return Ok(false);
+        }
+        let end = log.filter(|log| log.conclusion != Conclusion::Corrupt).map(|log| log.end);
+        let check_from = log.map_or(0, |log| {
+            let damage = log.damage.as_ref().filter(|damage| damage.file.ends_with(layout::LOG_SUFFIX));
+            let rest = if self.mode == Mode::Start || end.is_some() { u64::MAX } else { 0 };
+            damage.map(|damage| damage.expected).into_iter().chain(self.given_up_from(log)).fold(rest, u64::min)
+        });
+        let takes_stale = !is_there && self.mode != Mode::Start;
+        let suspect = Suspect { io: &self.io, history: &self.history, dir, id, end, check_from, takes_stale };
+        let plan = suspect.plan(&self.sources).await.map_err(Trouble::into_error)?;
+        let (files, before) = (plan.files(dir), self.healed.len());
+        let is_wanted = match self.mode {
+            Mode::Start => plan.is_complete() && !files.is_empty(),
+            Mode::Repair => {
+                !files.is_empty()
+                    || (is_there && !plan.missing_groups.is_empty())
+                    || (end.is_some() && plan.hole.is_some() && !plan.has_failed)
+            }
+            Mode::Preview => {
+                self.healed.extend(files);
+                false
+            }
+        };
+        let done = if is_wanted { suspect.carry_out(&plan, &mut self.aside, &mut self.healed).await } else { Ok(true) };
+        self.healed[before..].iter().for_each(|healed| healed.report(&self.io));
+        let is_done = match done {
+            Ok(is_done) => is_done,
+            Err(Trouble::Full(IoError { detail, .. })) if self.mode == Mode::Start => {
+                report(&self.io, "HEAL_FAILED", dir, None, ("reason", &detail));
+                false
+            }
+            Err(trouble) => return Err(trouble.into_error()),
+        };
+        let is_whole = is_done && plan.is_complete();
+        let unhealed = match end {
+            _ if is_whole => None,
+            _ if !is_there => Some(Unhealed::Missing),
+            None => Some(Unhealed::Corrupt),
+            _ if !plan.missing_groups.is_empty() => Some(Unhealed::Group(plan.missing_groups[0].clone())),
+            // A copy that has failed counts as one that is not there.
+            Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(Unhealed::Short),
+        };
+        self.unhealed.extend(unhealed.map(|unhealed| (dir.into(), unhealed)));
+        Ok(is_whole && !plan.has_failed)
+    }
+
+    /// The log that should be in this directory. `None`: there was none, or its removal was recorded (crash story: *the
+    /// topic that was healed after its deletion*).
+    async fn expected_id(&self, dir: &str) -> Option<LogId> {
+        let history = &self.history;
+        let is_live = |id: &LogId| !history.is_removed(&Removal::of_log(*id));
+        if let Some((id, _)) = history.logs.iter().find(|(id, log)| log.dir == dir && is_live(id)) {
+            return Some(*id);
+        }
+        for source in &self.sources {
+            let Some(id) = small::log_id(&source.io, dir).await.filter(is_live) else { continue };
+            let is_of_last_epoch = source.ancestor(history) == Some(history.epoch()) && source.is_current(history, &id);
+            if (is_of_last_epoch || source.has_known_removals(history))
+                && !small::is_unfinished(&source.io, dir, &id).await
+                && self.has_same_topic(source, dir).await
+            {
+                return Some(id);
+            }
+        }
+        None
+    }
+
+    /// For a work queue: whether it does not belong to another topic of the same name.
+    async fn has_same_topic(&self, source: &Source, dir: &str) -> bool {
+        let topic = layout::parent(layout::parent(dir));
+        !layout::is_queue(dir) || {
+            let ids = small::log_id(&self.io, topic).await.zip(small::log_id(&source.io, topic).await);
+            ids.is_none_or(|(own, other)| own == other)
+        }
+    }
+}
+
+/// Whether a copy of the same epoch has a file that a whole log lacks, or something behind its end. After a clean stop
+/// the watermark says exactly where the log ends, so nothing is read then.
+async fn has_more(io: &Io, is_clean: bool, log: &TopicFindings) -> IoResult<bool> {
+    let (dir, last) = (log.dir(), log.segments.last().expect("a whole log has a segment"));
+    let is_missing = |file: &SmallFile| match file {
+        SmallFile::Producers => !log.dedup.is_stored,
+        SmallFile::Group(name) => !log.groups.iter().any(|(group, _)| group == name),
+        SmallFile::Toml | SmallFile::Watermark => false,
+    };
+    if SmallFile::list(io, &dir).await?.iter().any(is_missing) {
+        return Ok(true);
+    }
+    let Some(base) = records::bases(io, &dir).await?.pop() else { return Ok(false) };
+    if base != last.base || (is_clean && log.slots.is_marked_clean()) {
+        return Ok(base != last.base);
+    }
+    match Opened::open(io, &layout::segment(&dir, base)).await? {
+        Some((file, length)) if length > last.end => {
+            Ok(io.read(file.file, last.end, HEADER_BYTES as u32).await?.iter().any(|byte| *byte != 0))
+        }
+        _ => Ok(false),
+    }
+}

@@ -1,0 +1,282 @@
+//! Heals one log that is not being served: first a plan that changes nothing, then the changes.
+//!
+//! What is on disk if the power fails:
+//!
+//! 1. The watermark is replaced by one without the clean mark. So the next start trusts no name that this one has made.
+//! 2. The segments are replaced, the oldest first. Each is written and forced under a temporary name, and the damaged
+//!    one gets a second name in `damaged/` before the rename. So each has at least the records that it had.
+//! 3. The small files follow, because a group's offset must not be above the end of the log.
+//!
+//! A log that is missing altogether is built under a temporary name, and then renamed. No copy is changed, so the next
+//! start can do the rest.
+
+use super::aside::{Aside, HealedFile, joined};
+use super::merge::{Merger, Writer};
+use super::small::{self, SmallFile};
+use super::source::Source;
+use crate::format::frame::{LogId, Salt};
+use crate::format::history::History;
+use crate::format::layout;
+use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::io::Io;
+use crate::log::index::Index;
+use crate::log::{Trouble, files};
+use crate::recovery::reading::list_or_nothing;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+/// A log that may need healing.
+pub(super) struct Suspect<'a> {
+    pub(super) io: &'a Io,
+    pub(super) history: &'a History,
+    pub(super) dir: &'a str,
+    pub(super) id: LogId,
+    /// Where recovery has found its end. `None`: it is corrupt or missing.
+    pub(super) end: Option<u64>,
+    /// Closed segments that end below this offset are not read.
+    pub(super) check_from: u64,
+    /// A person has asked for a repair: if the whole log is missing, any copy of it is better than none.
+    pub(super) takes_stale: bool,
+}
+
+/// What can be healed.
+pub(super) struct Plan<'a> {
+    sources: Vec<&'a Source>,
+    slot: Option<Slot>,
+    segments: Vec<NewSegment>,
+    small: Vec<(SmallFile, Vec<u8>, &'a Source)>,
+    /// Where the watermark comes from, if the primary's is damaged.
+    slot_from: Option<&'a Source>,
+    /// Everything below this offset is known to have been durable.
+    evidence: u64,
+    /// The first durable offset that is whole nowhere.
+    pub(super) hole: Option<u64>,
+    /// A small file is damaged, and no current copy has it.
+    lacks_small: bool,
+    /// The files of groups that have vanished, and that no current copy has. Recovery would take the groups for new.
+    pub(super) missing_groups: Vec<String>,
+    /// A copy could not be read.
+    pub(super) has_failed: bool,
+}
+
+struct NewSegment {
+    offsets: Range<u64>,
+    hole: Option<u64>,
+    from: String,
+    /// It lacks more than a crash can take.
+    is_damaged: bool,
+}
+
+impl Plan<'_> {
+    /// Whether the log is whole afterwards.
+    pub(super) fn is_complete(&self) -> bool {
+        self.hole.is_none() && !self.lacks_small && self.missing_groups.is_empty()
+    }
+
+    /// The files that it heals.
+    pub(super) fn files(&self, dir: &str) -> Vec<HealedFile> {
+        let slot = self.slot_from.map(|source| (layout::watermark(dir), &source.name));
+        let segments = self.segments.iter().map(|new| (layout::segment(dir, new.offsets.start), &new.from));
+        let small = self.small.iter().map(|(file, _, source)| (file.path(dir), &source.name));
+        let all = slot.into_iter().chain(segments).chain(small);
+        all.map(|(file, from)| HealedFile { file, from: from.clone(), kept: None }).collect()
+    }
+}
+
+impl<'a> Suspect<'a> {
+    pub(super) async fn plan(&self, sources: &'a [Source]) -> Result<Plan<'a>, Trouble> {
+        let Suspect { io, history, dir, id, .. } = *self;
+        let slot = small::slot(io, dir, &id).await;
+        let mut plan = Plan {
+            sources: Vec::new(),
+            slot,
+            segments: Vec::new(),
+            small: Vec::new(),
+            slot_from: None,
+            evidence: slot.map_or(0, |slot| slot.durable),
+            hole: None,
+            lacks_small: false,
+            missing_groups: Vec::new(),
+            has_failed: false,
+        };
+        let mut current = Vec::new();
+        for source in sources {
+            let other = small::slot(&source.io, dir, &id).await;
+            if other.zip(self.end).is_some_and(|(other, end)| other.start > end) {
+                // It was ahead, and has purged what would connect its messages with those of the primary.
+                continue;
+            }
+            plan.sources.push(source);
+            let line = other.map_or(0, |other| other.durable);
+            plan.evidence = plan.evidence.max(line.min(source.shared_end(history, &id)));
+            let is_trusted =
+                source.is_current(history, &id) || (self.takes_stale && source.ancestor(history).is_some());
+            if is_trusted && (other.is_some() || small::log_id(&source.io, dir).await == Some(id)) {
+                current.push((other, source));
+            }
+        }
+        current.sort_by_key(|(slot, _)| core::cmp::Reverse(slot.map(|slot| (slot.start, slot.sequence))));
+        if let Some((Some(other), source)) = current.first() {
+            // A higher start is a recorded removal. What is below it may be gone from every copy.
+            if slot.is_none_or(|own| self.end.is_none() && own.start < other.start) {
+                let durable = slot.map_or(other.durable, |own| own.durable.max(other.start));
+                (plan.slot, plan.slot_from) = (Some(Slot { durable, ..*other }), Some(*source));
+            }
+        }
+        plan.lacks_small = plan.slot.is_none();
+        self.plan_segments(&mut plan).await?;
+        self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
+        Ok(plan)
+    }
+
+    async fn plan_segments(&self, plan: &mut Plan<'a>) -> Result<(), Trouble> {
+        let mut merger = Merger::open(self.io, self.history, &plan.sources, self.dir, self.id).await;
+        let own = merger.own_bases().to_vec();
+        // Without a watermark the oldest segment is the only record of what was removed.
+        let Some(start) = plan.slot.map(|slot| slot.start).or(own.first().copied()) else { return Ok(()) };
+        let bases = merger.bases(start);
+        for (at, &base) in bases.iter().enumerate() {
+            let next = bases.get(at + 1).copied();
+            let is_missing = own.binary_search(&base).is_err();
+            // Recovery takes a closed segment for forced, so one that is closed now is written again.
+            let is_closed_now = next.is_some() && own.last() == Some(&base);
+            if !is_missing && !is_closed_now && next.is_some_and(|next| next <= self.check_from) {
+                continue;
+            }
+            let merged = merger.merge(base..next.unwrap_or(u64::MAX), None).await?;
+            plan.evidence = plan.evidence.max(merged.evidence).max(next.unwrap_or(base));
+            let hole = merged.hole.filter(|hole| *hole < plan.evidence);
+            plan.hole = plan.hole.or(hole);
+            // Behind a torn tail nothing was durable.
+            let end = next.unwrap_or(if hole.is_some() { merged.end } else { merged.hole.unwrap_or(merged.end) });
+            let gains = merged.first_fetched.is_some_and(|first| first < end);
+            let is_damaged = self.end.is_none() || (next.is_some() && !is_closed_now);
+            if gains || (hole.is_none() && (is_missing || is_closed_now || (merged.is_flawed && is_damaged))) {
+                let hole = hole.filter(|hole| *hole < end);
+                plan.segments.push(NewSegment { offsets: base..end, hole, from: joined(merged.sources), is_damaged });
+            }
+        }
+        plan.has_failed = merger.has_failed();
+        Ok(())
+    }
+
+    async fn plan_small(&self, plan: &mut Plan<'a>, current: Vec<&'a Source>) -> Result<(), Trouble> {
+        let Suspect { io, history, dir, id, .. } = *self;
+        let own = SmallFile::list(io, dir).await.map_err(Trouble::Halt)?;
+        let mut all: BTreeSet<SmallFile> = own.iter().cloned().chain([SmallFile::Toml]).collect();
+        all.extend(history.groups_of(&id).cloned().map(SmallFile::Group));
+        // A copy that was lost since the last start can't say what a file has, but that there was one.
+        let mut witnesses = current.clone();
+        for source in plan.sources.iter().filter(|source| source.ancestor(history) == Some(history.epoch())) {
+            if source.has_known_removals(history)
+                && !source.is_current(history, &id)
+                && small::log_id(&source.io, dir).await == Some(id)
+            {
+                witnesses.push(source);
+            }
+        }
+        for source in witnesses {
+            let is_wanted = |file: &SmallFile| file.removal(id).is_none_or(|removal| !history.is_removed(&removal));
+            all.extend(SmallFile::list(&source.io, dir).await.unwrap_or_default().into_iter().filter(is_wanted));
+        }
+        all.remove(&SmallFile::Watermark);
+        'files: for file in all {
+            if file.whole(io, dir, &id).await.is_some() {
+                continue;
+            }
+            for source in &current {
+                let read = file.read(&source.io, dir, &id).await;
+                plan.has_failed |= read.is_err();
+                if let Ok(Some(content)) = read {
+                    plan.small.push((file, content, source));
+                    continue 'files;
+                }
+            }
+            plan.lacks_small |= file == SmallFile::Toml || own.contains(&file);
+            if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {
+                plan.missing_groups.push(file.path(dir));
+            }
+        }
+        Ok(())
+    }
+
+    /// Changes the files, and adds them to `healed`. Returns false if a copy no longer has what it had for the plan.
+    pub(super) async fn carry_out(
+        &self,
+        plan: &Plan<'_>,
+        aside: &mut Aside,
+        healed: &mut Vec<HealedFile>,
+    ) -> Result<bool, Trouble> {
+        let Suspect { io, dir, .. } = *self;
+        if !list_or_nothing(io, dir).await.map_err(Trouble::Halt)?.is_empty() {
+            return self.write(plan, dir, aside, healed).await;
+        }
+        let (tmp, mut new) = (layout::healing(dir), Vec::new());
+        files::remove_tree(io, &tmp).await.map_err(Trouble::Halt)?;
+        if !self.write(plan, &tmp, aside, &mut new).await? {
+            return Ok(false);
+        }
+        files::remove_tree(io, dir).await.map_err(Trouble::Halt)?;
+        io.rename(&tmp, dir).await.map_err(Trouble::Halt)?;
+        io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)?;
+        healed.append(&mut new);
+        Ok(true)
+    }
+
+    /// `into`: the directory of the log, or its temporary name.
+    async fn write(
+        &self,
+        plan: &Plan<'_>,
+        into: &str,
+        aside: &mut Aside,
+        healed: &mut Vec<HealedFile>,
+    ) -> Result<bool, Trouble> {
+        let Suspect { io, history, dir, id, .. } = *self;
+        for inner in layout::inner_dirs(into) {
+            files::make_dirs(io, &inner).await?;
+        }
+        if let Some(slot) = plan.slot {
+            let file = layout::watermark(dir);
+            let kept = if plan.slot_from.is_some() { aside.keep(&file).await? } else { None };
+            // The repair that follows must know which of the missing messages were durable.
+            let durable = if plan.hole.is_some() { plan.evidence } else { slot.durable };
+            let slot = Slot { sequence: slot.sequence.max(SEQUENCE_UNFINISHED) + 1, durable, clean: false, ..slot };
+            files::replace(io, into, &layout::watermark(into), watermark::new_file(&slot).into()).await?;
+            healed.extend(plan.slot_from.map(|source| HealedFile { file, from: source.name.clone(), kept }));
+        }
+        let mut merger = Merger::open(io, history, &plan.sources, dir, id).await;
+        for NewSegment { offsets, hole, from, is_damaged } in &plan.segments {
+            let (file, path) = (layout::segment(dir, offsets.start), layout::segment(into, offsets.start));
+            let tmp = layout::healing(&path);
+            let written = async {
+                let mut out = Writer::create(io, &tmp, Salt::new(&id, offsets.start), Index::new(1 << 30)).await?;
+                let merged = merger.merge(offsets.clone(), Some(&mut out)).await?;
+                out.finish().await?;
+                Ok(merged.hole == *hole)
+            };
+            let written = written.await;
+            if written != Ok(true) {
+                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+                return written;
+            }
+            let kept = if *is_damaged { aside.keep(&file).await? } else { None };
+            io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
+            io.force_dir(&layout::log(into)).await.map_err(Trouble::Halt)?;
+            healed.push(HealedFile { file, from: from.clone(), kept });
+        }
+        for (small, content, source) in &plan.small {
+            let (file, path) = (small.path(dir), small.path(into));
+            let kept = aside.keep(&file).await?;
+            files::replace(io, layout::parent(&path), &path, Bytes::copy_from_slice(content)).await?;
+            healed.push(HealedFile { file, from: source.name.clone(), kept });
+        }
+        // The repair that follows finds them damaged, and asks where these groups continue.
+        for file in &plan.missing_groups {
+            files::replace(io, &layout::groups(into), &file.replacen(dir, into, 1), Bytes::new()).await?;
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,200 @@
+//! Builds a segment from the whole records of the primary and of its copies. Each can be damaged in another place.
+
+use super::records::{Record, Records};
+use super::small;
+use super::source::Source;
+use crate::format::frame::{self, Kind, LogId, Salt};
+use crate::format::history::History;
+use crate::io::Io;
+use crate::log::Trouble;
+use crate::log::index::Index;
+use crate::opened::Opened;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+const WRITE_BYTES: u64 = 256 << 10;
+
+/// The records of one log in the primary and in its copies. Segments are merged in ascending order.
+pub(crate) struct Merger {
+    /// The primary first. A copy is read only where those before it have nothing.
+    donors: Vec<Donor>,
+}
+
+struct Donor {
+    name: String,
+    records: Records,
+    /// Only its records below this offset are the right ones.
+    shared_end: u64,
+    /// It has not gone its own way, so what it has packed or given up is gone for the primary too.
+    is_ancestor: bool,
+}
+
+/// What a merge has found.
+#[derive(Default)]
+pub(crate) struct Merged {
+    /// Where the last record ends.
+    pub(crate) end: u64,
+    /// The first offset that nobody has. Without an end of the range, there is one.
+    pub(crate) hole: Option<u64>,
+    /// The first offset that came from a copy, and the copies that have given something.
+    pub(crate) first_fetched: Option<u64>,
+    pub(crate) sources: BTreeSet<String>,
+    /// The file of the primary has something between its records that is no frame, or can't be read completely.
+    pub(crate) is_flawed: bool,
+    /// The records prove that everything below this offset was durable.
+    pub(crate) evidence: u64,
+}
+
+impl Merger {
+    pub(crate) async fn open(io: &Io, history: &History, sources: &[&Source], dir: &str, id: LogId) -> Merger {
+        let records = Records::open(io, dir, id).await;
+        let mut donors = Vec::from([Donor { name: String::new(), records, shared_end: u64::MAX, is_ancestor: true }]);
+        for source in sources {
+            let (shared_end, is_ancestor) = (source.shared_end(history, &id), source.ancestor(history).is_some());
+            // It can have an earlier log of the same name.
+            let has_log = async || match small::log_id(&source.io, dir).await {
+                Some(other) => other == id,
+                None => Records::open(&source.io, dir, id).await.seek(0).await.is_some(),
+            };
+            if shared_end > 0 && has_log().await {
+                let records = Records::open(&source.io, dir, id).await;
+                donors.push(Donor { name: source.name.clone(), records, shared_end, is_ancestor });
+            }
+        }
+        // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
+        donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
+        Merger { donors }
+    }
+
+    /// The base offsets of the primary's segments.
+    pub(crate) fn own_bases(&self) -> &[u64] {
+        &self.donors[0].records.bases
+    }
+
+    /// The base offsets of all segments that the primary should have, from the one that contains `start`.
+    pub(crate) fn bases(&self, start: u64) -> Vec<u64> {
+        let ancestors = self.donors.iter().filter(|donor| donor.is_ancestor);
+        let all = ancestors.flat_map(|donor| donor.records.bases.iter().filter(|base| **base < donor.shared_end));
+        let all: BTreeSet<u64> = all.copied().collect();
+        let first = all.range(..=start).next_back().copied().unwrap_or(start);
+        [first].into_iter().chain(all.range(first + 1..).copied()).collect()
+    }
+
+    /// Whether a copy may have records that could not be read.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.donors[1..].iter().any(|donor| donor.records.has_failed)
+    }
+
+    /// Goes through the offsets of one segment, and gives their records to `out`. For the last segment the range ends at
+    /// `u64::MAX`.
+    pub(crate) async fn merge(&mut self, offsets: Range<u64>, mut out: Option<&mut Writer>) -> Result<Merged, Trouble> {
+        let mut merged = Merged { end: offsets.start, ..Merged::default() };
+        let mut offset = offsets.start;
+        self.donors[0].records.has_failed = false;
+        while offset < offsets.end {
+            let (donor, end) = self.find(offset..offsets.end).await;
+            let Some(donor) = donor else {
+                merged.hole.get_or_insert(offset);
+                offset = end;
+                continue;
+            };
+            let Donor { name, records, .. } = &self.donors[donor];
+            let record = records.current().expect("it was just found");
+            if donor > 0 {
+                merged.first_fetched.get_or_insert(offset);
+                merged.sources.extend((!merged.sources.contains(name)).then(|| name.clone()));
+            }
+            if let Some(out) = &mut out {
+                out.mark_hole(offset - merged.end);
+                out.push(record, offset..end).await?;
+            }
+            merged.evidence = merged.evidence.max(record.evidence);
+            (offset, merged.end) = (end, end);
+        }
+        let own = &self.donors[0].records;
+        merged.is_flawed = own.has_failed || own.flawed.contains(&offsets.start);
+        Ok(merged)
+    }
+
+    /// Who has the first of these offsets, and up to where that record is used. If nobody has it: where to look next.
+    async fn find(&mut self, offsets: Range<u64>) -> (Option<usize>, u64) {
+        let (mut lost, mut end) = (None, offsets.end);
+        for (at, donor) in self.donors.iter_mut().enumerate().filter(|(_, donor)| offsets.start < donor.shared_end) {
+            let Some(record) = donor.records.seek(offsets.start).await else { continue };
+            let Range { start: first, end: behind } = record.offsets;
+            if first == offsets.start && !record.is_run() && behind <= donor.shared_end.min(offsets.end) {
+                return (Some(at), behind);
+            }
+            end = end.min(if first > offsets.start { first } else { behind.min(donor.shared_end) });
+            // Recovery can't judge a last segment that has a run.
+            let may_be_run = at == 0 || (donor.is_ancestor && offsets.end < u64::MAX);
+            match record.kind {
+                _ if first > offsets.start || !may_be_run => {}
+                Kind::RemovedRun => return (Some(at), end),
+                // A repair has given these messages up, but another copy may have them.
+                Kind::LostRun => lost = lost.or(Some(at)),
+                _ => {}
+            }
+        }
+        (lost, end)
+    }
+}
+
+/// Writes a new segment under a temporary name.
+pub(crate) struct Writer {
+    pub(crate) file: Opened,
+    salt: Salt,
+    pending: Vec<u8>,
+    pub(crate) length: u64,
+    pub(crate) index: Index,
+    /// How many offsets its runs stand for.
+    pub(crate) removed: u64,
+}
+
+impl Writer {
+    pub(crate) async fn create(io: &Io, tmp: &str, salt: Salt, index: Index) -> Result<Writer, Trouble> {
+        io.remove(tmp).await.map_err(Trouble::Halt)?;
+        let file = Opened::create(io, tmp.into()).await.map_err(Trouble::full_or_halt)?;
+        Ok(Writer { file, salt, pending: Vec::new(), length: 0, index, removed: 0 })
+    }
+
+    /// Leaves zeros for missing messages. The search behind damage believes an offset only if there is room for those
+    /// before it.
+    fn mark_hole(&mut self, messages: u64) {
+        let bytes = messages.saturating_mul(frame::OVERHEAD_BYTES as u64).min(u64::from(frame::LENGTH_MAX));
+        self.pending.resize(self.pending.len() + bytes as usize, 0);
+    }
+
+    /// Appends a record. Of a run only `offsets` are used.
+    async fn push(&mut self, record: &Record, offsets: Range<u64>) -> Result<(), Trouble> {
+        let at = self.pending.len();
+        if record.is_run() {
+            let count = offsets.end - offsets.start;
+            let payload = [&record.payload[..frame::PREFIX_BYTES], &count.to_be_bytes()].concat();
+            frame::seal(&mut self.pending, self.salt, offsets.start, &payload);
+            self.removed += count;
+        } else {
+            frame::seal(&mut self.pending, self.salt, offsets.start, &record.payload);
+        }
+        let frame = frame::decoded_before(&self.pending[at..]).expect("it was just sealed");
+        self.index.note_frame(self.length + at as u64, &frame);
+        if (self.pending.len() as u64) < self.file.io.scaled(WRITE_BYTES) { Ok(()) } else { self.flush().await }
+    }
+
+    async fn flush(&mut self) -> Result<(), Trouble> {
+        let (bytes, position) = (Bytes::from(core::mem::take(&mut self.pending)), self.length);
+        self.length += bytes.len() as u64;
+        self.file.io.write(self.file.file, position, bytes).await.map_err(Trouble::full_or_halt)
+    }
+
+    /// Writes the rest and forces the file. Only then may it get its name (crash story: *the heal that was not there yet*).
+    pub(crate) async fn finish(&mut self) -> Result<(), Trouble> {
+        if !self.pending.is_empty() {
+            self.flush().await?;
+        }
+        self.file.io.force(self.file.file).await.map_err(Trouble::Halt)
+    }
+}

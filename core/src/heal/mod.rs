@@ -1,0 +1,17 @@
+//! Copies heal (P20): what is damaged in the primary is fetched from a copy that has it whole.
+//!
+//! - `source.rs` decides what a copy may be trusted with: records of shared history, and small files if it is current.
+//! - `records.rs` reads the whole records of a log, and `merge.rs` builds a segment from those of several directories.
+//! - `log.rs` heals one log that is not being served, `directory.rs` all of them: for a start, and for `tool.rs`.
+//! - `aside.rs` keeps the files that are replaced.
+//!
+//! `copies/mend.rs` heals while the broker serves. `copies/supersede.rs` keeps damage from spreading to a copy.
+
+pub(crate) mod aside;
+pub(crate) mod directory;
+mod log;
+pub(crate) mod merge;
+pub(crate) mod records;
+pub(crate) mod small;
+pub(crate) mod source;
+pub(crate) mod tool;

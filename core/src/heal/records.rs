@@ -1,0 +1,132 @@
+//! Reads the whole records of a log by their offsets, in any directory, and passes over damage.
+//!
+//! Two copies can have a record at different positions or in different segments: recovery divides segments, and
+//! packing shortens them.
+
+use crate::format::frame::{Kind, LogId, Salt};
+use crate::format::layout;
+use crate::io::{Io, IoResult};
+use crate::opened::Opened;
+use crate::recovery::reading::list_or_nothing;
+use crate::recovery::salvage::{Piece, Salvage, Unreadable};
+use alloc::borrow::ToOwned;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+const READ_BYTES: u64 = 256 << 10;
+
+/// A valid frame other than padding.
+pub(crate) struct Record {
+    pub(crate) offsets: Range<u64>,
+    pub(crate) kind: Kind,
+    pub(crate) payload: Vec<u8>,
+    /// Everything below this offset was durable when it was written.
+    pub(crate) evidence: u64,
+}
+
+impl Record {
+    /// Whether it only stands for messages that are gone.
+    pub(crate) fn is_run(&self) -> bool {
+        matches!(self.kind, Kind::LostRun | Kind::RemovedRun)
+    }
+}
+
+/// A cursor that moves forward through one log. Its memory is that of one read and a few frames.
+pub(crate) struct Records {
+    io: Io,
+    dir: String,
+    id: LogId,
+    /// The base offsets of the segments, in order.
+    pub(crate) bases: Vec<u64>,
+    /// Where the last of them ends, if it is closed.
+    end: Option<u64>,
+    /// Which of them is being read.
+    at: usize,
+    reading: Option<(Opened, u64, Salvage)>,
+    record: Option<Record>,
+    /// The segments in which it has passed over something that is no frame.
+    pub(crate) flawed: BTreeSet<u64>,
+    /// An effect has failed, so there may be records that it has not seen.
+    pub(crate) has_failed: bool,
+}
+
+/// The base offsets of the segments of a log, in order.
+pub(crate) async fn bases(io: &Io, dir: &str) -> IoResult<Vec<u64>> {
+    let entries = list_or_nothing(io, &layout::log(dir)).await?;
+    Ok(entries.iter().filter_map(|entry| layout::parse_segment(&entry.name)).collect())
+}
+
+impl Records {
+    pub(crate) async fn open(io: &Io, dir: &str, id: LogId) -> Records {
+        let listed = bases(io, dir).await;
+        let none = Records::of_segment(io, dir, id, 0, None);
+        Records { has_failed: listed.is_err(), bases: listed.unwrap_or_default(), ..none }
+    }
+
+    /// Reads one segment alone. `end`: the base offset of the next one.
+    pub(crate) fn of_segment(io: &Io, dir: &str, id: LogId, base: u64, end: Option<u64>) -> Records {
+        Records {
+            io: io.clone(),
+            dir: dir.into(),
+            id,
+            has_failed: false,
+            bases: Vec::from([base]),
+            end,
+            at: 0,
+            reading: None,
+            record: None,
+            flawed: BTreeSet::new(),
+        }
+    }
+
+    /// The record with this offset, or else the next whole one. The offset must not go back between calls.
+    pub(crate) async fn seek(&mut self, offset: u64) -> Option<&Record> {
+        while self.bases.get(self.at + 1).is_some_and(|next| *next <= offset) {
+            self.next_segment();
+        }
+        while self.record.as_ref().is_none_or(|record| record.offsets.end <= offset) {
+            let base = *self.bases.get(self.at)?;
+            self.step(base).await;
+        }
+        self.record.as_ref()
+    }
+
+    /// What the last [`Records::seek`] has returned.
+    pub(crate) fn current(&self) -> Option<&Record> {
+        self.record.as_ref()
+    }
+
+    fn next_segment(&mut self) {
+        (self.at, self.reading, self.record) = (self.at + 1, None, None);
+    }
+
+    async fn step(&mut self, base: u64) {
+        let next_base = self.bases.get(self.at + 1).copied().or(self.end);
+        let Some((file, length, salvage)) = &mut self.reading else {
+            let opened = Opened::open(&self.io, &layout::segment(&self.dir, base)).await;
+            self.has_failed |= opened.is_err();
+            let Ok(Some((file, length))) = opened else { return self.next_segment() };
+            self.reading = Some((file, length, Salvage::new(Salt::new(&self.id, base), base, next_base)));
+            return;
+        };
+        match salvage.next() {
+            Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
+            Piece::Frame { frame, .. } => {
+                let mut payload = self.record.take().map_or_else(Vec::new, |record| record.payload);
+                frame.payload.clone_into(&mut payload);
+                let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
+                self.record = Some(Record { offsets, kind: frame.kind, payload, evidence });
+            }
+            Piece::Unreadable(Unreadable { next, .. }) => self.flawed.extend(next.map(|_| base)),
+            Piece::NeedBytes { position } => {
+                let (bytes, has_failed) =
+                    file.read_around_errors(position..(*length).min(position + self.io.scaled(READ_BYTES))).await;
+                self.has_failed |= has_failed;
+                salvage.push(&bytes);
+            }
+            Piece::End(_) => self.next_segment(),
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! The files of a log other than its segments, in any directory.
+
+use crate::format::frame::LogId;
+use crate::format::history::Removal;
+use crate::format::topic_file::TopicToml;
+use crate::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
+use crate::format::{layout, offset_file, producers};
+use crate::io::{Io, IoResult};
+use crate::recovery::inspect::slots_of;
+use crate::recovery::reading::{list_or_nothing, read_whole};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// A file that is read and replaced as a whole.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum SmallFile {
+    Producers,
+    Group(String),
+    Toml,
+    Watermark,
+}
+
+/// A file of a log.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Target {
+    Small(SmallFile),
+    /// The segment at this offset.
+    Segment(u64),
+}
+
+impl Target {
+    /// The file with this path, and the directory of its log.
+    pub(crate) fn at(path: &str) -> Option<(&str, Target)> {
+        let (dir, name) = path.rsplit_once('/')?;
+        let group = layout::parse_group_offset(name).map(|group| Target::Small(SmallFile::Group(group.into())));
+        if let Some(target) = group.or(layout::parse_segment(name).map(Target::Segment)) {
+            return Some((layout::parent(dir), target));
+        }
+        SmallFile::SINGLE.into_iter().find(|file| file.path(dir) == path).map(|file| (dir, Target::Small(file)))
+    }
+
+    pub(crate) fn path(&self, dir: &str) -> String {
+        match self {
+            Target::Small(file) => file.path(dir),
+            Target::Segment(base) => layout::segment(dir, *base),
+        }
+    }
+}
+
+impl SmallFile {
+    /// Those of which a log has at most one.
+    const SINGLE: [SmallFile; 3] = [SmallFile::Producers, SmallFile::Toml, SmallFile::Watermark];
+
+    /// The record that says that it was removed from this log, if it can be.
+    pub(crate) fn removal(&self, log: LogId) -> Option<Removal> {
+        let SmallFile::Group(group) = self else { return None };
+        Some(Removal::of_group(log, group))
+    }
+
+    pub(crate) fn path(&self, dir: &str) -> String {
+        match self {
+            SmallFile::Producers => layout::producers(dir),
+            SmallFile::Group(group) => layout::group_offset(dir, group),
+            SmallFile::Toml => layout::log_toml(dir),
+            SmallFile::Watermark => layout::watermark(dir),
+        }
+    }
+
+    /// Its content. `None`: it is missing or damaged, or belongs to another log.
+    pub(crate) async fn read(&self, io: &Io, dir: &str, id: &LogId) -> IoResult<Option<Vec<u8>>> {
+        Ok(read_whole(io, &self.path(dir)).await?.filter(|file| match self {
+            SmallFile::Producers => producers::parse(file, id).is_some(),
+            SmallFile::Group(_) => offset_file::parse_offset(file).is_some(),
+            SmallFile::Toml => TopicToml::parse(file).is_ok_and(|toml| toml.log_id == *id),
+            SmallFile::Watermark => slots_of(file, id).current().is_some(),
+        }))
+    }
+
+    /// As [`SmallFile::read`]. What the device can't read counts as damaged.
+    pub(crate) async fn whole(&self, io: &Io, dir: &str, id: &LogId) -> Option<Vec<u8>> {
+        self.read(io, dir, id).await.unwrap_or_default()
+    }
+
+    /// Those that exist in the directory of a log.
+    pub(crate) async fn list(io: &Io, dir: &str) -> IoResult<Vec<SmallFile>> {
+        let entries = list_or_nothing(io, dir).await?;
+        let has = |path: String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
+        let mut files = Vec::from(SmallFile::SINGLE);
+        files.retain(|file| has(file.path(dir)));
+        if has(layout::groups(dir)) {
+            let groups = list_or_nothing(io, &layout::groups(dir)).await?;
+            let names = groups.iter().filter_map(|entry| layout::parse_group_offset(&entry.name));
+            files.extend(names.map(|name| SmallFile::Group(name.into())));
+        }
+        Ok(files)
+    }
+}
+
+/// The id of the log in this directory, from any file that still has it.
+pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
+    let read = async |path: String| read_whole(io, &path).await.unwrap_or_default().unwrap_or_default();
+    match TopicToml::parse(&read(layout::log_toml(dir)).await) {
+        Ok(toml) => Some(toml.log_id),
+        Err(_) => Watermark::read(&read(layout::watermark(dir)).await).current().map(|slot| slot.log_id),
+    }
+}
+
+/// The start and the persisted line of a log.
+pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<Slot> {
+    slots_of(&SmallFile::Watermark.whole(io, dir, id).await?, id).current()
+}
+
+/// Whether the creation of a log was interrupted. No client knows of it, so it can vanish without a record.
+pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
+    let file = SmallFile::Watermark.whole(io, dir, id).await.unwrap_or_default();
+    slots_of(&file, id).anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
+}
+
+/// The directories of all topics.
+pub(crate) async fn topic_dirs(io: &Io) -> IoResult<Vec<String>> {
+    dirs_in(io, layout::TOPICS, layout::is_topic_name).await
+}
+
+/// The directories of the work queues of a topic.
+pub(crate) async fn queue_dirs(io: &Io, topic: &str) -> IoResult<Vec<String>> {
+    dirs_in(io, &layout::queues(topic), layout::is_group_name).await
+}
+
+async fn dirs_in(io: &Io, parent: &str, is_name: fn(&str) -> bool) -> IoResult<Vec<String>> {
+    let entries = list_or_nothing(io, parent).await?.into_iter();
+    Ok(entries.filter(|it| it.is_dir && is_name(&it.name)).map(|it| format!("{parent}/{}", it.name)).collect())
+}

@@ -1,0 +1,70 @@
+//! A copy as a source for healing, and how its history relates to that of the primary.
+
+use crate::format::copies_file::Membership;
+use crate::format::frame::LogId;
+use crate::format::history::{Epoch, History};
+use crate::history;
+use crate::io::Io;
+use alloc::string::String;
+
+/// A copy that can be read.
+#[derive(Clone)]
+pub(crate) struct Source {
+    pub(crate) name: String,
+    pub(crate) io: Io,
+    pub(crate) membership: Membership,
+    /// `None`: it is from before format 2, or the file is damaged.
+    pub(crate) history: Option<History>,
+}
+
+impl Source {
+    pub(crate) async fn open(name: String, io: Io, membership: Membership) -> Source {
+        let history = history::read(&io).await.unwrap_or_default();
+        Source { name, io, membership, history }
+    }
+
+    /// Whether it is still in the same epoch. Another broker can rewrite a store that this one has not claimed.
+    pub(crate) async fn is_unchanged(&self) -> bool {
+        let epoch = |history: &Option<History>| history.as_ref().map(|history| history.epoch().id);
+        epoch(&history::read(&self.io).await.unwrap_or_default()) == epoch(&self.history)
+    }
+
+    /// Whether it was a part of this run.
+    pub(crate) fn is_of(&self, run: (LogId, u64)) -> bool {
+        self.membership.run > 0 && (self.membership.set, self.membership.served_run()) == run
+    }
+
+    /// The last epoch that it has in common with the primary.
+    pub(super) fn common<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
+        match &self.history {
+            Some(other) => own.epochs.iter().rfind(|epoch| other.epochs.iter().rev().any(|it| it.is(epoch))),
+            None => own.epochs.iter().find(|epoch| self.is_of(epoch.last_run)),
+        }
+    }
+
+    /// Its epoch, if the primary has been there too. `None`: it has gone its own way, or nothing is known.
+    pub(crate) fn ancestor<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
+        self.common(own).filter(|common| self.history.as_ref().is_none_or(|other| other.epoch().is(common)))
+    }
+
+    /// Below this offset it has the same messages as the primary (crash story: *the other message at the same offset*).
+    pub(crate) fn shared_end(&self, own: &History, log: &LogId) -> u64 {
+        let Some(common) = self.common(own) else { return 0 };
+        let histories = [own].into_iter().chain(&self.history);
+        histories.filter_map(|history| history.first_offset_after(log, common.number)).min().unwrap_or(u64::MAX)
+    }
+
+    /// Whether it followed the primary for as long as this log was served. Only then are its small files the right ones
+    /// (crash story: *the group that went back*).
+    pub(crate) fn is_current(&self, own: &History, log: &LogId) -> bool {
+        self.ancestor(own).is_some_and(|epoch| {
+            let has_followed = self.is_of(epoch.last_run) && epoch.broken_run != epoch.last_run.1;
+            has_followed && own.first_offset_after(log, epoch.number).is_none()
+        })
+    }
+
+    /// Whether the primary has a record of every removal that this copy can have missed.
+    pub(crate) fn has_known_removals(&self, own: &History) -> bool {
+        self.ancestor(own).is_some_and(|epoch| epoch.number >= own.removals_since)
+    }
+}

@@ -1,0 +1,100 @@
+//! The first half of `plimsoll repair`: fetches from the copies what they have, so that less is given up.
+
+use super::aside::HealedFile;
+use super::directory::{Healing, Mode, Unhealed};
+use super::source::Source;
+use crate::config::Config;
+use crate::copies::membership;
+use crate::effect::CopyId;
+use crate::format::history::History;
+use crate::format::layout;
+use crate::history::Recorder;
+use crate::io::Io;
+use crate::log::Trouble;
+use crate::recovery::Tool;
+use crate::recovery::data_format::may_heal;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// What the copies have given, or would give.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Healed {
+    /// The files that have gained something.
+    pub files: Vec<HealedFile>,
+    /// The directories of the topics and work queues that the copies can't make whole.
+    pub damaged: Vec<String>,
+    /// What is gone without a trace that the repair would see, and can't be fetched. No start expects it afterwards.
+    pub missing: Vec<String>,
+    /// The copies that could not be asked, each with the reason.
+    pub unreached: Vec<String>,
+    /// The copies that are not used, because nothing shows that they share the history of the directory.
+    pub unrelated: Vec<String>,
+}
+
+/// Heals a data directory that no broker uses. Effects on the copies only read.
+pub type Healer = Tool<Healed>;
+
+impl Healer {
+    /// `copies` are their names, by [`CopyId`]. Without `in_place` nothing is changed. `entropy`: random bytes.
+    pub fn new(copies: Vec<String>, topic: Option<String>, in_place: bool, entropy: [u8; 16]) -> Healer {
+        let mode = if in_place { Mode::Repair } else { Mode::Preview };
+        Tool::running(move |io| async move {
+            heal(&io, copies, topic, mode, entropy).await.map_err(|trouble| trouble.into_error().detail)
+        })
+    }
+
+    /// Where the directories and the store were at the last start, from the content of [`layout::HISTORY`].
+    pub fn addresses(history: &[u8]) -> Vec<String> {
+        History::parse(history).map_or_else(Vec::new, |history| history.addresses)
+    }
+}
+
+async fn heal(
+    io: &Io,
+    copies: Vec<String>,
+    topic: Option<String>,
+    mode: Mode,
+    entropy: [u8; 16],
+) -> Result<Healed, Trouble> {
+    let mut healed = Healed::default();
+    if !may_heal(io).await {
+        return Ok(healed);
+    }
+    let mut sources = Vec::new();
+    for (copy, name) in (0..).map(CopyId).zip(copies) {
+        let io = io.on_copy(copy);
+        match io.list(layout::TOPICS).await {
+            Ok(_) if may_heal(&io).await => {
+                let membership = membership::read(&io).await.unwrap_or_default().unwrap_or_default();
+                sources.push(Source::open(name, io, membership).await);
+            }
+            Ok(_) => healed.unreached.push(format!("{name}: it is being repaired, or has a newer format")),
+            Err(error) => healed.unreached.push(format!("{name}: {error}")),
+        }
+    }
+    let own = membership::read(io).await.unwrap_or_default().unwrap_or_default();
+    let mut healing = Healing::begin(io, mode, own, sources, entropy).await?;
+    healed.unrelated.extend(healing.strangers().cloned());
+    healing.only = topic.as_deref().map(layout::topic);
+    // What the device can't read is left to the repair.
+    let findings = healing.inspect(&Config { check_before_ready_bytes: 0, ..Config::default() }).await?;
+    findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(io));
+    for (dir, unhealed) in core::mem::take(&mut healing.unhealed) {
+        match unhealed {
+            Unhealed::Missing => {
+                healing.history.forget(&dir);
+                healed.missing.push(dir);
+            }
+            Unhealed::Group(file) if mode == Mode::Preview => healed.missing.push(file),
+            Unhealed::Short(offset) if mode == Mode::Preview => healed.missing.push(format!("{dir}, offset {offset}")),
+            _ => healed.damaged.push(dir),
+        }
+    }
+    healed.files = healing.healed;
+    if mode == Mode::Repair && !healed.missing.is_empty() {
+        Recorder::new(healing.history).save(io).await?;
+    }
+    Ok(healed)
+}

@@ -1,0 +1,100 @@
+//! Keeps the file `topics/.history` up to date while the broker serves. `format/history.rs` says what is in it.
+
+use crate::effect::EffectId;
+use crate::format::history::{History, Removal};
+use crate::format::layout;
+use crate::io::{Io, IoResult};
+use crate::log::{Trouble, files};
+use crate::recovery::reading::read_whole;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::cell::{Cell, Ref, RefCell};
+
+/// Reads the history of a directory. `None`: it has none, or a damaged one.
+pub(crate) async fn read(io: &Io) -> IoResult<Option<History>> {
+    Ok(read_whole(io, layout::HISTORY).await?.and_then(|file| History::parse(&file)))
+}
+
+/// The history of the primary, shared by the tasks that change it.
+pub(crate) struct Recorder {
+    history: RefCell<History>,
+    /// How many changes there were, and how many of them are in the file.
+    changes: Cell<u64>,
+    saved: Cell<u64>,
+    /// While one task writes the file: the others that wait for it. The next write has all their changes.
+    waiting: RefCell<Option<Vec<EffectId>>>,
+}
+
+impl Recorder {
+    /// The history counts as not saved yet.
+    pub(crate) fn new(history: History) -> Recorder {
+        Recorder { history: history.into(), changes: 1.into(), saved: 0.into(), waiting: None.into() }
+    }
+
+    pub(crate) fn get(&self) -> Ref<'_, History> {
+        self.history.borrow()
+    }
+
+    pub(crate) fn change(&self, change: impl FnOnce(&mut History)) {
+        change(&mut self.history.borrow_mut());
+        self.changes.set(self.changes.get() + 1);
+    }
+
+    /// Whether there are changes that nobody is saving.
+    pub(crate) fn needs_saving(&self) -> bool {
+        self.saved < self.changes && self.waiting.borrow().is_none()
+    }
+
+    /// Returns when all changes so far are durable. A crash leaves the old file or the new one. The task must not be
+    /// dropped meanwhile, because others may wait for it.
+    pub(crate) async fn save(&self, io: &Io) -> Result<(), Trouble> {
+        let wanted = self.changes.get();
+        while self.saved.get() < wanted {
+            let parked = self.waiting.borrow_mut().as_mut().map(|waiting| {
+                waiting.push(io.park());
+                waiting[waiting.len() - 1]
+            });
+            if let Some(parked) = parked {
+                // This is no effect, and can't fail.
+                let _ = io.wait(parked).await;
+                continue;
+            }
+            self.waiting.replace(Some(Vec::new()));
+            let (changes, text) = (self.changes.get(), self.get().render());
+            let written = files::replace(io, layout::TOPICS, layout::HISTORY, Bytes::from(text)).await;
+            self.waiting.take().into_iter().flatten().for_each(|parked| io.unpark(parked));
+            written?;
+            self.saved.set(changes);
+        }
+        Ok(())
+    }
+
+    /// As [`Recorder::save`], but a full disk is no error: the changes stay in memory for the next attempt.
+    pub(crate) async fn save_if_room(&self, io: &Io) -> Result<(), Trouble> {
+        self.save(io).await.or_else(Trouble::unless_full)
+    }
+}
+
+/// Records removals, and then carries them out (P20). After a crash in between everything is still there, and the next
+/// start drops the record.
+///
+/// A full disk must not stop a removal (P11), so then the record is written into the space that the removal frees.
+pub(crate) async fn remove(
+    io: &Io,
+    recorder: Option<&Recorder>,
+    removals: Vec<Removal>,
+    removing: impl Future<Output = Result<(), Trouble>>,
+) -> Result<(), Trouble> {
+    let Some(recorder) = recorder else { return removing.await };
+    recorder.change(|history| removals.into_iter().for_each(|removal| history.add_removal(removal)));
+    recorder.save_if_room(io).await?;
+    removing.await?;
+    recorder.save_if_room(io).await
+}
+
+/// Call this when a group's file was written: if the group was deleted before, a missing file is damage again.
+pub(crate) async fn revive(io: &Io, recorder: Option<&Recorder>, group: &Removal) -> Result<(), Trouble> {
+    let Some(recorder) = recorder.filter(|recorder| recorder.get().is_removed(group)) else { return Ok(()) };
+    recorder.change(|history| history.drop_removal(group));
+    recorder.save_if_room(io).await
+}

@@ -1,0 +1,41 @@
+//! Tells a repaired directory apart from its copies: their offsets may mean something else from now on.
+
+use super::plan::Plan;
+use crate::config::Config;
+use crate::copies::membership;
+use crate::format::copies_file::Membership;
+use crate::format::frame::LogId;
+use crate::format::history::History;
+use crate::format::layout;
+use crate::history::{self, Recorder};
+use crate::io::Io;
+use crate::log::Trouble;
+use crate::log::create::new_log_id;
+use crate::recovery::inspect::{TopicFindings, inspect};
+
+/// Begins an epoch for the logs that were changed. The marker of the repair is still there, so a crash repeats this.
+///
+/// Unless `is_healed`, another directory may have whole what this one has given up. So that goes first at the next start.
+pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool) -> Result<(), Trouble> {
+    let Ok(Some(own)) = membership::read(io).await else { return Ok(()) };
+    // In format 2, so that no version starts that would ignore the history.
+    membership::write(io, own).await?;
+    let config = Config { entropy, check_before_ready_bytes: 1, ..Config::default() };
+    let new_id = || new_log_id(io, &config, layout::HISTORY);
+    let mut history = history::read(io).await.unwrap_or_default().unwrap_or_else(|| History::unknown(new_id()));
+    let findings = inspect(io, &config).await.map_err(Trouble::Halt)?;
+    let is_changed = |log: &&TopicFindings| plan.changes.iter().any(|it| layout::is_in(&it.path, &log.dir()));
+    let changed = findings.topics.iter().flat_map(TopicFindings::with_queues).filter(is_changed);
+    // A repaired journal begins with a checkpoint that no copy has.
+    let logs = changed.map(|log| (log.toml.log_id, log.dir(), if log.group.is_some() { log.start } else { log.end }));
+    history.epoch_mut().last_run = (own.set, own.served_run());
+    history.begin_epoch(new_id(), io.now().wall_ms, logs.collect());
+    history.epoch_mut().is_repair = true;
+    findings.topics.into_iter().for_each(|topic| topic.close(io));
+    Recorder::new(history).save(io).await?;
+    if is_healed || own.directories < 2 {
+        return Ok(());
+    }
+    let run = own.served_run().saturating_sub(1).max(1);
+    membership::write(io, Membership { run, begun: 0, first: true, clean: false, ..own }).await
+}

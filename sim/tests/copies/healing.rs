@@ -1,0 +1,293 @@
+//! Copies heal (P20): single cases, each at every byte or after every effect.
+
+use super::{complete, machine, set, started, started_with_store, with_store};
+use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_sim::batch::{self, Batch};
+use plimsoll_sim::copies::{Condition, Ended, Machine, Store, damage};
+use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
+use plimsoll_sim::world::Verdict;
+
+const FIRST: &str = "topics/t/log/00000000000000000000.log";
+const LAST: &str = "topics/t/log/00000000000000000007.log";
+const GROUP: &str = "topics/t/groups/g.offset";
+/// The size of a frame of [`fill`].
+const FRAME: u64 = 69;
+
+/// Ten messages in two segments, a group and a work queue.
+fn fill(machine: &mut Machine, client: ConnectionId) {
+    machine.ask(client, "CREATE @t\n");
+    for number in 0..10 {
+        assert_eq!(
+            machine.ask(client, &format!("PUB @t REPLICATED {number:040}\n")),
+            format!("OK {number} REPLICATED\n")
+        );
+    }
+    machine.ask(client, "SEEK @t g 3\n");
+    machine.ask(client, "RESERVE @t q 1 0 60000\n");
+    assert_eq!(machine.ask(client, "CONFIRM @t q 0 REPLICATED\n"), "CONFIRMED 1 REPLICATED\n");
+}
+
+fn serving() -> (Machine, ConnectionId) {
+    let mut machine = machine(2);
+    let client = started(&mut machine);
+    fill(&mut machine, client);
+    (machine, client)
+}
+
+fn killed() -> Machine {
+    let (mut machine, _) = serving();
+    machine.kill(&mut Replay::default());
+    machine
+}
+
+fn flip(machine: &mut Machine, place: u32, path: &str, position: u64) {
+    machine.tamper(CopyId(place), &|disk| Vandal::new(disk).flip(path, position, 0x40));
+}
+
+fn told(machine: &Machine, start: &str) -> bool {
+    machine.reports.iter().any(|report| report.to_string().starts_with(start))
+}
+
+#[track_caller]
+fn has_everything(machine: &mut Machine, client: ConnectionId) {
+    let all: String = (0..10).map(|number| format!("MSG {number} {number:040}\n")).collect();
+    assert_eq!(machine.ask(client, "READ @t 0 10\n"), all + "END 10\n");
+    assert!(machine.ask(client, "FETCH @t g 1 0\n").starts_with("MSG 3 "));
+    assert!(machine.ask(client, "RESERVE @t q 1 0 60000\n").starts_with("MSG 1 "));
+}
+
+/// Starts a broker that must refuse, and must leave all topics as they are (P7). Returns the reason.
+fn refused(machine: &mut Machine) -> String {
+    let topics = |machine: &Machine| -> Vec<_> {
+        machine
+            .directories
+            .iter()
+            .flat_map(|of| of.disk.tree())
+            .filter(|(path, _)| path.starts_with("topics"))
+            .collect()
+    };
+    let before = topics(machine);
+    machine.start();
+    machine.run_until(|machine| !machine.is_running());
+    machine.kill(&mut Replay::default());
+    assert_eq!(topics(machine), before);
+    let Some(Ended::Halted(reason)) = machine.ended.clone() else { panic!("{:?}", machine.ended) };
+    reason
+}
+
+#[test]
+fn p20_every_file_and_directory_can_be_removed_and_every_file_flipped() {
+    let whole: Vec<_> = killed().directories.into_iter().map(|of| of.disk).collect();
+    for (path, content) in whole[0].tree() {
+        let used = (0..).zip(content.unwrap_or_default()).filter(|(_, byte)| *byte != 0).map(|(at, _)| Some(at));
+        for position in used.step_by(7).chain([None]) {
+            println!("{path} {position:?}");
+            let mut machine = machine(2);
+            machine.random = 8;
+            machine.directories.iter_mut().zip(&whole).for_each(|(of, disk)| of.disk = disk.clone());
+            match position {
+                Some(position) => flip(&mut machine, 0, &path, position),
+                None => machine.remove_tree(CopyId(0), &path),
+            }
+            let client = started(&mut machine);
+            assert_eq!(machine.first(), Some(CopyId(0)));
+            has_everything(&mut machine, client);
+        }
+    }
+}
+
+#[test]
+fn p20_the_power_can_fail_after_every_effect_of_a_heal() {
+    for is_topic_gone in [false, true] {
+        for effects in 0.. {
+            let mut machine = killed();
+            if is_topic_gone {
+                machine.remove_tree(CopyId(0), "topics/t");
+            } else {
+                flip(&mut machine, 0, FIRST, 20);
+                flip(&mut machine, 1, FIRST, 200);
+                flip(&mut machine, 0, GROUP, 0);
+            }
+            machine.reports.clear();
+            machine.start();
+            for _ in 0..effects {
+                machine.execute(machine.runnable()[0]);
+            }
+            let is_over = told(&machine, "RECOVERY");
+            machine.lose_power(&mut Seeded::new(effects, 0));
+            let client = started(&mut machine);
+            has_everything(&mut machine, client);
+            if is_over {
+                assert!(effects > 100);
+                break;
+            }
+        }
+    }
+}
+
+/// After a power loss the watermark can be too low to show the damage.
+#[test]
+fn p20_a_replicated_message_that_looks_like_a_torn_tail_is_fetched() {
+    let (mut machine, client) = serving();
+    let before = machine.content_of(CopyId(0));
+    assert_eq!(machine.ask(client, "PUB @t REPLICATED last\n"), "OK 10 REPLICATED\n");
+    machine.kill(&mut Replay::default());
+    for place in machine.places() {
+        machine.tamper(place, &|disk| Vandal::new(disk).restore_file(&before, "topics/t/watermark"));
+    }
+    machine.tamper(CopyId(0), &|disk| Vandal::new(disk).truncate(LAST, 3 * FRAME));
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "READ @t 10 1\n"), "MSG 10 last\nEND 1\n");
+}
+
+#[test]
+fn p20_a_refused_start_does_not_keep_the_next_one_from_healing() {
+    let mut machine = killed();
+    flip(&mut machine, 0, GROUP, 0);
+    set(&mut machine, 1, Condition::Hangs);
+    assert_eq!(refused(&mut machine), "topic t: group-unreadable");
+    set(&mut machine, 1, Condition::Works);
+    let client = started(&mut machine);
+    has_everything(&mut machine, client);
+}
+
+#[test]
+fn p20_a_topic_that_only_a_stale_copy_has_is_left_to_a_repair() {
+    let (mut machine, client) = serving();
+    set(&mut machine, 1, Condition::Fails);
+    machine.ask(client, "PUB DURABLE other\n");
+    assert!(machine.run_until(|machine| complete(machine) == 1));
+    machine.kill(&mut Replay::default());
+    set(&mut machine, 1, Condition::Works);
+    machine.remove_tree(CopyId(0), "topics/t");
+    assert_eq!(refused(&mut machine), "topic t: missing-log");
+    machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap();
+    machine.kill(&mut Replay::default());
+    let client = started(&mut machine);
+    has_everything(&mut machine, client);
+}
+
+#[test]
+fn p20_a_group_that_has_vanished_does_not_begin_again_unasked() {
+    let mut machine = killed();
+    started(&mut machine);
+    machine.kill(&mut Replay::default());
+    machine.places().into_iter().for_each(|place| machine.remove_tree(place, GROUP));
+    assert_eq!(refused(&mut machine), "topic t: missing-group");
+    assert_eq!(machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap().hurts[0].file, GROUP);
+    machine.kill(&mut Replay::default());
+    started(&mut machine);
+}
+
+#[test]
+fn p20_a_copy_that_hangs_delays_neither_a_start_nor_a_stop_for_ever() {
+    let mut machine = killed();
+    machine.reports.clear();
+    machine.start();
+    machine.run_until(|machine| machine.first().is_some());
+    set(&mut machine, 1, Condition::Hangs);
+    assert!(machine.run_until(Machine::is_ready));
+    flip(&mut machine, 0, FIRST, 20);
+    let client = machine.connect();
+    assert!(machine.ask(client, "READ @t 0 1\n").starts_with("ERR CORRUPT"));
+    machine.stop();
+    machine.run_until(|machine| !machine.is_running());
+    assert_eq!(machine.ended, Some(Ended::Stopped));
+}
+
+#[test]
+fn p20_a_reader_has_damage_healed_also_in_the_active_segment() {
+    for (path, offset) in [(FIRST, 0), (LAST, 7)] {
+        let mut machine = killed();
+        let client = started(&mut machine);
+        flip(&mut machine, 0, path, 20);
+        let begun_ns = machine.now().monotonic_ns;
+        assert!(machine.ask(client, &format!("READ @t {offset} 1\n")).starts_with("ERR CORRUPT"));
+        assert!(
+            machine.run_until(|machine| told(machine, &format!("HEALED file={path} kept=damaged/1/{path} from=disk1")))
+        );
+        assert!(machine.now().monotonic_ns - begun_ns < 1_000_000_000);
+        has_everything(&mut machine, client);
+    }
+}
+
+#[test]
+fn p20_an_offset_that_is_stored_during_the_heal_of_its_file_stays() {
+    for effects in 0.. {
+        let (mut machine, client) = serving();
+        flip(&mut machine, 1, GROUP, 0);
+        machine.ask(client, "SCRUB NOW\n");
+        for _ in 0..effects {
+            match machine.runnable().first() {
+                Some(next) => machine.execute(*next),
+                None => assert!(machine.sleep()),
+            }
+        }
+        let is_over = told(&machine, "COPY_HEALED");
+        assert_eq!(machine.ask(client, "SEEK @t g 5\n"), "SOUGHT 5\n");
+        assert!(machine.run_until(|machine| told(machine, "SCRUBBED")));
+        assert!(machine.directories.iter().all(|of| of.disk.read_file(GROUP).unwrap().starts_with(b"5 ")), "{effects}");
+        if is_over {
+            break;
+        }
+        assert!(effects < 2000);
+    }
+}
+
+#[test]
+fn p20_a_message_that_a_repair_has_given_up_comes_back_from_the_store() {
+    let mut machine = with_store(&Store::new(&Options::new(&POSIX)), 1);
+    let client = started_with_store(&mut machine);
+    fill(&mut machine, client);
+    machine.kill(&mut Replay::default());
+    flip(&mut machine, 0, LAST, FRAME + 20);
+    assert_eq!(machine.repair(CopyId(0), &[], u64::MAX).unwrap().unwrap().hurts[0].lost, 8..9);
+    machine.kill(&mut Replay::default());
+    let client = started_with_store(&mut machine);
+    has_everything(&mut machine, client);
+}
+
+#[test]
+fn p11_a_full_disk_has_no_room_for_the_record_of_a_deletion_until_it_is_done() {
+    let (mut machine, client) = serving();
+    set(&mut machine, 1, Condition::Hangs);
+    let disk = &mut machine.directories[0].disk;
+    disk.set_capacity(Some(disk.used_bytes()));
+    assert_eq!(machine.ask(client, "DELETE @t\n"), "DELETED t\n");
+    machine.lose_power(&mut Seeded::new(0, 0));
+    set(&mut machine, 1, Condition::Works);
+    let client = started(&mut machine);
+    assert!(machine.ask(client, "STATUS @t\n").starts_with("ERR NO_TOPIC"));
+    assert!(!told(&machine, "COPY_DIFFERED"));
+}
+
+#[test]
+fn p19_a_store_gets_heartbeats_while_it_is_brought_up_to_date() {
+    const STORE: CopyId = CopyId(1);
+    let mut machine = with_store(&Store::new(&Options::new(&POSIX)), 1);
+    let client = started_with_store(&mut machine);
+    fill(&mut machine, client);
+    machine.kill(&mut Replay::default());
+    machine.reports.clear();
+    let last = machine.content_of(STORE).read_file("alive");
+    machine.start();
+    assert!(machine.run_until(|machine| machine.content_of(STORE).read_file("alive") != last));
+    assert_eq!(complete(&machine), 1);
+}
+
+#[test]
+fn seeds_that_damage_copies_keep_every_promise() {
+    let batch = Batch { first: 0, count: 200, threads: 2, twice: false, mutant: None };
+    let (mut healed, mut whole, mut beyond) = (0, 0, 0);
+    batch::in_order(&batch, &|seed| (seed, damage::run_and_count(seed, None, false)), &mut |(
+        seed,
+        (finished, tally),
+    )| {
+        assert_eq!(finished.verdict, Verdict::Clean, "plimsoll-sim copies --damage --seed {seed} -v");
+        (healed, whole, beyond) = (healed + tally.healed, whole + tally.whole, beyond + tally.beyond_healing);
+        true
+    });
+    assert!(healed > 500 && whole > 200 && beyond > 20, "{healed} files, {whole} and {beyond} rounds");
+    let hash = || damage::run(7, None, false).trace.hash();
+    assert_eq!(hash(), hash(), "P17");
+}
