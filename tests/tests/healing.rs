@@ -107,6 +107,10 @@ fn p20_a_missing_topic_comes_back() {
     for scheme in ["", "file://"] {
         let site = Site::new(scheme).filled();
         fs::remove_dir_all(site.data.join("topics/orders")).unwrap();
+        assert!(site.start(&[]).stop().success());
+        // Now the history lists it.
+        fs::remove_dir_all(site.data.join("topics/orders")).unwrap();
+        assert_eq!(run(&["verify", site.data.to_str().unwrap()]).status.code(), Some(3));
         site.both_have_everything(site.start(&[]));
     }
 }

@@ -196,7 +196,7 @@ async fn copy_files(
             }
             transferred
         };
-        let transferred = side_by_side(first, paths.len(), &paths, |io, path| one(io, path)).await?;
+        let transferred = side_by_side(first, paths.len(), &paths, one).await?;
         let copied: Vec<String> = transferred.iter().flatten().map(|(path, _)| path.clone()).collect();
         let mut doubtful = {
             let mut copies = copies.borrow_mut();

@@ -53,7 +53,8 @@ impl Aside {
                 }
                 Err(error) if error.kind == IoErrorKind::Exists => self.folder = None,
                 Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
-                Err(error) => return Err(Trouble::full_or_halt(error)),
+                // Nothing has changed, so a file system without hard links is no reason to halt.
+                Err(error) => return Err(Trouble::Full(error)),
             }
         }
     }

@@ -19,7 +19,7 @@ use crate::history;
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
 use crate::opened::Opened;
-use crate::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings, inspect};
+use crate::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, TopicFindings, inspect};
 use crate::recovery::reading::read_whole;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -30,10 +30,6 @@ use bytes::Bytes;
 const ROUNDS_MAX: usize = 4;
 const COMPARED_AT_ONCE: usize = 32;
 
-/// The reason for a topic or a work queue that is gone, although its removal was not recorded.
-const MISSING_LOG: &str = "missing-log";
-/// The same for an ordered group.
-const MISSING_GROUP: &str = "missing-group";
 /// The reason for a log that ends below what a copy knows to have been durable.
 const BELOW_COPY: &str = "below-copy";
 

@@ -95,6 +95,10 @@ pub fn conclude(first_invalid: FirstInvalid, evidence: u64, end: u64) -> Conclus
 
 /// The reason for a topic that a newer version has written.
 pub const UNKNOWN_FORMAT: &str = "unknown-format";
+/// The reason for a topic or a work queue that is gone, although its removal was not recorded.
+pub(crate) const MISSING_LOG: &str = "missing-log";
+/// The same for an ordered group.
+pub(crate) const MISSING_GROUP: &str = "missing-group";
 
 /// What is damaged, and where.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -1,12 +1,16 @@
 //! Runs only the first half of recovery, for tools that look at a data directory.
 
 use crate::config::Config;
+use crate::format::history::{History, Removal};
 use crate::format::layout;
+use crate::history;
 use crate::io::Io;
 use crate::recovery::data_format::check_format;
-use crate::recovery::inspect::{DirectoryFindings, inspect};
+use crate::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, TopicFindings, inspect};
 use crate::recovery::tool::Tool;
+use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
+use alloc::vec::Vec;
 
 /// Runs the first half of recovery, for tools that look at a data directory and never change it. It emits only `List`,
 /// `Open`, `Read` and `CloseFile`.
@@ -37,6 +41,11 @@ async fn look(io: Io, config: Config) -> Result<DirectoryFindings, String> {
         return Ok(DirectoryFindings { never_started: true, ..DirectoryFindings::default() });
     }
     let mut findings = inspect(&io, &config).await.map_err(|error| error.to_string())?;
+    if let Ok(Some(history)) = history::read(&io).await
+        && !history.addresses.is_empty()
+    {
+        note_missing(&mut findings, &history);
+    }
     for entry in io.list(layout::DATA).await.map_err(|error| error.to_string())? {
         if entry.name.ends_with(layout::TMP) || entry.name == layout::SNAPSHOT {
             findings.leftovers.push(entry.name);
@@ -45,4 +54,25 @@ async fn look(io: Io, config: Config) -> Result<DirectoryFindings, String> {
         }
     }
     Ok(findings)
+}
+
+/// A directory with copies knows which logs and groups it had at its last start.
+fn note_missing(findings: &mut DirectoryFindings, history: &History) {
+    let all = findings.topics.iter().flat_map(TopicFindings::with_queues);
+    let found: BTreeMap<String, &TopicFindings> =
+        all.filter(|log| !log.is_unfinished()).map(|log| (log.dir(), log)).collect();
+    let mut missing = Vec::new();
+    for (id, listed) in history.logs.iter().filter(|(id, _)| !history.is_removed(&Removal::of_log(**id))) {
+        match found.get(&listed.dir) {
+            None => missing.push((listed.dir.clone(), MISSING_LOG)),
+            Some(log) if log.conclusion != Conclusion::Corrupt && log.toml.log_id == *id => {
+                let gone = listed.groups.iter().filter(|name| !log.groups.iter().any(|(group, _)| group == *name));
+                missing.extend(gone.map(|group| (layout::group_offset(&listed.dir, group), MISSING_GROUP)));
+            }
+            Some(_) => {}
+        }
+    }
+    // The last one of a topic counts, so the topic itself comes behind its queues.
+    missing.sort_unstable();
+    missing.iter().rev().for_each(|(path, reason)| findings.condemn(path, reason, 0));
 }
