@@ -10,6 +10,7 @@ use crate::inventory::{CLAIMS, Inventory, admin, clear_debris, mark_incomplete};
 use crate::objects::{Backend, Gate};
 use crate::place::{Place, random_name};
 use crate::probe::require_conditional_puts;
+use crate::verify::find_damage;
 use object_store::ObjectStoreExt;
 use plimsoll_core::effect::{IoError, IoErrorKind};
 use slatedb::config::{
@@ -21,7 +22,7 @@ use slatedb::{Db, SstBlockSize, WalReader, WriteBatch, WriteHandle};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::sync::watch;
+use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 const AUDIT_INTERVAL: Duration = Duration::from_millis(if cfg!(test) { 200 } else { 8_000 });
@@ -54,6 +55,7 @@ pub(crate) struct Claim {
     pub(crate) epoch: u64,
     ledger: Ledger,
     lease_end: watch::Sender<Instant>,
+    scrubbing: Mutex<()>,
 }
 
 impl Claim {
@@ -83,7 +85,14 @@ impl Claim {
             .with_expected_epoch(known.unwrap_or(0));
         let db = building.build().await.map_err(|error| place.objects.gate.close(from_database(&error)))?;
         let epoch = db.manifest().writer_epoch();
-        let claim = Arc::new(Claim { db, place, epoch, ledger, lease_end: watch::Sender::new(Instant::now()) });
+        let claim = Arc::new(Claim {
+            db,
+            place,
+            epoch,
+            ledger,
+            lease_end: watch::Sender::new(Instant::now()),
+            scrubbing: Mutex::new(()),
+        });
         let begun = claim.begin(&clock).await.map_err(|error| claim.lose(error));
         tokio::spawn(claim.clone().maintain(clock));
         begun.map(|()| claim)
@@ -130,6 +139,21 @@ impl Claim {
             error if error.kind != IoErrorKind::Superseded => error,
             _ => other("the store has refused a write, but shows no claim of another process"),
         })
+    }
+
+    /// Makes sure that a successor could read the database. If not, the claim is lost, and the store reads as empty. Nothing is deleted.
+    pub(crate) async fn scrub(self: Arc<Claim>) {
+        let Ok(_alone) = self.scrubbing.try_lock() else { return };
+        // The log and the manifest are in memory. A new table replaces both, whatever has happened to their objects.
+        if let Err(error) = self.db.flush_with_options(FlushOptions { flush_type: FlushType::MemTable }).await {
+            self.fail(&error).await;
+        } else if let Ok(Some(damage)) = find_damage(&self.place).await {
+            // Only the owner may mark it. Without the mark the next claim would count it again.
+            if self.audit().await.is_ok() {
+                let _ = mark_incomplete(&self.place).await;
+            }
+            self.lose(damage);
+        }
     }
 
     fn gate(&self) -> &Gate {

@@ -1,19 +1,18 @@
 //! The database of a store as this process has it open: not at all, as a snapshot, or with a claim.
 
 use crate::claim::Claim;
-use crate::clock::NoTimers;
 use crate::content::Ledger;
 use crate::errors::{from_database, not_claimed};
 use crate::inventory::{Inventory, refuse_foreign};
 use crate::place::Place;
+use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
 use bytes::Bytes;
 use plimsoll_core::effect::IoError;
-use slatedb::config::{DbReaderOptions, ScanOptions};
+use slatedb::config::ScanOptions;
 use slatedb::db_cache::moka::{MokaCache, MokaCacheOptions};
-use slatedb::{DbReader, DbReaderMode, DbSnapshot, ErrorKind};
+use slatedb::{DbReader, DbSnapshot, ErrorKind};
 use std::sync::Arc;
 
-const READ_AHEAD_BYTES: usize = 1 << 20;
 /// What the database has read stays in memory up to this size.
 const CACHE_BYTES: u64 = 32 << 20;
 
@@ -85,12 +84,7 @@ impl Database {
             self.state = State::Empty;
             return Ok(true);
         };
-        let building = DbReader::builder(self.place.prefix.clone(), self.place.objects.clone())
-            .with_reader_mode(DbReaderMode::FollowLatest)
-            .with_system_clock(Arc::new(NoTimers))
-            // A retry would wait for a timer. The client for S3 has retries of its own.
-            .with_options(DbReaderOptions { object_store_max_retries: Some(0), ..DbReaderOptions::default() })
-            .with_db_cache(self.cache.clone(), 0);
+        let building = snapshot_reader(&self.place).with_db_cache(self.cache.clone(), 0);
         let reader = building.build().await.map_err(|error| from_database(&error))?;
         self.state = State::Reading(Arc::new(Reader(Arc::new(reader))), Box::new(inventory));
         Ok(true)

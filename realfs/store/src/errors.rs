@@ -67,7 +67,7 @@ pub(crate) fn from_database(error: &slatedb::Error) -> IoError {
     match error.kind() {
         ErrorKind::Closed(CloseReason::Fenced) => fenced(),
         ErrorKind::Data if NonRetryable::find(error).is_none() => other(format!(
-            "the database in the store is damaged ({}); if a broker has the messages, empty the store and rebuild it",
+            "the database in the store is damaged ({}); if a broker has the messages, move the objects away and run plimsoll copy accept",
             describe(error)
         )),
         _ => other(describe(error)),

@@ -103,6 +103,8 @@ pub(crate) struct Files {
     unstored: u64,
     /// Files that were written since the last force.
     unhashed: BTreeSet<u64>,
+    /// Files that the scrub has come to in its current round.
+    scrubbed: BTreeSet<u64>,
 }
 
 impl Files {
@@ -121,6 +123,7 @@ impl Files {
             changes: Changes::default(),
             unstored: 0,
             unhashed: BTreeSet::new(),
+            scrubbed: BTreeSet::new(),
         }
     }
 
@@ -152,7 +155,7 @@ impl Files {
         self.pages.clear();
         self.pages_by_age.clear();
         self.next = ROOT + 1;
-        (self.changes, self.unhashed) = Default::default();
+        (self.changes, self.unhashed, self.scrubbed) = Default::default();
         for (key, value) in self.range(vec![b'n'], vec![b'n' + 1]).await? {
             let (dir, name) = (number(&key[1..]), String::from_utf8_lossy(&key[9..]).into_owned());
             let entry = Entry { is_dir: value[0] != 0, number: number(&value[1..]) };
@@ -343,6 +346,16 @@ impl Files {
             }
         }
         self.write().await
+    }
+
+    /// The scrub drops the cache of each file once in a round. Returns the claim if this file begins a new round.
+    pub(crate) fn begins_scrub(&mut self, file: FileId) -> Option<Arc<Claim>> {
+        let number = self.opened(file).ok()?;
+        if !self.scrubbed.is_empty() && self.scrubbed.insert(number) {
+            return None;
+        }
+        self.scrubbed = BTreeSet::from([number]);
+        self.claimed().ok()
     }
 
     // ---- names ----

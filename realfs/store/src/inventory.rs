@@ -105,7 +105,7 @@ pub(crate) async fn list_wal(place: &Place, after: u64) -> object_store::Result<
 
 /// From now on the store reads as empty.
 pub(crate) async fn mark_incomplete(place: &Place) -> object_store::Result<()> {
-    let note = "Objects of this store were lost. No broker can take over from it.\n";
+    let note = "Objects of this store were lost or damaged. No broker can take over from it.\n";
     place.objects.put(&place.path(INCOMPLETE), note.into()).await.map(drop)
 }
 

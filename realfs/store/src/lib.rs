@@ -20,6 +20,7 @@ mod objects;
 mod place;
 mod probe;
 mod reading;
+mod verify;
 
 pub use monitor::Monitor;
 pub use probe::Checked;
@@ -42,7 +43,9 @@ type Done = Arc<dyn Fn(Vec<Completion>) + Send + Sync>;
 const AT_ONCE: usize = 1024;
 /// If they take longer than this, they are passed on earlier, and forces begin. Otherwise a slow store would look like one that does not answer.
 const SOON: Duration = Duration::from_millis(50);
-/// How long a check of a store may take.
+/// A scrub of the database that takes longer goes on in the background. Otherwise the store would look silent.
+const SCRUB_WAIT: Duration = Duration::from_secs(2);
+/// How long the probe of a store may take.
 const CHECK_TIME: Duration = Duration::from_secs(30);
 
 /// A store that is in use. It ends when this is dropped.
@@ -127,6 +130,17 @@ async fn carry_out(mut files: Files, mut todo: UnboundedReceiver<Vec<(EffectId, 
                     }
                     result => result.map(|_| Outcome::Done),
                 },
+                Effect::DropCache { file } => match files.begins_scrub(file) {
+                    Some(claim) => {
+                        let (done, scrub) = (done.clone(), tokio::spawn(claim.clone().scrub()));
+                        tokio::spawn(async move {
+                            let _ = tokio::time::timeout(SCRUB_WAIT, scrub).await;
+                            done(vec![(id, claim.lost().map_or(Ok(Outcome::Done), Err))]);
+                        });
+                        continue;
+                    }
+                    None => files.claimed().map(|_| Outcome::Done),
+                },
                 // Others go on while objects are fetched.
                 Effect::Read { file, position, length } => match files.begin_read(file, position, length).await {
                     Ok(reading) => {
@@ -185,10 +199,16 @@ async fn force(claim: Arc<Claim>, mut waiting: UnboundedReceiver<EffectId>, done
 /// # Errors
 /// One sentence: the address is wrong, or the store refuses or does not answer.
 pub fn check(address: &str) -> Result<Checked, String> {
-    match with_objects(address, async |place| Ok(tokio::time::timeout(CHECK_TIME, probe::check(place)).await))? {
-        Ok(checked) => checked.map_err(|error| format!("{address}: {error}")),
-        Err(_) => Err(format!("{address} has not answered for {} s; check the network", CHECK_TIME.as_secs())),
-    }
+    let check = async |place: &place::Place| {
+        let silent =
+            |_| errors::other(format!("it has not answered for {} s; check the network", CHECK_TIME.as_secs()));
+        let mut checked = tokio::time::timeout(CHECK_TIME, probe::check(place)).await.map_err(silent)??;
+        if checked.has_database && checked.danger.is_none() {
+            checked.danger = verify::find_damage(place).await?.map(|damage| damage.detail);
+        }
+        Ok(checked)
+    };
+    with_objects(address, async |place| Ok(check(place).await))?.map_err(|error: IoError| format!("{address}: {error}"))
 }
 
 /// Puts objects of this size, one after the other, and returns how long each took.

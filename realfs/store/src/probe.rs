@@ -53,8 +53,7 @@ pub(crate) async fn check(place: &Place) -> Result<Checked, IoError> {
     if !has_database {
         refuse_foreign(place).await?;
         if !list_all(place).await.map_err(|error| from_store(&error))?.is_empty() {
-            loss =
-                Some("objects of its database are missing; find out what deletes them, and rebuild the store".into());
+            loss = Some("objects of its database are missing or damaged; find the cause, and rebuild the store".into());
         }
     }
     let path = probe_path(place);

@@ -227,3 +227,36 @@ fn an_open_file_keeps_its_content_while_the_broker_removes_it() {
     broker.done(Effect::Force { file: LOG });
     assert_eq!(reader.run(Effect::Read { file: LOG, position: 0, length: 9 }), Ok(Outcome::Read("short".into())));
 }
+
+/// Flips a bit in each object of this directory that has the content of the short file.
+fn flip_short(dir: &Path) {
+    for object in entries(dir) {
+        let mut bytes = fs::read(&object).unwrap();
+        if let Some(at) = bytes.windows(5).rposition(|found| found == b"short") {
+            bytes[at] ^= 1;
+            fs::write(object, bytes).unwrap();
+        }
+    }
+}
+
+#[test]
+fn a_scrub_replaces_a_damaged_log_and_gives_up_a_store_with_a_damaged_table() {
+    let (dir, root, mut process) = filled();
+    let danger = || crate::check(&address(&dir)).unwrap().danger;
+    flip_short(&root.join("wal"));
+    assert!(danger().unwrap().contains("is damaged"));
+    process.done(Effect::DropCache { file: LOG });
+    eventually(|| danger().is_none().then_some(()));
+    assert_eq!(Process::new(&address(&dir)).content("short"), b"short");
+
+    let table = entries(&root.join("compacted")).remove(0);
+    let mut bytes = fs::read(&table).unwrap();
+    bytes[40] ^= 1;
+    fs::write(&table, bytes).unwrap();
+    assert!(danger().unwrap().contains("is damaged"));
+    let error = eventually(|| process.run(Effect::DropCache { file: LOG }).err());
+    assert!(error.detail.contains("is damaged"), "{error}");
+    assert!(process.names("").is_empty() && table.exists());
+    fill(&mut process);
+    assert_eq!(danger(), None);
+}
