@@ -362,6 +362,20 @@ pub struct IoError {
     pub detail: String,
 }
 
+impl IoError {
+    /// It is no kind of its own, because programs match on all kinds.
+    const LOST_CONTENT: &str = "content is lost: ";
+
+    /// For an [`Effect::Read`] of an object store that has answered, and does not have these bytes. To try again will not help.
+    pub fn lost_content(reason: &str) -> IoError {
+        IoError { kind: IoErrorKind::Other, detail: [IoError::LOST_CONTENT, reason].concat() }
+    }
+
+    pub(crate) fn is_lost_content(&self) -> bool {
+        self.detail.starts_with(IoError::LOST_CONTENT)
+    }
+}
+
 impl fmt::Display for IoError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.detail)

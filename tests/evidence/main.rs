@@ -101,6 +101,8 @@ cases! {
         "403 under a running broker; then `doctor` and a takeover meet 403, a wrong key, an expired token, no bucket, another region, an `http://` endpoint, and a missing key", stores::refusals;
     store_emptied: "object store", "P18",
         "all objects are deleted while a producer publishes REPLICATED", stores::emptied;
+    store_damaged_content: "object store", "P7, P18",
+        "the machine is lost, and one bit of an object with messages is flipped (`file://`); a takeover; `repair`", stores::damaged_content;
     store_monitored_standby: "object store", "P19",
         "a standby with `--http`; USR1 to the broker that serves; SIGKILL; 403 for a while; USR1 to the standby", stores::monitored_standby;
     consumer_redelivery_dedup_by_offset: "consumer", "P5, P6",

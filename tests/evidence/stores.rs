@@ -188,3 +188,38 @@ pub(crate) fn monitored_standby(run: &Run) -> String {
         statuses()
     )
 }
+
+pub(crate) fn damaged_content(run: &Run) -> String {
+    const MESSAGES: usize = 40;
+    let [first, second, saved, root] = ["first", "second", "saved", "store"].map(|name| run.scratch().join(name));
+    let store = format!("file://{}", root.display());
+    // A segment that is copied as a whole goes into an object of its own.
+    let broker = run.spawn(serve(injecting_binary(), &first, &[]));
+    let mut producer = Connection::open(broker.address());
+    for offset in 0..MESSAGES {
+        assert_eq!(producer.ask(&format!("PUB DURABLE {offset:020000}")), format!("OK {offset} DURABLE"));
+    }
+    assert!(broker.stop().success());
+    run.spawn(serve(injecting_binary(), &first, &["--copy", &store])).wait_for_line(COMPLETE);
+    std::fs::remove_dir_all(first).expect("the directory of the lost machine");
+    let object = plimsoll_tests::files(&root.join("content"), "").remove(0);
+    let mut bytes = std::fs::read(&object).expect("an object");
+    bytes[30_000] ^= 1;
+    std::fs::write(object, bytes).expect("an object");
+
+    let code = says(&run.output(serve(injecting_binary(), &second, &["--from", &store]), "serve"), "CORRUPT");
+    let program = |verb: &str| {
+        let mut command = Command::new(injecting_binary());
+        command.arg(verb);
+        command
+    };
+    let (mut repair, mut export) = (program("repair"), program("export"));
+    repair.arg(&second).arg("--output").arg(&saved);
+    export.arg("--data").arg(&saved);
+    run.output(repair, "repair");
+    let exported = String::from_utf8_lossy(&run.output(export, "export").stdout).into_owned();
+    let kept = (0..MESSAGES).filter(|offset| exported.contains(&format!("{offset:020000}\""))).count();
+    format!(
+        "the takeover completes, and the start is refused with code {code}; `repair` saves {kept} of {MESSAGES} messages"
+    )
+}

@@ -80,12 +80,16 @@ async fn copy_range(from: &Opened, to: &Opened, mut position: u64, end: u64) -> 
     loop {
         while result.is_ok() && next < end && reads.len() < READS_AT_ONCE {
             let length = (end - next).min(from.io.scaled(READ_BYTES)) as u32;
-            reads.push_back((next, from.io.start(Effect::Read { file: from.file, position: next, length })));
+            reads.push_back((next, length, from.io.start(Effect::Read { file: from.file, position: next, length })));
             next += u64::from(length);
         }
-        let Some((at, read)) = reads.pop_front() else { return result.map(|()| position) };
+        let Some((at, length, read)) = reads.pop_front() else { return result.map(|()| position) };
         // Also after an error: what was read takes memory until somebody takes it.
-        let read = from.io.wait_read(read).await.map_err(Unmade::First);
+        let read = match from.io.wait_read(read).await {
+            Err(error) if error.is_lost_content() => salvage(from, at, length).await,
+            read => read,
+        };
+        let read = read.map_err(Unmade::First);
         result = match (result, read) {
             (Ok(()), Ok(bytes)) if at == position && !bytes.is_empty() => {
                 position += bytes.len() as u64;
@@ -95,6 +99,22 @@ async fn copy_range(from: &Opened, to: &Opened, mut position: u64, end: u64) -> 
             (Err(error), _) | (_, Err(error)) => Err(error),
         };
     }
+}
+
+/// Reads what a store still has of a range, with zeros for the rest. The checksums of the records then show what is lost (P7). Otherwise one
+/// damaged object would keep every other message in the store out of reach.
+async fn salvage(from: &Opened, position: u64, length: u32) -> IoResult<Bytes> {
+    /// A store has a checksum for so many bytes.
+    const PAGE: u32 = 4 << 10;
+    let mut bytes = Vec::new();
+    for at in (0..length).step_by(PAGE as usize) {
+        let wanted = PAGE.min(length - at);
+        match from.io.read(from.file, position + u64::from(at), wanted).await {
+            Err(error) if error.is_lost_content() => bytes.resize((at + wanted) as usize, 0),
+            read => bytes.extend_from_slice(&read?),
+        }
+    }
+    Ok(bytes.into())
 }
 
 /// As [`copy`], from a store into a file that was copied ahead. What has the same bytes stays. The store compares hashes, so nothing is fetched for that.

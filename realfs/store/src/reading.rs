@@ -2,7 +2,7 @@
 
 use crate::content::{Ledger, Object, PAGE, Page};
 use crate::database::Snapshot;
-use crate::errors::{from_store, other};
+use crate::errors::from_store;
 use crate::keys::{PIECE, hash_key, is_hash_of, number, page_key};
 use crate::place::Place;
 use bytes::{Bytes, BytesMut};
@@ -114,6 +114,6 @@ impl Reading {
     fn damaged(&self, message: String) -> ReadError {
         self.ledger.suspect(self.file);
         // Not `NotFound`: that would say that the file was removed.
-        ReadError::Damaged(other(message))
+        ReadError::Damaged(IoError::lost_content(&message))
     }
 }
