@@ -122,7 +122,8 @@ fn p20_the_scrub_heals_copies_that_are_each_damaged_in_another_place() {
     flip(&site.data, 200);
     flip(&site.copy, 900);
     fs::write(Path::new(&site.copy).join("topics/orders/topic.toml"), "x").unwrap();
-    fs::remove_file(site.data.join("topics/orders/watermark")).unwrap();
+    fs::remove_file(site.data.join("topics/default/watermark")).unwrap();
+    fs::remove_file(site.data.join("topics/orders/log/00000000000000000031.log")).unwrap();
     assert!(run(&["scrub", "--now", "--address", broker.address()]).status.success());
     broker.wait_for_line("COPY_HEALED file=topics/orders/topic.toml ");
     site.both_have_everything(broker);

@@ -152,7 +152,7 @@ impl Broker {
         }
     }
 
-    /// A directory that was emptied still takes writes, to files that have lost their names.
+    /// Otherwise only the next force would show that a directory was emptied, and an idle broker has none.
     fn probe_directories(&mut self) {
         let Some(copies) = self.copies.clone() else { return };
         let members = copies.borrow().member_directories();

@@ -9,7 +9,7 @@
 use super::Broker;
 use super::requests::{Carried, Outcome};
 use super::timers::Timer;
-use crate::effect::{Effect, FieldValue, IoError};
+use crate::effect::{Effect, FieldValue, IoError, IoErrorKind};
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::group::share::after_ms;
@@ -167,6 +167,13 @@ impl Broker {
         self.scrub.next_step = NextStep::AfterPiece;
         self.spawn(Some(key), read, move |broker, (check, progress)| match progress {
             Ok(progress) => broker.piece_ended(key, check, before, progress),
+            // The force has succeeded, but the file has no name any more.
+            Err(error) if error.kind == IoErrorKind::NotFound && broker.has_copies() => {
+                if broker.logs[key].borrow().files().contains(&check.file()) {
+                    broker.heal(key, Target::Segment(check.base()), None);
+                }
+                broker.piece_ended(key, check, before, Progress::Gone);
+            }
             Err(error) => broker.halt("forcing a closed segment", &error),
         });
     }

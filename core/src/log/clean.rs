@@ -14,6 +14,9 @@ use crate::io::Io;
 use crate::log::anchor::{SlotRole, write_slot};
 use crate::log::{CleanMark, SharedLog, Trouble};
 
+/// How often to look whether a new watermark file is in place.
+const RENEWAL_NS: u64 = 1_000_000;
+
 /// Marks the log as clean. Every force in its directory must have succeeded, and nothing may be under way there.
 pub(crate) async fn mark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
     log.borrow_mut().clean = CleanMark::Outdated;
@@ -44,6 +47,8 @@ pub(crate) async fn clear(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
         let (mark, anchoring) = (log.borrow().clean, log.borrow().anchoring);
         match mark {
             CleanMark::Absent => return Ok(()),
+            // The file is losing its name, and then a force of it fails.
+            _ if anchoring && log.borrow().mending.renews_watermark => io.sleep(RENEWAL_NS).await,
             // An anchoring clears the mark itself, and nothing else may write to the file meanwhile. Forces of one file
             // run one after the other, so each turn waits for a force of the anchoring, or of whoever clears the mark.
             _ if anchoring || mark == CleanMark::Clearing => io.force(file()).await.map_err(Trouble::Halt)?,

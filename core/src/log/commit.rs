@@ -308,7 +308,8 @@ impl Log {
     /// Whether to write the anchored slot again, for which the disk was too full before. If so, the anchoring counts as
     /// begun.
     fn begin_repair(&mut self) -> bool {
-        let begins = (self.torn == Some(SlotRole::Anchored) || self.mending.renews_watermark)
+        let renews = self.mending.renews_watermark && self.clean != CleanMark::Clearing;
+        let begins = (self.torn == Some(SlotRole::Anchored) || renews)
             && !self.anchoring
             && self.roll != Roll::Running
             && !self.commit.is_slot_in_flight()
