@@ -179,7 +179,7 @@ fn make(
         let mut copier =
             Copier::new(last.cloned(), pace, progress::begin("backup", Unit::Bytes, progress::bytes_in(data)));
         copier.copy_data(data, &growing)?;
-        Ok((copier, if verifies { damage_in(&growing, pace)? } else { None }))
+        Ok((copier, if verifies { damage_in("backup", &growing, pace)? } else { None }))
     };
     let copied = match copy(last) {
         // The damage may be in a file of the last backup. Every later one would link to it.

@@ -8,8 +8,21 @@ use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+const HELP: &str = "\
+A store that has become empty, or a directory that is no longer on a file system of its own, does not count for REPLICATED. The \
+broker says so in a line COPY_LOST, which ends with this command. Usually a disk is not mounted: then mount it instead.
+
+An empty store no longer shuts out an old broker. Before you accept one, make sure that no other broker has taken over.
+
+Examples:
+  plimsoll copy accept s3://shop/orders --data /var/lib/plimsoll
+  plimsoll copy accept /mnt/disk2/shop --data /mnt/disk1/shop
+
+Exit codes: 0 accepted, 2 usage, 5 the broker does not refuse this copy, or its directory can't be changed.";
+
 /// Accept a copy whose disk or store has changed
 #[derive(clap::Args, Debug)]
+#[command(after_help = HELP)]
 pub(crate) struct Args {
     #[command(subcommand)]
     command: Command,
@@ -22,17 +35,7 @@ enum Command {
 
 /// Let the broker build a new copy in a place that it refuses
 #[derive(clap::Args, Debug)]
-#[command(after_help = "\
-A store that has become empty, or a directory that is no longer on a file system of its own, does not count for REPLICATED. The \
-broker says so in a line COPY_LOST, which ends with this command. Usually a disk is not mounted: then mount it instead.
-
-An empty store no longer shuts out an old broker. Before you accept one, make sure that no other broker has taken over.
-
-Examples:
-  plimsoll copy accept s3://shop/orders --data /var/lib/plimsoll
-  plimsoll copy accept /mnt/disk2/shop --data /mnt/disk1/shop
-
-Exit codes: 0 accepted, 2 usage, 5 the broker does not refuse this copy, or its directory can't be changed.")]
+#[command(after_help = HELP)]
 struct AcceptArgs {
     /// The directory or the store, as in --copy
     #[arg(value_name = "COPY")]

@@ -33,7 +33,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use warnings::Facts;
 
-/// Measure a disk or an object store, and warn of what endangers messages
+/// Measure a disk or a store, and warn of what endangers messages
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:

@@ -55,7 +55,7 @@ fn restore(args: &Args) -> Result<(), Failure> {
     }
     let bar = progress::begin("restore", Unit::Bytes, progress::bytes_in(&backup));
     Copier::new(None, Pace::Full, bar).copy_data(&backup, &growing)?;
-    let damage = damage_in(&growing, Pace::Full)?;
+    let damage = damage_in("restore", &growing, Pace::Full)?;
     // Offsets above the backup will be used again, so the first start has to record an epoch.
     let format = growing.join(layout::FORMAT);
     if fs::read(&format).is_ok_and(|file| file == render_data_format().as_bytes()) {

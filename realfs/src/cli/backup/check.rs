@@ -10,9 +10,10 @@ use std::thread;
 use std::time::Instant;
 
 /// Reads all of a data directory, as `verify` does. Returns where its first damage is.
-pub(crate) fn damage_in(dir: &Path, pace: Pace) -> Result<Option<String>, Failure> {
+pub(crate) fn damage_in(command: &'static str, dir: &Path, pace: Pace) -> Result<Option<String>, Failure> {
     let offline = Offline::open(dir, Access::Read).map_err(Failure::Directory)?;
-    let bar = progress::begin("verify", Unit::Bytes, progress::bytes_in(dir));
+    let bar = progress::begin(command, Unit::Bytes, progress::bytes_in(dir));
+    bar.set_message("reading it back");
     let mut begun = Instant::now();
     let findings = offline.run(Inspector::new(), &mut |_, bytes| {
         bar.inc(bytes as u64);
