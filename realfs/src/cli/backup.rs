@@ -183,7 +183,7 @@ fn make(
     };
     let copied = match copy(last) {
         // The damage may be in a file of the last backup. Every later one would link to it.
-        Ok((copier, Some(_))) if copier.linked > 0 && matches!(damage_in(data, pace), Ok(None)) => {
+        Ok((copier, Some(_))) if copier.linked > 0 && matches!(damage_in("backup", data, pace), Ok(None)) => {
             fs::remove_dir_all(&growing).map_err(cannot("remove", &growing)).and_then(|()| copy(None))
         }
         copied => copied,
