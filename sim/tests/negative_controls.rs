@@ -2,6 +2,9 @@
 //! the path that it reports must lead to the bug again.
 #![cfg(feature = "planted")]
 
+#[path = "negative_controls/directed.rs"]
+mod directed;
+
 use plimsoll_core::config::Config;
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::batch;
@@ -77,11 +80,16 @@ fn every_control_is_found_and_can_be_replayed() {
 
 /// Bugs that few seeds show, and one that does. The search begins there, because it takes long. After a change of the broker it can be another
 /// one, and the test prints which.
-const RARE: [(Planted, u64); 4] = [
-    (Planted::TooFewCopies, 244),
-    (Planted::RunNotTried, 535),
-    (Planted::RunOfTooFew, 347),
-    (Planted::TakeoverUnfinished, 2956),
+const RARE: [(Planted, u64); 9] = [
+    (Planted::TooFewCopies, 82),
+    (Planted::RunNotTried, 150),
+    (Planted::RunOfTooFew, 496),
+    (Planted::CopyOutOfOrder, 294),
+    (Planted::CleanWithoutCopies, 141),
+    (Planted::StoreOfAnother, 126),
+    (Planted::HealedPastEpoch, 189),
+    (Planted::StaleCopyIsCurrent, 193),
+    (Planted::MissingFileOverlooked, 209),
 ];
 
 /// The first seed that shows something. All processors search.
@@ -126,11 +134,14 @@ fn every_bug_of_size_is_found_by_a_seed() {
     }
 }
 
-/// Seeds that lose disks and machines find every bug of the copies.
+/// Seeds that lose disks and machines find every bug of the copies that has no story of its own.
 #[test]
 fn every_bug_of_copies_is_found_by_a_seed() {
     const SEEDS_MAX: u64 = 30_000;
     for (bug, promise) in Planted::ALL.into_iter().filter(|(_, promise)| matches!(*promise, "P18" | "P19" | "P20")) {
+        if directed::STORIES.iter().any(|(told, _)| *told == bug) {
+            continue;
+        }
         let run = match promise {
             "P18" => copies::run,
             "P19" => takeover::run,

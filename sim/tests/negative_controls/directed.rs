@@ -1,0 +1,81 @@
+//! Bugs of the copies that seeds find too rarely. Each has a story, which returns whether the broker has done right.
+
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
+use plimsoll_core::planted::Planted;
+use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
+use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
+
+type Story = fn(Option<Planted>) -> bool;
+
+pub(super) const STORIES: [(Planted, Story); 3] = [
+    (Planted::RunTooOld, an_old_image_is_refused),
+    (Planted::TakeoverUnfinished, a_takeover_finishes_the_exchange),
+    (Planted::BrokenRunForgotten, a_copy_that_was_lost_is_not_current),
+];
+
+#[test]
+fn every_story_ends_well_only_without_its_bug() {
+    for (bug, story) in STORIES {
+        assert_eq!((story(None), story(Some(bug))), (true, false), "{bug:?}");
+    }
+}
+
+/// A broker with one copy, a message and a group. With one directory the copy is a store.
+fn serving(planted: Option<Planted>, directories: usize) -> (Machine, ConnectionId) {
+    let (config, options) = (Config { planted, ballast_bytes: 0, ..Config::default() }, Options::new(&POSIX));
+    let mut machine = Machine::new(config, Needed::Number(1), directories, &options);
+    machine.store = (directories == 1).then(|| Reach::new(&Store::new(&options), Seeded::new(0, 0)));
+    assert!(starts(&mut machine));
+    let client = machine.connect();
+    machine.ask(client, "PUB REPLICATED a\n");
+    machine.ask(client, "SEEK g 1\n");
+    wait(&mut machine, 1);
+    (machine, client)
+}
+
+fn starts(machine: &mut Machine) -> bool {
+    machine.kill(&mut Replay::default());
+    machine.reports.clear();
+    machine.start();
+    machine.run_until(Machine::is_ready)
+}
+
+fn wait(machine: &mut Machine, seconds: u64) {
+    let until_ns = machine.now().monotonic_ns + seconds * 1_000_000_000;
+    assert!(machine.run_until(|machine| machine.now().monotonic_ns > until_ns && machine.runnable().is_empty()));
+}
+
+/// Healing would fetch the newer messages, but the groups would go back.
+fn an_old_image_is_refused(planted: Option<Planted>) -> bool {
+    let (mut machine, client) = serving(planted, 1);
+    let image = machine.content_of(CopyId(0));
+    wait(&mut machine, 61);
+    assert_eq!(machine.ask(client, "PUB REPLICATED b\n"), "OK 1 REPLICATED\n");
+    machine.directories[0].disk = image;
+    !starts(&mut machine)
+}
+
+fn a_takeover_finishes_the_exchange(planted: Option<Planted>) -> bool {
+    let (mut machine, _) = serving(planted, 1);
+    machine.kill(&mut Replay::default());
+    machine.tamper(CopyId(1), &|disk| {
+        disk.submit(EffectId(0), Effect::Rename { from: "topics".into(), to: "topics.old".into() });
+        disk.execute(EffectId(0), None).expect("it has topics");
+    });
+    machine.replace_disk(CopyId(0));
+    machine.store.as_mut().expect("it has a store").take_over = true;
+    starts(&mut machine)
+}
+
+fn a_copy_that_was_lost_is_not_current(planted: Option<Planted>) -> bool {
+    let (mut machine, client) = serving(planted, 2);
+    machine.directories[1].condition = Condition::Fails;
+    machine.ask(client, "PUB DURABLE b\n");
+    machine.ask(client, "SEEK g 2\n");
+    wait(&mut machine, 1);
+    machine.directories[1].condition = Condition::Works;
+    Vandal::new(&mut machine.directories[0].disk).flip("topics/default/groups/g.offset", 0, 1);
+    !starts(&mut machine)
+}
