@@ -276,6 +276,95 @@ fn p19_a_store_gets_heartbeats_while_it_is_brought_up_to_date() {
 }
 
 #[test]
+fn p20_the_copy_can_fail_after_every_effect_of_a_heal() {
+    for effects in 0.. {
+        let mut machine = killed();
+        flip(&mut machine, 0, FIRST, 20);
+        machine.reports.clear();
+        machine.start();
+        (0..effects).for_each(|_| machine.execute(machine.runnable()[0]));
+        let is_over = told(&machine, "HEALED");
+        set(&mut machine, 1, Condition::Fails);
+        machine.run_until(|machine| machine.is_ready() || !machine.is_running());
+        machine.kill(&mut Replay::default());
+        set(&mut machine, 1, Condition::Works);
+        let client = started(&mut machine);
+        has_everything(&mut machine, client);
+        if is_over {
+            break;
+        }
+    }
+}
+
+/// A broker that was started again, and has not yet brought its store up to date.
+fn ready_before_its_store() -> Machine {
+    let mut machine = with_store(&Store::new(&Options::new(&POSIX)), 1);
+    let client = started_with_store(&mut machine);
+    fill(&mut machine, client);
+    machine.kill(&mut Replay::default());
+    machine.reports.clear();
+    machine.start();
+    assert!(machine.run_until(Machine::is_ready));
+    machine
+}
+
+#[test]
+fn p20_a_bad_sector_that_the_making_of_a_copy_meets_is_healed() {
+    let mut machine = ready_before_its_store();
+    machine.tamper(CopyId(0), &|disk| Vandal::new(disk).unreadable(FIRST, 0));
+    assert!(machine.run_until(|machine| complete(machine) == 2) && told(&machine, "HEALED"));
+    let client = machine.connect();
+    has_everything(&mut machine, client);
+}
+
+#[test]
+fn p19_a_store_that_can_not_say_whose_it_is_waits_for_the_operator() {
+    let mut machine = ready_before_its_store();
+    machine.tamper(CopyId(1), &|disk| Vandal::new(disk).zero("copies.toml"));
+    assert!(machine.run_until(|machine| told(machine, "COPY_LOST")) && complete(&machine) == 1);
+    assert!(machine.accept(CopyId(1)) && machine.run_until(|machine| complete(machine) == 2));
+}
+
+#[test]
+fn p20_a_file_that_only_the_store_has_stays_there_until_the_primary_has_room() {
+    const OTHER: &str = "topics/t/groups/h.offset";
+    for has_room in [false, true] {
+        let mut machine = ready_before_its_store();
+        machine.tamper(CopyId(1), &|disk| Vandal::new(disk).copy_file(GROUP, OTHER));
+        assert!(
+            machine
+                .run_until(|machine| machine.directories[0].disk.cached_names("damaged/1/topics/t/groups").is_some())
+        );
+        machine.directories[0].disk.set_capacity((!has_room).then_some(0));
+        assert!(machine.run_until(|machine| told(machine, "COPY_")));
+        assert_eq!(told(&machine, "COPY_LOST"), !has_room);
+        machine.directories[0].disk.set_capacity(None);
+        assert!(machine.run_until(|machine| complete(machine) == 2));
+        let tree = machine.content_of(CopyId(0)).tree();
+        assert!(
+            tree.iter().filter(|(path, _)| path.ends_with(OTHER)).map(|(_, kept)| kept).eq([&tree[GROUP]]),
+            "{has_room}"
+        );
+    }
+}
+
+#[test]
+fn p20_a_takeover_replaces_a_longer_file_that_was_copied_ahead() {
+    let store = Store::new(&Options::new(&POSIX));
+    let (mut old, mut new) = (with_store(&store, 1), with_store(&store, 2));
+    let client = started_with_store(&mut old);
+    fill(&mut old, client);
+    assert_eq!(new.copy_ahead(), 1);
+    let ahead = |path: &str| path.replace("topics", "topics.new");
+    new.kill(&mut Replay::default());
+    new.tamper(CopyId(0), &|disk| Vandal::new(disk).copy_file(&ahead(FIRST), &ahead(LAST)));
+    new.store.as_mut().unwrap().take_over = true;
+    let client = started_with_store(&mut new);
+    assert!(told(&new, "RECOVERY topic=t status=OK"));
+    has_everything(&mut new, client);
+}
+
+#[test]
 fn seeds_that_damage_copies_keep_every_promise() {
     let batch = Batch { first: 0, count: 200, threads: 2, twice: false, mutant: None };
     let (mut healed, mut whole, mut beyond) = (0, 0, 0);
