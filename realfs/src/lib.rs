@@ -9,3 +9,4 @@ mod exit;
 mod http;
 mod letters;
 pub mod server;
+mod text;
