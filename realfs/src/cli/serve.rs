@@ -34,7 +34,7 @@ pub(crate) fn run(args: Args) -> i32 {
         .and_then(|resolved| {
             let first = resolved.options.clone();
             let (data, has_copies) = (first.data.clone(), !first.copies.is_empty());
-            let served = server::serve(resolved.options, Box::new(move || settings::reload(&args.given, &first)));
+            let served = server::serve_process(resolved.options, Box::new(move || settings::reload(&args.given, &first)));
             server::end_output();
             if let Ok(exit::CORRUPT) = served && has_copies {
                 complain("serve", "the copies could not heal this; keep all of them, and run plimsoll repair on the directory that the line DIRECTORY names; with --serve-healthy the other topics are served");

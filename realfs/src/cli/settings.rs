@@ -1,13 +1,13 @@
 //! The settings of `serve`: one list, from which flags, environment, file and `config show` are made.
 //!
 //! Most settings are rows of the core's tables and need nothing here. What only this process needs, such as paths and addresses, is a
-//! field of [`ServeOptions`], with its default and its row below.
+//! field of [`ProcessOptions`], with its default and its row below.
 //!
 //! A flag goes before the environment, the environment before the file, the file before the default.
 
 use super::topic_settings::{self, Flag};
 use super::values;
-use crate::server::{HttpAddress, LogFormat, Reloaded, ServeOptions, is_address};
+use crate::server::{HttpAddress, LogFormat, ProcessOptions, Reloaded, ServeOptions, is_address};
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use plimsoll_core::config::{AtReload, Config, ROWS, Row};
 use plimsoll_core::copies::Needed;
@@ -32,12 +32,12 @@ pub(crate) struct Setting {
     /// May be given several times.
     several: bool,
     pub(crate) at_reload: AtReload,
-    show: Box<dyn Fn(&ServeOptions) -> String + Send + Sync>,
+    show: Box<dyn Fn(&ProcessOptions) -> String + Send + Sync>,
     set: Box<Set>,
 }
 
 /// Reads a value. An error is half a sentence that says what the value must be.
-type Set = dyn Fn(&mut ServeOptions, &str) -> Result<(), String> + Send + Sync;
+type Set = dyn Fn(&mut ProcessOptions, &str) -> Result<(), String> + Send + Sync;
 
 /// In the order of `--help`.
 static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
@@ -48,8 +48,8 @@ static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
 /// The data directory, if nothing else is said.
 pub(crate) const DATA: &str = "plimsoll-data";
 
-fn defaults() -> ServeOptions {
-    ServeOptions {
+fn defaults() -> ProcessOptions {
+    ProcessOptions::from(ServeOptions {
         data: DATA.into(),
         copies: Vec::new(),
         store: None,
@@ -67,11 +67,11 @@ fn defaults() -> ServeOptions {
         log: LogFormat::Text,
         disk_threads: 4,
         config: Config::default(),
-    }
+    })
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 15] {
+fn of_process() -> [Setting; 17] {
     [
         text(
             "data",
@@ -221,6 +221,20 @@ fn of_process() -> [Setting; 15] {
                 Ok(())
             },
         ),
+        list(
+            "http-allow-host",
+            "NAME",
+            "Host name under which the web page and the API are also served, such as that of a TLS proxy. Can be given several times",
+            |options| &options.http_allowed.hosts,
+            |options, text| options.http_allowed.set_hosts(text),
+        ),
+        list(
+            "http-allow-origin",
+            "ORIGIN",
+            "Web site whose scripts may use the API (CORS), such as https://shop.example.com. Can be given several times",
+            |options| &options.http_allowed.origins,
+            |options, text| options.http_allowed.set_origins(text),
+        ),
         number(
             "log",
             "Format of the lines on standard output: text, or one JSON object a line",
@@ -242,8 +256,8 @@ fn text(
     name: &'static str,
     placeholder: &str,
     help: &'static str,
-    show: impl Fn(&ServeOptions) -> String + Send + Sync + 'static,
-    set: impl Fn(&mut ServeOptions, &str) -> Result<(), String> + Send + Sync + 'static,
+    show: impl Fn(&ProcessOptions) -> String + Send + Sync + 'static,
+    set: impl Fn(&mut ProcessOptions, &str) -> Result<(), String> + Send + Sync + 'static,
 ) -> Setting {
     Setting {
         name,
@@ -257,14 +271,29 @@ fn text(
     }
 }
 
+/// Several values, or `off`.
+fn list(
+    name: &'static str,
+    placeholder: &str,
+    help: &'static str,
+    get: fn(&ProcessOptions) -> &Vec<String>,
+    set: fn(&mut ProcessOptions, &str) -> Result<(), String>,
+) -> Setting {
+    let show = move |options: &ProcessOptions| match &get(options)[..] {
+        [] => "off".to_owned(),
+        values => values.join(","),
+    };
+    Setting { several: true, ..text(name, placeholder, help, show, set) }
+}
+
 /// The path of a file, or `off`.
 fn path(
     name: &'static str,
     help: &'static str,
-    field: impl Fn(&mut ServeOptions) -> &mut Option<PathBuf> + Send + Sync + 'static,
-    get: impl Fn(&ServeOptions) -> &Option<PathBuf> + Send + Sync + 'static,
+    field: impl Fn(&mut ProcessOptions) -> &mut Option<PathBuf> + Send + Sync + 'static,
+    get: impl Fn(&ProcessOptions) -> &Option<PathBuf> + Send + Sync + 'static,
 ) -> Setting {
-    let show = move |options: &ServeOptions| match get(options) {
+    let show = move |options: &ProcessOptions| match get(options) {
         Some(path) => path.display().to_string(),
         None => "off".to_owned(),
     };
@@ -278,18 +307,18 @@ fn number(
     name: &'static str,
     help: &'static str,
     (unit, range): (Unit, RangeInclusive<u64>),
-    get: impl Fn(&ServeOptions) -> u64 + Send + Sync + 'static,
-    set: impl Fn(&mut ServeOptions, u64) + Send + Sync + 'static,
+    get: impl Fn(&ProcessOptions) -> u64 + Send + Sync + 'static,
+    set: impl Fn(&mut ProcessOptions, u64) + Send + Sync + 'static,
 ) -> Setting {
-    let show = move |options: &ServeOptions| unit.show(get(options));
+    let show = move |options: &ProcessOptions| unit.show(get(options));
     text(name, &values::placeholder(unit), help, show, move |options, text| {
         values::number(unit, &range, text).map(|number| set(options, number))
     })
 }
 
 fn of_broker(row: &'static Row) -> Setting {
-    let get = |options: &ServeOptions| (row.get)(&options.config);
-    let set = |options: &mut ServeOptions, number| (row.set)(&mut options.config, number);
+    let get = |options: &ProcessOptions| (row.get)(&options.config);
+    let set = |options: &mut ProcessOptions, number| (row.set)(&mut options.config, number);
     Setting {
         heading: row.heading,
         at_reload: row.at_reload,
@@ -299,11 +328,11 @@ fn of_broker(row: &'static Row) -> Setting {
 
 /// What holds for topics that have no value of their own.
 fn of_topics(flag: Flag) -> Setting {
-    let show = move |options: &ServeOptions| {
+    let show = move |options: &ProcessOptions| {
         let default = |setting| OF_TOPICS[setting as usize].default;
         flag.show(|setting| options.config.topic_defaults.get(setting).unwrap_or_else(|| default(setting)))
     };
-    let set = move |options: &mut ServeOptions, text: &str| flag.set(&mut options.config.topic_defaults, text);
+    let set = move |options: &mut ProcessOptions, text: &str| flag.set(&mut options.config.topic_defaults, text);
     Setting {
         heading: "Defaults for topics",
         at_reload: AtReload::Applied,
@@ -404,7 +433,7 @@ fn variable(name: &str) -> String {
 
 /// Every setting with its value and where that comes from.
 pub(crate) struct Resolved {
-    pub(crate) options: ServeOptions,
+    pub(crate) options: ProcessOptions,
     origins: Vec<Origin>,
 }
 
@@ -470,11 +499,12 @@ pub(crate) fn resolve(given: &Given) -> Result<Resolved, String> {
 ///
 /// # Errors
 /// As [`resolve`].
-pub(crate) fn reload(given: &Given, first: &ServeOptions) -> Result<Reloaded, String> {
+pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<Reloaded, String> {
     let wanted = resolve(given)?.options;
     let config = wanted.config.clone();
     // The broker decides about its own. All the rest was used once, at the start.
-    let elsewhere = ServeOptions { config: first.config.clone(), ..wanted };
+    let mut elsewhere = wanted;
+    elsewhere.config = first.config.clone();
     let differs = |setting: &&Setting| (setting.show)(first) != (setting.show)(&elsewhere);
     let kept = SETTINGS.iter().filter(differs).map(|setting| setting.name).collect();
     Ok(Reloaded { config, kept })
@@ -536,7 +566,7 @@ mod tests {
     }
 
     /// A value that is not the default, and the options with it.
-    fn changed(setting: &Setting) -> ServeOptions {
+    fn changed(setting: &Setting) -> ProcessOptions {
         let changed = [
             "4096",
             "7ms",
@@ -550,6 +580,7 @@ mod tests {
             "1MiB",
             "20s",
             "s3://a/b",
+            "https://a.example",
             "replicated",
         ]
         .iter()
@@ -565,7 +596,7 @@ mod tests {
     #[test]
     fn each_setting_changes_its_own_value_which_is_read_as_it_is_shown() {
         let shown =
-            |options: &ServeOptions| SETTINGS.iter().map(|of| (of.name, (of.show)(options))).collect::<Vec<_>>();
+            |options: &ProcessOptions| SETTINGS.iter().map(|of| (of.name, (of.show)(options))).collect::<Vec<_>>();
         assert_eq!(resolved(&[]).options.config, Config::default());
         for setting in SETTINGS.iter() {
             let options = changed(setting);

@@ -2,13 +2,15 @@
 //! this machine.
 //!
 //! - **A request from another site.** A POST must have JSON. A browser asks before it sends that, or another method that changes
-//!   something, to another site, and is not answered. `Origin` must name this page.
+//!   something, to another site, and is not answered. `Origin` must name this page, or be in `--http-allow-origin`.
 //! - **Another site whose name leads here** (DNS rebinding). For the browser, that site and this page are then the same. But
-//!   the request names that site. So the page is served only under an address, `localhost`, or the name in `--http`.
+//!   the request names that site. So the page is served only under an address, `localhost`, or a name in `--http` or
+//!   `--http-allow-host`.
 //!
 //! Monitoring may use any name: `/metrics`, `/healthz` and `/readyz` hold no messages and change nothing.
 
 use super::answer::Refusal;
+use super::{Allowed, cors};
 use hyper::header::{self, HeaderName};
 use hyper::http::request::Parts;
 use hyper::{Method, StatusCode};
@@ -18,26 +20,29 @@ use std::net::IpAddr;
 const FOR_MONITORING: [&str; 3] = ["/metrics", "/healthz", "/readyz"];
 
 /// Refuses a request that may come from a script of another site.
-pub(super) fn check(head: &Parts, name: &str) -> Result<(), Refusal> {
+pub(super) fn check(head: &Parts, allowed: &Allowed) -> Result<(), Refusal> {
     let forbidden = |sentence: &str| Err(Refusal::new(StatusCode::FORBIDDEN, sentence));
     let text = |name: HeaderName| head.headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     if head.method == Method::GET && FOR_MONITORING.contains(&head.uri.path()) {
         return Ok(());
     }
     let host = text(header::HOST).unwrap_or_default();
-    if !is_own(host, name) {
+    if !is_own(host, allowed) {
         return forbidden(&format!(
-            "this page is served under an address or localhost, not under {host:?}; to use a name, start the broker with --http NAME:PORT"
+            "the host {host:?} is not allowed; use an address or localhost, or start the broker with --http-allow-host NAME"
         ));
     }
     if head.method == Method::GET || head.method == Method::HEAD {
         return Ok(());
     }
     let is_from_here = |origin: &str| origin.split_once("://").is_some_and(|(_, authority)| authority == host);
-    if !text(header::ORIGIN).is_none_or(is_from_here) {
-        return forbidden("the request comes from another web site");
+    match text(header::ORIGIN) {
+        Some(origin) if !is_from_here(origin) && cors::allowed_origin(head, allowed).is_none() => forbidden(&format!(
+            "the request comes from another web site, {origin:?}, and is for {host:?}; --http-allow-origin opens /v1/ to a site, \
+             and a proxy must pass the Host header on unchanged"
+        )),
+        _ => Ok(()),
     }
-    Ok(())
 }
 
 /// Whether the content type of the body is JSON. A request with a body must have it.
@@ -47,7 +52,7 @@ pub(super) fn is_json(head: &Parts) -> bool {
 }
 
 /// Whether no other site can have this `host`, which may have a port behind it.
-fn is_own(host: &str, name: &str) -> bool {
+fn is_own(host: &str, allowed: &Allowed) -> bool {
     let host = match host.rsplit_once(':') {
         Some((host, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => host,
         _ => host,
@@ -55,7 +60,7 @@ fn is_own(host: &str, name: &str) -> bool {
     let address = host.trim_start_matches('[').trim_end_matches(']');
     address.parse::<IpAddr>().is_ok()
         || host.eq_ignore_ascii_case("localhost")
-        || (!name.is_empty() && host.eq_ignore_ascii_case(name))
+        || allowed.hosts.iter().any(|name| host.eq_ignore_ascii_case(name))
 }
 
 #[cfg(test)]
@@ -69,7 +74,8 @@ mod tests {
             request = request.header(*name, *value);
         }
         let head = request.body(()).expect("a request").into_parts().0;
-        check(&head, "broker.example").is_ok() && (method != "POST" || is_json(&head))
+        let allowed = Allowed { hosts: vec!["broker.example".into()], origins: Vec::new() };
+ check(&head, &allowed).is_ok() && (method != "POST" || is_json(&head))
     }
 
     #[test]

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `server.rs` | connections, and their limits |
 //! | `guard.rs` | keeps scripts of other web sites out |
+//! | `allowed.rs`, `cors.rs` | the hosts and origins that are let in |
 //! | `routes.rs` | which address answers what |
 //! | `answer.rs` | requests and answers as data |
 //! | `caller.rs` | who has sent a request |
@@ -19,9 +20,11 @@
 //! | `api/` | publish and consume with JSON |
 
 mod access;
+mod allowed;
 mod answer;
 mod api;
 mod caller;
+mod cors;
 mod family;
 mod guard;
 mod measures;
@@ -34,6 +37,7 @@ mod server;
 mod standby;
 mod status;
 
+pub(crate) use allowed::Allowed;
 pub(crate) use standby::{StandbyState, StandbyStatus};
 
 use crate::server::{Connector, HttpAddress, LogFormat};
@@ -54,8 +58,7 @@ struct Gateway {
     access: Access,
     measures: Measures,
     log: LogFormat,
-    /// The name in `--http`. The page may be asked for by it.
-    name: String,
+    allowed: Allowed,
     pool: api::Pool,
     room: api::Room,
     followers: api::Followers,
@@ -84,15 +87,17 @@ pub(crate) fn listen(address: &HttpAddress, log: LogFormat) -> io::Result<Option
 pub(crate) fn serve(
     listener: TcpListener,
     address: &HttpAddress,
+    allowed: &Allowed,
     connector: Connector,
     data: PathBuf,
     log: LogFormat,
 ) -> io::Result<()> {
-    let name = announce(&listener, address, log)?;
+    announce(&listener, log)?;
+    let allowed = with_own_name(allowed, address);
     let access = Access::new(connector);
     let measures = Measures::new(access.clone(), data);
     let (pool, room, followers) = Default::default();
-    let site = Site::Broker(Arc::new(Gateway { access, measures, log, name, pool, room, followers }));
+    let site = Site::Broker(Arc::new(Gateway { access, measures, log, allowed, pool, room, followers }));
     server::start(listener, site, std::future::pending::<()>()).map(drop)
 }
 
@@ -103,11 +108,13 @@ impl StandbyServer {
     pub(crate) fn start(
         listener: &TcpListener,
         address: &HttpAddress,
+    allowed: &Allowed,
         status: StandbyStatus,
         data: PathBuf,
         log: LogFormat,
     ) -> io::Result<StandbyServer> {
-        let site = Site::Standby(Arc::new(StandbySite { status, data, name: announce(listener, address, log)? }));
+        announce(listener, log)?;
+ let site = Site::Standby(Arc::new(StandbySite { status, data, allowed: with_own_name(allowed, address) }));
         let (running, end) = oneshot::channel();
         Ok(StandbyServer(Some((running, server::start(listener.try_clone()?, site, end)?))))
     }
@@ -122,10 +129,17 @@ impl Drop for StandbyServer {
     }
 }
 
-/// Prints where the page is. Returns the name in `--http`.
-fn announce(listener: &TcpListener, address: &HttpAddress, log: LogFormat) -> io::Result<String> {
+/// Prints where the page is.
+fn announce(listener: &TcpListener, log: LogFormat) -> io::Result<()> {
     let page = format!("http://{}/", listener.local_addr()?);
     process::started();
     log.print(&Report { name: "PAGE", fields: vec![("address", FieldValue::Text(page))] });
-    Ok(address.text().and_then(|text| text.rsplit_once(':')).map_or("", |(name, _)| name).to_owned())
+    Ok(())
+}
+
+/// The host in `--http` is always allowed.
+fn with_own_name(allowed: &Allowed, address: &HttpAddress) -> Allowed {
+    let mut allowed = allowed.clone();
+    allowed.hosts.extend(address.text().and_then(|text| text.rsplit_once(':')).map(|(name, _)| name.to_owned()));
+    allowed
 }

@@ -5,10 +5,11 @@ use super::answer::{Answer, Asked, Body, EVENTS, Refusal};
 use super::api::{self, Call};
 use super::caller::Caller;
 use super::standby::StandbySite;
-use super::{guard, routes};
+use super::{Allowed, cors, guard, routes};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderValue};
+use hyper::http::request::Parts;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
@@ -60,6 +61,15 @@ pub(super) enum Site {
     Standby(Arc<StandbySite>),
 }
 
+impl Site {
+    fn allowed(&self) -> &Allowed {
+        match self {
+            Site::Broker(gateway) => &gateway.allowed,
+            Site::Standby(standby) => &standby.allowed,
+        }
+    }
+}
+
 /// Serves in a thread of its own, until `end`. Then all its connections are closed.
 pub(super) fn start(
     listener: std::net::TcpListener,
@@ -102,12 +112,15 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
     // An error means that the client has left already.
     let _ = sockopt::set_tcp_user_timeout(&stream, STALL_MS);
     let follows = Arc::new(AtomicBool::new(false));
-    let service = service_fn(|request| {
+    let service = service_fn(|request: Request<Incoming>| {
         let (site, follows) = (site.clone(), follows.clone());
         async move {
-            let answer = answer(request, peer, site).await;
+            let (head, body) = request.into_parts();
+let answer = answer(&head, body, peer, site.clone()).await;
             follows.fetch_or(answer.kind == EVENTS, Ordering::Relaxed);
-            Ok::<_, Infallible>(response(answer))
+            let mut response = response(answer);
+cors::add_headers(&head, site.allowed(), response.headers_mut());
+Ok::<_, Infallible>(response)
         }
     });
     let connection = http1::Builder::new()
@@ -125,14 +138,12 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
     }
 }
 
-async fn answer(request: Request<Incoming>, peer: SocketAddr, site: Site) -> Answer {
-    let (head, body) = request.into_parts();
-    let name = match &site {
-        Site::Broker(gateway) => &gateway.name,
-        Site::Standby(standby) => &standby.name,
-    };
-    if let Err(refusal) = guard::check(&head, name) {
+async fn answer(head: &Parts, body: Incoming, peer: SocketAddr, site: Site) -> Answer {
+    if let Err(refusal) = guard::check(head, site.allowed()) {
         return Answer::problem(&refusal, true);
+    }
+    if cors::is_preflight(head) {
+        return Answer { status: StatusCode::NO_CONTENT, ..Answer::text(String::new()) };
     }
     let body = match timeout(REQUEST_TIME, Limited::new(body, BODY_BYTES_MAX).collect()).await {
         Ok(Ok(body)) => body.to_bytes(),
@@ -147,8 +158,8 @@ async fn answer(request: Request<Incoming>, peer: SocketAddr, site: Site) -> Ans
     };
     let caller = Caller::new(peer, &head.headers);
     let path = head.uri.path().to_owned();
-    let is_json = guard::is_json(&head);
-    let asked = Asked { method: head.method, path, body, is_json, caller };
+    let is_json = guard::is_json(head);
+    let asked = Asked { method: head.method.clone(), path, body, is_json, caller };
     let gateway = match site {
         Site::Broker(gateway) => gateway,
         Site::Standby(standby) => return standby.answer(&asked),
@@ -174,6 +185,10 @@ fn response(answer: Answer) -> Response<Body> {
     if answer.status == StatusCode::UNAUTHORIZED {
         headers
             .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"Plimsoll\", charset=\"UTF-8\""));
+    }
+    if answer.kind == EVENTS {
+        // Otherwise nginx holds events back until its buffer is full.
+        headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
     }
     if let Some(allowed) = answer.allowed.and_then(|methods| HeaderValue::try_from(methods).ok()) {
         headers.insert(header::ALLOW, allowed);

@@ -2,7 +2,7 @@
 
 use super::answer::{Answer, Asked, Refusal};
 use super::measures::{Taken, role};
-use super::{process, prometheus, status};
+use super::{Allowed, process, prometheus, status};
 use hyper::{Method, StatusCode};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -33,8 +33,7 @@ impl StandbyStatus {
 pub(super) struct StandbySite {
     pub(super) status: StandbyStatus,
     pub(super) data: PathBuf,
-    /// The name in `--http`.
-    pub(super) name: String,
+    pub(super) allowed: Allowed,
 }
 
 impl StandbySite {

@@ -1,9 +1,11 @@
 //! The settings of a broker process.
 
 use super::report::LogFormat;
+use crate::http::Allowed;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::settings::Setting;
+use std::ops::{Deref, DerefMut};
 use std::path::PathBuf;
 
 /// The settings that [`serve`](super::serve) runs with.
@@ -43,6 +45,33 @@ pub struct ServeOptions {
     pub log: LogFormat,
     /// How many threads do the work that waits for the disk. So many topics can be forced at the same time.
     pub disk_threads: usize,
+}
+
+/// All settings of the process. New ones go here: programs construct [`ServeOptions`] field by field, so it can't grow.
+#[derive(Clone, Debug)]
+pub(crate) struct ProcessOptions {
+    pub(crate) serve: ServeOptions,
+    pub(crate) http_allowed: Allowed,
+}
+
+impl From<ServeOptions> for ProcessOptions {
+    fn from(serve: ServeOptions) -> ProcessOptions {
+        ProcessOptions { serve, http_allowed: Allowed::default() }
+    }
+}
+
+impl Deref for ProcessOptions {
+    type Target = ServeOptions;
+
+    fn deref(&self) -> &ServeOptions {
+        &self.serve
+    }
+}
+
+impl DerefMut for ProcessOptions {
+    fn deref_mut(&mut self) -> &mut ServeOptions {
+        &mut self.serve
+    }
 }
 
 /// The files for TLS (PEM).

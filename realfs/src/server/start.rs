@@ -4,7 +4,7 @@ use super::copies::{self, Refused};
 use super::driver::Driver;
 use super::listener::Listener;
 use super::memory;
-use super::options::{HttpAddress, Reload, ServeOptions};
+use super::options::{HttpAddress, ProcessOptions, Reload, ServeOptions};
 use super::secure::{self, Secured};
 use super::signals::Signals;
 use super::standby::{self, Over};
@@ -38,7 +38,13 @@ pub struct Refusal {
 ///
 /// # Errors
 /// The broker could not start, or its event loop failed.
-pub fn serve(mut options: ServeOptions, reload: Reload) -> Result<i32, Refusal> {
+pub fn serve(options: ServeOptions, reload: Reload) -> Result<i32, Refusal> {
+    serve_process(options.into(), reload)
+}
+
+/// As [`serve`], with all settings.
+pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i32, Refusal> {
+    let ProcessOptions { serve: mut options, http_allowed } = options;
     options.validate(&options.config).map_err(|sentence| Refusal { exit_code: exit::USAGE, sentence })?;
     let halted = |sentence: String| Refusal { exit_code: exit::HALTED, sentence };
     // Who stops the process from now on gets a clean stop.
@@ -66,7 +72,7 @@ pub fn serve(mut options: ServeOptions, reload: Reload) -> Result<i32, Refusal> 
             }
             if let (Some(page), None) = (&page, &monitoring) {
                 let started =
-                    StandbyServer::start(page, &options.http, status.clone(), options.data.clone(), options.log);
+                    StandbyServer::start(page, &options.http, &http_allowed, status.clone(), options.data.clone(), options.log);
                 monitoring = Some(started.map_err(|error| halted(format!("cannot serve --http: {error}")))?);
             }
             let silence = (options.takeover_after_ms > 0).then(|| Duration::from_millis(options.takeover_after_ms));
@@ -118,7 +124,7 @@ pub fn serve(mut options: ServeOptions, reload: Reload) -> Result<i32, Refusal> 
     let run = || {
         let mut driver = Driver::new(options, secured, (listeners, addresses), directories, signals, reload)?;
         if let Some(page) = page {
-            http::serve(page, &address, driver.connector(), data, log)?;
+            http::serve(page, &address, &http_allowed, driver.connector(), data, log)?;
         }
         driver.run()
     };
