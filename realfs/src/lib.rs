@@ -7,6 +7,7 @@ mod calls;
 pub mod cli;
 mod exit;
 mod http;
+mod json;
 mod letters;
 pub mod server;
 mod text;

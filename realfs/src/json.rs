@@ -1,0 +1,91 @@
+//! The parts of a message as users write them in JSON.
+//!
+//! Deserialize these types from the source text. A `serde_json::Value` in between would round numbers and sort keys.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde::de::{self, MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+use std::fmt;
+
+/// The bytes of a value, a key or a header. A string gives its text, `{"base64": "…"}` the decoded bytes, and any other JSON its source
+/// text without the white space between tokens.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Payload(pub(crate) Vec<u8>);
+
+impl<'de> Deserialize<'de> for Payload {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Payload, D::Error> {
+        decode(Box::<RawValue>::deserialize(deserializer)?.get()).map(Payload).map_err(de::Error::custom)
+    }
+}
+
+fn decode(json: &str) -> Result<Vec<u8>, String> {
+    #[derive(Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Encoded {
+        base64: serde_json::Value,
+    }
+    if json.starts_with('"') {
+        let text: String = serde_json::from_str(json).map_err(|_| "the string has an unpaired surrogate")?;
+        return Ok(text.into_bytes());
+    }
+    if json.starts_with('{')
+        && let Ok(Encoded { base64 }) = serde_json::from_str(json)
+    {
+        let text = base64.as_str().ok_or("base64 must be a string")?;
+        return STANDARD.decode(text).map_err(|error| format!("invalid base64 ({error})"));
+    }
+    Ok(minify(json))
+}
+
+/// Puts valid JSON on one line, so that consumers that read lines get one line for each message.
+fn minify(json: &str) -> Vec<u8> {
+    let (mut in_string, mut escaped) = (false, false);
+    let keep = |byte: &u8| {
+        in_string ^= *byte == b'"' && !escaped;
+        escaped = *byte == b'\\' && !escaped;
+        in_string || !byte.is_ascii_whitespace()
+    };
+    json.bytes().filter(keep).collect()
+}
+
+/// Headers in the order in which they were written: an object, a list of pairs, or `null`.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct Headers(pub(crate) Vec<(Vec<u8>, Vec<u8>)>);
+
+impl<'de> Deserialize<'de> for Headers {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Headers, D::Error> {
+        deserializer.deserialize_any(HeadersVisitor)
+    }
+}
+
+struct HeadersVisitor;
+
+impl<'de> Visitor<'de> for HeadersVisitor {
+    type Value = Headers;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(r#"headers like {"name": "value"} or [["name", "value"]]"#)
+    }
+
+    fn visit_unit<E>(self) -> Result<Headers, E> {
+        Ok(Headers::default())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Headers, A::Error> {
+        collect(|| map.next_entry())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Headers, A::Error> {
+        collect(|| list.next_element())
+    }
+}
+
+fn collect<E>(mut next: impl FnMut() -> Result<Option<(String, Payload)>, E>) -> Result<Headers, E> {
+    let mut headers = Vec::new();
+    while let Some((name, value)) = next()? {
+        headers.push((name.into_bytes(), value.0));
+    }
+    Ok(Headers(headers))
+}
