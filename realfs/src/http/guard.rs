@@ -75,7 +75,7 @@ mod tests {
         }
         let head = request.body(()).expect("a request").into_parts().0;
         let allowed = Allowed { hosts: vec!["broker.example".into()], origins: Vec::new() };
- check(&head, &allowed).is_ok() && (method != "POST" || is_json(&head))
+        check(&head, &allowed).is_ok() && (method != "POST" || is_json(&head))
     }
 
     #[test]

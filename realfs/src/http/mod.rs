@@ -108,13 +108,13 @@ impl StandbyServer {
     pub(crate) fn start(
         listener: &TcpListener,
         address: &HttpAddress,
-    allowed: &Allowed,
+        allowed: &Allowed,
         status: StandbyStatus,
         data: PathBuf,
         log: LogFormat,
     ) -> io::Result<StandbyServer> {
         announce(listener, log)?;
- let site = Site::Standby(Arc::new(StandbySite { status, data, allowed: with_own_name(allowed, address) }));
+        let site = Site::Standby(Arc::new(StandbySite { status, data, allowed: with_own_name(allowed, address) }));
         let (running, end) = oneshot::channel();
         Ok(StandbyServer(Some((running, server::start(listener.try_clone()?, site, end)?))))
     }

@@ -116,11 +116,11 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
         let (site, follows) = (site.clone(), follows.clone());
         async move {
             let (head, body) = request.into_parts();
-let answer = answer(&head, body, peer, site.clone()).await;
+            let answer = answer(&head, body, peer, site.clone()).await;
             follows.fetch_or(answer.kind == EVENTS, Ordering::Relaxed);
             let mut response = response(answer);
-cors::add_headers(&head, site.allowed(), response.headers_mut());
-Ok::<_, Infallible>(response)
+            cors::add_headers(&head, site.allowed(), response.headers_mut());
+            Ok::<_, Infallible>(response)
         }
     });
     let connection = http1::Builder::new()

@@ -71,8 +71,14 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
                 page = listen_for_http(&options, &secured)?;
             }
             if let (Some(page), None) = (&page, &monitoring) {
-                let started =
-                    StandbyServer::start(page, &options.http, &http_allowed, status.clone(), options.data.clone(), options.log);
+                let started = StandbyServer::start(
+                    page,
+                    &options.http,
+                    &http_allowed,
+                    status.clone(),
+                    options.data.clone(),
+                    options.log,
+                );
                 monitoring = Some(started.map_err(|error| halted(format!("cannot serve --http: {error}")))?);
             }
             let silence = (options.takeover_after_ms > 0).then(|| Duration::from_millis(options.takeover_after_ms));
