@@ -64,7 +64,7 @@ pub(crate) fn filled_by_itself(run: &Run) -> String {
     assert_eq!(run.connect(&broker).ask("CREATE @small"), "CREATED small");
     let value = [b'v'; 60_000];
     for _ in 0..15 {
-        client.publish(Some("small"), Level::Durable, &Publication::new(&value)).unwrap();
+        client.store(Some("small"), Level::Durable, &Publication::new(&value)).unwrap();
     }
     client.alter("default", &[("flush-interval-ms", "3600000".to_owned())]).unwrap();
     let mut stored = Stored::new();

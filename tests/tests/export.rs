@@ -86,7 +86,7 @@ fn every_message_comes_back_as_it_was_and_only_once() {
         }
     }
     client
-        .publish_batch(None, Level::Durable, Some((1, 1)), &[&b"one"[..], b"\xff", &[b'x'; 5000]].map(Publication::new))
+        .store_batch(None, Level::Durable, Some((1, 1)), &[&b"one"[..], b"\xff", &[b'x'; 5000]].map(Publication::new))
         .unwrap();
 
     for topic in ["copy", "empty"] {
@@ -195,7 +195,7 @@ fn a_range_goes_to_a_file_that_is_never_half() {
     let broker = Broker::start(&data.path().join("data"), &[]);
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for n in 0..10 {
-        client.publish(None, Level::Durable, &Publication::new(format!("{n}").as_bytes())).unwrap();
+        client.store(None, Level::Durable, &Publication::new(format!("{n}").as_bytes())).unwrap();
         std::thread::sleep(std::time::Duration::from_millis(2));
     }
     let time = format!("time={}", parsed(&export(broker.address(), &[]))[6]["time"]);
@@ -242,7 +242,7 @@ fn killed(data: &Path) -> Vec<PathBuf> {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for n in 0..100 {
         let value = format!("{n} {}", "v".repeat(200));
-        client.publish(None, Level::Durable, &Publication::new(value.as_bytes())).unwrap();
+        client.store(None, Level::Durable, &Publication::new(value.as_bytes())).unwrap();
     }
     broker.kill();
     segments(data)
@@ -315,7 +315,7 @@ fn a_torn_tail_is_no_damage_and_what_is_behind_it_comes_only_if_asked_for() {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     for n in 0..20 {
         let level = if n < 10 { Level::Durable } else { Level::Written };
-        client.publish(None, level, &Publication::new(format!("message {n}").as_bytes())).unwrap();
+        client.store(None, level, &Publication::new(format!("message {n}").as_bytes())).unwrap();
     }
     broker.kill();
     drop(broker);

@@ -155,7 +155,7 @@ fn a_reader_that_does_not_read_is_cut_off() {
     while let Some(outcome) = client.recv_reply() {
         assert!(matches!(outcome, Outcome::Stored { .. }), "{outcome:?}");
     }
-    client.publish(None, Level::Durable, &Publication::new(b"the last")).unwrap();
+    client.store(None, Level::Durable, &Publication::new(b"the last")).unwrap();
     let memory = resident_kib(broker.pid());
 
     let mut slow = TcpStream::connect(broker.address()).unwrap();

@@ -2,7 +2,7 @@
 
 use crate::client::requests;
 use crate::level::Level;
-use crate::wire::{Fields, Word, parse_level, parse_number, words};
+use crate::wire::{Fields, Word, decoded_text, parse_number, words};
 use std::path::PathBuf;
 
 /// Version and limits of a broker.
@@ -227,9 +227,10 @@ requests! {
     /// Waits until everything that was published on this connection has reached this level, which is at least [`Level::Durable`]. Returns the level that it
     /// has. So a client can publish at a lower level, which is quicker, and wait once.
     ///
-    /// After an error that says that the connection was lost, this tells nothing of what was published before.
+    /// With too few copies the result is [`Level::Durable`] instead of [`Level::Replicated`]. If an earlier connection ended with messages below
+    /// `level`, this fails with [`Error::Unforced`](crate::Error::Unforced) until you publish again.
     fn force(level: Level) -> Level {
-        ask("FORCE", None, &[Word::Text(level.as_str())], "FORCED ", |rest| parse_level(rest, level))
+        force(level)
     }
 
     /// Checks that the broker answers.
@@ -260,7 +261,8 @@ fn setting_words<'a>(settings: &'a [(&str, String)]) -> Vec<Word<'a>> {
 fn measured(rest: &[u8]) -> Option<Measured> {
     let mut words = std::str::from_utf8(rest).ok()?.split(' ');
     let scope = words.next()?.to_owned();
-    let field = |word: &str| word.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let field =
+        |word: &str| word.split_once('=').map(|(name, value)| (name.to_owned(), decoded_text(value.as_bytes())));
     Some(Measured { scope, fields: words.map(field).collect::<Option<_>>()? })
 }
 

@@ -20,7 +20,8 @@ pub struct Client(pub(crate) Session<Blocking>);
 /// A connection to a broker, for programs that use tokio. It has the same methods as [`Client`].
 ///
 /// A method whose future is dropped before it is done may have been carried out or not. The next request then begins a new connection.
-/// [`AsyncClient::recv_reply`] is an exception: call it again, and it goes on.
+/// [`AsyncClient::recv_reply`] and [`AsyncClient::flush`] are exceptions: call them again, and they go on. A dropped
+/// [`AsyncClient::publish_nowait`] has published nothing.
 #[cfg(feature = "tokio")]
 #[derive(Debug)]
 pub struct AsyncClient(pub(crate) Session<Polled>);
@@ -105,7 +106,7 @@ macro_rules! client {
                 $now(self.0.flush())$(.$await)?
             }
 
-            /// Publishes a message and waits for the reply.
+            /// Publishes a message and waits for the reply. **`Ok` does not mean stored:** match on the [`Outcome`], or call `store`.
             ///
             /// # Errors
             /// [`Error::Connect`] and [`Error::Request`]: nothing was sent. Everything that happens after the message was sent is
@@ -137,7 +138,7 @@ macro_rules! client {
             /// Publishes a message without waiting for the reply. Take the reply later with `recv_reply`.
             ///
             /// Messages gather in a buffer. They are sent when it has 64 KiB, at `flush`, and at `recv_reply`. The caller decides
-            /// how many publishes are in flight at once.
+            /// how many publishes are in flight at once. A client that is dropped discards its buffer.
             ///
             /// # Errors
             /// As `publish`.
@@ -163,6 +164,12 @@ macro_rules! client {
             /// publish is in flight.
             pub $($async)? fn recv_reply(&mut self) -> Option<Outcome> {
                 $now(self.0.recv_reply())$(.$await)?
+            }
+
+            /// Whether the last [`Outcome::Stored`] was a duplicate: the topic already had a message with that id, and stored nothing. `None`:
+            /// the broker is too old to tell, or the last outcome was another one.
+            pub fn was_duplicate(&self) -> Option<bool> {
+                self.0.publishes.was_duplicate
             }
 
             /// Whether `recv_reply` would return an outcome without waiting.

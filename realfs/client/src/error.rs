@@ -1,5 +1,7 @@
 //! What can go wrong with a request.
 
+use crate::level::Level;
+
 /// Why there is no reply to a request, or why the broker refused it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -47,6 +49,22 @@ pub enum Error {
         address: String,
         /// The first offset at which the broker can have a message that the client has not read.
         resume: u64,
+    },
+    /// The message is stored, but is less safe than was asked for: the broker has too few copies at the moment.
+    #[error("offset {offset} is stored {}, not {}; check the broker's copies", level.as_str(), asked.as_str())]
+    BelowLevel {
+        /// Its offset. Of a batch: that of the first message.
+        offset: u64,
+        /// The level of the request.
+        asked: Level,
+        /// The level that it has.
+        level: Level,
+    },
+    /// `force` can't cover messages that were published on an earlier connection. A crash may have lost them.
+    #[error("a connection ended while its messages were only {}; read the topic, or publish them again", level.as_str())]
+    Unforced {
+        /// The lowest level that they were answered with.
+        level: Level,
     },
 }
 
@@ -156,6 +174,6 @@ codes! {
     OverMemory = "OVER_MEMORY",
     /// The user may not do this, or the client has not signed in. The answer is the same whether the topic exists or not.
     Denied = "DENIED",
-    /// The publish asks for [`Level::Replicated`](crate::Level::Replicated), and the broker has no copies. Nothing was stored.
+    /// The publish asks for [`Level::Replicated`], and the broker has no copies. Nothing was stored.
     NoCopies = "NO_COPIES",
 }

@@ -8,16 +8,16 @@
 //! Each publish names a [`Level`]: how safe the message must be before the broker replies. `None` is the topic `default`.
 //!
 //! ```no_run
-//! use plimsoll_client::{Client, Level, Options, Outcome, Publication};
+//! use plimsoll_client::{Client, Level, Options, Publication};
 //!
 //! let mut client = Client::connect("127.0.0.1:7717", Options::default())?;
-//! match client.publish(Some("orders"), Level::Durable, &Publication::new(b"order 17 paid"))? {
-//!     Outcome::Stored { offset, level } => println!("offset {offset} is {}", level.as_str()),
-//!     Outcome::Refused(error) => println!("not stored: {error}"),
-//!     Outcome::Unknown => println!("stored or not: the reply was lost"),
-//! }
+//! let receipt = client.store(Some("orders"), Level::Durable, &Publication::new(b"order 17 paid"))?;
+//! println!("offset {} is {}", receipt.offset, receipt.level.as_str());
 //! # Ok::<(), plimsoll_client::Error>(())
 //! ```
+//!
+//! [`Client::store`] succeeds only if the message has that level. [`Client::publish`] returns an [`Outcome`] instead, which you must check: it
+//! can be a refusal, a lost reply, or `DURABLE` where you asked for `REPLICATED`.
 //!
 //! To publish fast, don't wait for each reply: send many messages with [`Client::publish_nowait`] and take the replies later
 //! with [`Client::recv_reply`], in the same order. [`Publisher`] does that, and sends again what a full queue refused.
@@ -85,8 +85,11 @@
 //! # When the connection is lost
 //!
 //! A request whose reply was lost may have been carried out or not. The client reports that ([`Outcome::Unknown`],
-//! [`Error::is_indeterminate`]) and never repeats a request by itself. The next request connects again;
+//! [`Error::is_indeterminate`]), and only `store` repeats a message, if it has an id. The next request connects again;
 //! [`Options::reconnect_for`] says for how long it tries.
+//!
+//! A connection that the broker closed while the client was idle is replaced before anything is sent. If it was used to consume, the next
+//! request of the consumer still fails once, because its position and leases may be gone.
 //!
 //! | lost reply | what is true then | what to do |
 //! |---|---|---|
@@ -105,8 +108,7 @@
 //!
 //! - It may refuse a request with a code that this client doesn't know. [`BrokerError::known`] is then `None`, and
 //!   [`BrokerError::code`] has the code as text. The request was refused all the same.
-//! - It may reply to a publish with a level that this client doesn't know. The broker replies `OK` only when the message has
-//!   at least the level that was asked for, so the client reports the level that was asked for.
+//! - It may reply to a publish with a level that this client doesn't know. The client then reports the level that was asked for.
 //! - Fields that this client doesn't know are ignored.
 //!
 //! # Features
@@ -125,9 +127,11 @@ mod consume;
 mod error;
 mod failover;
 mod history;
+mod in_flight;
 mod level;
 mod login;
 mod options;
+mod pipeline;
 mod place;
 mod publish;
 mod publisher;
@@ -137,6 +141,7 @@ mod raw;
 mod resume;
 mod session;
 mod socket;
+mod store;
 #[cfg(test)]
 mod tests;
 #[cfg(feature = "tls")]
@@ -160,4 +165,5 @@ pub use queue::{PendingState, PendingStatus, QueueStatus, Unconfirmed};
 #[cfg(feature = "raw-frames")]
 pub use raw::RawFrames;
 pub use socket::Socket;
+pub use store::Receipt;
 pub use wire::{Batch, Delivered, Message, Publication};

@@ -5,12 +5,13 @@ use crate::level::Level;
 
 /// What happened to a publish.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[must_use = "the message may be refused or lost: match on the outcome, or call `store`, which returns those as errors"]
 pub enum Outcome {
-    /// The message was stored.
+    /// The message was stored, now or by an earlier publish with its id ([`Client::was_duplicate`](crate::Client::was_duplicate)).
     Stored {
         /// Its offset. Of a batch: the offset of the first message; the others follow it.
         offset: u64,
-        /// How safe it is: at least the level that was asked for.
+        /// How safe it is. **This can be less than was asked for:** with too few copies, [`Level::Replicated`] is answered [`Level::Durable`].
         level: Level,
     },
     /// The broker refused it. Nothing was stored, except perhaps with [`Code::Halted`](crate::Code::Halted).

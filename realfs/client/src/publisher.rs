@@ -16,6 +16,9 @@ use std::time::{Duration, Instant};
 /// - If the reply to a message is lost, the publisher counts the message as unknown. With `retry` it sends the message again
 ///   instead. The message may then be stored twice, unless it has an id ([`Publisher::with_ids`]).
 /// - A broker that halts may have stored the message, so that counts as a lost reply.
+///
+/// A successful [`Publisher::push`] has only queued the message: end with [`Publisher::settle`] and [`Publisher::finish`]. A publisher that is
+/// dropped still sends its requests and waits for the replies, but discards an incomplete batch and can't report failures.
 pub struct Publisher {
     client: Client,
     topic: Option<String>,
@@ -47,6 +50,8 @@ struct Request {
     count: u64,
     /// That of its last message.
     label: u64,
+    /// An earlier attempt lost its reply, and may have stored it.
+    is_repeated: bool,
 }
 
 /// The next batch.
@@ -61,7 +66,7 @@ struct Gathered {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Summary {
-    /// Messages that were stored.
+    /// Messages that were stored, now or earlier: this includes [`Summary::duplicates`].
     pub stored: u64,
     /// The offset of the first of them.
     pub first_offset: Option<u64>,
@@ -81,6 +86,15 @@ pub struct Summary {
     pub refused_label: Option<u64>,
     /// Messages that a broker answered below [`Level::Replicated`] before the client left it for another, which may lack them.
     pub before_failover: u64,
+    /// Of `stored`: messages whose id the topic already had, so that it stored nothing. Up to [`Summary::repeated`] of them are this publisher's own
+    /// repetitions.
+    pub duplicates: u64,
+    /// Of `stored`: messages with an id, where the broker is too old to tell whether they are duplicates.
+    pub possible_duplicates: u64,
+    /// Of `stored`: messages that are less safe than was asked for. With too few copies, `REPLICATED` is answered `DURABLE`.
+    pub below_level: u64,
+    /// Messages that waited in a batch that was never sent.
+    pub unsent: u64,
 }
 
 /// If the queue stays full for this long, the publisher gives up.
@@ -90,7 +104,9 @@ const QUEUE_FULL_PAUSE: Duration = Duration::from_millis(5);
 
 impl Publisher {
     /// A publisher without batches and ids. `window` is at least 1.
-    pub fn new(client: Client, topic: Option<&str>, level: Level, window: usize, retry: bool) -> Publisher {
+    pub fn new(mut client: Client, topic: Option<&str>, level: Level, window: usize, retry: bool) -> Publisher {
+        // Another broker may lack the earlier messages. Without `retry` the caller expects an error then.
+        client.0.replaces_closed &= retry || !client.0.fails_over;
         Publisher {
             failovers: client.0.failovers,
             client: if retry { client.with_failover() } else { client },
@@ -176,7 +192,7 @@ impl Publisher {
         let mut bytes = self.next_request()?;
         let id = self.next_id()?.or(message.id);
         encode_publish(&mut bytes, self.topic.as_deref(), self.level, &Publication { id, ..*message })?;
-        self.send(Request { bytes, count: 1, label: self.label })
+        self.send(Request { bytes, count: 1, label: self.label, is_repeated: false })
     }
 
     /// Sends the batch, if it has messages.
@@ -190,7 +206,8 @@ impl Publisher {
         encode_batch(&mut bytes, self.topic.as_deref(), self.level, id, batch.count, &batch.body)?;
         let count = u64::from(std::mem::take(&mut batch.count));
         batch.body.clear();
-        self.send(Request { bytes, count, label: self.label })
+        self.send(Request { bytes, count, label: self.label, is_repeated: false })
+            .inspect_err(|_| self.summary.unsent += count)
     }
 
     fn next_id(&mut self) -> Result<Option<(u64, u32)>, Error> {
@@ -234,10 +251,19 @@ impl Publisher {
         self.pending.iter().map(|request| request.count as usize).sum::<usize>() + gathered
     }
 
-    /// Waits for the requests in flight. Returns what happened to all messages, and the first error.
+    /// Waits for the requests in flight. Returns what happened to all messages, and the first error. Check [`Summary::duplicates`] and
+    /// [`Summary::below_level`] too: they are not errors.
+    ///
+    /// An incomplete batch is an error, unless [`Publisher::settle`] has sent it. Your input may have failed, and in a second run the complete
+    /// batch would count as a duplicate of this one.
+    #[must_use = "messages may have been refused or lost"]
     pub fn finish(mut self) -> (Summary, Option<Error>) {
         let error = self.drain();
-        (self.summary, error)
+        let unsent = self.in_flight() as u64;
+        self.summary.unsent += unsent;
+        let incomplete =
+            || Error::Request(format!("the last batch of {unsent} messages was not sent: call settle before finish"));
+        (std::mem::take(&mut self.summary), error.or((unsent > 0).then(incomplete)))
     }
 
     /// As [`Publisher::finish`], for a caller that wants the last receipts. Returns the first error.
@@ -263,40 +289,42 @@ impl Publisher {
     fn settle_one(&mut self) -> Result<(), Error> {
         let Some(outcome) = self.client.recv_reply() else { return Ok(()) };
         let request = self.pending.pop_front().expect("each reply belongs to a request");
-        let (count, label) = (request.count, request.label);
+        let (count, is_repeated) = (request.count, request.is_repeated);
         match outcome {
             Outcome::Unknown if self.retry => {
                 self.summary.repeated += count;
-                self.send(request).inspect_err(|_| self.summary.unknown += count)
+                self.send(Request { is_repeated: true, ..request }).inspect_err(|_| self.summary.unknown += count)
             }
             Outcome::Refused(error)
                 if matches!(error.known(), Some(Code::QueueFull | Code::OverMemory | Code::Starting)) =>
             {
                 let since = *self.full_since.get_or_insert_with(Instant::now);
                 if since.elapsed() > QUEUE_FULL_PATIENCE {
-                    return self.count(count, label, Outcome::Refused(error));
+                    return self.count(request, Outcome::Refused(error));
                 }
                 self.summary.queue_full += 1;
                 if !self.client.has_reply() {
                     thread::sleep(QUEUE_FULL_PAUSE);
                 }
-                self.send(request).inspect_err(|_| self.summary.refused += count)
+                self.send(request).inspect_err(|_| match is_repeated {
+                    true => self.summary.unknown += count,
+                    false => self.summary.refused += count,
+                })
             }
-            outcome => {
-                self.spare.push(request.bytes);
-                self.count(count, label, outcome)
-            }
+            outcome => self.count(request, outcome),
         }
     }
 
     fn count_one(&mut self) -> Result<(), Error> {
         let Some(outcome) = self.client.recv_reply() else { return Ok(()) };
         let request = self.pending.pop_front().expect("each reply belongs to a request");
-        self.count(request.count, request.label, outcome)
+        self.count(request, outcome)
     }
 
-    /// Counts the outcome of a request that had `count` messages.
-    fn count(&mut self, count: u64, label: u64, outcome: Outcome) -> Result<(), Error> {
+    /// Counts the outcome of a request.
+    fn count(&mut self, request: Request, outcome: Outcome) -> Result<(), Error> {
+        let Request { bytes, count, label, is_repeated } = request;
+        self.spare.push(bytes);
         let summary = &mut self.summary;
         match outcome {
             Outcome::Stored { offset, level } => {
@@ -309,12 +337,18 @@ impl Publisher {
                     receipts.push((label, offset));
                 }
                 summary.stored += count;
+                match self.client.was_duplicate() {
+                    Some(true) => summary.duplicates += count,
+                    Some(false) => {}
+                    None => summary.possible_duplicates += count,
+                }
+                summary.below_level += if level < self.level { count } else { 0 };
                 summary.first_offset.get_or_insert(offset);
                 summary.last_offset = Some(offset + count - 1);
                 summary.level = Some(summary.level.map_or(level, |least| least.min(level)));
                 Ok(())
             }
-            Outcome::Refused(error) if error.known() == Some(Code::Halted) => {
+            Outcome::Refused(error) if is_repeated || error.known() == Some(Code::Halted) => {
                 summary.unknown += count;
                 Err(Error::Broker(error))
             }
@@ -327,6 +361,16 @@ impl Publisher {
                 summary.unknown += count;
                 Err(self.client.loss().expect("the outcome is unknown because a connection was lost").clone())
             }
+        }
+    }
+}
+
+impl Drop for Publisher {
+    fn drop(&mut self) {
+        // Repetitions could go on for ever.
+        self.retry = false;
+        if !thread::panicking() {
+            self.drain();
         }
     }
 }

@@ -29,6 +29,7 @@ impl<T: Transport> Session<T> {
         if !self.fails_over {
             return self.read_unchecked(topic, offset, max, wait_ms, meta).await;
         }
+        self.drop_if_closed();
         self.connected().await?;
         let connection = self.connections;
         let history = self.history(topic);

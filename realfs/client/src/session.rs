@@ -1,19 +1,15 @@
 //! What both clients do: connect, send requests and receive their replies.
 
-use crate::connection::{Connection, OUTBOX_BYTES};
+use crate::connection::Connection;
 use crate::error::{Code, Error};
 use crate::failover;
 use crate::history::History;
-use crate::level::Level;
+use crate::in_flight::InFlight;
 use crate::options::Options;
-use crate::publish::Outcome;
 use crate::socket::Socket;
 use crate::transport::Transport;
-use crate::wire::{
-    Batch, BatchParser, Progress, Publication, Word, encode_publish, encode_publish_batch, encode_request,
-    expect_reply, parse_number, publish_reply, unexpected,
-};
-use std::collections::{BTreeMap, VecDeque};
+use crate::wire::{Batch, BatchParser, Progress, Word, encode_request, expect_reply, parse_number, unexpected};
+use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
 
@@ -23,6 +19,10 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// The pause before a request is sent again to a broker that is starting.
 const STARTING_PAUSE: Duration = Duration::from_millis(200);
 const DEFAULT_TOPIC: &str = "default";
+/// After a pause of this length the client checks its connection before it sends. A busy client saves that system call.
+const IDLE: Duration = Duration::from_millis(5);
+/// The requests that rely on what the broker keeps for a connection: a position, leases, a name or a snapshot.
+const STATEFUL: [&str; 9] = ["FETCH", "ACK", "RESERVE", "CLAIM", "CONFIRM", "ABORT", "EXTEND", "CONSUMER", "SNAPSHOT"];
 
 /// A connection to a broker, which is made again when it is lost.
 #[derive(Debug)]
@@ -43,15 +43,20 @@ pub(crate) struct Session<T> {
     /// When the broker last said whether it is healthy.
     checked: Instant,
     histories: BTreeMap<String, History>,
-    options: Options,
+    pub(crate) options: Options,
     /// `None` after it was lost. The next request connects again.
-    connection: Option<Connection<T>>,
+    pub(crate) connection: Option<Connection<T>>,
     /// A request has begun, and its reply was not received. If that is so when the next one begins, its caller has given up waiting.
-    is_asking: bool,
-    /// Publishes on this connection whose replies have not been taken, oldest first: the level that each of them asked for.
-    in_flight: VecDeque<Level>,
-    /// Older publishes whose replies were lost. Each is still to be reported as unknown.
-    unknown: u64,
+    pub(crate) is_asking: bool,
+    /// When the last request ended.
+    idle_since: Instant,
+    /// Whether a connection that was closed between two requests is replaced without an error.
+    pub(crate) replaces_closed: bool,
+    /// A request in [`STATEFUL`] was sent on this connection.
+    has_state: bool,
+    /// Such a connection was replaced. The next request in [`STATEFUL`] fails with this.
+    unreported_loss: Option<Error>,
+    pub(crate) publishes: InFlight,
     pub(crate) loss: Option<Error>,
     parser: BatchParser,
 }
@@ -72,8 +77,11 @@ impl<T: Transport> Session<T> {
             options,
             connection: None,
             is_asking: false,
-            in_flight: VecDeque::new(),
-            unknown: 0,
+            idle_since: Instant::now(),
+            replaces_closed: reconnects,
+            has_state: false,
+            unreported_loss: None,
+            publishes: InFlight::default(),
             loss: None,
             parser: BatchParser::default(),
         }
@@ -105,10 +113,7 @@ impl<T: Transport> Session<T> {
 
     /// The connection, ready for a request. Connects if there is none.
     pub(crate) async fn connected(&mut self) -> Result<&mut Connection<T>, Error> {
-        if std::mem::take(&mut self.is_asking) {
-            // The reply to the request before this one may still come.
-            self.connection = None;
-        }
+        self.drop_if_cancelled();
         if self.connection.is_none() {
             if !self.reconnects {
                 let detail = "the connection was lost and can't be made again".to_owned();
@@ -123,6 +128,37 @@ impl<T: Transport> Session<T> {
             self.check().await;
         }
         Ok(self.connection.as_mut().expect("there is one now"))
+    }
+
+    /// The reply to a cancelled request may still come, and would be taken for that to the next one.
+    fn drop_if_cancelled(&mut self) {
+        if std::mem::take(&mut self.is_asking) {
+            self.publishes.sent.clear();
+            self.disconnect();
+        }
+    }
+
+    /// A request on a connection that the broker has already closed would have an unknown outcome for no reason.
+    pub(crate) fn drop_if_closed(&mut self) {
+        let is_idle = !self.is_asking && self.in_flight() == 0 && self.idle_since.elapsed() >= IDLE;
+        if let Some(connection) = self.connection.as_mut().filter(|_| is_idle && self.replaces_closed)
+            && !connection.is_quiet()
+        {
+            self.loss = Some(connection.disconnected(&"the broker closed it"));
+            if self.has_state {
+                self.unreported_loss = self.loss.clone();
+            }
+            self.disconnect();
+        }
+    }
+
+    pub(crate) fn disconnect(&mut self) {
+        (self.connection, self.has_state) = (None, false);
+        self.publishes.note_disconnect();
+    }
+
+    pub(crate) fn note_idle(&mut self) {
+        (self.is_asking, self.idle_since) = (false, Instant::now());
     }
 
     /// The check happens before the next request that finds nothing in flight.
@@ -234,16 +270,16 @@ impl<T: Transport> Session<T> {
         }
     }
 
-    fn start_deadline(&self) -> Instant {
+    pub(crate) fn start_deadline(&self) -> Instant {
         Instant::now() + self.options.start_timeout
     }
 
     /// Notes that a request has ended. If the broker has answered that it is starting, it has done nothing of the request: waits, and
     /// returns true.
     ///
-    /// The loops around this stand three times. With an async closure for what differs, a task could not take the client to another thread.
-    async fn is_starting<R>(&mut self, reply: &Result<R, Error>, deadline: Instant) -> bool {
-        self.is_asking = false;
+    /// The loops around this are repeated. With an async closure for what differs, a task could not take the client to another thread.
+    pub(crate) async fn is_starting<R>(&mut self, reply: &Result<R, Error>, deadline: Instant) -> bool {
+        self.note_idle();
         let is_starting = matches!(reply, Err(error) if error.is(Code::Starting)) && Instant::now() < deadline;
         if is_starting {
             T::sleep(STARTING_PAUSE).await;
@@ -349,14 +385,24 @@ impl<T: Transport> Session<T> {
         self.check_none_in_flight()?;
         let mut request = Vec::new();
         encode_request(&mut request, verb, topic, words)?;
+        // After a failover, `read` must compare the logs first. So it checks the connection itself.
+        if !(self.fails_over && verb == "READ") {
+            self.drop_if_closed();
+        }
+        let is_stateful = STATEFUL.contains(&verb);
+        if let Some(loss) = self.unreported_loss.take_if(|_| is_stateful) {
+            return Err(loss);
+        }
         self.connected().await?.outbox.append(&mut request);
+        self.has_state |= is_stateful;
         self.is_asking = true;
         self.flush().await;
         Ok(())
     }
 
     /// Replies come in the order of the requests. So the replies to publishes must be taken before another request is sent.
-    fn check_none_in_flight(&self) -> Result<(), Error> {
+    pub(crate) fn check_none_in_flight(&mut self) -> Result<(), Error> {
+        self.drop_if_cancelled();
         match self.in_flight() {
             0 => Ok(()),
             n => Err(Error::Request(format!("{n} publishes are in flight: take their replies first (recv_reply)"))),
@@ -364,11 +410,11 @@ impl<T: Transport> Session<T> {
     }
 
     pub(crate) fn in_flight(&self) -> u64 {
-        self.unknown + self.in_flight.len() as u64
+        self.publishes.count()
     }
 
     /// Receives one line and reads it with `parse`.
-    async fn receive_line<R>(&mut self, parse: impl FnOnce(&[u8]) -> Result<R, Error>) -> Result<R, Error> {
+    pub(crate) async fn receive_line<R>(&mut self, parse: impl FnOnce(&[u8]) -> Result<R, Error>) -> Result<R, Error> {
         let timeout = self.options.reply_timeout;
         let connection = self.connection.as_mut().expect("the request was sent on this connection");
         let result = connection.receive_line(timeout).await.and_then(|end| {
@@ -405,84 +451,9 @@ impl<T: Transport> Session<T> {
         if let Err(error) = &result
             && error.is_indeterminate()
         {
-            self.connection = None;
-            self.unknown += self.in_flight.len() as u64;
-            self.in_flight.clear();
+            self.disconnect();
             self.loss = Some(error.clone());
         }
         result
-    }
-
-    // ---- publishing ----
-
-    pub(crate) async fn publish(
-        &mut self,
-        topic: Option<&str>,
-        level: Level,
-        message: &Publication<'_>,
-    ) -> Result<Outcome, Error> {
-        self.check_none_in_flight()?;
-        self.publish_nowait(topic, level, message).await?;
-        Ok(self.recv_reply().await.expect("one publish is in flight"))
-    }
-
-    pub(crate) async fn publish_batch(
-        &mut self,
-        topic: Option<&str>,
-        level: Level,
-        id: Option<(u64, u32)>,
-        messages: &[Publication<'_>],
-    ) -> Result<Outcome, Error> {
-        self.check_none_in_flight()?;
-        encode_publish_batch(&mut self.connected().await?.outbox, topic, level, id, messages)?;
-        self.in_flight.push_back(level);
-        Ok(self.recv_reply().await.expect("one publish is in flight"))
-    }
-
-    pub(crate) async fn publish_nowait(
-        &mut self,
-        topic: Option<&str>,
-        level: Level,
-        message: &Publication<'_>,
-    ) -> Result<(), Error> {
-        encode_publish(&mut self.connected().await?.outbox, topic, level, message)?;
-        self.note_publish(level).await;
-        Ok(())
-    }
-
-    pub(crate) async fn publish_encoded(&mut self, level: Level, request: &[u8]) -> Result<(), Error> {
-        self.connected().await?.outbox.extend_from_slice(request);
-        self.note_publish(level).await;
-        Ok(())
-    }
-
-    async fn note_publish(&mut self, level: Level) {
-        self.in_flight.push_back(level);
-        if self.connection.as_ref().is_some_and(|connection| connection.outbox.len() >= OUTBOX_BYTES) {
-            self.flush().await;
-        }
-    }
-
-    pub(crate) async fn recv_reply(&mut self) -> Option<Outcome> {
-        if self.unknown == 0 {
-            let asked = *self.in_flight.front()?;
-            let reply = self.receive_line(|line| publish_reply(line, asked)).await;
-            let outcome = match reply {
-                Ok((offset, level)) => Some(Outcome::Stored { offset, level }),
-                Err(Error::Broker(error)) => Some(Outcome::Refused(error)),
-                // The connection is lost. All publishes in flight are unknown now, this one too.
-                Err(_) => None,
-            };
-            if outcome.is_some() {
-                self.in_flight.pop_front();
-                return outcome;
-            }
-        }
-        self.unknown -= 1;
-        Some(Outcome::Unknown)
-    }
-
-    pub(crate) fn has_reply(&mut self) -> bool {
-        self.unknown > 0 || self.connection.as_mut().is_some_and(|connection| connection.inbox.line().is_some())
     }
 }

@@ -1,6 +1,8 @@
 //! The client against a scripted broker, which compares what it receives and sends prepared replies. The package
 //! `plimsoll-tests` runs the client against the real broker.
 
+mod publishing;
+
 use super::wire::{BatchParser, Progress, encode_publish, publish_reply};
 use super::*;
 use std::io::{Read, Write};
@@ -71,8 +73,8 @@ fn every_request_and_its_reply() {
         reply("PONG\n"),
         expect("PUB DURABLE hello\n"),
         Trickle(b"OK 15 DURABLE\n".to_vec()),
-        expect("PUBN @t WRITTEN 3 key=k%20 id=7:1 sent=-2 h.a=%00\na\nb\n"),
-        reply("OK 18446744073709551615 WRITTEN\n"),
+        expect("ENABLE duplicates\nPUBN @t WRITTEN 3 key=k%20 id=7:1 sent=-2 h.a=%00\na\nb\n"),
+        reply("ENABLED duplicates\nOK 18446744073709551615 WRITTEN\n"),
         expect("PUBB @t DURABLE 2 13 id=9:4\n\0\0\0\x02a\n\0\0\0\x03 b\r\n"),
         reply("OK 7 DURABLE 2\n"),
         expect("ACK @t g 7\n"),
@@ -388,10 +390,10 @@ fn a_publisher_sends_batches_and_counts_their_messages() {
 #[test]
 fn a_publisher_repeats_a_message_with_the_same_id() {
     let (address, thread) = broker(vec![
-        expect("PUBN DURABLE 1 id=7:4294967294\na\n"),
+        expect("ENABLE duplicates\nPUBN DURABLE 1 id=7:4294967294\na\n"),
         Hangup,
-        expect("PUBN DURABLE 1 id=7:4294967294\na\n"),
-        reply("OK 3 DURABLE\n"),
+        expect("ENABLE duplicates\nPUBN DURABLE 1 id=7:4294967294\na\n"),
+        reply("ENABLED duplicates\nOK 3 DURABLE\n"),
         expect("PUBN DURABLE 1 id=7:4294967295\nb\n"),
         reply("OK 4 DURABLE\n"),
     ]);
@@ -564,6 +566,7 @@ fn a_task_can_use_the_async_client() {
     fn use_client(mut client: crate::AsyncClient) {
         spawned(async move {
             let _ = client.status(None).await;
+            let _ = client.store(None, Level::Durable, &Publication::new(b"a")).await;
             let _ = client.topics().await;
             let _ = client.fetch(None, "group", 1, 0, false).await.is_ok();
         });

@@ -11,8 +11,9 @@ mod request;
 
 pub use batch::{Batch, BatchParser, Delivered, Message, PAYLOAD_BYTES_CEILING, Progress};
 pub use inbox::Inbox;
-pub(crate) use reply::{Fields, number_and_level, parse_level, unexpected, words};
+pub(crate) use reply::{Fields, decoded_text, marked_publish_reply, number_and_level, parse_level, unexpected, words};
 pub use reply::{expect_reply, parse_number, publish_reply};
+pub(crate) use request::has_id;
 pub use request::{
     Publication, Word, append_to_batch, encode_batch, encode_publish, encode_publish_batch, encode_request,
 };

@@ -1,5 +1,6 @@
 //! Replies of one line.
 
+use super::percent;
 use crate::error::{BrokerError, Error};
 use crate::level::Level;
 
@@ -7,21 +8,26 @@ use crate::level::Level;
 /// the level that it has reached.
 ///
 /// `asked` is the level that the request named. It is reported where a newer broker names a level that this client doesn't
-/// know: the broker replies `OK` only when the message has at least the level that was asked for.
+/// know. Compare the two: with too few copies, `REPLICATED` is answered `DURABLE`.
 ///
 /// # Errors
 /// [`Error::Broker`] where the broker refused the request, so that nothing was stored. [`Error::Protocol`] where the line is no
 /// reply to a publish.
 pub fn publish_reply(line: &[u8], asked: Level) -> Result<(u64, Level), Error> {
+    marked_publish_reply(line, asked).map(|(offset, level, _)| (offset, level))
+}
+
+/// As [`publish_reply`], and whether the reply marks the publish as a duplicate.
+pub(crate) fn marked_publish_reply(line: &[u8], asked: Level) -> Result<(u64, Level, bool), Error> {
     expect_reply(line, "OK ", |rest| {
         let (offset, used) = digits(rest)?;
-        let mut words = rest.get(used..)?.strip_prefix(b" ")?.split(|byte| *byte == b' ');
+        let mut words = rest.get(used..)?.strip_prefix(b" ")?.split(|byte| *byte == b' ').peekable();
         let level = parse_level(words.next()?, asked)?;
         // A batch also has the number of its messages.
-        if let Some(count) = words.next() {
-            parse_number(count)?;
-        }
-        words.next().is_none().then_some((offset, level))
+        words.next_if(|count| parse_number(count).is_some());
+        let is_duplicate =
+            words.try_fold(false, |found, word| word.contains(&b'=').then_some(found || word == b"duplicate=yes"))?;
+        Some((offset, level, is_duplicate))
     })
 }
 
@@ -78,8 +84,13 @@ impl<'a> Fields<'a> {
     }
 
     pub(crate) fn text(&self, name: &str) -> Option<String> {
-        String::from_utf8(self.get(name)?.to_vec()).ok()
+        self.get(name).map(decoded_text)
     }
+}
+
+/// The text of a percent-encoded value. Older brokers don't encode, so a value with a stray `%` stays as it is.
+pub(crate) fn decoded_text(value: &[u8]) -> String {
+    String::from_utf8_lossy(percent::decode(value).as_deref().unwrap_or(value)).into_owned()
 }
 
 /// The words of a line.

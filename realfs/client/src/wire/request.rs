@@ -112,6 +112,13 @@ pub fn encode_publish(
     Ok(())
 }
 
+/// Whether an encoded publish has an id.
+pub(crate) fn has_id(request: &[u8]) -> bool {
+    let head = || &request[..memchr(b'\n', request).unwrap_or(request.len())];
+    // The rest of a `PUB` line is its value.
+    !request.starts_with(b"PUB ") && head().split(|byte| *byte == b' ').any(|word| word.starts_with(b"id="))
+}
+
 fn check_headers(message: &Publication<'_>) -> Result<(), Error> {
     match message.headers.iter().find(|(name, _)| !is_word(name) || name.contains(&b'=')) {
         None => Ok(()),

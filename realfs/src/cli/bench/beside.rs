@@ -110,7 +110,7 @@ pub(super) fn run(beside: &Beside, args: &Args, interrupt: &Interrupt) -> Result
         for n in 0..beside.topics {
             let topic = format!("topic-{n}");
             client.create(&topic)?;
-            client.publish(Some(&topic), Level::Written, &Publication::new(b"a message"))?;
+            client.store(Some(&topic), Level::Written, &Publication::new(b"a message"))?;
         }
         cases.push(Case { name, broker, messages: 0, seconds: 0.0, latency: histogram(), count: 0 });
     }

@@ -143,7 +143,7 @@ fn make_topics(broker: &Broker, count: usize) -> Result<(), Failure> {
             let topic = format!("topic-{number}");
             client.create(&topic)?;
             for _ in 0..3 {
-                client.publish(Some(&topic), Level::Durable, &Publication::new(b"a message"))?;
+                client.store(Some(&topic), Level::Durable, &Publication::new(b"a message"))?;
             }
             let _ = client.fetch(Some(&topic), "group", 1, 0, false)?;
             client.ack(Some(&topic), "group", 0)?;

@@ -1,0 +1,73 @@
+//! What a client remembers of its publishes: which replies it awaits, and what a `FORCE` can still cover.
+
+use crate::error::Error;
+use crate::level::Level;
+use std::collections::VecDeque;
+
+/// A publish whose reply was not taken yet.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Sent {
+    pub(crate) level: Level,
+    pub(crate) has_id: bool,
+    /// The reply to `ENABLE` comes before its own.
+    pub(crate) follows_enable: bool,
+}
+
+/// Whether the broker marks duplicates on this connection.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Duplicates {
+    #[default]
+    NotRequested,
+    /// The reply is awaited, or the broker is too old.
+    Requested,
+    Enabled,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct InFlight {
+    /// On this connection, oldest first.
+    pub(crate) sent: VecDeque<Sent>,
+    /// Older publishes whose replies were lost. Each is still to be reported as unknown.
+    pub(crate) unknown: u64,
+    pub(crate) duplicates: Duplicates,
+    /// About the last outcome.
+    pub(crate) was_duplicate: Option<bool>,
+    /// The lowest level among the messages that were stored through this connection.
+    lowest: Option<Level>,
+    /// The same for earlier connections. No `FORCE` covers those messages.
+    lowest_earlier: Option<Level>,
+    /// `force` has failed because of `lowest_earlier`. It keeps failing until the caller publishes again.
+    is_unforced_reported: bool,
+}
+
+impl InFlight {
+    pub(crate) fn count(&self) -> u64 {
+        self.unknown + self.sent.len() as u64
+    }
+
+    pub(crate) fn note_stored(&mut self, level: Level) {
+        if std::mem::take(&mut self.is_unforced_reported) {
+            self.lowest_earlier = None;
+        }
+        self.lowest = Some(self.lowest.map_or(level, |lowest| lowest.min(level)));
+    }
+
+    pub(crate) fn note_disconnect(&mut self) {
+        self.unknown += self.sent.len() as u64;
+        self.sent.clear();
+        self.duplicates = Duplicates::NotRequested;
+        self.lowest_earlier = self.lowest_earlier.into_iter().chain(self.lowest.take()).min();
+    }
+
+    /// The broker has answered a `FORCE` with `reached`. Returns the level that all messages of this client have.
+    pub(crate) fn note_forced(&mut self, asked: Level, reached: Level) -> Result<Level, Error> {
+        self.lowest = self.lowest.map(|lowest| lowest.max(reached));
+        match self.lowest_earlier {
+            Some(level) if level < asked => {
+                self.is_unforced_reported = true;
+                Err(Error::Unforced { level })
+            }
+            earlier => Ok(earlier.map_or(reached, |earlier| earlier.min(reached))),
+        }
+    }
+}
