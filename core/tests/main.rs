@@ -6,3 +6,4 @@ mod fuzz_record;
 mod fuzz_redis;
 mod fuzz_search;
 mod pieces;
+mod text;

@@ -247,3 +247,26 @@ fn p16_what_an_interrupted_recovery_cuts_off_is_remembered() {
         }
     }
 }
+
+#[test]
+fn p16_a_connection_that_asks_is_told_of_duplicates() {
+    let mut h = started(plain());
+    let c = h.connect();
+    assert_eq!(h.ask(c, b"enable later-feature duplicates\n"), "ENABLED duplicates\n");
+    // The repetition arrives while the first publish still waits for its force.
+    let twice = [pubn("DURABLE", "7:1", "a"), pubn("DURABLE", "7:1", "a"), pubb("DURABLE", "7:2", &["b", "c"])];
+    assert_eq!(h.ask(c, &twice.concat()), "OK 0 DURABLE\nOK 0 DURABLE duplicate=yes\nOK 1 DURABLE 2\n");
+    assert_eq!(h.ask(c, &[b"QUIET ", &twice[0][..], b"RESET\n"].concat()), "RESET\n");
+    assert_eq!(h.ask(c, &twice[2]), "OK 1 DURABLE 2 duplicate=yes\n");
+    h.kill_and_restart(plain());
+
+    let released = h.connect();
+    assert_eq!(h.ask(released, b"ENABLE later-feature\n"), "ENABLED\n");
+    assert_eq!(h.ask(released, &twice[0]), "OK 0 DURABLE\n");
+
+    let redis = h.connect();
+    let publish = b"*4\r\n$3\r\nPUB\r\n$7\r\nDURABLE\r\n$1\r\na\r\n$6\r\nid=7:1\r\n";
+    assert_eq!(h.ask(redis, publish), "*2\r\n:0\r\n+DURABLE\r\n");
+    assert_eq!(h.ask(redis, b"*2\r\n$6\r\nENABLE\r\n$10\r\nduplicates\r\n"), "*1\r\n+duplicates\r\n");
+    assert_eq!(h.ask(redis, publish), "*3\r\n:0\r\n+DURABLE\r\n+duplicate\r\n");
+}

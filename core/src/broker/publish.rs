@@ -59,6 +59,7 @@ impl Broker {
             // A repeated publish (P16). The stored message may not have reached the requested level yet.
             Admission::Known(first) => {
                 let batch = publish.batch().map(|_| first.count);
+                client.replies.mark_duplicate(ticket.request);
                 is_answered = published(&mut log, &mut client.replies, ticket, publish, first.offset, batch, since_ns);
                 Outcome::Later
             }

@@ -12,10 +12,12 @@ use bytes::Bytes;
 enum ReplySlot {
     /// There is no reply yet. It will have this form, if the client wants another one than usual.
     Waiting(Option<Form>),
+    /// The same for a publish whose id was known, with a reply in the usual form.
+    WaitingDuplicate,
     /// An encoded reply that must wait until its record is written or forced.
     Held(Vec<u8>),
     /// The reply to a publish. Most replies are of this kind. To save memory they are encoded only when they are sent.
-    Published { offset: u64, level: Level, batch: Option<u32>, form: Option<Form> },
+    Published { offset: u64, level: Level, batch: Option<u32>, form: Option<Form>, is_duplicate: bool },
     /// An encoded reply.
     Bytes(Vec<u8>),
     /// An encoded reply, followed by a range of a file.
@@ -25,7 +27,7 @@ enum ReplySlot {
 impl ReplySlot {
     fn new(codec: &dyn Codec, reply: &Reply, form: Option<Form>) -> ReplySlot {
         if let Reply::Published { offset, level, batch } = *reply {
-            return ReplySlot::Published { offset, level, batch, form };
+            return ReplySlot::Published { offset, level, batch, form, is_duplicate: false };
         }
         let mut bytes = Vec::new();
         encode(&mut bytes, codec, reply, form.as_ref());
@@ -44,13 +46,13 @@ impl ReplySlot {
     }
 
     fn is_due(&self) -> bool {
-        !matches!(self, ReplySlot::Waiting(_) | ReplySlot::Held(_))
+        !matches!(self, ReplySlot::Waiting(_) | ReplySlot::WaitingDuplicate | ReplySlot::Held(_))
     }
 
     /// Roughly how much memory it takes.
     fn bytes(&self) -> u64 {
         match self {
-            ReplySlot::Waiting(_) => 0,
+            ReplySlot::Waiting(_) | ReplySlot::WaitingDuplicate => 0,
             ReplySlot::Published { .. } => 50,
             ReplySlot::Bytes(bytes) | ReplySlot::Held(bytes) => bytes.len() as u64,
             ReplySlot::Range { head, .. } => head.len() as u64,
@@ -129,7 +131,14 @@ impl Replies {
 
     /// Stores the reply to a publish.
     pub(super) fn published(&mut self, number: u64, offset: u64, level: Level, batch: Option<u32>) {
-        self.fill(number, |form| ReplySlot::Published { offset, level, batch, form });
+        self.fill(number, |form| ReplySlot::Published { offset, level, batch, form, is_duplicate: false });
+    }
+
+    /// Notes that this publish stores nothing, because its id is known (P16).
+    pub(super) fn mark_duplicate(&mut self, number: u64) {
+        if let Some(slot @ ReplySlot::Waiting(None)) = self.slot_mut(number) {
+            *slot = ReplySlot::WaitingDuplicate;
+        }
     }
 
     /// Like [`Replies::answer`], but the reply is sent only after [`Replies::release`]. Its bytes count from now on
@@ -215,8 +224,13 @@ impl Replies {
         for slot in self.slots.drain(..due) {
             self.owed -= slot.bytes();
             match slot {
-                ReplySlot::Waiting(_) | ReplySlot::Held(_) => unreachable!("counted as due"),
-                ReplySlot::Published { offset, level, batch, form } => {
+                ReplySlot::Waiting(_) | ReplySlot::WaitingDuplicate | ReplySlot::Held(_) => {
+                    unreachable!("counted as due")
+                }
+                ReplySlot::Published { offset, level, batch, is_duplicate: true, .. } => {
+                    codec.encode_duplicate(&mut out, &Reply::Published { offset, level, batch });
+                }
+                ReplySlot::Published { offset, level, batch, form, .. } => {
                     encode(&mut out, codec, &Reply::Published { offset, level, batch }, form.as_ref());
                 }
                 // Use the buffer of the first reply instead of copying it.
@@ -245,7 +259,10 @@ impl Replies {
     /// `make` gets the form that the request wants.
     fn fill(&mut self, number: u64, make: impl FnOnce(Option<Form>) -> ReplySlot) {
         let Some(place) = self.slot_mut(number) else { return };
-        let slot = make(place.take_form());
+        let mut slot = make(place.take_form());
+        if let (ReplySlot::WaitingDuplicate, ReplySlot::Published { is_duplicate, .. }) = (&*place, &mut slot) {
+            *is_duplicate = true;
+        }
         let bytes = slot.bytes();
         debug_assert!(!place.is_due(), "one reply a request");
         let before = place.bytes();

@@ -6,6 +6,7 @@
 
 #[cfg(test)]
 mod decoding;
+mod features;
 mod input;
 mod level;
 pub mod line;
@@ -44,6 +45,11 @@ pub trait Codec {
             Form::Nothing => {}
             Form::Stream(_) => self.encode(out, reply),
         }
+    }
+
+    /// Appends the [`Reply::Published`] of a publish that stored nothing, because its id was known (P16).
+    fn encode_duplicate(&self, out: &mut Vec<u8>, reply: &Reply) {
+        self.encode(out, reply);
     }
 
     /// Changes the limits for the requests that are read from now on.

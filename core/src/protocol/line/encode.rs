@@ -106,7 +106,7 @@ pub(in crate::protocol) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                 text(out, "METRIC ", of.scope);
                 for (name, label) in &of.labels {
                     named(out, name);
-                    text(out, "", label);
+                    escaped(out, "", label);
                 }
                 for (name, value) in &of.values {
                     named(out, name);
@@ -127,7 +127,7 @@ pub(in crate::protocol) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Forced { level } => text(out, "FORCED ", level.as_str()),
         Reply::Consumers(consumers) => {
             for consumer in consumers {
-                text(out, "CONSUMER name=", if consumer.name.is_empty() { "(none)" } else { &consumer.name });
+                escaped(out, "CONSUMER name=", if consumer.name.is_empty() { "(none)" } else { &consumer.name });
                 number(out, " connection=", consumer.connection);
                 number(out, " reserved=", consumer.reserved);
                 number(out, " idleMs=", consumer.idle_ms);
@@ -167,7 +167,7 @@ pub(in crate::protocol) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                 match &message.state {
                     PendingState::Reserved { connection, peer, left_ms } => {
                         number(out, " state=reserved connection=", *connection);
-                        text(out, " peer=", peer);
+                        escaped(out, " peer=", peer);
                         number(out, " leftMs=", *left_ms);
                     }
                     PendingState::Ready { due_ms: 0 } => text(out, " state=", "ready"),
@@ -223,6 +223,29 @@ pub(in crate::protocol) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Bye => text(out, "BYE", ""),
     }
     out.push(b'\n');
+}
+
+/// The reply to `ENABLE`.
+pub(super) fn enabled(names: &[&str]) -> Vec<u8> {
+    let mut out = Vec::from(*b"ENABLED");
+    names.iter().for_each(|name| text(&mut out, " ", name));
+    out.push(b'\n');
+    out
+}
+
+/// Appends free text, such as a path, as one word. Only `%` and what could end a word or a line are percent-encoded, so
+/// clients that don't decode still show ordinary paths as they are.
+fn escaped(out: &mut Vec<u8>, before: &str, value: &str) {
+    out.extend_from_slice(before.as_bytes());
+    for character in value.chars() {
+        let mut buffer = [0; 4];
+        let bytes = character.encode_utf8(&mut buffer).as_bytes();
+        if character == '%' || character.is_whitespace() || character.is_control() {
+            percent::encode(out, bytes);
+        } else {
+            out.extend_from_slice(bytes);
+        }
+    }
 }
 
 /// A text that may not be from the broker, such as the name of a file. Control characters are replaced, so that it stays one line.

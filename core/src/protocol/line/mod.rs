@@ -23,6 +23,7 @@ pub use words::{HEADERS_MAX, SKIPPED_BYTES_MAX};
 pub(super) use words::{LastTopic, Verb, consumer_name, group_name, parse_number, quoted, topic_ref};
 
 use crate::error::{Code, RequestError};
+use crate::protocol::features::{ENABLE, Features};
 use crate::protocol::{Attributes, Body, Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request};
 use alloc::boxed::Box;
 use alloc::format;
@@ -48,7 +49,7 @@ pub fn usages() -> impl Iterator<Item = &'static str> {
 
 /// Whether this is the name of a verb, in capitals or not.
 pub(super) fn has_verb(name: &[u8]) -> bool {
-    verbs::all().any(|verb| verb.name.as_bytes().eq_ignore_ascii_case(name))
+    verbs::all().any(|verb| verb.is(name))
 }
 
 /// A publish of one value, without key, headers and id.
@@ -86,6 +87,7 @@ pub struct LineCodec {
     /// The current publish gets no reply.
     quiet: bool,
     last_topic: LastTopic,
+    features: Features,
 }
 
 /// What the input begins with.
@@ -129,6 +131,14 @@ impl Codec for LineCodec {
         encode_reply(out, reply);
     }
 
+    fn encode_duplicate(&self, out: &mut Vec<u8>, reply: &Reply) {
+        encode_reply(out, reply);
+        if self.features.duplicates {
+            out.pop();
+            out.extend_from_slice(b" duplicate=yes\n");
+        }
+    }
+
     fn set_limits(&mut self, limits: Limits) {
         self.limits = limits;
     }
@@ -137,7 +147,13 @@ impl Codec for LineCodec {
 impl LineCodec {
     /// Creates the codec of a new connection.
     pub fn new(limits: Limits) -> LineCodec {
-        LineCodec { limits, state: LINE_BEGINS, quiet: false, last_topic: LastTopic::default() }
+        LineCodec {
+            limits,
+            state: LINE_BEGINS,
+            quiet: false,
+            last_topic: LastTopic::default(),
+            features: Features::default(),
+        }
     }
 
     /// The most bytes that a line may have before its newline.
@@ -148,7 +164,7 @@ impl LineCodec {
     fn next_with_reply(&mut self, input: &mut Input) -> Next {
         loop {
             match &mut self.state {
-                State::Line { scanned } if !self.quiet && *scanned < QUIET.len() && input.starts_with(QUIET) => {
+                State::Line { scanned } if !self.quiet && *scanned < QUIET.len() && begins_with_quiet(input) => {
                     input.skip(QUIET.len());
                     (self.quiet, *scanned) = (true, 0);
                 }
@@ -261,6 +277,10 @@ impl LineCodec {
             let sentence = "QUIET can stand before PUB, PUBN and PUBB; nothing was done";
             return Some(Next::Refused(RequestError::new(Code::BadRequest, sentence)));
         }
+        if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
+            let enabled = self.features.enable(rest.split(|byte| *byte == b' '));
+            return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(names))));
+        }
         Some(match verbs::request(verb, rest) {
             Ok(request) => Next::Request(request),
             Err(error) => Next::Refused(error),
@@ -337,6 +357,13 @@ impl LineCodec {
             format!("a line may have at most {} bytes before its newline", self.line_bytes_max()),
         ))
     }
+}
+
+fn begins_with_quiet(input: &Input) -> bool {
+    let mut head = [0; QUIET.len()];
+    matches!(input.first_piece().first(), Some(b'Q' | b'q'))
+        && input.peek(&mut head) == QUIET.len()
+        && head.eq_ignore_ascii_case(QUIET)
 }
 
 /// Whether the line belongs to an HTTP request. A web page can make a browser send any body to this port. So the broker

@@ -43,7 +43,10 @@ enum Expected {
 
 /// The text after `PUB`, if the line begins with this verb.
 pub(super) fn behind_pub(line: &[u8]) -> Option<&[u8]> {
-    let rest = line.strip_prefix(b"PUB")?;
+    let rest = match line {
+        [b'P' | b'p', b'U' | b'u', b'B' | b'b', rest @ ..] => rest,
+        _ => return None,
+    };
     if rest.is_empty() { Some(rest) } else { rest.strip_prefix(b" ") }
 }
 
@@ -62,7 +65,7 @@ pub(super) fn head<'a>(rest: &'a [u8], last: &mut LastTopic) -> Result<(TopicRef
 /// The words of a line, if its verb has a body.
 pub(super) fn with_body(line: &[u8]) -> Option<Words<'_>> {
     let (name, rest) = split_word(line);
-    let verb = VERBS[1..].iter().find(|verb| verb.name.as_bytes() == name)?;
+    let verb = VERBS[1..].iter().find(|verb| verb.is(name))?;
     Some(Words { verb, rest })
 }
 
@@ -94,7 +97,7 @@ impl Awaited {
         if is_batch(verb) {
             let count = count_of_batch(&mut words, bytes, limits)?;
             let mut id = None;
-            if words.clone().next().is_some_and(|word| word != b"META") {
+            if words.clone().next().is_some_and(|word| !word.eq_ignore_ascii_case(b"META")) {
                 let word = words.next().unwrap_or_default();
                 id = Some(words.id(word)?);
             }

@@ -356,9 +356,6 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         (&long_word, BadRequest, "WWWW…' is not a verb"),
         // Each of these takes four characters.
         (&controls, BadRequest, &quoted_controls),
-        ("pub DURABLE x\n", BadRequest, "a verb is written in capitals, not 'pub'"),
-        ("Fetch g 1 1\n", BadRequest, "a verb is written in capitals, not 'Fetch'"),
-        ("reserve g 1 1\n", BadRequest, "a verb is written in capitals, not 'reserve'"),
         // PUB
         (
             "PUB\n",
@@ -368,7 +365,6 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("PUB \n", BadRequest, "the level (ACCEPTED, WRITTEN, DURABLE or REPLICATED) is missing"),
         ("PUB @t\n", BadRequest, "the level (ACCEPTED, WRITTEN, DURABLE or REPLICATED) is missing"),
         ("PUB  DURABLE x\n", BadRequest, "the level (ACCEPTED, WRITTEN, DURABLE or REPLICATED) is missing"),
-        ("PUB durable x\n", BadRequest, "a level is written in capitals, not 'durable'; expected PUB"),
         (
             "PUB SAFE x\n",
             BadRequest,
@@ -504,7 +500,6 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("CONFIRM g 1 -1\n", BadRequest, "the offset must be a whole number"),
         ("CONFIRM g DURABLE\n", BadRequest, "the offset must be a whole number"),
         ("CONFIRM g 1 DURABLE 2\n", BadRequest, "'2' is one word too many"),
-        ("ACK g 1 durable\n", BadRequest, "a level is written in capitals, not 'durable'"),
         ("ABORT g\n", BadRequest, "the offset is missing; expected ABORT [@topic] <group> <offset> [<delay ms>]"),
         ("ABORT g 1 x\n", BadRequest, "the delay in ms must be a whole number"),
         ("ABORT g 1 2 3\n", BadRequest, "'3' is one word too many"),

@@ -4,6 +4,7 @@
 use super::publish;
 use super::words::{Verb, Words, quoted};
 use crate::error::{Code, RequestError};
+use crate::protocol::features::ENABLE;
 use crate::protocol::{Claim, Level, Request};
 use crate::settings::Settings;
 use alloc::boxed::Box;
@@ -200,7 +201,7 @@ static VERBS: [(Verb, Read); 36] = [
 
 /// Reads a request from its verb and the rest of its line.
 pub(in crate::protocol) fn request(name: &[u8], rest: &[u8]) -> Result<Request, RequestError> {
-    let Some((verb, read)) = VERBS.iter().find(|(verb, _)| verb.name.as_bytes() == name) else {
+    let Some((verb, read)) = VERBS.iter().find(|(verb, _)| verb.is(name)) else {
         return Err(unknown_verb(name));
     };
     let mut words = Words { verb, rest };
@@ -215,12 +216,9 @@ pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
 }
 
 fn unknown_verb(verb: &[u8]) -> RequestError {
-    let names = || all().map(|verb| verb.name);
-    let known = names().collect::<Vec<_>>().join(" ");
+    let known = all().map(|verb| verb.name).chain([ENABLE]).collect::<Vec<_>>().join(" ");
     let what = if verb.is_empty() {
         String::from("a line begins with a verb")
-    } else if names().any(|name| name.as_bytes().eq_ignore_ascii_case(verb)) {
-        format!("a verb is written in capitals, not {}", quoted(verb))
     } else {
         format!("{} is not a verb", quoted(verb))
     };

@@ -27,6 +27,11 @@ pub(in crate::protocol) struct Verb {
 }
 
 impl Verb {
+    /// Whether this is its name, in upper or lower case.
+    pub(super) fn is(&self, name: &[u8]) -> bool {
+        self.name.as_bytes().eq_ignore_ascii_case(name)
+    }
+
     /// An error that says what is wrong, and shows the usage.
     pub(super) fn wrong(&self, what: fmt::Arguments<'_>) -> RequestError {
         RequestError::new(Code::BadRequest, format!("{what}; expected {}", self.usage))
@@ -147,7 +152,7 @@ impl<'a> Words<'a> {
 
     /// Whether the next word is a level.
     pub(super) fn is_at_level(&self) -> bool {
-        self.clone().next().is_some_and(|word| Level::parse(word).is_some())
+        self.clone().next().is_some_and(|word| parse_level(word).is_some())
     }
 
     /// Takes the next word if it is this one.
@@ -192,7 +197,7 @@ impl<'a> Words<'a> {
     pub(super) fn flag(&mut self, name: &str) -> Result<bool, RequestError> {
         match self.next() {
             None => Ok(false),
-            Some(word) if word == name.as_bytes() => Ok(true),
+            Some(word) if word.eq_ignore_ascii_case(name.as_bytes()) => Ok(true),
             Some(word) => Err(self.wrong(format_args!("{} is not {name}", quoted(word)))),
         }
     }
@@ -363,15 +368,18 @@ fn parse_time(word: &[u8]) -> Option<i64> {
     str::from_utf8(word).ok()?.parse().ok()
 }
 
+/// A level in upper or lower case. [`Level::parse`] takes only upper case: in RESP, `durable` can be the name of a topic.
+fn parse_level(word: &[u8]) -> Option<Level> {
+    Level::ALL.into_iter().find(|level| level.as_str().as_bytes().eq_ignore_ascii_case(word))
+}
+
 pub(super) fn level(verb: &Verb, word: &[u8]) -> Result<Level, RequestError> {
-    Level::parse(word).ok_or_else(|| {
+    Level::parse(word).or_else(|| parse_level(word)).ok_or_else(|| {
         let (last, others) = Level::ALL.split_last().expect("there are levels");
         let others = others.iter().map(|level| level.as_str()).collect::<Vec<_>>().join(", ");
         let levels = format_args!("{others} or {}", last.as_str());
         if word.is_empty() {
             verb.wrong(format_args!("the level ({levels}) is missing"))
-        } else if Level::parse(&word.to_ascii_uppercase()).is_some() {
-            verb.wrong(format_args!("a level is written in capitals, not {}", quoted(word)))
         } else {
             verb.wrong(format_args!("the level must be {levels}, not {}", quoted(word)))
         }

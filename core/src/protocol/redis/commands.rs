@@ -4,6 +4,7 @@ use super::arguments::{Meaning, Strings, answer, as_word, word};
 use super::encode::{Dialect, Write};
 use super::streams::{self, StreamForm};
 use crate::error::{Code, RequestError};
+use crate::protocol::features::{ENABLE, Features};
 use crate::protocol::line::{self, LastTopic, Verb, parse_number, quoted};
 use crate::protocol::{Body, Form, Level, Limits, Next, Request, percent};
 use alloc::boxed::Box;
@@ -22,7 +23,7 @@ const NAME_BYTES_MAX: usize = 100;
 type Read = fn(&mut Commands, Strings<'_>) -> Result<Meaning, RequestError>;
 
 /// The commands that concern the connection, as the clients of Redis expect them.
-static COMMANDS: [(&str, Read); 9] = [
+static COMMANDS: [(&str, Read); 10] = [
     ("AUTH", |commands, strings| {
         commands.dialect.greets = false;
         let (user, password) = match strings.collect::<Vec<_>>()[..] {
@@ -36,6 +37,13 @@ static COMMANDS: [(&str, Read); 9] = [
     // Clients use the list of commands to find the keys in them. Here no command has keys.
     ("COMMAND", |_, _| Ok(answer(|out| out.array(0)))),
     ("ECHO", |_, mut strings| Ok(answer(|out| out.bulk(strings.next().unwrap_or_default())))),
+    (ENABLE, |commands, strings| {
+        let names = commands.features.enable(strings)?;
+        Ok(answer(|out| {
+            out.array(names.len() as u64);
+            names.iter().for_each(|name| out.simple(name));
+        }))
+    }),
     ("HELLO", Commands::hello),
     ("INFO", |_, _| Ok(answer(|out| out.bulk(INFO.as_bytes())))),
     ("PING", |_, mut strings| match strings.next() {
@@ -125,6 +133,7 @@ fn unknown(name: &[u8], strings: Strings<'_>) -> Meaning {
 pub(super) struct Commands {
     pub(super) limits: Limits,
     pub(super) dialect: Dialect,
+    pub(super) features: Features,
     /// What the client calls itself.
     name: Vec<u8>,
     last_topic: LastTopic,
@@ -135,7 +144,14 @@ pub(super) struct Commands {
 impl Commands {
     pub(super) fn new(limits: Limits, connection: u64) -> Commands {
         let dialect = Dialect { version: 2, connection, greets: false };
-        Commands { limits, dialect, name: Vec::new(), last_topic: LastTopic::default(), line: Vec::new() }
+        Commands {
+            limits,
+            dialect,
+            features: Features::default(),
+            name: Vec::new(),
+            last_topic: LastTopic::default(),
+            line: Vec::new(),
+        }
     }
 
     /// Reads a whole command. `None`: it gets no reply, and there is nothing to run.
@@ -259,7 +275,7 @@ impl Commands {
 fn request(name: &[u8], strings: Strings<'_>) -> Result<Request, RequestError> {
     let mut line = Vec::new();
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
-    line::request(&name.to_ascii_uppercase(), &line)
+    line::request(name, &line)
 }
 
 fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestError> {

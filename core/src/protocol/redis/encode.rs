@@ -3,7 +3,7 @@
 use crate::format::layout;
 use crate::format::message::Message;
 use crate::protocol::line;
-use crate::protocol::{Item, Reply};
+use crate::protocol::{Item, Level, Reply, percent};
 use alloc::vec::Vec;
 
 /// Appends values in the form that both versions of the protocol have.
@@ -69,14 +69,7 @@ impl Dialect {
     /// Appends a reply. For [`Reply::End`], `out` has the parts of the list, and nothing else.
     pub(super) fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
         match reply {
-            Reply::Published { offset, level, batch } => {
-                out.array(if batch.is_some() { 3 } else { 2 });
-                out.integer(*offset);
-                out.simple(level.as_str());
-                if let Some(count) = batch {
-                    out.integer((*count).into());
-                }
-            }
+            Reply::Published { offset, level, batch } => published(out, *offset, *level, *batch, false),
             Reply::Error(error) => out.error(error.code.as_str(), &error.sentence),
             Reply::Acked { committed: number, level: Some(level) }
             | Reply::Confirmed { count: number, level: Some(level) } => {
@@ -241,10 +234,23 @@ impl Dialect {
                     (name, _) => (name.map_or(&[][..], |name| name.as_bytes()), word),
                 };
                 out.bulk(name);
-                out.bulk(value);
+                out.bulk(percent::decode(value).as_deref().unwrap_or(value));
             }
             count += 1;
         }
         count
+    }
+}
+
+/// `<offset> <level> [<count>] [duplicate]`.
+pub(super) fn published(out: &mut Vec<u8>, offset: u64, level: Level, batch: Option<u32>, is_duplicate: bool) {
+    out.array(2 + u64::from(batch.is_some()) + u64::from(is_duplicate));
+    out.integer(offset);
+    out.simple(level.as_str());
+    if let Some(count) = batch {
+        out.integer(count.into());
+    }
+    if is_duplicate {
+        out.simple("duplicate");
     }
 }

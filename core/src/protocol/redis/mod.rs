@@ -73,6 +73,15 @@ impl Codec for RedisCodec {
         }
     }
 
+    fn encode_duplicate(&self, out: &mut Vec<u8>, reply: &Reply) {
+        match *reply {
+            Reply::Published { offset, level, batch } => {
+                encode::published(out, offset, level, batch, self.commands.features.duplicates);
+            }
+            _ => self.encode(out, reply),
+        }
+    }
+
     fn set_limits(&mut self, limits: Limits) {
         self.commands.limits = limits;
     }
