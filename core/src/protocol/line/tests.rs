@@ -439,7 +439,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
             BadRequest,
             "the wait in ms must be a whole number from 0 to 18446744073709551615",
         ),
-        ("FETCH g 1 1 meta\n", BadRequest, "'meta' is not META"),
+        ("FETCH g 1 1 mega\n", BadRequest, "'mega' is not META"),
         ("FETCH g 1 1 META x\n", BadRequest, "'x' is one word too many"),
         ("FETCH g/h 1 1\n", BadName, "'g/h' can't be a group: a name is 1 to 100 of"),
         ("FETCH g.offset 1 1\n", BadName, "'g.offset' can't be a group"),
