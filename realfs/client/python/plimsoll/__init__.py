@@ -6,13 +6,12 @@
         published = client.publish(b"order 17 paid", topic="orders", level=Level.DURABLE)
         print(published.offset, published.level.name)
 
-`AsyncClient` has the same methods for asyncio. A client is one connection: use one for each thread or task. docs/clients.md says what to do
-when a connection is lost.
+`AsyncClient` has the same methods for asyncio. Threads can share a `Client`, and tasks an `AsyncClient`. See docs/python.md.
 """
 
 from ._asynchronous import AsyncClient
 from ._client import Client
-from ._errors import CannotConnect, ConnectionLost, Diverged, PlimsollError, Refused
+from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused
 from ._protocol import Gap, Level, Message, Publication, Published
 
 __all__ = [
@@ -23,6 +22,7 @@ __all__ = [
     "Diverged",
     "Gap",
     "Level",
+    "LevelNotReached",
     "Message",
     "PlimsollError",
     "Publication",

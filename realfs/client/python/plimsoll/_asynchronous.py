@@ -2,55 +2,28 @@
 
 from __future__ import annotations
 
-import ssl
-from collections.abc import AsyncIterator, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from types import TracebackType
 from typing import TypeVar
 
 from . import _requests as requests
-from ._connection import Options
-from ._drivers import run_async
-from ._protocol import Gap, Level, Message, Publication, Published, Request, Text, Window, publish, publish_batch
-from ._reader import Reader
+from ._base import BaseClient
+from ._outcomes import AsyncOutcomes
+from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
 from ._requests import Setting
-from ._session import Outcome, Session
+from ._transports import TaskDriver
+from ._window import Window, encode_all
 
 T = TypeVar("T")
 
 
-class AsyncClient:
-    """A connection to a broker, for asyncio. It connects with the first request, and again after the connection was lost.
+class AsyncClient(BaseClient[TaskDriver]):
+    """A client for asyncio, with the options and methods of `Client`. The tasks of one event loop can share it.
 
-    `address` is `host:port`, or `unix:/path`. `tls` encrypts the connection: `ssl.create_default_context()` trusts what this machine trusts.
-    With a name in `consumer`, what the client has reserved and the group that it holds stay with the name when the connection is lost; two
-    consumers that run at the same time need two names. A reply may take `timeout` seconds. For `retry_for` seconds the client tries to
-    connect, and repeats a request while the broker is starting. A request whose task was cancelled was carried out, or not.
-
-    Of several addresses, in a list or with commas between them, the client uses the broker that serves. One that hangs, halts, is fenced or
-    stops then counts as a lost connection, and `read` can raise `Diverged`. `failover` asks for the same with one address, which leads to
-    another broker after a takeover.
+    A request whose task was cancelled may or may not have been carried out.
     """
 
-    def __init__(
-        self,
-        address: str | Sequence[str] = "127.0.0.1:7717",
-        *,
-        user: str | None = None,
-        password: str | None = None,
-        consumer: str | None = None,
-        tls: ssl.SSLContext | None = None,
-        timeout: float = 30.0,
-        retry_for: float = 30.0,
-        failover: bool = False,
-    ) -> None:
-        self._tls = tls
-        self._session = Session(Options(address, user, password, consumer, timeout, retry_for, failover))
-        self._reader = Reader(self._session)
-
-    @property
-    def current_address(self) -> str:
-        """The one of several addresses to which the client is connected, or was last."""
-        return str(self._session.addresses[0])
+    _driver_type = TaskDriver
 
     async def __aenter__(self) -> AsyncClient:
         return self
@@ -59,8 +32,8 @@ class AsyncClient:
         self.close()
 
     def close(self) -> None:
-        """Ends the connection."""
-        self._session.close()
+        """Ends the connections. Calls in progress raise `ConnectionLost`, and later calls connect again."""
+        self._engine.close()
 
     async def publish(
         self,
@@ -69,7 +42,7 @@ class AsyncClient:
         topic: str | None = None,
         level: Level = Level.DURABLE,
         key: Text | None = None,
-        headers: Sequence[tuple[str, Text]] = (),
+        headers: Headers = (),
         sent_ms: int | None = None,
         id: tuple[int, int] | None = None,
     ) -> Published:
@@ -78,7 +51,7 @@ class AsyncClient:
 
     async def publish_batch(
         self,
-        messages: Sequence[Publication],
+        messages: Sequence[Publication | Text],
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
@@ -87,7 +60,7 @@ class AsyncClient:
         """As `Client.publish_batch`."""
         return await self._ask(publish_batch(topic, level, messages, id))
 
-    async def publish_all(
+    def publish_all(
         self,
         messages: Iterable[Publication | Text],
         *,
@@ -96,27 +69,14 @@ class AsyncClient:
         window: int = 256,
         producer: int | None = None,
         first: int = 0,
-    ) -> AsyncIterator[Outcome]:
-        """As `Client.publish_all`."""
-        under_way = Window(producer is not None)
-        try:
-            for number, message in enumerate(messages, first):
-                publication = message if isinstance(message, Publication) else Publication(message)
-                under_way.add(publish(topic, level, publication, None if producer is None else (producer, number)))
-                while not self._session.has_room(under_way, window):
-                    for outcome in await self._settle(under_way):
-                        yield outcome
-            while len(under_way) > 0:
-                for outcome in await self._settle(under_way):
-                    yield outcome
-        finally:
-            if len(under_way) > 0:
-                # Nobody waits for the other replies, and they must not be taken for those to later requests.
-                self.close()
+    ) -> AsyncOutcomes:
+        """As `Client.publish_all`. Await the result, which raises the first failure, or iterate over it with `async for`."""
+        under_way = Window(self._engine, encode_all(messages, topic, level, producer, first), window)
+        return AsyncOutcomes(self._driver, under_way)
 
     async def fetch(self, group: str, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""
-        return await self._ask(requests.fetch(topic, group, max, wait_ms))
+        return await self._driver.run(self._engine.poll(lambda ms: requests.fetch(topic, group, max, ms), wait_ms))
 
     async def ack(self, group: str, offset: int, *, topic: str | None = None) -> int:
         """Acknowledges all messages up to and including `offset`. Returns the first offset that is not acknowledged."""
@@ -132,7 +92,7 @@ class AsyncClient:
 
     async def read(self, offset: int, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """Messages from an offset on, without a group."""
-        return await run_async(self._reader.read(topic, offset, max, wait_ms), self._tls)
+        return await self._driver.run(self._engine.read(topic, offset, max, wait_ms))
 
     async def find_time(self, time_ms: int, *, topic: str | None = None) -> int:
         """The offset of the first message that was accepted at this time or later, milliseconds since 1970."""
@@ -146,7 +106,7 @@ class AsyncClient:
         self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: int = 60_000
     ) -> list[Message | Gap]:
         """Reserves messages of a work queue. Nobody else gets them before the lease ends."""
-        return await self._ask(requests.reserve(topic, queue, max, wait_ms, lease_ms))
+        return await self._driver.run(self._engine.poll(lambda ms: requests.reserve(topic, queue, max, ms, lease_ms), wait_ms))
 
     async def claim(
         self,
@@ -202,18 +162,15 @@ class AsyncClient:
         return await self._ask(requests.queues(topic))
 
     async def force(self, level: Level = Level.DURABLE) -> Level:
-        """Waits until everything that was published on this connection has reached this level. Returns the level that it has.
+        """Waits until everything that this client has published has reached this level. Returns the level that it has.
 
-        After `ConnectionLost` this tells nothing of what was published before.
+        Raises `ConnectionLost` if a connection ended with publishes below the level. A later call does not cover those.
         """
-        return await self._ask(requests.force(level))
+        return await self._driver.run(self._engine.force(requests.force(level)))
 
     async def ping(self) -> None:
         """Checks that the broker answers."""
         return await self._ask(requests.ping())
 
-    async def _settle(self, under_way: Window) -> Sequence[Outcome]:
-        return await run_async(self._session.settle(under_way), self._tls)
-
     async def _ask(self, request: Request[T]) -> T:
-        return await run_async(self._session.ask(request), self._tls)
+        return await self._driver.run(self._engine.ask(request))

@@ -2,24 +2,23 @@
 
 from __future__ import annotations
 
-import ssl
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from types import TracebackType
 from typing import TypeVar
 
 from . import _requests as requests
-from ._connection import Options
-from ._drivers import run
-from ._protocol import Gap, Level, Message, Publication, Published, Request, Text, Window, publish, publish_batch
-from ._reader import Reader
+from ._base import BaseClient
+from ._outcomes import Outcomes
+from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
 from ._requests import Setting
-from ._session import Outcome, Session
+from ._sockets import ThreadDriver
+from ._window import Window, encode_all, is_in_memory
 
 T = TypeVar("T")
 
 
-class Client:
-    """A connection to a broker. It connects with the first request, and again after the connection was lost.
+class Client(BaseClient[ThreadDriver]):
+    """A client that threads can share. It connects with the first request, and again after the connection was lost.
 
     `address` is `host:port`, or `unix:/path`. `tls` encrypts the connection: `ssl.create_default_context()` trusts what this machine trusts.
     With a name in `consumer`, what the client has reserved and the group that it holds stay with the name when the connection is lost; two
@@ -29,28 +28,11 @@ class Client:
     Of several addresses, in a list or with commas between them, the client uses the broker that serves. One that hangs, halts, is fenced or
     stops then counts as a lost connection, and `read` can raise `Diverged`. `failover` asks for the same with one address, which leads to
     another broker after a takeover.
+
+    A broker with too few copies answers REPLICATED with DURABLE. That is logged, or with `strict_level` raised as `LevelNotReached`.
     """
 
-    def __init__(
-        self,
-        address: str | Sequence[str] = "127.0.0.1:7717",
-        *,
-        user: str | None = None,
-        password: str | None = None,
-        consumer: str | None = None,
-        tls: ssl.SSLContext | None = None,
-        timeout: float = 30.0,
-        retry_for: float = 30.0,
-        failover: bool = False,
-    ) -> None:
-        self._tls = tls
-        self._session = Session(Options(address, user, password, consumer, timeout, retry_for, failover))
-        self._reader = Reader(self._session)
-
-    @property
-    def current_address(self) -> str:
-        """The one of several addresses to which the client is connected, or was last."""
-        return str(self._session.addresses[0])
+    _driver_type = ThreadDriver
 
     def __enter__(self) -> Client:
         return self
@@ -59,8 +41,9 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        """Ends the connection."""
-        self._session.close()
+        """Ends the connections. Calls in progress raise `ConnectionLost`, and later calls connect again."""
+        with self._driver.lock:
+            self._engine.close()
 
     def publish(
         self,
@@ -69,17 +52,17 @@ class Client:
         topic: str | None = None,
         level: Level = Level.DURABLE,
         key: Text | None = None,
-        headers: Sequence[tuple[str, Text]] = (),
+        headers: Headers = (),
         sent_ms: int | None = None,
         id: tuple[int, int] | None = None,
     ) -> Published:
         """Publishes a message, and returns when it has reached the level. A publish with the same `id` is stored only once: the number of the
-        producer, and that of the publish."""
+        producer, and that of the publish. It is repeated when the connection is lost. See `Published.duplicate` and `.degraded`."""
         return self._ask(publish(topic, level, Publication(value, key, headers, sent_ms), id))
 
     def publish_batch(
         self,
-        messages: Sequence[Publication],
+        messages: Sequence[Publication | Text],
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
@@ -97,30 +80,21 @@ class Client:
         window: int = 256,
         producer: int | None = None,
         first: int = 0,
-    ) -> Iterator[Outcome]:
+    ) -> Outcomes:
         """Publishes many messages fast: up to `window` of them are sent before the first reply comes. Yields what became of each, in the order
-        of the replies.
+        of the messages; `.wait()` raises the first failure instead.
+
+        A list is published before this returns. An iterator is published while the result is iterated, or when it is dropped unread.
 
         With the number of a `producer`, each message gets an id, from `first` on, and is sent again when the connection was lost: the broker
         stores it once. Without it, the outcome of such a message is `ConnectionLost`: it was stored or not.
         """
-        under_way = Window(producer is not None)
-        try:
-            for number, message in enumerate(messages, first):
-                publication = message if isinstance(message, Publication) else Publication(message)
-                under_way.add(publish(topic, level, publication, None if producer is None else (producer, number)))
-                while not self._session.has_room(under_way, window):
-                    yield from self._settle(under_way)
-            while len(under_way) > 0:
-                yield from self._settle(under_way)
-        finally:
-            if len(under_way) > 0:
-                # Nobody waits for the other replies, and they must not be taken for those to later requests.
-                self.close()
+        under_way = Window(self._engine, encode_all(messages, topic, level, producer, first), window)
+        return Outcomes(self._driver, under_way, is_in_memory(messages))
 
     def fetch(self, group: str, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""
-        return self._ask(requests.fetch(topic, group, max, wait_ms))
+        return self._driver.run(self._engine.poll(lambda ms: requests.fetch(topic, group, max, ms), wait_ms))
 
     def ack(self, group: str, offset: int, *, topic: str | None = None) -> int:
         """Acknowledges all messages up to and including `offset`. Returns the first offset that is not acknowledged."""
@@ -136,7 +110,7 @@ class Client:
 
     def read(self, offset: int, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """Messages from an offset on, without a group."""
-        return run(self._reader.read(topic, offset, max, wait_ms), self._tls)
+        return self._driver.run(self._engine.read(topic, offset, max, wait_ms))
 
     def find_time(self, time_ms: int, *, topic: str | None = None) -> int:
         """The offset of the first message that was accepted at this time or later, milliseconds since 1970."""
@@ -150,7 +124,7 @@ class Client:
         self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: int = 60_000
     ) -> list[Message | Gap]:
         """Reserves messages of a work queue. Nobody else gets them before the lease ends."""
-        return self._ask(requests.reserve(topic, queue, max, wait_ms, lease_ms))
+        return self._driver.run(self._engine.poll(lambda ms: requests.reserve(topic, queue, max, ms, lease_ms), wait_ms))
 
     def claim(
         self,
@@ -206,18 +180,15 @@ class Client:
         return self._ask(requests.queues(topic))
 
     def force(self, level: Level = Level.DURABLE) -> Level:
-        """Waits until everything that was published on this connection has reached this level. Returns the level that it has.
+        """Waits until everything that this client has published has reached this level. Returns the level that it has.
 
-        After `ConnectionLost` this tells nothing of what was published before.
+        Raises `ConnectionLost` if a connection ended with publishes below the level. A later call does not cover those.
         """
-        return self._ask(requests.force(level))
+        return self._driver.run(self._engine.force(requests.force(level)))
 
     def ping(self) -> None:
         """Checks that the broker answers."""
         return self._ask(requests.ping())
 
-    def _settle(self, under_way: Window) -> Sequence[Outcome]:
-        return run(self._session.settle(under_way), self._tls)
-
     def _ask(self, request: Request[T]) -> T:
-        return run(self._session.ask(request), self._tls)
+        return self._driver.run(self._engine.ask(request))

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import ssl
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from . import _arguments as check
 from ._protocol import Request, ask
 
 PORT = 7717
@@ -19,6 +21,10 @@ class Address:
     """One address of a broker."""
 
     address: str
+
+    def __post_init__(self) -> None:
+        if self.unix is None and ("/" in self.address or self.host_and_port[1] > 65535):
+            raise ValueError(check.wrong("an address", '"host:port" or "unix:/path"', self.address))
 
     def __str__(self) -> str:
         return self.address
@@ -45,6 +51,8 @@ class Options:
     timeout: float
     retry_for: float
     failover: bool
+    tls: ssl.SSLContext | None
+    strict_level: bool
 
     def addresses(self) -> list[Address]:
         texts = _split(self.address) if isinstance(self.address, str) else list(self.address)
@@ -59,11 +67,11 @@ class Options:
             password = self.password or ""
             if not password or "\n" in password or "\r" in password:
                 raise ValueError("a password is one line")
-            signs_in = ask("AUTH", None, [self.user], "AUTHENTICATED ", lambda _: None)
+            signs_in = ask("AUTH", None, [check.word("user", self.user)], "AUTHENTICATED ", lambda _: None)
             data = signs_in.data[:-1] + b" " + password.encode() + b"\n"
             requests.append(Request(data, signs_in.read))
         if self.consumer is not None:
-            requests.append(ask("CONSUMER", None, [self.consumer], "CONSUMING ", lambda _: None))
+            requests.append(ask("CONSUMER", None, [check.word("consumer", self.consumer)], "CONSUMING ", lambda _: None))
         return requests
 
 

@@ -1,8 +1,18 @@
 """What can go wrong with a request."""
 
+from typing import Any
+
 
 class PlimsollError(Exception):
     """Every error of this package."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # A process pool pickles errors. By default that calls __init__ with the message, which most of them do not take.
+        return _restore, (type(self), self.args), vars(self)
+
+
+def _restore(kind: type[PlimsollError], args: tuple[Any, ...]) -> PlimsollError:
+    return kind.__new__(kind, *args)
 
 
 class CannotConnect(PlimsollError):
@@ -28,6 +38,14 @@ class Refused(PlimsollError):
     def is_fenced(self) -> bool:
         """Whether the broker has halted because another one has taken over."""
         return self.code == "HALTED" and self.sentence.startswith("fenced:")
+
+
+class LevelNotReached(PlimsollError):
+    """With `strict_level=True`: the request was carried out and is DURABLE, but not REPLICATED. `result` is what the call would return."""
+
+    def __init__(self, text: str, result: Any) -> None:
+        super().__init__(text)
+        self.result = result
 
 
 class Diverged(PlimsollError):

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Generator, Sequence
-from dataclasses import dataclass
+from collections.abc import Generator, Mapping, Sequence
+from dataclasses import dataclass, field
 from enum import IntEnum
-from typing import Callable, Generic, TypeVar, Union
-from urllib.parse import quote_from_bytes, unquote_to_bytes
+from functools import partial
+from typing import Callable, Generic, NamedTuple, TypeVar, Union
+from urllib.parse import quote_from_bytes, unquote, unquote_to_bytes
 
-from ._errors import ConnectionLost, PlimsollError, Refused
+from . import _arguments as check
+from ._errors import PlimsollError, Refused
 
 T = TypeVar("T")
 Text = Union[str, bytes]
+Headers = Union[Mapping[str, Text], Sequence[tuple[str, Text]]]
+TEMPORARY = frozenset({"QUEUE_FULL", "OVER_MEMORY", "STARTING"})
+"""After these refusals, the same request can succeed later."""
 
 
 class Level(IntEnum):
@@ -34,6 +38,14 @@ class Published:
 
     offset: int
     level: Level
+    duplicate: bool | None = field(default=None, compare=False)
+    """The topic already had this id: nothing new was stored, and `offset` is the earlier one. `None`: the broker is too old to tell."""
+    degraded: bool = field(default=False, compare=False)
+    """`level` is lower than the one that was asked for: DURABLE instead of REPLICATED."""
+
+    def __repr__(self) -> str:
+        flags = "".join(f", {flag}=True" for flag in ("duplicate", "degraded") if getattr(self, flag))
+        return f"Published(offset={self.offset}, level={self.level!r}{flags})"
 
 
 @dataclass(frozen=True)
@@ -42,7 +54,7 @@ class Publication:
 
     value: Text
     key: Text | None = None
-    headers: Sequence[tuple[str, Text]] = ()
+    headers: Headers = ()
     sent_ms: int | None = None
 
 
@@ -70,17 +82,29 @@ class Gap:
     next: int
 
 
+class Group(NamedTuple):
+    """A group or a work queue."""
+
+    topic: str
+    name: str
+
+
 class Buffer:
     """Received bytes. Its methods are generators, which yield when they need more bytes."""
 
     def __init__(self) -> None:
         self._data = bytearray()
         self._at = 0
+        self.marks_duplicates = False
+        """Whether the broker has agreed to mark duplicates in these bytes."""
+
+    def unread(self) -> bytes:
+        return bytes(self._data[self._at :])
 
     def feed(self, data: bytes) -> None:
         """Appends received bytes."""
-        if self._at == len(self._data):
-            self._data, self._at = bytearray(), 0
+        del self._data[: self._at]
+        self._at = 0
         self._data += data
 
     def line(self) -> Generator[None, None, bytes]:
@@ -112,16 +136,29 @@ class Request(Generic[T]):
     read: Callable[[Buffer], Generator[None, None, T]]
     wait_ms: int = 0
     """How long the broker may wait before it replies."""
+    level: Level | None = None
+    """The level that it asks for."""
+    has_id: bool = False
+    group: Group | None = None
+    settles: tuple[int, ...] = ()
+    """The offsets that it acknowledges, confirms or gives back."""
 
 
-def as_bytes(text: Text) -> bytes:
-    return text.encode() if isinstance(text, str) else text
+def as_level(level: object) -> Level:
+    if isinstance(level, Level):
+        return level
+    if isinstance(level, str) and level.upper() in Level.__members__:
+        return Level[level.upper()]
+    raise (ValueError if isinstance(level, str) else TypeError)(check.wrong("level", "a Level, such as Level.DURABLE", level))
+
+
+def topic_name(topic: str | None) -> str:
+    return "default" if topic is None else check.name("topic", check.formatted(topic))
 
 
 def _line(verb: str, topic: str | None, words: Sequence[object]) -> bytes:
-    parts = [verb, *([f"@{topic}"] if topic is not None else []), *map(str, words)]
-    if any(not part or any(letter <= " " or letter == "\x7f" for letter in part) for part in parts):
-        raise ValueError(f"a name is empty or has a space: {parts}")
+    """The caller has checked the words."""
+    parts = [verb, *([f"@{topic_name(topic)}"] if topic is not None else []), *map(str, words)]
     return " ".join(parts).encode() + b"\n"
 
 
@@ -147,8 +184,9 @@ def ask(verb: str, topic: str | None, words: Sequence[object], start: str, read:
 
 
 def fields(text: str) -> dict[str, str]:
-    """The `name=value` words of a line."""
-    return dict(word.split("=", 1) for word in text.split(" ") if "=" in word)
+    """The `name=value` words of a line, with the values decoded."""
+    pairs = (word.split("=", 1) for word in text.split(" ") if "=" in word)
+    return {name: unquote(value) for name, value in pairs}
 
 
 def ask_list(verb: str, topic: str | None, words: Sequence[object], start: str) -> Request[list[dict[str, str]]]:
@@ -201,94 +239,55 @@ def _message(offset: int, value: bytes, words: Sequence[str]) -> Message:
     )
 
 
-def _attributes(message: Publication) -> list[str]:
+def _encode(message: Publication | Text) -> tuple[list[str], bytes]:
+    """The attributes and the value."""
+    if not isinstance(message, Publication):
+        return [], check.data("a message", message)
     words = []
     if message.key is not None:
-        words.append("key=" + quote_from_bytes(as_bytes(message.key), safe=""))
+        words.append("key=" + quote_from_bytes(check.data("key", message.key), safe=""))
     if message.sent_ms is not None:
-        words.append(f"sent={message.sent_ms}")
-    words += [f"h.{name}=" + quote_from_bytes(as_bytes(value), safe="") for name, value in message.headers]
-    return words
+        words.append(f"sent={check.integer('sent_ms', message.sent_ms, -(2**63), 2**63 - 1)}")
+    words += [f"h.{name}=" + quote_from_bytes(value, safe="") for name, value in check.headers(message.headers)]
+    return words, check.data("value", message.value)
 
 
-def publish(topic: str | None, level: Level, message: Publication, id: tuple[int, int] | None) -> Request[Published]:
+def publish(topic: str | None, level: Level, message: Publication | Text, id: tuple[int, int] | None) -> Request[Published]:
     """Publishes one message."""
-    value = as_bytes(message.value)
-    words = [level.name, len(value), *_attributes(message), *_id(id)]
-    return Request(_line("PUBN", topic, words) + value + b"\n", published)
+    attributes, value = _encode(message)
+    return _publish("PUBN", topic, as_level(level), [len(value), *attributes, *_id(id)], value, id is not None)
 
 
-def publish_batch(topic: str | None, level: Level, messages: Sequence[Publication], id: tuple[int, int] | None) -> Request[Published]:
+def publish_batch(
+    topic: str | None, level: Level, messages: Sequence[Publication | Text], id: tuple[int, int] | None
+) -> Request[Published]:
     """Publishes messages of which all are stored or none."""
+    messages = check.items("messages", "a list of messages", messages)
     body = bytearray()
-    for message in messages:
-        for part in (" ".join(_attributes(message)).encode(), as_bytes(message.value)):
+    for attributes, value in map(_encode, messages):
+        for part in (" ".join(attributes).encode(), value):
             body += len(part).to_bytes(4, "big") + part
-    words = [level.name, len(messages), len(body), *_id(id), "META"]
-    return Request(_line("PUBB", topic, words) + bytes(body) + b"\n", published)
+    return _publish("PUBB", topic, as_level(level), [len(messages), len(body), *_id(id), "META"], bytes(body), id is not None)
 
 
 def _id(id: tuple[int, int] | None) -> list[str]:
-    return [] if id is None else [f"id={id[0]}:{id[1]}"]
+    return [] if id is None else ["id={}:{}".format(*check.publish_id(id))]
 
 
-def published(buffer: Buffer) -> Generator[None, None, Published]:
-    """The reply to a publish."""
-    line = yield from buffer.line()
-    return Published(*number_and_level(_reply(line, "OK ")))
+def _publish(verb: str, topic: str | None, level: Level, words: Sequence[object], body: bytes, has_id: bool) -> Request[Published]:
+    data = _line(verb, topic, [level.name, *words]) + body + b"\n"
+    return Request(data, partial(_published, level, has_id), level=level, has_id=has_id)
+
+
+def _published(asked: Level, has_id: bool, buffer: Buffer) -> Generator[None, None, Published]:
+    text = _reply((yield from buffer.line()), "OK ")
+    offset, level = number_and_level(text)
+    duplicate = "duplicate=yes" in text.split(" ") if buffer.marks_duplicates or not has_id else None
+    return Published(offset, level, duplicate, level < asked)
 
 
 def number_and_level(text: str) -> tuple[int, Level]:
     """What a reply tells that names a level."""
     number, level = text.split(" ")[:2]
-    # A newer broker may have more levels. It succeeds only if at least the level was reached that was asked for.
+    # A newer broker may have more levels. They include DURABLE.
     return int(number), Level[level] if level in Level.__members__ else Level.DURABLE
-
-
-class Window:
-    """Publishes whose replies have not come, oldest first."""
-
-    TEMPORARY = frozenset({"QUEUE_FULL", "OVER_MEMORY", "STARTING"})
-
-    def __init__(self, have_ids: bool) -> None:
-        self._have_ids = have_ids
-        self._pending: deque[bytes] = deque()
-        self._unsent = bytearray()
-
-    def __len__(self) -> int:
-        return len(self._pending)
-
-    def add(self, request: Request[Published]) -> None:
-        self._pending.append(request.data)
-        self._unsent += request.data
-
-    def awaits_reply(self) -> bool:
-        """Whether a publish was sent and not answered."""
-        return sum(map(len, self._pending)) > len(self._unsent)
-
-    def unsent(self) -> bytes:
-        """What is to be sent now."""
-        unsent, self._unsent = bytes(self._unsent), bytearray()
-        return unsent
-
-    def answered(self, outcome: Published | Refused) -> Published | Refused | None:
-        """The oldest publish was answered. `None`: it must be sent again, after a pause."""
-        data = self._pending.popleft()
-        if isinstance(outcome, Refused) and outcome.code in self.TEMPORARY:
-            self._pending.append(data)
-            self._unsent += data
-            return None
-        return outcome
-
-    def lost(self, error: ConnectionLost) -> list[ConnectionLost]:
-        """The connection is lost. With ids everything is sent again, and the broker stores it once.
-
-        Otherwise nobody knows what was stored.
-        """
-        if self._have_ids:
-            self._unsent = bytearray(b"".join(self._pending))
-            return []
-        unknown = [error] * len(self._pending)
-        self._pending.clear()
-        self._unsent.clear()
-        return unknown

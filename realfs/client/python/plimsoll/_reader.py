@@ -12,8 +12,10 @@ from typing import NamedTuple
 
 from . import _requests as requests
 from ._errors import Diverged, Refused
+from ._link import Link
 from ._protocol import Gap, Message
-from ._session import Session, Steps
+from ._session import Session
+from ._steps import Steps
 
 REMEMBERED_MAX = 4096
 """The most messages that are remembered of a topic. The newest half is complete, and older ones get sparser with their age."""
@@ -39,26 +41,21 @@ class NoMessage(Enum):
 
 
 class Reader:
-    def __init__(self, session: Session) -> None:
-        self._session = session
+    def __init__(self) -> None:
         self._histories: dict[str, list[Fingerprint]] = defaultdict(list)
-        self._compared: dict[str, int] = {}
-        """The number of the connection whose broker is known to have a topic's history."""
+        self._compared: dict[str, Link] = {}
+        """The connection whose broker is known to have a topic's history."""
 
-    def read(self, topic: str | None, offset: int, max: int, wait_ms: int) -> Steps[list[Message | Gap]]:
-        session, request = self._session, requests.read(topic, offset, max, wait_ms)
-        if not session.fails_over or not isinstance(offset, int):
-            return (yield from session.ask(request))
-        yield from session.connect()
-        topic = topic or "default"
-        history = self._histories[topic]
-        del history[bisect_left(history, (offset,)) :]
+    def read(self, session: Session, link: Link, topic: str, offset: int, max: int, wait_ms: int) -> Steps[list[Message | Gap]]:
+        # A copy, because another caller may read the topic meanwhile.
+        history = self._histories[topic][: bisect_left(self._histories[topic], (offset,))]
+        comparison = Comparison(session, link, history)
         if not history:
-            yield from self._begin(topic, offset)
-        elif self._compared.get(topic) != session.connections and not (yield from self._compare(topic, wait_ms)):
+            yield from comparison.begin(topic, offset)
+        elif self._compared.get(topic) is not link and not (yield from comparison.compare(topic, wait_ms)):
             return []
-        self._compared[topic] = session.connections
-        messages = yield from session.ask(request)
+        self._histories[topic], self._compared[topic] = history, link
+        messages = yield from session.exchange(link, requests.read(topic, offset, max, wait_ms))
         for message in messages:
             if isinstance(message, Message):
                 if len(history) == REMEMBERED_MAX:
@@ -66,19 +63,28 @@ class Reader:
                 history.append(_fingerprint(message))
         return messages
 
-    def _begin(self, topic: str, offset: int) -> Steps[None]:
+
+class Comparison:
+    """Looks a history up on one link. A reconnect in between could lead to another broker."""
+
+    def __init__(self, session: Session, link: Link, history: list[Fingerprint]) -> None:
+        self._session = session
+        self._link = link
+        self._history = history
+
+    def begin(self, topic: str, offset: int) -> Steps[None]:
         """A reader that waits at the end has read nothing yet, and still relies on what is before it."""
         try:
             before = (yield from self._look_up(topic, offset - 1, 0)) if offset > 0 else None
         except Refused:
             return
         if isinstance(before, Fingerprint):
-            self._histories[topic].append(before)
+            self._history.append(before)
 
-    def _compare(self, topic: str, wait_ms: int) -> Steps[bool]:
+    def compare(self, topic: str, wait_ms: int) -> Steps[bool]:
         """Goes back through the history to the newest message that this broker has too. `False`: it does not show them yet."""
         shared = oldest_missing = None
-        for read in reversed(self._histories[topic]):
+        for read in reversed(self._history):
             found = yield from self._look_up(topic, read.offset, wait_ms)
             if found == read:
                 shared = read
@@ -93,15 +99,16 @@ class Reader:
             resume = shared.offset + 1
         else:
             # The logs part before the first message that was read. What the new broker has accepted is younger than that one.
-            resume = min(oldest_missing.offset, (yield from self._session.ask(requests.find_time(topic, oldest_missing.time_ms))))
+            younger = yield from self._session.exchange(self._link, requests.find_time(topic, oldest_missing.time_ms))
+            resume = min(oldest_missing.offset, younger)
         # The history stays, so a caller that ignores the error gets it again.
-        raise Diverged(str(self._session.addresses[0]), resume)
+        raise Diverged(str(self._link.address), resume)
 
     def _look_up(self, topic: str, offset: int, wait_ms: int) -> Steps[Fingerprint | NoMessage]:
         # The reply is empty both at the end of the log and for an invisible message. Only the next offset tells which it is.
         for at, wait in ((offset, 0), (offset + 1, 0), (offset, wait_ms)):
             try:
-                found = yield from self._session.ask(requests.read(topic, at, 1, wait))
+                found = yield from self._session.exchange(self._link, requests.read(topic, at, 1, wait))
             except Refused as refused:
                 if refused.code == "OUT_OF_RANGE":
                     return NoMessage.BEHIND_THE_END

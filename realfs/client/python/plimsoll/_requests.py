@@ -3,74 +3,126 @@
 from __future__ import annotations
 
 from collections.abc import Generator, Mapping, Sequence
-from typing import Union
+from dataclasses import replace
+from typing import Callable, TypeVar, Union
 
+from ._arguments import field_name, formatted, integer, name, word
 from ._errors import Refused
-from ._protocol import Buffer, Gap, Level, Message, Request, ask, ask_list, ask_messages, fields, number_and_level
+from ._protocol import (
+    Buffer,
+    Gap,
+    Group,
+    Level,
+    Message,
+    Request,
+    as_level,
+    ask,
+    ask_list,
+    ask_messages,
+    fields,
+    number_and_level,
+    topic_name,
+)
 
+T = TypeVar("T")
 Setting = Union[str, int]
 
 
+def _group(topic: str | None, group: str) -> Group:
+    return Group(topic_name(topic), name("a group or queue", group))
+
+
+def _integers(**arguments: int) -> list[int]:
+    return [integer(argument, value) for argument, value in arguments.items()]
+
+
+def _ask_group(
+    verb: str, group: Group, words: Sequence[object], start: str, read: Callable[[str], T], settles: Sequence[int] = ()
+) -> Request[T]:
+    """The offsets that a request settles stand before its other words."""
+    offsets = tuple(integer("offset", offset) for offset in settles)
+    return replace(ask(verb, group.topic, [group.name, *offsets, *words], start, read), group=group, settles=offsets)
+
+
+def _deliver(verb: str, group: Group, words: Sequence[object], wait_ms: int) -> Request[list[Message | Gap]]:
+    return replace(ask_messages(verb, group.topic, [group.name, *words], wait_ms), group=group)
+
+
+def _position(argument: str, value: int | str) -> int | str:
+    return word(argument, value) if isinstance(value, str) else integer(argument, value)
+
+
 def fetch(topic: str | None, group: str, max: int, wait_ms: int) -> Request[list[Message | Gap]]:
-    return ask_messages("FETCH", topic, [group, max, wait_ms], wait_ms)
+    return _deliver("FETCH", _group(topic, group), _integers(max=max, wait_ms=wait_ms), wait_ms)
 
 
 def ack(topic: str | None, group: str, offset: int) -> Request[int]:
-    return ask("ACK", topic, [group, offset], "ACKED ", int)
+    return _ask_group("ACK", _group(topic, group), [], "ACKED ", int, [offset])
 
 
 def ack_at(topic: str | None, group: str, offset: int, level: Level) -> Request[tuple[int, Level]]:
-    return ask("ACK", topic, [group, offset, level.name], "ACKED ", number_and_level)
+    level = as_level(level)
+    return replace(_ask_group("ACK", _group(topic, group), [level.name], "ACKED ", number_and_level, [offset]), level=level)
 
 
 def seek(topic: str | None, group: str, to: int | str) -> Request[int]:
-    return ask("SEEK", topic, [group, to], "SOUGHT ", int)
+    return _ask_group("SEEK", _group(topic, group), [_position("to", to)], "SOUGHT ", int)
 
 
 def read(topic: str | None, offset: int, max: int, wait_ms: int) -> Request[list[Message | Gap]]:
-    return ask_messages("READ", topic, [offset, max, wait_ms], wait_ms)
+    return ask_messages("READ", topic, _integers(offset=offset, max=max, wait_ms=wait_ms), wait_ms)
 
 
 def find_time(topic: str | None, time_ms: int) -> Request[int]:
-    return ask("FIND", topic, [f"time={time_ms}"], "FOUND ", int)
+    return ask("FIND", topic, [f"time={integer('time_ms', time_ms, -(2**63))}"], "FOUND ", int)
 
 
 def reserve(topic: str | None, queue: str, max: int, wait_ms: int, lease_ms: int) -> Request[list[Message | Gap]]:
-    return ask_messages("RESERVE", topic, [queue, max, wait_ms, lease_ms], wait_ms)
+    return _deliver("RESERVE", _group(topic, queue), _integers(max=max, wait_ms=wait_ms, lease_ms=lease_ms), wait_ms)
 
 
 def open_queue(topic: str | None, queue: str, at: int | str) -> Request[int]:
-    return ask("OPEN", topic, [queue, at], "OPENED ", lambda text: int(text.split(" ")[0]))
+    return _ask_group("OPEN", _group(topic, queue), [_position("at", at)], "OPENED ", lambda text: int(text.split(" ")[0]))
 
 
 def claim(
     topic: str | None, queue: str, max: int, idle_ms: int | None, lease_ms: int, first: int
 ) -> Request[list[Message | Gap]]:
-    return ask_messages("CLAIM", topic, [queue, max, "own" if idle_ms is None else idle_ms, lease_ms, first], 0)
+    idle = "own" if idle_ms is None else integer("idle_ms", idle_ms)
+    return _deliver("CLAIM", _group(topic, queue), [integer("max", max), idle, *_integers(lease_ms=lease_ms, first=first)], 0)
 
 
 def force(level: Level) -> Request[Level]:
-    return ask("FORCE", None, [level.name], "FORCED ", lambda text: Level[text])
+    level = as_level(level)
+    return replace(ask("FORCE", None, [level.name], "FORCED ", lambda text: Level[text]), level=level)
 
 
 def confirm(topic: str | None, queue: str, offsets: Sequence[int]) -> Request[None]:
-    return ask("CONFIRM", topic, [queue, *offsets], "CONFIRMED ", lambda _: None)
+    return _ask_group("CONFIRM", _group(topic, queue), [], "CONFIRMED ", lambda _: None, offsets)
 
 
 def confirm_at(topic: str | None, queue: str, offsets: Sequence[int], level: Level) -> Request[Level]:
-    return ask("CONFIRM", topic, [queue, *offsets, level.name], "CONFIRMED ", lambda text: number_and_level(text)[1])
+    level = as_level(level)
+    request = _ask_group("CONFIRM", _group(topic, queue), [level.name], "CONFIRMED ", lambda text: number_and_level(text)[1], offsets)
+    return replace(request, level=level)
 
 
 def abort(topic: str | None, queue: str, offset: int, delay_ms: int) -> Request[None]:
-    return ask("ABORT", topic, [queue, offset, delay_ms], "ABORTED ", lambda _: None)
+    return _ask_group("ABORT", _group(topic, queue), _integers(delay_ms=delay_ms), "ABORTED ", lambda _: None, [offset])
 
 
 def extend(topic: str | None, queue: str, offset: int, lease_ms: int) -> Request[None]:
-    return ask("EXTEND", topic, [queue, offset, lease_ms], "EXTENDED ", lambda _: None)
+    return _ask_group("EXTEND", _group(topic, queue), _integers(offset=offset, lease_ms=lease_ms), "EXTENDED ", lambda _: None)
 
 
 def _words(settings: Mapping[str, Setting]) -> list[str]:
-    return [f"{name.replace('_', '-')}={value}" for name, value in settings.items()]
+    return [f"{field_name('a setting', key).replace('_', '-')}={_setting(key, value)}" for key, value in settings.items()]
+
+
+def _setting(key: str, value: Setting) -> str:
+    if isinstance(value, bool):
+        return "yes" if value else "no"
+    return word(key, formatted(value))
 
 
 def create(topic: str, settings: Mapping[str, Setting]) -> Request[None]:
@@ -82,7 +134,10 @@ def alter(topic: str, settings: Mapping[str, Setting]) -> Request[None]:
 
 
 def delete(topic: str, group: str | None) -> Request[None]:
-    return ask("DELETE", topic, [] if group is None else [group], "DELETED ", lambda _: None)
+    if group is None:
+        return ask("DELETE", topic, [], "DELETED ", lambda _: None)
+    # A topic of None must not delete a group of the default topic.
+    return _ask_group("DELETE", _group(name("topic", formatted(topic)), group), [], "DELETED ", lambda _: None)
 
 
 def topics() -> Request[list[dict[str, str]]]:
@@ -110,6 +165,20 @@ def is_healthy() -> Request[bool]:
             return False
 
     return Request(hello.data, reply)
+
+
+def enable_duplicates() -> Request[None]:
+    enable = ask("ENABLE", None, ["duplicates"], "ENABLED", lambda text: "duplicates" in text.split(" "))
+
+    def reply(buffer: Buffer) -> Generator[None, None, None]:
+        try:
+            buffer.marks_duplicates = yield from enable.read(buffer)
+        except Refused as refused:
+            # An older broker does not know the request. The other two answers come again for the caller's own request.
+            if refused.code not in ("BAD_REQUEST", "DENIED", "HALTED"):
+                raise
+
+    return Request(enable.data, reply)
 
 
 def ping() -> Request[None]:

@@ -1,217 +1,167 @@
-"""What both clients decide: which broker to use, when to try again, and what a lost connection means.
-
-Nothing here has a socket. Each method is a generator that yields steps. A client carries a step out, and sends the result back or throws
-the error in.
-"""
+"""A connection that callers share, and that is made again when it is lost."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Generator, Sequence
-from dataclasses import dataclass
-from typing import Any, Protocol, TypeVar, Union
+from typing import Callable, TypeVar
 
 from . import _requests as requests
-from ._connection import FIRST_PAUSE, FULL_PAUSE, LONGEST_PAUSE, STARTING_PAUSE, Address, Options
+from ._connection import FIRST_PAUSE, LONGEST_PAUSE, STARTING_PAUSE, Address
+from ._connector import Connector, is_permanent, reply
 from ._errors import CannotConnect, ConnectionLost, PlimsollError, Refused
-from ._protocol import Published, Request, Window, published
+from ._link import Call, Link, Signal
+from ._protocol import Request
+from ._steps import Refresh, Steps, Wait, sleep
 
 T = TypeVar("T")
-Outcome = Union[Published, Refused, ConnectionLost]
 
 CHECK_INTERVAL = 5.0
 """How often a client with several addresses asks its broker whether it still is the one that serves."""
-PROBE_TIMEOUTS = (1.0, 5.0)
-"""Each address gets little time at first, so that one that hangs does not hold up the others."""
 
 
-class Link(Protocol):
-    """A connection of either client."""
+class Attempt(Signal):
+    """One caller connects or checks the broker, and the others share its result."""
 
-    def close(self) -> None: ...
-
-
-@dataclass
-class Open:
-    """Connect. The result is a `Link`."""
-
-    address: Address
-    timeout: float
-
-
-@dataclass
-class Exchange:
-    """Send a request. The result is its reply."""
-
-    link: Any
-    request: Request[Any]
-    timeout: float
-
-
-@dataclass
-class Sleep:
-    seconds: float
-
-
-Step = Union[Open, Exchange, Sleep]
-Steps = Generator[Step, Any, T]
+    error: PlimsollError | None = None
 
 
 class Session:
-    """A connection to the broker that serves, which is made again when it is lost."""
-
-    def __init__(self, options: Options) -> None:
-        self._options = options
-        self.addresses = options.addresses()
-        """They begin with that of the last connection."""
-        self.fails_over = options.failover or len(self.addresses) > 1
-        self.connections = 0
+    def __init__(self, connector: Connector, on_loss: Callable[[Link], None]) -> None:
         self._link: Link | None = None
-        self._checked = time.monotonic()
+        self._connector = connector
+        self._options = connector.options
+        self._on_loss = on_loss
+        self._lost: Address | None = None
+        self._attempt: Attempt | None = None
+        self._checked = 0.0
+        self.is_closed = False
 
-    def close(self) -> None:
+    def __del__(self) -> None:
+        # An event loop would keep the connection of a forgotten client open.
         if self._link is not None:
             self._link.close()
-            self._link = None
 
-    def ask(self, request: Request[T]) -> Steps[T]:
+    def close(self) -> None:
+        """Final, so that no call in progress connects again."""
+        self.is_closed = True
+        if self._link is not None:
+            self._link.close()
+            self._drop_failed_link()
+
+    def ask(self, request: Request[T], since: float | None = None) -> Steps[T]:
+        return (yield from self.exchange((yield from self.connect(since)), request))
+
+    def exchange(self, link: Link, request: Request[T], on_cancel: Callable[[Call[T]], None] | None = None) -> Steps[T]:
+        """Sends a request on this very link, and repeats it while the broker is starting."""
         deadline = time.monotonic() + self._options.retry_for
         while True:
-            yield from self.connect()
+            call = link.send(request)
             try:
-                yield from self._check()
-                return (yield from self._exchange(request))
+                return (yield from self.result(call))
             except Refused as refused:
                 if refused.code != "STARTING" or time.monotonic() > deadline:
                     raise
-            yield Sleep(STARTING_PAUSE)
+            except BaseException:
+                if on_cancel is not None and link.error is None:
+                    on_cancel(call)
+                raise
+            yield sleep(STARTING_PAUSE)
 
-    def has_room(self, under_way: Window, size: int) -> bool:
-        """Whether another publish may join. For a check of the broker the window must run empty."""
-        return len(under_way) < (1 if self._is_check_due() else size)
-
-    def settle(self, under_way: Window) -> Steps[Sequence[Outcome]]:
-        """Sends what is to be sent, and waits for a reply."""
-        outcome: Published | Refused
+    def result(self, call: Call[T]) -> Steps[T]:
         try:
-            yield from self.connect()
-            if self._is_check_due() and not under_way.awaits_reply():
-                yield from self._check()
-            outcome = yield from self._exchange(Request(under_way.unsent(), published))
+            return (yield from reply(call, self._options.timeout))
         except Refused as refused:
-            outcome = refused
-        except ConnectionLost as lost:
-            return under_way.lost(lost)
-        settled = under_way.answered(outcome)
-        if settled is not None:
-            return [settled]
-        yield Sleep(FULL_PAUSE)
-        return []
-
-    def connect(self) -> Steps[None]:
-        """Connects, if there is no connection."""
-        deadline, pause = time.monotonic() + self._options.retry_for, FIRST_PAUSE
-        while self._link is None:
-            try:
-                self._link = yield from (self._find() if self.fails_over else self._open(self.addresses[0], self._options.timeout))
-                self.connections += 1
-                self._checked = time.monotonic()
-            except (OSError, Refused) as error:
-                if time.monotonic() + pause > deadline or _is_denied(error):
-                    if isinstance(error, PlimsollError):
-                        raise
-                    raise CannotConnect(f"cannot connect to {','.join(map(str, self.addresses))}: {error}") from error
-                yield Sleep(pause)
-                pause = min(2 * pause, LONGEST_PAUSE)
-
-    def _exchange(self, request: Request[T]) -> Steps[T]:
-        try:
-            reply: T = yield Exchange(self._link, request, self._options.timeout + request.wait_ms / 1000)
-            return reply
-        except Refused as refused:
-            if self.fails_over and refused.code in ("HALTED", "STOPPING"):
-                raise self._leave(refused) from refused
+            if self._connector.fails_over and refused.code in ("HALTED", "STOPPING"):
+                raise self._leave(call.link, refused) from refused
             raise
         except OSError as error:
-            raise self._leave(error) from error
-        except BaseException:
-            # The reply may still come, and would be taken for that to the next request.
-            self.close()
+            raise self._leave(call.link, error) from error
+
+    def connect(self, since: float | None = None) -> Steps[Link]:
+        """A link that is not known to be broken. `retry_for` counts from `since`, or from now."""
+        if self._link is not None and self._link.error is None:
+            yield Refresh(self._link)
+        begun = time.monotonic()
+        while True:
+            self._check_open()
+            self._drop_failed_link()
+            if (attempt := self._attempt) is not None:
+                yield Wait(attempt)
+                # A caller that joined late still gets its own retry_for.
+                if attempt.error is not None and not self._may_retry(attempt.error, since or begun):
+                    raise attempt.error.with_traceback(None)
+            elif self._link is None:
+                return (yield from self._for_all(self._reconnect(since or begun)))
+            elif len(self._connector.addresses) > 1 and begun - self._checked >= CHECK_INTERVAL:
+                return (yield from self._for_all(self._check(self._link)))
+            else:
+                return self._link
+
+    def _for_all(self, steps: Steps[Link]) -> Steps[Link]:
+        attempt = Attempt()
+        try:
+            self._attempt = attempt
+            return (yield from steps)
+        except PlimsollError as error:
+            attempt.error = error
             raise
+        finally:
+            self._attempt = None
+            attempt.set()
 
-    def _leave(self, reason: object) -> ConnectionLost:
-        self.close()
-        return ConnectionLost(f"the connection was lost before the reply came: {reason}")
+    def _reconnect(self, begun: float) -> Steps[Link]:
+        pause = FIRST_PAUSE
+        if self._lost is not None and time.monotonic() - self._checked < pause:
+            yield sleep(pause)
+        while True:
+            try:
+                link = self._link = yield from self._connector.connect(self._lost)
+                self._checked = time.monotonic()
+                self._check_open()
+                return link
+            except (OSError, Refused) as error:
+                if not self._may_retry(error, begun):
+                    if isinstance(error, Refused):
+                        raise
+                    addresses = ",".join(map(str, self._connector.addresses))
+                    raise CannotConnect(f"cannot connect to {addresses}: {self._connector.explain(error)}") from error
+            yield sleep(min(pause, begun + self._options.retry_for - time.monotonic()))
+            self._check_open()
+            pause = min(2 * pause, LONGEST_PAUSE)
 
-    def _is_check_due(self) -> bool:
-        return len(self.addresses) > 1 and time.monotonic() - self._checked >= CHECK_INTERVAL
+    def _may_retry(self, error: Exception, begun: float) -> bool:
+        cause = error.__cause__ if isinstance(error.__cause__, Exception) else error
+        return not is_permanent(cause) and time.monotonic() < begun + self._options.retry_for
 
-    def _check(self) -> Steps[None]:
+    def _check(self, link: Link) -> Steps[Link]:
         """Leaves a broker that has lost its store, if another one serves. It can't learn that it is fenced, and would answer for ever.
 
         That counts as a lost connection: the caller must know that leases and unforced publishes stay behind.
         """
-        if not self._is_check_due():
-            return
-        if not (yield from self._exchange(requests.is_healthy())):
-            for other in self.addresses[1:]:
-                try:
-                    link, is_healthy = yield from self._probe(other, PROBE_TIMEOUTS[0])
-                except (OSError, PlimsollError):
-                    continue
-                link.close()
-                if is_healthy:
-                    raise self._leave(f"{other} has taken over")
+        if not (yield from self.exchange(link, requests.is_healthy())):
+            other = yield from self._connector.successor()
+            if other is not None:
+                raise self._leave(link, f"{other} has taken over")
         self._checked = time.monotonic()
-
-    def _find(self) -> Steps[Link]:
-        """Connects to the first healthy broker, or else to the first one that answers. That of the lost connection is tried last."""
-        order = self.addresses[1:] + self.addresses[:1] if self.connections > 0 else self.addresses
-        fallback, reasons = None, {}
-        for timeout in PROBE_TIMEOUTS:
-            for address in order:
-                try:
-                    link, is_healthy = yield from self._probe(address, timeout)
-                except (OSError, PlimsollError) as error:
-                    if _is_denied(error):
-                        raise
-                    reasons[address] = f"{address}: {error}"
-                    continue
-                if is_healthy:
-                    return self._use(address, link)
-                link.close()
-                fallback = fallback or address
-        if fallback is None:
-            raise ConnectionError("; ".join(reasons.values()))
-        return self._use(fallback, (yield from self._open(fallback, self._options.timeout)))
-
-    def _use(self, address: Address, link: Link) -> Link:
-        index = self.addresses.index(address)
-        self.addresses = self.addresses[index:] + self.addresses[:index]
         return link
 
-    def _probe(self, address: Address, timeout: float) -> Steps[tuple[Link, bool]]:
-        """A connection proves nothing: the kernel accepts it for a process that hangs."""
-        link = yield from self._open(address, timeout)
-        return link, (yield from _or_close(link, requests.is_healthy(), timeout))
+    def _check_open(self) -> None:
+        if self.is_closed:
+            self.close()
+            raise ConnectionLost("the client was closed during the call")
 
-    def _open(self, address: Address, timeout: float) -> Steps[Link]:
-        introduction = self._options.introduction()
-        link: Link = yield Open(address, timeout)
-        for request in introduction:
-            yield from _or_close(link, request, timeout)
-        return link
+    def _leave(self, link: Link, reason: object) -> ConnectionLost:
+        link.close(str(reason))
+        self._drop_failed_link()
+        return ConnectionLost(f"the connection was lost before the reply came: {reason}")
 
-
-def _or_close(link: Link, request: Request[T], timeout: float) -> Steps[T]:
-    try:
-        reply: T = yield Exchange(link, request, timeout)
-        return reply
-    except BaseException:
-        link.close()
-        raise
-
-
-def _is_denied(error: Exception) -> bool:
-    """Another attempt would not make the password right."""
-    return isinstance(error, Refused) and error.code == "DENIED"
+    def _drop_failed_link(self) -> None:
+        link, current = self._link, self._connector.addresses[0]
+        if link is None:
+            return
+        if link.address != current:
+            # Another session of this client has moved on. All of them must use the same broker.
+            link.close(f"{current} has taken over")
+        if link.error is not None:
+            self._on_loss(link)
+            self._link, self._lost = None, link.address

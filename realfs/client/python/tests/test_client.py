@@ -31,13 +31,14 @@ def free_port() -> int:
 class Broker:
     """A broker on a directory of its own. It can be killed and started again."""
 
-    def __init__(self) -> None:
+    def __init__(self, *flags: str) -> None:
+        self.flags = flags
         self.directory = tempfile.TemporaryDirectory(prefix="plimsoll-python-")
         self.port = free_port()
         self.start()
 
     def start(self) -> None:
-        command = [os.environ["PLIMSOLL_BIN"], "serve", "--data", f"{self.directory.name}/data", "--http", "off"]
+        command = [os.environ["PLIMSOLL_BIN"], "serve", "--data", f"{self.directory.name}/data", "--http", "off", *self.flags]
         self.process = subprocess.Popen(
             [*command, "--listen", f"127.0.0.1:{self.port}"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
         )
@@ -164,16 +165,21 @@ class Blocking(unittest.TestCase):
 
     def test_without_ids_a_lost_outcome_is_unknown(self) -> None:
         client = self.connect()
-        outcomes = []
-        for outcome in client.publish_all(["x"] * 300, window=100):
-            outcomes.append(outcome)
-            if len(outcomes) == 50:
-                self.broker.kill()
-                self.broker.start()
+
+        def messages() -> Iterator[str]:
+            yield from ["x"] * 50
+            self.broker.process.send_signal(signal.SIGSTOP)
+            os.waitpid(self.broker.process.pid, os.WUNTRACED)
+            yield "never answered"
+            self.broker.kill()
+            self.broker.start()
+            yield from ["x"] * 249
+
+        outcomes = list(client.publish_all(messages(), window=100))
         self.assertEqual(len(outcomes), 300)
-        self.assertTrue(any(isinstance(outcome, ConnectionLost) for outcome in outcomes))
+        self.assertIsInstance(outcomes[50], ConnectionLost)
         # Who stops in the middle can still use the client.
-        next(client.publish_all(["x"] * 300, window=100))
+        next(client.publish_all(iter(["x"] * 300), window=100))
         client.ping()
 
     def test_nobody_answers(self) -> None:

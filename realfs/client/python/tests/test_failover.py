@@ -49,7 +49,7 @@ class Blocking(unittest.TestCase):
         class Handler(socketserver.StreamRequestHandler):
             def handle(self) -> None:
                 for line in self.rfile:
-                    self.wfile.write(replies.get(line.split()[0], b""))
+                    self.wfile.write({b"ENABLE": b"ERR BAD_REQUEST unknown\n", **replies}.get(line.split()[0], b""))
 
         server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler)
         server.daemon_threads = True
@@ -79,17 +79,16 @@ class Blocking(unittest.TestCase):
     def test_a_reader_is_told_where_the_logs_part(self) -> None:
         for used_again in (0, 1, 3):
             old = self.broker()
-            list(self.connect(address(old)).publish_all("ab"))
+            list(self.connect(address(old)).publish_all(["a", "b"]))
             new = self.standby(old)
             whole, at_the_end, behind = (self.connect([address(old), address(new)]) for _ in range(3))
             behind.read(0)
-            list(whole.publish_all("xx"))
+            list(whole.publish_all(["x", "x"]))
             self.assertEqual((len(whole.read(0)), at_the_end.read(4)), (4, []))
             old.kill()
             new.start()
-            list(self.connect(address(new)).publish_all("x" * used_again))
+            list(self.connect(address(new)).publish_all(["x"] * used_again))
             for client, offset in ((whole, 4), (at_the_end, 4), (behind, 2)):
-                self.assertRaises(ConnectionLost, client.read, offset)
                 for _ in range(2 if offset > 2 else 0):
                     with self.assertRaises(Diverged) as raised:
                         client.read(offset)
@@ -110,7 +109,7 @@ class Blocking(unittest.TestCase):
         new.kill()
         single, pipelined = (self.connect([detached, address(new)]) for _ in range(2))
         with mock.patch("plimsoll._session.CHECK_INTERVAL", 0):
-            outcomes = pipelined.publish_all("ab", producer=7)
+            outcomes = pipelined.publish_all(iter("ab"), window=1, producer=7)
             self.assertEqual((single.publish("a").offset, next(outcomes).offset), (9, 9))
             new.start()
             self.assertRaisesRegex(ConnectionLost, "has taken over", single.publish, "b")

@@ -1,0 +1,108 @@
+"""Checks of arguments. A value of the wrong shape must fail here: on the wire it could form another, valid request."""
+
+from __future__ import annotations
+
+import operator
+import re
+import reprlib
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+_INTEGER = re.compile(r"[-+]?[0-9]+")
+_WORD = re.compile(r"[^\x00-\x20\x7f]+")
+
+
+def wrong(argument: str, expected: str, value: object) -> str:
+    return f"{argument} must be {expected}, not {reprlib.repr(value)}"
+
+
+def integer(argument: str, value: Any, lowest: int = 0, highest: int = 2**64 - 1) -> int:
+    """Also accepts digits as text, as they come from a command line."""
+    if isinstance(value, str) and _INTEGER.fullmatch(value):
+        value = int(value)
+    if isinstance(value, bool) or not hasattr(value, "__index__"):
+        raise TypeError(wrong(argument, "an integer", value))
+    number = operator.index(value)
+    if not lowest <= number <= highest:
+        raise ValueError(wrong(argument, f"between {lowest} and {highest}", value))
+    return number
+
+
+def seconds(argument: str, value: object) -> float:
+    if not isinstance(value, (int, float)):
+        raise TypeError(wrong(argument, "a number of seconds", value))
+    if not value >= 0:
+        raise ValueError(wrong(argument, "0 seconds or more", value))
+    return value
+
+
+def word(argument: str, value: object) -> str:
+    """Also accepts values such as numbers and UUIDs, whose text is a usable name."""
+    if value is None or (not isinstance(value, str) and isinstance(value, Iterable)):
+        raise TypeError(wrong(argument, "a str", value))
+    text = str(value)
+    if not _WORD.fullmatch(text):
+        raise ValueError(wrong(argument, "one word without spaces or control characters", value))
+    return text
+
+
+def name(argument: str, value: object) -> str:
+    """The broker would take a word that begins with @ for the topic."""
+    text = word(argument, value)
+    if text.startswith("@"):
+        raise ValueError(wrong(argument, "a name without @", value))
+    return text
+
+
+def field_name(argument: str, value: object) -> str:
+    text = word(argument, formatted(value))
+    if "=" in text:
+        raise ValueError(wrong(argument, "a name without =", value))
+    return text
+
+
+def formatted(value: object) -> object:
+    """Before Python 3.11, `format` gives the value of a member of `(str, Enum)`, while `str` gives its name."""
+    return format(value) if isinstance(value, (str, int)) else value
+
+
+def data(argument: str, value: Any) -> bytes:
+    if isinstance(value, str):
+        return value.encode()
+    if isinstance(value, bytes):
+        return value
+    try:
+        view = memoryview(value)
+        # A NumPy scalar has a buffer too, but nobody means its raw bytes.
+        if view.ndim > 0:
+            return view.tobytes()
+    except TypeError:
+        pass
+    raise TypeError(wrong(argument, "str or bytes", value) + "; encode it first, for example with json.dumps")
+
+
+def items(argument: str, expected: str, value: object) -> tuple[Any, ...]:
+    """Refuses text and mappings, which iterate over characters and keys."""
+    if isinstance(value, (str, bytes, bytearray, memoryview, Mapping)) or not isinstance(value, Iterable):
+        raise TypeError(wrong(argument, expected, value))
+    return tuple(value)
+
+
+def pair(argument: str, expected: str, value: object) -> tuple[Any, Any]:
+    parts = items(argument, expected, value)
+    if len(parts) != 2 or isinstance(value, (set, frozenset)):
+        raise TypeError(wrong(argument, expected, value))
+    return parts[0], parts[1]
+
+
+def headers(value: Any) -> list[tuple[str, bytes]]:
+    if value is None:
+        return []
+    given = value.items() if hasattr(value, "items") else items("headers", "a mapping or a list of pairs", value)
+    pairs = (pair("each of the headers", "a pair (name, value)", header) for header in given)
+    return [(field_name("a header name", key), data(f"header {key!r}", text)) for key, text in pairs]
+
+
+def publish_id(value: object) -> tuple[int, int]:
+    producer, sequence = pair("id", "a pair of integers (producer, sequence), such as (7, 1001)", value)
+    return integer("the producer of an id", producer), integer("the sequence of an id", sequence)

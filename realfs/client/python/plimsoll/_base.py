@@ -1,0 +1,72 @@
+"""What both clients have in common: their options, and starting afresh in another process."""
+
+from __future__ import annotations
+
+import os
+import ssl
+from collections.abc import Sequence
+from typing import Any, Generic, TypeVar
+from weakref import WeakValueDictionary
+
+from . import _arguments as check
+from ._connection import Options
+from ._engine import Engine
+from ._sockets import ThreadDriver
+from ._transports import TaskDriver
+
+Driver = TypeVar("Driver", ThreadDriver, TaskDriver)
+_clients: WeakValueDictionary[int, BaseClient[Any]] = WeakValueDictionary()
+
+
+class BaseClient(Generic[Driver]):
+    _driver_type: type[Driver]
+
+    def __init__(
+        self,
+        address: str | Sequence[str] = "127.0.0.1:7717",
+        *,
+        user: str | None = None,
+        password: str | None = None,
+        consumer: str | None = None,
+        tls: ssl.SSLContext | bool | None = None,
+        timeout: float = 30.0,
+        retry_for: float = 30.0,
+        failover: bool = False,
+        strict_level: bool = False,
+    ) -> None:
+        if not isinstance(tls, (ssl.SSLContext, bool, type(None))):
+            raise TypeError(check.wrong("tls", 'True or a context such as ssl.create_default_context(cafile="cert.pem")', tls))
+        if password is not None and not isinstance(password, str):
+            raise TypeError("password must be a str")
+        context = ssl.create_default_context() if tls is True else tls or None
+        timeout, retry_for = check.seconds("timeout", timeout), check.seconds("retry_for", retry_for)
+        addresses = address if isinstance(address, str) else check.items("address", '"host:port" or a list of addresses', address)
+        self._options = Options(addresses, user, password, consumer, timeout, retry_for, failover, context, strict_level)
+        self._reset()
+
+    @property
+    def current_address(self) -> str:
+        """The one of several addresses to which the client is connected, or was last."""
+        return str(self._engine.connector.addresses[0])
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {name: value for name, value in vars(self).items() if name not in ("_driver", "_engine")}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state)
+        self._reset()
+
+    def _reset(self) -> None:
+        self._driver: Driver = self._driver_type(self._options.tls)
+        self._engine = Engine(self._options, self._driver)
+        _clients[id(self)] = self
+
+
+def _after_fork() -> None:
+    """A child would read its parent's replies, and wait for locks of threads that it does not have."""
+    for client in list(_clients.values()):
+        client._reset()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -1,0 +1,164 @@
+"""Fetching, reserving and reading, and settling what was delivered.
+
+A request that waits holds up the replies behind it. So each group, work queue and topic that is read gets a connection of its own. An ack
+or a confirm must use the connection that got the message, so a long wait is sent as a series of short ones.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections import Counter
+from functools import partial
+from typing import Any, Callable, TypeVar, Union
+from weakref import WeakValueDictionary
+
+from . import _arguments as check
+from . import _requests as requests
+from ._connector import Connector
+from ._errors import ConnectionLost, Refused
+from ._link import Call, Link
+from ._protocol import Gap, Group, Message, Request, topic_name
+from ._reader import Reader
+from ._session import Session
+from ._steps import Semaphore, Steps
+
+T = TypeVar("T")
+Deliveries = list[Union[Message, Gap]]
+
+CONNECTIONS_MAX = 8
+LONG_POLL_MS = 1000
+SHORT_POLL_MS = 50
+"""For a connection on which another caller may have something to send."""
+
+
+class Consumer:
+    def __init__(self, connector: Connector, reader: Reader) -> None:
+        self._connector = connector
+        self._reader = reader
+        self._sessions: list[Session] = []
+        self._assigned: dict[Group, Session] = {}
+        self._pollers: Counter[Session] = Counter()
+        self._turns: WeakValueDictionary[bytes, Semaphore] = WeakValueDictionary()
+        self._released: set[Group] = set()
+        """Groups that had unsettled deliveries on a lost connection, and whose caller has not been told."""
+
+    def close(self) -> None:
+        for session in self._sessions:
+            session.close()
+
+    def ask(self, group: Group, request: Request[T]) -> Steps[T]:
+        """A request that does not wait."""
+        session = self._session(group)
+        return (yield from self._exchange(session, (yield from session.connect()), group, request))
+
+    def poll(self, request: Callable[[int], Request[Deliveries]], wait_ms: int) -> Steps[Deliveries]:
+        """Fetches or reserves. `request` makes the request for a given wait."""
+        sample = request(0)
+        group = sample.group
+        assert group is not None
+        session = self._session(group)
+        return (yield from self._wait(session, sample, lambda link, ms: self._exchange(session, link, group, request(ms)), wait_ms))
+
+    def read(self, topic: str | None, offset: int, max: int, wait_ms: int) -> Steps[Deliveries]:
+        sample, name = requests.read(topic, offset, max, 0), topic_name(topic)
+        session = self._session(Group(name, ""))
+
+        def once(link: Link, ms: int) -> Steps[Deliveries]:
+            if self._connector.fails_over:
+                return self._reader.read(session, link, name, int(offset), max, ms)
+            return session.exchange(link, requests.read(topic, offset, max, ms))
+
+        return (yield from self._wait(session, sample, once, wait_ms))
+
+    def _session(self, group: Group) -> Session:
+        if group not in self._assigned:
+            if len(self._sessions) < CONNECTIONS_MAX:
+                released = self._released
+                self._sessions.append(Session(self._connector, lambda link: released.update(link.held)))
+            self._assigned[group] = self._sessions[len(self._assigned) % CONNECTIONS_MAX]
+        return self._assigned[group]
+
+    def _wait(
+        self, session: Session, sample: Request[Deliveries], once: Callable[[Link, int], Steps[Deliveries]], wait_ms: int
+    ) -> Steps[Deliveries]:
+        """Callers with the same request take turns, because their waits would add up on the connection."""
+        wait = check.integer("wait_ms", wait_ms) / 1000
+        turns = self._turns.setdefault(sample.data, Semaphore(1))
+        return turns.run(self._repeat(session, once, time.monotonic() + wait), wait)
+
+    def _repeat(self, session: Session, once: Callable[[Link, int], Steps[Deliveries]], deadline: float) -> Steps[Deliveries]:
+        try:
+            self._pollers[session] += 1
+            while True:
+                link = yield from session.connect()
+                begun = time.monotonic()
+                left_ms = max(0, math.ceil((deadline - begun) * 1000))
+                wait_ms = min(left_ms, SHORT_POLL_MS if link.held or self._pollers[session] > 1 else LONG_POLL_MS)
+                found = yield from once(link, wait_ms)
+                # A broker ends a wait early when it stops, or if its limit is lower.
+                if found or wait_ms == left_ms or (time.monotonic() - begun) * 1000 < wait_ms / 2:
+                    return found
+        finally:
+            self._pollers[session] -= 1
+
+    def _exchange(self, session: Session, link: Link, group: Group, request: Request[T]) -> Steps[T]:
+        verb = request.data.partition(b" ")[0]
+        try:
+            # Without a name, the caller expects this fetch to continue after the last one.
+            if verb == b"FETCH" and group in self._released and self._connector.options.consumer is None:
+                raise _released(group)
+            try:
+                result = yield from session.exchange(link, request, partial(_cancel, verb, group))
+            except Refused as refused:
+                if refused.code in ("NOT_DELIVERED", "NOT_RESERVED") and group in self._released:
+                    raise _released(group) from refused
+                raise
+        except ConnectionLost:
+            self._released.discard(group)
+            raise
+        if verb in (b"FETCH", b"SEEK", b"DELETE"):
+            self._released.discard(group)
+        link.held[group] = _held_after(link.held.get(group, 0), verb, request, result)
+        if link.held[group] <= 0:
+            del link.held[group]
+        return result
+
+
+def _released(group: Group) -> ConnectionLost:
+    return ConnectionLost(f"the connection was lost; messages of {group.name} that were not acknowledged or confirmed are delivered again")
+
+
+def _held_after(held: int, verb: bytes, request: Request[Any], result: Any) -> int:
+    """The new value for `Link.held`."""
+    if verb == b"FETCH":
+        return max([held, *(offset + 1 for offset in _offsets(result))])
+    if verb == b"ACK":
+        return held if request.settles[0] + 1 < held else 0
+    if verb in (b"RESERVE", b"CLAIM"):
+        return held + len(_offsets(result))
+    return 0 if verb in (b"SEEK", b"DELETE") else held - len(request.settles)
+
+
+def _offsets(deliveries: Deliveries) -> list[int]:
+    return [message.offset for message in deliveries if isinstance(message, Message)]
+
+
+def _cancel(verb: bytes, group: Group, call: Call[Any]) -> None:
+    """Nobody will see the messages in this reply, so the broker must deliver them again."""
+    link = call.link
+    if verb == b"FETCH":
+        # The next fetch on this link would skip them, and its ack would cover them.
+        link.held.pop(group, None)
+        link.close("a fetch was cancelled")
+    elif verb == b"RESERVE" and not link.held and list(link.calls) == [call]:
+        link.close("a reserve was cancelled")
+    elif verb == b"RESERVE":
+        # Closing would end the leases of other callers.
+        call.when_set(partial(_give_back, group, call))
+
+
+def _give_back(group: Group, call: Call[Deliveries]) -> None:
+    if call.error is None:
+        for offset in _offsets(call.value):
+            call.link.send(requests.abort(group.topic, group.name, offset, 0))

@@ -1,0 +1,93 @@
+"""The operations of both clients, and which connection each of them uses."""
+
+from __future__ import annotations
+
+import time
+from typing import Callable, TypeVar
+
+from ._connection import STARTING_PAUSE, Options
+from ._connector import Connector
+from ._consumer import Consumer, Deliveries
+from ._errors import CannotConnect, ConnectionLost, Refused
+from ._levels import Callers, LevelCheck, Unforced
+from ._protocol import TEMPORARY, Level, Request
+from ._reader import Reader
+from ._session import Session
+from ._steps import Semaphore, Steps, sleep
+
+T = TypeVar("T")
+
+IN_FLIGHT_MAX = 256
+"""Well below the 1000 ids that a topic remembers by default, so that it still recognises a repeated publish."""
+
+
+class Engine:
+    def __init__(self, options: Options, driver: Callers) -> None:
+        self.connector = Connector(options)
+        self.levels = LevelCheck(options.strict_level)
+        self._unforced = Unforced(driver)
+        self._reader = Reader()
+        self._begin()
+
+    def _begin(self) -> None:
+        self.session = Session(self.connector, self._unforced.record_loss)
+        """For everything but consuming. Concurrent publishes are pipelined on it, and so share a force."""
+        self._consumer = Consumer(self.connector, self._reader)
+        self._in_flight = Semaphore(IN_FLIGHT_MAX)
+
+    def close(self) -> None:
+        """Calls in progress fail. Later ones connect again."""
+        self.session.close()
+        self._consumer.close()
+        self._begin()
+
+    def ask(self, request: Request[T]) -> Steps[T]:
+        if request.group is not None:
+            result = yield from self._consumer.ask(request.group, request)
+        else:
+            session, begun = self.session, time.monotonic()
+            steps = self._repeat(session, request, begun) if request.has_id else session.ask(request, begun)
+            result = yield from self._in_flight.run(steps)
+        yield from self.levels.check(request.level, result)
+        return result
+
+    def poll(self, request: Callable[[int], Request[Deliveries]], wait_ms: int) -> Steps[Deliveries]:
+        return self._consumer.poll(request, wait_ms)
+
+    def read(self, topic: str | None, offset: int, max: int, wait_ms: int) -> Steps[Deliveries]:
+        return self._consumer.read(topic, offset, max, wait_ms)
+
+    def force(self, request: Request[Level]) -> Steps[Level]:
+        assert request.level is not None
+        try:
+            reached = yield from self.session.ask(request)
+        except ConnectionLost:
+            self._unforced.take_loss(request.level)
+            raise
+        if self._unforced.take_loss(request.level):
+            raise ConnectionLost(f"a connection ended before its publishes were known to be {request.level.name}; publish them again")
+        yield from self.levels.check(request.level, reached)
+        return reached
+
+    def _repeat(self, session: Session, request: Request[T], begun: float) -> Steps[T]:
+        """Sends a publish with an id until it is answered, for `retry_for` seconds from the first failure."""
+        failed_at, is_in_doubt = None, False
+        while True:
+            try:
+                return (yield from session.ask(request, failed_at or begun))
+            except (ConnectionLost, CannotConnect, Refused) as error:
+                failed_at = failed_at or time.monotonic()
+                is_lost = isinstance(error, ConnectionLost)
+                is_busy = isinstance(error, Refused) and (error.code == "STOPPING" or (is_in_doubt and error.code in TEMPORARY))
+                if not (is_lost or is_busy) or session.is_closed or time.monotonic() >= failed_at + self.connector.options.retry_for:
+                    if is_in_doubt and not is_lost:
+                        raise in_doubt(error) from error
+                    raise
+            is_in_doubt |= is_lost
+            if is_busy:
+                yield sleep(STARTING_PAUSE)
+
+
+def in_doubt(error: Exception) -> ConnectionLost:
+    """`Refused` and `CannotConnect` would claim that nothing was stored, but an earlier attempt may have been."""
+    return ConnectionLost(f"the connection was lost before the reply came, and repeating the publish failed: {error}")

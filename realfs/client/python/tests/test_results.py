@@ -1,0 +1,201 @@
+"""What a call reports is what happened: arguments, duplicates, levels, lost connections and TLS."""
+
+import array
+import itertools
+import pickle
+import random
+import ssl
+import subprocess
+import tempfile
+from urllib.parse import quote
+
+from plimsoll import CannotConnect, Client, ConnectionLost, Diverged, Level, LevelNotReached, Publication, Published, Refused
+
+from .support import Case, WithAsyncio, values
+
+
+class Blocking(Case):
+    def test_a_wrong_argument_is_named_and_nothing_is_sent(self):
+        requests, client = self.script(), self.connect()
+        wrong = {
+            "id": ["1001", "12", b"12", 1001, (1,), (1, 2, 3), (1, -1), (2**64, 1), (1, 1.5), {1, 2}, {0: 1, 1: 2}],
+            "headers": ["to", ["to"], ("to", "me"), {"a=b": "c"}, {"a key": "c"}, {b"a": "c"}, {"a": 1}, {"": "c"}],
+            "value": [5, None, ["a"], {"a": 1}],
+            "key": [5, ["a"]],
+            "topic": ["", "a b", b"a", ["a"], "@a"],
+            "level": [3, "safe", None],
+            "sent_ms": [1.5, True, "1 key=x"],
+        }
+        for argument, cases in wrong.items():
+            for case in cases:
+                with self.subTest(case), self.assertRaisesRegex((TypeError, ValueError), argument.rstrip("s")):
+                    client.publish(**{"value": "x", argument: case})
+        for named, call in [
+            ("messages", lambda: client.publish_batch("abc")),
+            ("header", lambda: client.publish_batch([Publication("x", headers={"a=1 key": "k"})])),
+            ("messages", lambda: client.publish_all(b"abc")),
+            ("message", lambda: client.publish_all(["a", 5])),
+            ("window", lambda: client.publish_all(["a"], window=0)),
+            ("producer", lambda: client.publish_all(["a"], producer="shop")),
+            ("group", lambda: client.fetch(None)),
+            ("wait_ms", lambda: client.fetch("g", wait_ms=0.5)),
+            ("queue", lambda: client.confirm("@jobs", 1, 2)),
+            ("offset", lambda: client.confirm("q", [1, 2])),
+            ("offset", lambda: client.ack("g", None)),
+            ("offset", lambda: client.read(-1)),
+            ("lease_ms", lambda: client.reserve("q", lease_ms="long")),
+            ("topic", lambda: client.delete(None, "g")),
+            ("retain_ms", lambda: client.create("t", retain_ms="1 on-full=drop")),
+            ("tls", lambda: Client(self.address, tls="cert.pem")),
+            ("timeout", lambda: Client(self.address, timeout=None)),
+            ("address", lambda: Client(f"tcp://{self.address}")),
+        ]:
+            with self.subTest(named), self.assertRaisesRegex((TypeError, ValueError), named):
+                call()
+        self.assertEqual(requests, [])
+
+    def test_mappings_and_buffers_are_stored_whole(self):
+        self.start()
+        client, numbers = self.connect(), array.array("i", [1, 2])
+        client.publish(memoryview(numbers), headers={"to": "x"}, level="durable")
+        client.publish_batch(["a", Publication(bytearray(b"b"), headers={"to": b"y"})])
+        found = [(message.value, dict(message.headers)) for message in client.read(0)]
+        self.assertEqual(found, [(numbers.tobytes(), {"to": b"x"}), (b"a", {}), (b"b", {"to": b"y"})])
+
+    def test_duplicates_are_marked(self):
+        self.start()
+        client = self.connect()
+        self.assertEqual([outcome.duplicate for outcome in client.publish_all(["mon1", "mon2"], producer=17)], [False, False])
+        self.restart()
+        self.assertEqual([outcome.duplicate for outcome in client.publish_all(["tue1", "tue2", "tue3"], producer=17)], [True, True, False])
+        self.assertEqual([client.publish_batch(["a", "b"], id=(1, 1)).duplicate for _ in range(2)], [False, True])
+        self.assertIn("duplicate=True", repr(client.publish("x", id=(17, 0))))
+
+    def test_an_older_broker_leaves_duplicates_unknown(self):
+        self.script("OK 0 DURABLE", "OK 1 DURABLE", enable=b"ERR BAD_REQUEST unknown\n")
+        client = self.connect()
+        self.assertEqual([client.publish("a", id=(1, 1)).duplicate, client.publish("b").duplicate], [None, False])
+
+    def test_a_lower_level_is_marked_and_logged_once_for_each_outage(self):
+        self.script("OK 0 DURABLE", "OK 1 DURABLE new=field", "OK 2 REPLICATED", "OK 3 DURABLE")
+        client = self.connect()
+        with self.assertLogs("plimsoll", "WARNING") as logs:
+            self.assertEqual([client.publish("a", level=Level.REPLICATED).degraded for _ in range(4)], [True, True, False, True])
+        self.assertEqual(len(logs.output), 2)
+
+    def test_a_strict_client_raises_for_a_lower_level(self):
+        self.script("OK 0 DURABLE", "OK 1 DURABLE", "ACKED 1 DURABLE", "CONFIRMED 1 DURABLE", "FORCED DURABLE")
+        client, level = self.connect(strict_level=True), Level.REPLICATED
+        with self.assertRaises(LevelNotReached) as raised:
+            client.publish("a", level=level)
+        self.assertEqual(raised.exception.result, Published(0, Level.DURABLE))
+        self.assertRaises(LevelNotReached, lambda: list(client.publish_all(["a"], level=level)))
+        self.assertRaises(LevelNotReached, client.ack_at, "g", 0, level)
+        self.assertRaises(LevelNotReached, client.confirm_at, "q", 0, level=level)
+        self.assertRaises(LevelNotReached, client.force, level)
+
+    def test_fields_are_decoded(self):
+        draw = random.Random(1)
+        texts = ["".join(draw.choices("a2F %=+\n\x1bé語", k=8)) for _ in range(200)]
+        self.script("".join(f"TOPIC quarantined={quote(text, safe='+')}\n" for text in texts) + "END 200")
+        self.assertEqual(self.connect().topics(), [{"quarantined": text} for text in texts])
+
+    def test_only_a_publish_with_an_id_is_repeated(self):
+        requests, client = self.script(None, None, "ERR STOPPING now", "OK 0 DURABLE duplicate=yes"), self.connect()
+        self.assertRaises(ConnectionLost, client.publish, "a")
+        self.assertTrue(client.publish("b", id=(1, 2)).duplicate)
+        self.assertEqual(requests, [b"PUBN DURABLE 1\na\n"] + [b"PUBN DURABLE 1 id=1:2\nb\n"] * 3)
+        self.assertRaises(ConnectionLost, self.connect(retry_for=0.1).publish, "never answered", id=(1, 3))
+
+    def test_a_refused_repetition_leaves_the_outcome_unknown(self):
+        self.script(*[None, "ERR DISK_FULL no room"] * 2)
+        client = self.connect()
+        self.assertRaisesRegex(ConnectionLost, "DISK_FULL", client.publish, "a", id=(1, 1))
+        self.assertIsInstance(next(client.publish_all(["a"], producer=1)), ConnectionLost)
+
+    def test_outcomes_keep_the_order_of_the_messages(self):
+        requests = self.script("ERR QUEUE_FULL later", "OK 0 DURABLE", "OK 1 DURABLE")
+        outcomes = list(self.connect().publish_all(["a", "b"]))
+        self.assertEqual([requests[1 + outcome.offset].split()[-1] for outcome in outcomes], [b"a", b"b"])
+
+    def test_an_idle_client_reconnects_and_reports_what_it_has_lost(self):
+        self.start()
+        client, careful = self.connect(), self.connect()
+        careful.publish("a", level=Level.WRITTEN)
+        careful.force()
+        client.publish("b", level=Level.ACCEPTED)
+        client.ack("settled", client.fetch("settled")[-1].offset)
+        client.fetch("g")
+        client.reserve("q")
+        self.restart()
+        client.publish("c")
+        self.assertEqual(client.fetch("settled")[-1].value, b"c")
+        self.assertRaises(ConnectionLost, client.ack, "g", 0)
+        self.assertRaises(ConnectionLost, client.confirm, "q", 0)
+        self.assertRaisesRegex(Refused, "NOT_RESERVED", client.confirm, "q", 0)
+        self.assertRaisesRegex(ConnectionLost, "publish them again", client.force)
+        self.assertEqual([client.force(), careful.force()], [Level.DURABLE] * 2)
+
+    def test_tls_errors_name_their_cause(self):
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        cert, key = f"{directory.name}/cert.pem", f"{directory.name}/key.pem"
+        request = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=broker -addext subjectAltName=IP:127.0.0.1"
+        subprocess.run([*request.split(), "-out", cert, "-keyout", key], check=True, capture_output=True)
+        self.start("--tls-cert", cert, "--tls-key", key)
+        self.assertRaisesRegex(CannotConnect, "requires TLS; pass tls=", self.connect().publish, "a")
+        self.assertRaisesRegex(CannotConnect, "self.signed.*cafile=", self.connect(tls=True).publish, "a")
+        trusting = ssl.create_default_context(cafile=cert)
+        client, large = self.connect(tls=trusting), [str(number % 10) * 60_000 for number in range(50)]
+        list(client.publish_all(large))
+        self.restart()
+        client.publish("last")
+        self.assertEqual(values(client), [*large, "last"])
+        self.address = f"localhost:{self.broker.port}"
+        self.assertRaisesRegex(CannotConnect, "subjectAltName", self.connect(tls=trusting).ping)
+        self.script(enable=b"\x15\x03\x03\x00\x02\x02\x32")
+        self.assertRaisesRegex(CannotConnect, "requires TLS", self.connect().ping)
+        self.start()
+        self.assertRaisesRegex(CannotConnect, "leave out tls=", self.connect(tls=trusting, timeout=2, retry_for=0).ping)
+
+
+class Asynchronous(WithAsyncio, Blocking):
+    pass
+
+
+class PublishAll(Case):
+    def setUp(self):
+        self.start()
+        self.client = self.connect()
+
+    def test_it_publishes_without_being_iterated(self):
+        kept = self.client.publish_all(["a", "b"])
+        self.client.publish_all(letter for letter in "cd")
+        with self.assertWarnsRegex(RuntimeWarning, "each character"):
+            self.client.publish_all("ef")
+        self.assertEqual(values(self.client), list("abcdef"))
+        self.assertEqual([outcome.offset for outcome in kept.wait()], [0, 1])
+
+    def test_a_failure_is_raised_or_logged(self):
+        self.assertRaisesRegex(Refused, "EMPTY", self.client.publish_all(["a", ""]).wait)
+        with self.assertLogs("plimsoll", "ERROR") as logs:
+            self.client.publish_all(["a", "b"], topic="nowhere")
+        self.assertRegex(logs.output[0], "2 of its messages: NO_TOPIC")
+
+    def test_the_loop_and_the_source_can_use_the_client(self):
+        endless = (self.client.topics()[0]["name"] for _ in itertools.count())
+        for outcome in itertools.islice(self.client.publish_all(endless), 5):
+            own = self.client.publish("own")
+            self.assertEqual([values(self.client)[result.offset] for result in (outcome, own)], ["default", "own"])
+
+    def test_an_error_of_the_source_follows_the_outcomes(self):
+        outcomes = self.client.publish_all(str(1 / number) for number in (2, 1, 0))
+        self.assertEqual([next(outcomes).offset, next(outcomes).offset], [0, 1])
+        self.assertRaises(ZeroDivisionError, next, outcomes)
+
+
+class Errors(Case):
+    def test_they_survive_a_process_pool(self):
+        for error in (Refused("EMPTY", "no value"), Diverged("a:1", 2), LevelNotReached("low", Level.DURABLE), ConnectionLost("cut")):
+            copy = pickle.loads(pickle.dumps(error))
+            self.assertEqual((type(copy), str(copy), vars(copy)), (type(error), str(error), vars(error)))
