@@ -6,6 +6,7 @@ mod citations;
 mod cli;
 mod client_libraries;
 mod client_lists;
+mod consuming;
 mod demo;
 mod doctor;
 mod documentation;

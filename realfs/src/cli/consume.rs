@@ -1,30 +1,48 @@
-//! `plimsoll consume`: prints messages, for a group or from any offset.
+//! `plimsoll consume`: prints messages or runs a command for each, for a group or from any offset.
 
-use super::failure::{Failure, complain, exit_code, output};
+mod format;
+mod sink;
+
+use super::failure::{Failure, complain, exit_code};
 use super::place::Place;
 use super::values;
-use clap::ValueEnum;
-use plimsoll_client::{Batch, Client, Code, Delivered, Error, Message};
-use serde::Serialize;
-use std::io::Write;
+use format::Format;
+use plimsoll_client::{Batch, Client, Code, Delivered, Error};
+use sink::{Executor, Printer, Sink};
+use std::io::{self, Write};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Print messages, for a group or from any offset
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:
   plimsoll consume --group billing
-  plimsoll consume --group billing --topic orders --follow | ./bill
+  plimsoll consume --group billing --topic orders --follow --exec ./bill
   plimsoll consume --group billing --count 10 --format json
   plimsoll consume --offset 100 --count 10
 
-With --group the messages are acknowledged after they were printed. If the consumer is killed before that, they are printed again \
-next time: each message is delivered at least once. `plimsoll seek` moves a group. Where messages were removed before they were read, \
+With --group, what is not acknowledged is delivered again next time. A message is acknowledged
+  with --exec    after the command has ended with exit code 0
+  into a file    after the file was forced to disk
+  into a pipe    after the reader has taken its whole batch (--ack-every) out of the pipe
+  into a socket  as into a pipe; with TCP, after the other machine has received it
+
+A pipe can promise that a message was read, not that it was processed. Most programs read ahead, and what they have read does not come \
+again if they fail or stop early. Use --exec if every message counts, and --count instead of `| head`. consume does not end before its \
+output was read or closed.
+
+--exec runs `sh -c COMMAND` for one message at a time, with the value on standard input and the environment that \
+`plimsoll queue work --help` describes, except PLIMSOLL_DELIVERIES. If the command fails, consume stops, and the group stays at that \
+message. At SIGTERM or SIGINT a running command may finish; a second signal terminates it. If a command or a reader takes longer than \
+the broker's --group-idle, another consumer can take the group over.
+
+`plimsoll seek` moves a group. Where messages were removed before they were read, \
 a line GAP <first> <next> is printed on standard error. If another broker takes over that lacks messages which were printed, their offsets come again with other \
 messages. Without a group, a line on standard error then says from which offset.
 
-Exit codes: 0 done, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown.")]
+Exit codes: 0 done or the reader has closed the pipe, 1 the broker answered ERR, the command failed or the output can't be written, \
+2 usage or the command can't be run, 6 cannot connect, 7 outcome unknown, 130 interrupted.")]
 pub(crate) struct Args {
     /// Print this group's messages, beginning at its committed offset
     #[arg(long, value_name = "GROUP", conflicts_with = "offset")]
@@ -47,18 +65,11 @@ pub(crate) struct Args {
     /// How messages are printed
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
+    /// Run this command for each message instead of printing it. Exit code 0 acknowledges the message
+    #[arg(long, value_name = "COMMAND", conflicts_with_all = ["format", "ack_every"])]
+    exec: Option<String>,
     #[command(flatten)]
     at: Place,
-}
-
-#[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
-enum Format {
-    /// The value and a newline
-    Text,
-    /// One JSON object on each line: offset, time_ms, key, headers, value
-    Json,
-    /// The value and nothing else
-    Raw,
 }
 
 /// The broker doesn't wait for new messages when it is asked without a group. So with --follow it is asked again after this pause.
@@ -67,6 +78,8 @@ const POLL_PAUSE: Duration = Duration::from_millis(200);
 const FOLLOW_WAIT: Duration = Duration::from_secs(5);
 /// If another consumer has the group, try again after this pause.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
+/// While a command or a reader is busy, a PING this often keeps the broker from closing the connection as idle.
+const PING_EVERY: Duration = Duration::from_millis(500);
 
 /// Reads a time. A number without a unit counts milliseconds, as it did before times had units.
 fn wait(text: &str) -> Result<Duration, String> {
@@ -75,16 +88,21 @@ fn wait(text: &str) -> Result<Duration, String> {
 
 /// Prints messages.
 pub(crate) fn run(args: Args) -> i32 {
-    exit_code("consume", consume(&args))
+    let result = match &args.exec {
+        Some(script) => {
+            Executor::new(script, &args.at.topic, args.group.as_deref()).and_then(|sink| consume(&args, sink))
+        }
+        None => Printer::new(args.format, args.group.is_some()).and_then(|sink| consume(&args, sink)),
+    };
+    exit_code("consume", result)
 }
 
-fn consume(args: &Args) -> Result<(), Failure> {
+fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     // If the first connection fails, stop. If it is lost later, --follow connects again.
     let mut client = args.at.connection.connect()?;
     if args.follow {
         client = client.with_failover();
     }
-    let mut out = output();
     let mut left = args.count.unwrap_or(u64::MAX);
     let mut position = match (&args.group, args.offset) {
         (None, None) => client.status(Some(&args.at.topic))?.start,
@@ -92,11 +110,18 @@ fn consume(args: &Args) -> Result<(), Failure> {
     };
     let mut was_busy = false;
     while left > 0 {
-        match round(args, &mut client, &mut out, left, &mut position) {
-            Ok(0) if !args.follow => break,
+        sink.begin()?;
+        let before = position;
+        match round(args, &mut client, &mut sink, left, &mut position) {
+            // Messages may follow a reply that has only a gap.
+            Ok(0) if !args.follow && position == before => break,
             Ok(messages) => left -= messages,
             Err(Failure::Client(error)) if args.follow && error.is_indeterminate() => {
                 complain("consume", format_args!("{error}; connecting again"));
+            }
+            // The group was lost while the messages were processed.
+            Err(Failure::Client(error)) if args.follow && error.is(Code::NotDelivered) => {
+                complain("consume", format_args!("{error}; going on at the committed offset"));
             }
             Err(Failure::Client(Error::Connect { .. })) if args.follow => thread::sleep(POLL_PAUSE),
             Err(Failure::Client(Error::Diverged { address, resume })) => {
@@ -125,130 +150,59 @@ fn consume(args: &Args) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Prints the messages of one reply, and acknowledges them for the group. Returns how many there were.
+/// Delivers the messages of one reply, and acknowledges them for the group. Returns how many there were.
 fn round(
     args: &Args,
     client: &mut Client,
-    out: &mut impl Write,
+    sink: &mut impl Sink,
     left: u64,
     position: &mut u64,
 ) -> Result<u64, Failure> {
-    let topic = Some(&args.at.topic[..]);
-    let max = left.min(args.ack_every);
-    let meta = args.format == Format::Json;
-    let wait = args.wait.unwrap_or(if args.follow { FOLLOW_WAIT } else { Duration::ZERO });
-    let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
-    let Some(group) = &args.group else {
-        let messages = {
-            let batch = client.read(topic, *position, max, meta)?;
-            *position = print(args, batch, out)?.unwrap_or(*position);
-            batch.messages()
-        };
-        if messages == 0 && args.follow {
-            thread::sleep(POLL_PAUSE);
+    let batch = request(args, client, left, *position)?;
+    let (messages, mut last) = (batch.messages(), None);
+    for delivered in batch.iter() {
+        match delivered {
+            Delivered::Message(message) => {
+                sink.push(&message)?;
+                (last, *position) = (Some(message.offset), message.offset + 1);
+            }
+            Delivered::Gap { first, next } => {
+                *position = next;
+                let _ = writeln!(io::stderr(), "GAP {first} {next}");
+            }
         }
-        return Ok(messages);
-    };
-    let (messages, next) = {
-        let batch = client.fetch(topic, group, max, wait_ms, meta)?;
-        print(args, batch, out)?;
-        let last = batch.iter().filter_map(|delivered| match delivered {
-            Delivered::Message(message) => Some(message.offset),
-            Delivered::Gap { .. } => None,
-        });
-        (batch.messages(), last.last())
-    };
-    if let Some(last) = next {
-        client.ack(topic, group, last)?;
+    }
+    match (last, &args.group) {
+        (Some(last), Some(group)) => {
+            finish_connected(sink, client)?;
+            client.ack(Some(&args.at.topic), group, last)?;
+        }
+        (Some(_), None) => sink.finish(|| {})?,
+        (None, None) if args.follow => thread::sleep(POLL_PAUSE),
+        (None, _) => {}
     }
     Ok(messages)
 }
 
-/// Prints the messages of a reply. Returns the offset behind the last one.
-fn print(args: &Args, batch: Batch<'_>, out: &mut impl Write) -> Result<Option<u64>, Failure> {
-    let mut behind = None;
-    for delivered in batch.iter() {
-        match delivered {
-            Delivered::Message(message) => {
-                behind = Some(message.offset + 1);
-                match args.format {
-                    Format::Text => {
-                        out.write_all(message.value)?;
-                        out.write_all(b"\n")?;
-                    }
-                    Format::Raw => out.write_all(message.value)?,
-                    Format::Json => {
-                        serde_json::to_writer(&mut *out, &Json::new(&message))?;
-                        out.write_all(b"\n")?;
-                    }
-                }
-            }
-            Delivered::Gap { first, next } => {
-                behind = Some(next);
-                let _ = writeln!(std::io::stderr(), "GAP {first} {next}");
-            }
+fn request<'a>(args: &Args, client: &'a mut Client, left: u64, position: u64) -> Result<Batch<'a>, Error> {
+    let topic = Some(&args.at.topic[..]);
+    let max = if args.exec.is_some() { 1 } else { left.min(args.ack_every) };
+    let meta = args.exec.is_some() || args.format == Format::Json;
+    let wait = args.wait.unwrap_or(if args.follow { FOLLOW_WAIT } else { Duration::ZERO });
+    match &args.group {
+        Some(group) => client.fetch(topic, group, max, u64::try_from(wait.as_millis()).unwrap_or(u64::MAX), meta),
+        None => client.read(topic, position, max, meta),
+    }
+}
+
+/// Waits for the sink and keeps the connection open, because no other connection can acknowledge the messages.
+fn finish_connected(sink: &mut impl Sink, client: &mut Client) -> Result<(), Failure> {
+    let (mut pinged, mut connected) = (Instant::now(), Ok(()));
+    sink.finish(|| {
+        if connected.is_ok() && pinged.elapsed() >= PING_EVERY {
+            connected = client.ping();
+            pinged = Instant::now();
         }
-    }
-    // The messages may be acknowledged only after they have left this process.
-    out.flush()?;
-    Ok(behind)
-}
-
-/// A message as JSON. Bytes that are not UTF-8 are shown in hex, and the field's name then ends in `_hex`.
-#[derive(Serialize)]
-struct Json {
-    offset: u64,
-    time_ms: Option<i64>,
-    #[serde(flatten)]
-    key: Option<Key>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    headers: Vec<Header>,
-    #[serde(flatten)]
-    value: Value,
-}
-
-#[derive(Serialize)]
-enum Key {
-    #[serde(rename = "key")]
-    Text(String),
-    #[serde(rename = "key_hex")]
-    Hex(String),
-}
-
-#[derive(Serialize)]
-enum Value {
-    #[serde(rename = "value")]
-    Text(String),
-    #[serde(rename = "value_hex")]
-    Hex(String),
-}
-
-#[derive(Serialize)]
-struct Header {
-    name: String,
-    #[serde(flatten)]
-    value: Value,
-}
-
-impl Json {
-    fn new(message: &Message<'_>) -> Json {
-        let value = |bytes: &[u8]| text_or_hex(bytes, Value::Text, Value::Hex);
-        Json {
-            offset: message.offset,
-            time_ms: message.time_ms(),
-            key: message.key().map(|key| text_or_hex(&key, Key::Text, Key::Hex)),
-            headers: message
-                .headers()
-                .map(|(name, bytes)| Header { name: String::from_utf8_lossy(name).into_owned(), value: value(&bytes) })
-                .collect(),
-            value: value(message.value),
-        }
-    }
-}
-
-fn text_or_hex<T>(bytes: &[u8], text: fn(String) -> T, hex: fn(String) -> T) -> T {
-    match std::str::from_utf8(bytes) {
-        Ok(valid) => text(valid.to_owned()),
-        Err(_) => hex(bytes.iter().map(|byte| format!("{byte:02x}")).collect()),
-    }
+    })?;
+    Ok(connected?)
 }

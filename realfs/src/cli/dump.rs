@@ -1,5 +1,6 @@
 //! `plimsoll dump`: shows what is in one file of a data directory.
 
+use super::escape;
 use super::failure::{complain, output};
 use super::segment::{self, PIECE};
 use crate::exit;
@@ -396,19 +397,7 @@ fn time_text(ms: i64) -> Value {
 
 /// The first bytes of a value. Bytes that can't be printed are escaped.
 fn preview(bytes: &[u8]) -> Value {
-    let mut text = String::new();
-    for chunk in bytes[..bytes.len().min(PREVIEW)].utf8_chunks() {
-        for c in chunk.valid().chars() {
-            match c {
-                '\\' => text.push_str("\\\\"),
-                c if c.is_control() => text.extend(c.escape_default()),
-                c => text.push(c),
-            }
-        }
-        for byte in chunk.invalid() {
-            text.push_str(&format!("\\x{byte:02x}"));
-        }
-    }
+    let mut text = escape::matching(&bytes[..bytes.len().min(PREVIEW)], |c| c == '\\' || escape::is_control(c));
     if bytes.len() > PREVIEW {
         text.push('…');
     }

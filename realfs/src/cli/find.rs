@@ -1,5 +1,6 @@
 //! `plimsoll find`: finds messages by their id or their key.
 
+use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
 use super::place::Place;
 use super::progress::{self, Unit};
@@ -23,7 +24,7 @@ Examples:
   plimsoll find --key k1 --from 1000 --to 2000 --json
 
 Reads all durable messages, or those between --from and --to. A time means the first message, in the order of offsets, that was accepted \
-at that time or later. For each message that is found, a line is printed: offset, time, bytes, key, id.
+at that time or later. For each message that is found, a line is printed: offset, time, bytes, key, id. Control characters are escaped.
 
 Exit codes: 0 found, 8 nothing found, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown."
 )]
@@ -130,11 +131,11 @@ fn print(args: &Args, message: &Message<'_>, out: &mut impl Write) -> Result<(),
         if let Some(id) = id {
             object["id"] = id.into();
         }
-        writeln!(out, "{object}")?;
+        writeln!(out, "{}", escape::json(&object))?;
     } else {
         write!(out, "{} {} {} bytes", message.offset, date(time_ms), message.value.len())?;
         if let Some(key) = key {
-            write!(out, " key={}", String::from_utf8_lossy(&key))?;
+            write!(out, " key={}", escape::text(key))?;
         }
         if let Some(id) = id {
             write!(out, " id={id}")?;

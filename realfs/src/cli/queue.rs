@@ -6,6 +6,7 @@ mod work;
 use super::failure::{Failure, complain, exit_code, output};
 use super::place::{Listing, OfTopic, Place};
 use super::shown::Shown;
+use super::stdout;
 use super::table::{Column, Table, When};
 use crate::exit;
 use clap::Subcommand;
@@ -108,7 +109,7 @@ pub(crate) fn run(args: Args) -> i32 {
         Verb::Work(args) => work::run(args),
         Verb::List(args) => exit_code("queue list", list(&args.listing)),
         Verb::Pending(args) => exit_code("queue pending", pending(&args)),
-        Verb::Steal(args) => match steal(&args) {
+        Verb::Steal(args) => match steal(&args).map_err(stdout::unfinished) {
             Ok(refused) if refused > 0 => exit::REFUSED,
             stolen => exit_code("queue steal", stolen.map(|_| ())),
         },

@@ -1,5 +1,6 @@
 //! Tables for people. Each column is as wide as its widest cell. Numbers are aligned to the right.
 
+use super::escape;
 use std::io::{self, Write};
 
 /// A column: its name, when it is shown, and its cell for a row.
@@ -42,9 +43,9 @@ impl Table {
         table
     }
 
-    /// Adds a row. It must have a cell for each column.
+    /// Adds a row. It must have a cell for each column. Control characters are escaped.
     pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
-        let cells: Vec<String> = cells.into_iter().collect();
+        let cells: Vec<String> = cells.into_iter().map(escape::text).collect();
         debug_assert_eq!(cells.len(), self.rows[0].len());
         self.rows.push(cells);
     }
@@ -90,6 +91,13 @@ mod tests {
         {
             assert_eq!(Table::of(&columns, &rows, wide).rows[0], heads, "{rows:?} {wide}");
         }
+    }
+
+    #[test]
+    fn a_cell_stays_in_its_row() {
+        let mut table = Table::new(&["path"]);
+        table.row(["a b\n\u{202e}".to_owned()]);
+        assert_eq!(table.rows[1], [r"a b\n\u{202e}"]);
     }
 
     #[test]

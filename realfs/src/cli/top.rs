@@ -6,6 +6,7 @@ mod snapshot;
 mod view;
 
 use super::connection::Connection;
+use super::escape;
 use super::failure::{Failure, exit_code, output};
 use super::values;
 use crate::ages::Ages;
@@ -107,7 +108,7 @@ fn watch(mut client: Client, mut ages: Ages, first: Sample, every: Duration, sen
             }
             Err(error) => {
                 let seconds = last.taken.elapsed().as_secs();
-                let trouble = format!("no answer for {seconds} s, trying again: {error}");
+                let trouble = escape::text(format!("no answer for {seconds} s, trying again: {error}"));
                 Snapshot { trouble: Some(trouble), ..Snapshot::new(client.current_address().to_owned(), &last, None) }
             }
         };

@@ -2,6 +2,7 @@
 
 use super::super::failure::{Failure, complain, exit_code, output};
 use super::super::place::Place;
+use super::super::{escape, stdout};
 use crate::exit;
 use crate::letters::{self, Deed, Fate, Letter, Tally, Trouble, Wanted};
 use plimsoll_client::Client;
@@ -23,7 +24,7 @@ can skip it if it failed in another group.
 If the topic refuses a letter, for example because it is too large, that is reported, and the letter stays. The command continues with the \
 others.
 
-Exit codes: 0 done, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown: run it again.")]
+Exit codes: 0 done, 1 the broker answered ERR or the output was closed, 2 usage, 6 cannot connect, 7 outcome unknown: run it again.")]
 pub(super) struct Args {
     /// Only letters from this work queue
     #[arg(long, value_name = "GROUP")]
@@ -56,7 +57,7 @@ pub(super) fn run(args: Args) -> i32 {
     };
     let result = match args.dry_run {
         true => show(&args, client, &mut tally),
-        false => redrive(&args, client, &mut tally),
+        false => redrive(&args, client, &mut tally).map_err(stdout::unfinished),
     };
     let summed = summary(&args, &tally, result.is_err());
     match exit_code("queue redrive", result) {
@@ -153,12 +154,12 @@ fn print(out: &mut impl Write, letter: &Letter, back_at: Option<u64>, json: bool
             "value_bytes": letter.value.len(),
             "back_at": back_at,
         });
-        writeln!(out, "{object}")?;
+        writeln!(out, "{}", escape::json(&object))?;
         return Ok(());
     }
     write!(out, "dead={}", letter.offset)?;
     for name in ["group", "offset", "deliveries", "reason"] {
-        write!(out, " {name}={}", letter.noted(name).unwrap_or_else(|| "-".to_owned()))?;
+        write!(out, " {name}={}", letter.noted(name).map_or_else(|| "-".to_owned(), escape::text))?;
     }
     if let Some(key) = key {
         write!(out, " key={}", key.escape_default())?;

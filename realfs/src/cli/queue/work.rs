@@ -4,24 +4,18 @@
 //! workers get the messages. The thread extends the lease while its command runs, and while the broker's disk is too full to record the
 //! confirmation.
 
+use super::super::exec::{Runner, Task};
 use super::super::failure::{Failure, complain, exit_code, output};
 use super::super::place::Place;
 use super::super::seek::seek_to;
-use super::super::signals;
+use super::super::stdout;
 use super::super::values;
-use plimsoll_client::{Client, Code, Delivered, Error, Message, Options, SeekTo};
+use plimsoll_client::{Client, Code, Delivered, Error, Options, SeekTo};
 use plimsoll_core::format::layout;
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::fs::MemfdFlags;
-use rustix::process::{Pid, PidfdFlags, Signal, kill_process_group, pidfd_open};
-use std::ffi::OsString;
-use std::fs::File;
-use std::io::{self, Seek, Write};
-use std::os::fd::AsFd;
-use std::os::unix::ffi::OsStringExt;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::Arc;
+use std::io::{self, Write};
+use std::ops::ControlFlow;
+use std::os::unix::process::ExitStatusExt;
+use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -36,7 +30,12 @@ Examples:
 
 The command is run by `sh -c`, with the message on its standard input, and PLIMSOLL_TOPIC, PLIMSOLL_GROUP, PLIMSOLL_OFFSET, \
 PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> (with _ for . and -) in its \
-environment. A value with a zero byte is left out. While the command runs, its lease is extended. If the lease is lost (the connection \
+environment. A key or header that has a zero byte or does not fit (128 KiB each) is left out with a warning; PLIMSOLL_OMITTED counts them.
+
+If the command can't be run, the worker stops. A syntax error or a missing program at the start of a simple command is found before a \
+message is reserved. At the shell's exit codes 126 (not executable) and 127 (not found) the message is given back first.
+
+While the command runs, its lease is extended. If the lease is lost (the connection \
 broke, or `plimsoll queue steal`), another worker may have the message: the command gets SIGTERM, and SIGKILL ten seconds later. If the \
 broker's disk is too full to record that the message is done, the worker keeps the message and tries again until there is room.
 
@@ -46,7 +45,8 @@ setting max-deliveries says, it goes to the dead letters. After a crash or a los
 At the first SIGTERM or SIGINT the worker reserves nothing more, waits for the running commands, and confirms their messages. At the second \
 one the commands get SIGTERM, and nothing is tried again.
 
-Exit codes: 0 stopped, also if commands have failed, 1 the broker answered ERR, 2 usage, 6 cannot connect.")]
+Exit codes: 0 stopped, also if commands have failed, 1 the broker answered ERR or the output was closed, 2 usage or the command can't be \
+run, 6 cannot connect.")]
 pub(super) struct Args {
     /// The work queue. It is created if it doesn't exist
     group: String,
@@ -87,9 +87,7 @@ const LEASE_MIN: Duration = Duration::from_secs(1);
 const WAIT_STEP: Duration = Duration::from_secs(1);
 /// After the broker had no room, try again after this pause.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The time between SIGTERM and SIGKILL.
-const MERCY: Duration = Duration::from_secs(10);
-/// While a command runs, the worker checks this often whether it should stop.
+/// During a pause, the worker checks this often whether it should stop.
 const LOOK: Duration = Duration::from_millis(200);
 
 /// Tries to connect for this long, or as the arguments say. Each attempt is short, so that the worker can stop in between.
@@ -119,8 +117,7 @@ fn lease(text: &str) -> Result<Duration, String> {
 
 /// What all jobs share.
 struct Shared {
-    /// Whether a first and a second signal to stop have come.
-    stops: [Arc<AtomicBool>; 2],
+    runner: Runner,
     /// A job has failed, and the others should stop.
     failed: AtomicBool,
     /// How many more messages may be processed.
@@ -137,11 +134,11 @@ struct Shared {
 
 impl Shared {
     fn is_stopping(&self) -> bool {
-        self.stops[0].load(Ordering::Acquire) || self.failed.load(Ordering::Acquire)
+        self.runner.is_stopping() || self.failed.load(Ordering::Acquire)
     }
 
     fn is_hurried(&self) -> bool {
-        self.stops[1].load(Ordering::Acquire)
+        self.runner.is_hurried()
     }
 
     /// Sleeps for this time, or until `is_over` returns true.
@@ -155,15 +152,12 @@ impl Shared {
 
 /// Runs commands for messages.
 pub(super) fn run(args: Args) -> i32 {
-    let signals = match take_signals() {
-        Ok(signals) => signals,
-        Err(error) => {
-            let sentence = format!("cannot take over the signals to stop: {error}");
-            return exit_code("queue work", Err(Failure::Usage(sentence)));
-        }
+    let runner = match Runner::new("queue work", &args.exec) {
+        Ok(runner) => runner.printing_to_stderr(args.json),
+        Err(failure) => return exit_code("queue work", Err(failure)),
     };
     let shared = Shared {
-        stops: signals,
+        runner,
         failed: AtomicBool::new(false),
         left: AtomicU64::new(args.count.unwrap_or(u64::MAX)),
         confirmed: AtomicU64::new(0),
@@ -174,7 +168,7 @@ pub(super) fn run(args: Args) -> i32 {
     };
     let results: Vec<Result<(), Failure>> = thread::scope(|scope| {
         let work = || {
-            let result = Job::new(&args, &shared).and_then(|mut job| job.work());
+            let result = Job::new(&args, &shared).and_then(|mut job| job.work()).map_err(stdout::unfinished);
             if result.is_err() {
                 shared.failed.store(true, Ordering::Release);
             }
@@ -189,18 +183,6 @@ pub(super) fn run(args: Args) -> i32 {
         0 => exit_code("queue work", summed),
         code => code,
     }
-}
-
-/// Takes over SIGTERM and SIGINT. The first signal sets the first flag, the second one sets the second flag too.
-fn take_signals() -> io::Result<[Arc<AtomicBool>; 2]> {
-    let flags = [Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false))];
-    let [first, second] = flags.clone();
-    signals::take(move || {
-        if first.swap(true, Ordering::AcqRel) {
-            second.store(true, Ordering::Release);
-        }
-    })?;
-    Ok(flags)
 }
 
 fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure> {
@@ -226,20 +208,13 @@ fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure
     Ok(out.flush()?)
 }
 
-/// A reserved message.
-struct Task {
-    offset: u64,
-    deliveries: u64,
-    value: Vec<u8>,
-    environment: Vec<(OsString, OsString)>,
-}
-
 /// How a command has ended.
 enum Ended {
     By(ExitStatus),
     /// The lease was lost while the command ran. Another worker may have the message.
     LeaseLost(Error),
-    NotRun(io::Error),
+    /// The command would fail for the next message too, so the worker stops.
+    NotRun(Failure),
 }
 
 struct Job<'a> {
@@ -295,7 +270,7 @@ impl<'a> Job<'a> {
             let mut task = None;
             for delivered in batch.iter() {
                 match delivered {
-                    Delivered::Message(message) => task = Some(Task::new(&self.args.at.topic, group, &message)),
+                    Delivered::Message(message) => task = Some(Task::new(&self.args.at.topic, Some(group), &message)),
                     Delivered::Gap { first, next } => complain("queue work", format_args!("GAP {first} {next}")),
                 }
             }
@@ -361,10 +336,11 @@ impl<'a> Job<'a> {
                 let delay = ms(self.delay(task.deliveries));
                 self.client.abort(topic, group, offset, delay)
             }
-            Ended::NotRun(error) => {
-                let sentence = format!("cannot run {}: {error}", self.args.exec);
-                let _ = self.client.abort(topic, group, offset, 0);
-                return Err(Failure::Usage(sentence));
+            Ended::NotRun(_) => {
+                self.shared.failed.store(true, Ordering::Release);
+                // If it happens again, the message may be the cause. The delay lets the next worker get past it.
+                let delay = if task.deliveries > 1 { ms(self.delay(task.deliveries)) } else { 0 };
+                self.client.abort(topic, group, offset, delay)
             }
             Ended::LeaseLost(error) => Err(error.clone()),
         };
@@ -390,6 +366,9 @@ impl<'a> Job<'a> {
             });
             writeln!(out, "{object}")?;
             out.flush()?;
+        }
+        if let Ended::NotRun(failure) = ended {
+            return Err(failure);
         }
         match told {
             Err(error) if error.is(Code::NotReserved) => {
@@ -430,101 +409,27 @@ impl<'a> Job<'a> {
         self.args.delay.saturating_mul(1 << doubled).min(self.args.delay_max)
     }
 
+    /// Runs the command, and extends the lease meanwhile.
     fn run_command(&mut self, task: &Task) -> Ended {
-        let mut child = match self.spawn(task) {
-            Ok(child) => child,
-            Err(error) => return Ended::NotRun(error),
-        };
-        let pid = Pid::from_child(&child);
-        // The process id stays valid until `wait` was called.
-        let watched = match pidfd_open(pid, PidfdFlags::empty()) {
-            Ok(watched) => watched,
-            Err(error) => {
-                let _ = kill_process_group(pid, Signal::KILL);
-                let _ = child.wait();
-                return Ended::NotRun(error.into());
-            }
-        };
-        let (topic, group, offset) = (self.topic(), &self.args.group, task.offset);
-        let third = self.args.lease / 3;
+        let Args { group, lease, .. } = self.args;
+        let topic = self.topic();
         let mut extended = Instant::now();
         let mut lost = None;
-        let mut killing: Option<Instant> = None;
-        loop {
-            let mut ready = [PollFd::new(&watched, PollFlags::IN)];
-            let wait = LOOK.min(third.saturating_sub(extended.elapsed()));
-            let wait = Timespec::try_from(wait).expect("less than a second");
-            if matches!(poll(&mut ready, Some(&wait)), Ok(n) if n > 0) {
-                let ended = child.wait();
-                return match (lost, ended) {
-                    (Some(error), _) => Ended::LeaseLost(error),
-                    (None, Ok(status)) => Ended::By(status),
-                    (None, Err(error)) => Ended::NotRun(error),
-                };
-            }
-            if lost.is_none() && extended.elapsed() >= third {
+        let status = self.shared.runner.run(task, || {
+            if lost.is_none() && extended.elapsed() >= *lease / 3 {
                 extended = Instant::now();
-                lost = self.client.extend(topic, group, offset, ms(self.args.lease)).err();
+                lost = self.client.extend(topic, group, task.offset, ms(*lease)).err();
             }
-            match killing {
-                None if lost.is_some() || self.shared.is_hurried() => {
-                    killing = Some(Instant::now());
-                    let _ = kill_process_group(pid, Signal::TERM);
-                }
-                Some(since) if since.elapsed() >= MERCY => {
-                    killing = Some(Instant::now());
-                    let _ = kill_process_group(pid, Signal::KILL);
-                }
-                _ => {}
+            if lost.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        match (lost, status) {
+            (Some(error), _) => Ended::LeaseLost(error),
+            (None, Err(failure)) => Ended::NotRun(failure),
+            // As in `queue work | head`: every command that prints would die of SIGPIPE.
+            (None, Ok(status)) if !status.success() && stdout::is_abandoned() => {
+                Ended::NotRun(Failure::Output(io::ErrorKind::BrokenPipe.into()))
             }
-        }
-    }
-
-    fn spawn(&self, task: &Task) -> io::Result<Child> {
-        let mut command = Command::new("sh");
-        // In a process group of its own the command doesn't get the signals that a terminal sends to this worker.
-        command.arg("-c").arg(&self.args.exec).envs(task.environment.iter().cloned()).process_group(0);
-        command.stdin(message_file(&task.value)?);
-        if self.args.json {
-            command.stdout(Stdio::from(io::stderr().as_fd().try_clone_to_owned()?));
-        }
-        command.spawn()
-    }
-}
-
-/// A file in memory with the message. So the worker doesn't have to wait until the command reads it.
-fn message_file(value: &[u8]) -> io::Result<File> {
-    let mut file = File::from(rustix::fs::memfd_create("message", MemfdFlags::CLOEXEC)?);
-    file.write_all(value)?;
-    file.rewind()?;
-    Ok(file)
-}
-
-impl Task {
-    fn new(topic: &str, group: &str, message: &Message<'_>) -> Task {
-        let deliveries = message.deliveries().unwrap_or(1);
-        let text = |name: &str, value: String| (name.as_bytes().to_vec(), value.into_bytes());
-        let mut environment = vec![
-            text("TOPIC", topic.to_owned()),
-            text("GROUP", group.to_owned()),
-            text("OFFSET", message.offset.to_string()),
-            text("DELIVERIES", deliveries.to_string()),
-        ];
-        environment.extend(message.time_ms().map(|time| text("TIME_MS", time.to_string())));
-        environment.extend(message.key().map(|key| (b"KEY".to_vec(), key.into_owned())));
-        environment.extend(message.headers().map(|(name, value)| {
-            let name = name.iter().map(|byte| if b".-".contains(byte) { b'_' } else { *byte });
-            (b"HEADER_".iter().copied().chain(name).collect(), value.into_owned())
-        }));
-        environment.retain(|(_, value)| !value.contains(&0));
-        let variable = |(name, value): (Vec<u8>, Vec<u8>)| {
-            (OsString::from_vec([b"PLIMSOLL_", &name[..]].concat()), OsString::from_vec(value))
-        };
-        Task {
-            offset: message.offset,
-            deliveries,
-            value: message.value.to_vec(),
-            environment: environment.into_iter().map(variable).collect(),
+            (None, Ok(status)) => Ended::By(status),
         }
     }
 }

@@ -1,0 +1,111 @@
+//! Where `consume` delivers messages: to standard output, or to a command.
+
+use super::super::exec::{Runner, Task};
+use super::super::failure::Failure;
+use super::super::stdout::{self, Stdout};
+use super::format::Format;
+use crate::exit;
+use plimsoll_client::Message;
+use signal_hook::consts::{SIGINT, SIGTERM};
+use std::io::{self, BufWriter, IsTerminal, Write};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// Takes messages in batches. For each batch the methods are called in this order.
+pub(super) trait Sink {
+    /// Fails if no more messages are wanted.
+    fn begin(&mut self) -> Result<(), Failure>;
+
+    fn push(&mut self, message: &Message<'_>) -> Result<(), Failure>;
+
+    /// Returns `Ok` when the messages may be acknowledged. Calls `tick` while it waits.
+    fn finish(&mut self, tick: impl FnMut()) -> Result<(), Failure>;
+}
+
+/// Prints messages.
+pub(super) struct Printer {
+    out: BufWriter<Stdout>,
+    format: Format,
+    is_terminal: bool,
+    /// Without a group nothing is acknowledged, so there is no need to wait for a reader or a disk.
+    has_group: bool,
+}
+
+impl Printer {
+    pub(super) fn new(format: Format, has_group: bool) -> Result<Printer, Failure> {
+        let out = BufWriter::with_capacity(64 << 10, Stdout::open()?);
+        Ok(Printer { out, format, is_terminal: io::stdout().is_terminal(), has_group })
+    }
+}
+
+impl Sink for Printer {
+    fn begin(&mut self) -> Result<(), Failure> {
+        if stdout::is_abandoned() { Err(Failure::Output(io::ErrorKind::BrokenPipe.into())) } else { Ok(()) }
+    }
+
+    fn push(&mut self, message: &Message<'_>) -> Result<(), Failure> {
+        Ok(self.format.print(message, self.is_terminal, &mut self.out)?)
+    }
+
+    fn finish(&mut self, tick: impl FnMut()) -> Result<(), Failure> {
+        self.out.flush()?;
+        if self.has_group {
+            self.out.get_mut().drain(tick)?;
+        }
+        Ok(())
+    }
+}
+
+/// Runs a command for each message.
+pub(super) struct Executor<'a> {
+    runner: Runner,
+    topic: &'a str,
+    group: Option<&'a str>,
+    tasks: Vec<Task>,
+    /// There is nothing to finish or acknowledge, so a signal ends the process at once.
+    is_idle: Arc<AtomicBool>,
+}
+
+impl<'a> Executor<'a> {
+    pub(super) fn new(script: &str, topic: &'a str, group: Option<&'a str>) -> Result<Executor<'a>, Failure> {
+        let runner = Runner::new("consume", script)?;
+        let is_idle = Arc::new(AtomicBool::new(true));
+        for signal in [SIGTERM, SIGINT] {
+            signal_hook::flag::register_conditional_shutdown(signal, exit::INTERRUPTED, is_idle.clone())
+                .map_err(|error| Failure::Usage(format!("cannot take over the signals to stop: {error}")))?;
+        }
+        Ok(Executor { runner, topic, group, tasks: Vec::new(), is_idle })
+    }
+}
+
+impl Sink for Executor<'_> {
+    fn begin(&mut self) -> Result<(), Failure> {
+        self.is_idle.store(true, Ordering::SeqCst);
+        if self.runner.is_stopping() { Err(Failure::Interrupted("interrupted".into())) } else { Ok(()) }
+    }
+
+    fn push(&mut self, message: &Message<'_>) -> Result<(), Failure> {
+        self.tasks.push(Task::new(self.topic, self.group, message));
+        Ok(())
+    }
+
+    fn finish(&mut self, mut tick: impl FnMut()) -> Result<(), Failure> {
+        self.is_idle.store(false, Ordering::SeqCst);
+        for task in self.tasks.drain(..) {
+            let status = self.runner.run(&task, || {
+                tick();
+                ControlFlow::Continue(())
+            })?;
+            if !status.success() {
+                let offset = task.offset;
+                let next = match self.group {
+                    Some(group) => format!("group {group} gets it again; `plimsoll seek` can skip it"),
+                    None => format!("try it again with --offset {offset}"),
+                };
+                return Err(Failure::Refused(format!("offset {offset}: the command failed ({status}); {next}")));
+            }
+        }
+        Ok(())
+    }
+}

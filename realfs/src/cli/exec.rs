@@ -1,0 +1,172 @@
+//! Runs the command of `--exec` for a message, for `consume` and `queue work`.
+
+mod task;
+
+pub(crate) use task::Task;
+
+use super::failure::{Failure, complain};
+use super::signals;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use rustix::process::{Pid, PidfdFlags, Signal, kill_process_group, pidfd_open};
+use std::fmt::Display;
+use std::io;
+use std::ops::ControlFlow;
+use std::os::fd::OwnedFd;
+use std::os::unix::process::CommandExt;
+use std::process::{Child, Command, ExitStatus};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// The time between SIGTERM and SIGKILL.
+const GRACE: Duration = Duration::from_secs(10);
+/// While a command runs, the caller gets a turn this often.
+const TICK: Duration = Duration::from_millis(100);
+
+/// A shell command, and the signals that ask to stop running it.
+pub(crate) struct Runner {
+    verb: &'static str,
+    script: String,
+    prints_to_stderr: bool,
+    signals: Arc<AtomicU64>,
+}
+
+impl Runner {
+    /// Checks the command without running it, and takes over SIGTERM and SIGINT.
+    pub(crate) fn new(verb: &'static str, script: &str) -> Result<Runner, Failure> {
+        // If our parent ignores SIGCHLD we inherit that, and the kernel would discard exit codes (wait(2)).
+        // SAFETY: this installs no handler, and replaces none of ours.
+        unsafe { libc::signal(libc::SIGCHLD, libc::SIG_DFL) };
+        let runner = Runner { verb, script: script.to_owned(), prints_to_stderr: false, signals: Arc::default() };
+        check(script).map_err(|error| runner.cannot_run(error))?;
+        let count = runner.signals.clone();
+        signals::take(move || _ = count.fetch_add(1, Ordering::AcqRel)).map_err(|error| runner.cannot_run(error))?;
+        Ok(runner)
+    }
+
+    /// Chooses whether the command's output goes to standard error.
+    pub(crate) fn printing_to_stderr(self, prints_to_stderr: bool) -> Runner {
+        Runner { prints_to_stderr, ..self }
+    }
+
+    /// After the first signal no further command should start.
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.signals.load(Ordering::Acquire) >= 1
+    }
+
+    /// After the second signal running commands are terminated.
+    pub(crate) fn is_hurried(&self) -> bool {
+        self.signals.load(Ordering::Acquire) >= 2
+    }
+
+    /// Runs the command to its end. Meanwhile it calls `tick`, which can have it terminated. Fails if the command can't be run.
+    pub(crate) fn run(&self, task: &Task, tick: impl FnMut() -> ControlFlow<()>) -> Result<ExitStatus, Failure> {
+        let status = self.spawn(task).and_then(|child| self.supervise(child, tick));
+        let reason = match status {
+            Ok(status) => match status.code() {
+                Some(126) => "a program is not executable (exit code 126)".to_owned(),
+                Some(127) => "a program was not found (exit code 127)".to_owned(),
+                _ => return Ok(status),
+            },
+            Err(error) => error.to_string(),
+        };
+        Err(self.cannot_run(format_args!("{reason}, at offset {}", task.offset)))
+    }
+
+    fn cannot_run(&self, reason: impl Display) -> Failure {
+        Failure::Usage(format!("cannot run `{}`: {reason}; check --exec", self.script))
+    }
+
+    fn spawn(&self, task: &Task) -> io::Result<Child> {
+        let mut command = Command::new("sh");
+        // In a process group of its own the command doesn't get the signals that a terminal sends to us.
+        command.args(["-c", &self.script]).stdin(task.input()?).process_group(0);
+        if let [first, others @ ..] = &task.set_environment(&mut command)[..] {
+            let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
+            let why = "too large for the environment, or with a zero byte";
+            complain(self.verb, format_args!("offset {}: leaving out {first}{others}: {why}", task.offset));
+        }
+        if self.prints_to_stderr {
+            command.stdout(io::stderr());
+        }
+        command.spawn()
+    }
+
+    fn supervise(&self, mut child: Child, mut tick: impl FnMut() -> ControlFlow<()>) -> io::Result<ExitStatus> {
+        // The process id stays valid until `try_wait` has returned a status.
+        let pid = Pid::from_child(&child);
+        let pidfd = pidfd_open(pid, PidfdFlags::empty()).ok();
+        let begun = Instant::now();
+        let mut terminated: Option<Instant> = None;
+        loop {
+            pause(pidfd.as_ref(), begun.elapsed());
+            if let Some(status) = child.try_wait()? {
+                return Ok(status);
+            }
+            let must_end = tick().is_break() || self.is_hurried();
+            match terminated {
+                None if must_end => {
+                    terminated = Some(Instant::now());
+                    let _ = kill_process_group(pid, Signal::TERM);
+                }
+                Some(since) if since.elapsed() >= GRACE => _ = kill_process_group(pid, Signal::KILL),
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Waits for one tick, or until the process ends. Without a pidfd (before Linux 5.3, or in a sandbox) it sleeps for a fraction of the
+/// time that the process has run.
+fn pause(pidfd: Option<&OwnedFd>, running_for: Duration) {
+    let timeout = Timespec::try_from(TICK).expect("less than a second");
+    if pidfd.is_none_or(|pidfd| poll(&mut [PollFd::new(pidfd, PollFlags::IN)], Some(&timeout)).is_err()) {
+        thread::sleep((running_for / 4).min(TICK));
+    }
+}
+
+/// Finds mistakes before a message is taken, because each delivery brings a job closer to the dead letters.
+fn check(script: &str) -> io::Result<()> {
+    let sh = |args: &[&str]| {
+        Command::new("sh").args(args).output().map_err(|error| io::Error::other(format!("sh: {error}")))
+    };
+    // As from `--exec "$UNSET"`. The shell would report success for every message.
+    if script.trim().is_empty() {
+        return Err(io::Error::other("the command is empty"));
+    }
+    let parsed = sh(&["-n", "-c", script])?;
+    if !parsed.status.success() {
+        return Err(io::Error::other(String::from_utf8_lossy(&parsed.stderr).trim()));
+    }
+    let Some(program) = required_program(script) else { return Ok(()) };
+    let test = if program.contains('/') { r#"test -f "$1" && test -x "$1""# } else { r#"command -v "$1""# };
+    match sh(&["-c", test, "sh", program])?.status.success() {
+        true => Ok(()),
+        false => Err(io::Error::other(format!("{program} was not found, or is not executable"))),
+    }
+}
+
+/// The first word, if it is certainly a command that the script can't do without.
+fn required_program(script: &str) -> Option<&str> {
+    let mut words = script.split_ascii_whitespace();
+    let first = words.next()?;
+    let is_literal = first.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
+    let is_definition = words.next().is_some_and(|word| word.starts_with('('));
+    let may_go_on = script.contains("||") || script.contains([';', '\n']);
+    (is_literal && !is_definition && !may_go_on).then_some(first)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_check_accepts_whatever_may_work() {
+        for script in
+            ["cat", "cd / && ./x", "A=1 cat", "./absent || cat", "f () (cat) && f", "$TOOL", "exit 3", "! false"]
+        {
+            assert!(check(script).is_ok(), "{script}");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! A message as the input and the environment of a command.
+
+use plimsoll_client::Message;
+use rustix::fs::{MemfdFlags, memfd_create};
+use rustix::process::{Resource, getrlimit};
+use std::env;
+use std::ffi::OsStr;
+use std::fs::File;
+use std::io::{self, Seek, Write};
+use std::os::unix::ffi::OsStrExt;
+use std::process::Command;
+
+/// execve(2) refuses a longer `name=value`, including its zero byte (`MAX_ARG_STRLEN` with pages of 4 KiB).
+const VARIABLE_BYTES_MAX: usize = 128 << 10;
+/// Room for what the shell and the command add when they start other programs.
+const RESERVE_BYTES: usize = 64 << 10;
+
+/// A message for which a command is run.
+pub(crate) struct Task {
+    pub(crate) offset: u64,
+    pub(crate) deliveries: u64,
+    value: Vec<u8>,
+    /// Where the message comes from. These always fit into the environment.
+    origin: [(&'static str, Option<String>); 5],
+    /// The key and the headers.
+    metadata: Vec<(String, Vec<u8>)>,
+}
+
+impl Task {
+    pub(crate) fn new(topic: &str, group: Option<&str>, message: &Message<'_>) -> Task {
+        let key = message.key().map(|key| ("PLIMSOLL_KEY".to_owned(), key.into_owned()));
+        let headers = message.headers().map(|(name, value)| {
+            let name = String::from_utf8_lossy(name).replace(['.', '-', '=', '\0'], "_");
+            (format!("PLIMSOLL_HEADER_{name}"), value.into_owned())
+        });
+        Task {
+            offset: message.offset,
+            deliveries: message.deliveries().unwrap_or(1),
+            value: message.value.to_vec(),
+            origin: [
+                ("PLIMSOLL_TOPIC", Some(topic.to_owned())),
+                ("PLIMSOLL_GROUP", group.map(str::to_owned)),
+                ("PLIMSOLL_OFFSET", Some(message.offset.to_string())),
+                ("PLIMSOLL_DELIVERIES", message.deliveries().map(|count| count.to_string())),
+                ("PLIMSOLL_TIME_MS", message.time_ms().map(|time| time.to_string())),
+            ],
+            metadata: key.into_iter().chain(headers).collect(),
+        }
+    }
+
+    /// The value in a file. With a pipe we would have to wait until the command reads it.
+    pub(super) fn input(&self) -> io::Result<File> {
+        let mut file =
+            memfd_create("message", MemfdFlags::CLOEXEC).map(File::from).or_else(|_| tempfile::tempfile())?;
+        file.write_all(&self.value)?;
+        file.rewind()?;
+        Ok(file)
+    }
+
+    /// Sets the variables. Returns the names of those that an environment can't hold.
+    pub(super) fn set_environment(&self, command: &mut Command) -> Vec<&str> {
+        for (name, value) in &self.origin {
+            match value {
+                Some(value) => command.env(name, value),
+                None => command.env_remove(name),
+            };
+        }
+        let mut room = room(command);
+        let mut omitted = Vec::new();
+        for (name, value) in &self.metadata {
+            let bytes = name.len() + value.len() + 2;
+            match room.checked_sub(bytes + size_of::<usize>()) {
+                Some(left) if bytes <= VARIABLE_BYTES_MAX && !value.contains(&0) => {
+                    room = left;
+                    command.env(name, OsStr::from_bytes(value));
+                }
+                _ => {
+                    omitted.push(name.as_str());
+                    command.env_remove(name);
+                }
+            }
+        }
+        command.env("PLIMSOLL_OMITTED", omitted.len().to_string());
+        omitted
+    }
+}
+
+/// How many bytes the key and the headers may take. Arguments and environment get a quarter of the stack, within bounds (execve(2)).
+fn room(command: &Command) -> usize {
+    let limit = (getrlimit(Resource::Stack).current.unwrap_or(u64::MAX) / 4).clamp(128 << 10, 6 << 20) as usize;
+    let inherited = env::vars_os().map(|(name, value)| name.len() + 1 + value.len());
+    let strings = inherited.chain(command.get_args().map(OsStr::len));
+    limit.saturating_sub(RESERVE_BYTES + strings.map(|bytes| bytes + 1 + size_of::<usize>()).sum::<usize>())
+}
