@@ -107,8 +107,7 @@ impl Letter {
     fn new(message: &Message<'_>) -> Letter {
         Letter {
             offset: message.offset,
-            // A message that another program has published there may have no id. Make one from its time and its offset.
-            id: message.id().unwrap_or((message.time_ms().unwrap_or(0).unsigned_abs(), message.offset as u32)),
+            id: redrive_id(message),
             key: message.key().map(|key| key.into_owned()),
             headers: message.headers().map(|(name, value)| (name.to_vec(), value.into_owned())).collect(),
             value: message.value.to_vec(),
@@ -133,6 +132,16 @@ impl Letter {
             id: Some(self.id),
             ..Publication::default()
         }
+    }
+}
+
+/// The id with which a letter is published again. It is the same in every run.
+fn redrive_id(message: &Message<'_>) -> (u64, u32) {
+    match message.id() {
+        Some(id) if message.headers().any(|(name, _)| name == b"dead-group") => id,
+        // Another program has published the letter, perhaps with an id that the topic knows. It would be dropped as a duplicate.
+        Some((producer, sequence)) => (!producer, sequence),
+        None => (message.time_ms().unwrap_or(0).unsigned_abs(), message.offset as u32),
     }
 }
 

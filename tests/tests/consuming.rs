@@ -157,6 +157,14 @@ fn a_closed_pipe_is_no_success_if_work_is_left() {
 }
 
 #[test]
+fn a_dead_letter_with_the_id_of_its_original_comes_back() {
+    let shell = Shell::new(&[]);
+    shell.ok("for t in t t.dead; do plimsoll topic create $t && plimsoll pub @$t job --producer 5; done");
+    assert_eq!(shell.ok("plimsoll queue redrive --topic t"), "1 dead letter came back to t\n");
+    assert_eq!(shell.ok("plimsoll consume --topic t"), "job\njob\n");
+}
+
+#[test]
 fn headers_that_do_not_fit_the_environment_are_left_out() {
     let shell = Shell::new(&["--max-payload", "1MiB"]);
     shell.publish(&format!("h.a={} h.z=huge", "x".repeat(140_000)), "v");
