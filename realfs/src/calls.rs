@@ -2,11 +2,15 @@
 //!
 //! Paths are relative to `root`, the open data directory. The empty path is the data directory itself.
 
+mod beneath;
+
+use crate::owner::Owner;
+use beneath::open_below;
 use bytes::Bytes;
 use plimsoll_core::effect::{DirEntry, IoError, IoErrorKind};
 use plimsoll_core::format::layout;
 use rustix::fd::{BorrowedFd, OwnedFd};
-use rustix::fs::{self, AtFlags, FileType, Mode, OFlags, ResolveFlags};
+use rustix::fs::{self, AtFlags, FileType, Mode, OFlags, SeekFrom, StatxFlags};
 use rustix::io::{self, Errno, ReadWriteFlags};
 use std::io::{IoSlice, IoSliceMut};
 
@@ -60,12 +64,30 @@ pub(crate) fn list(root: BorrowedFd<'_>, dir: &str) -> Result<Vec<DirEntry>, Err
 }
 
 pub(crate) fn make_dir(root: BorrowedFd<'_>, path: &str) -> Result<(), Errno> {
-    fs::mkdirat(root, path, Mode::RWXU)
+    let owner = Owner::of(root)?;
+    fs::mkdirat(root, path, Mode::RWXU)?;
+    if owner.is_creator() {
+        return Ok(());
+    }
+    // The caller may try again, for example when it has a free descriptor.
+    open_dir(root, path).and_then(|dir| owner.apply(dir)).or_else(|errno| remove_dir(root, path).and(Err(errno)))
 }
 
 pub(crate) fn create(root: BorrowedFd<'_>, path: &str) -> Result<OwnedFd, Errno> {
     let flags = OFlags::RDWR | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-    again(|| open_below(root, path, flags, Mode::RUSR | Mode::WUSR))
+    let owner = Owner::of(root)?;
+    let fd = again(|| open_below(root, path, flags, Mode::RUSR | Mode::WUSR))?;
+    owner.apply(&fd).or_else(|errno| remove(root, path).and(Err(errno)))?;
+    Ok(fd)
+}
+
+/// Opens the lock file, or creates it. A symbolic link is not followed: the file that it points to would be overwritten.
+pub(crate) fn open_lock(root: BorrowedFd<'_>) -> Result<OwnedFd, Errno> {
+    let flags = OFlags::RDWR | OFlags::CLOEXEC | OFlags::NOFOLLOW;
+    match create(root, layout::LOCK) {
+        Err(Errno::EXIST) => again(|| fs::openat(root, layout::LOCK, flags, Mode::empty())),
+        created => created,
+    }
 }
 
 pub(crate) fn open(root: BorrowedFd<'_>, path: &str) -> Result<OwnedFd, Errno> {
@@ -153,10 +175,17 @@ pub(crate) fn force(fd: BorrowedFd<'_>) -> Result<(), Errno> {
     take_longer();
     fs::fdatasync(fd)?;
     // If somebody has deleted the file, the force succeeds, but the data is gone when the process ends. So check that the file
-    // still has a name. Only the number of links is asked for: fstat also asks for the times, and after that the next write has to
-    // store a new time.
-    let links = fs::statx(fd, c"", fs::AtFlags::EMPTY_PATH, fs::StatxFlags::NLINK)?.stx_nlink;
-    if links == 0 { Err(Errno::NOENT) } else { Ok(()) }
+    // still has a name.
+    if link_count(fd)? == 0 { Err(Errno::NOENT) } else { Ok(()) }
+}
+
+/// Prefers statx: fstat also asks for the times, and after that the next write has to store a new time.
+fn link_count(fd: BorrowedFd<'_>) -> Result<u32, Errno> {
+    match fs::statx(fd, c"", AtFlags::EMPTY_PATH, StatxFlags::NLINK) {
+        Ok(stat) if stat.stx_mask & StatxFlags::NLINK.bits() != 0 => Ok(stat.stx_nlink),
+        // The call is missing or filtered, or has left out the field. If there is a real error, fstat reports it.
+        _ => Ok(fs::fstat(fd)?.st_nlink as _),
+    }
 }
 
 /// Delays a force by the milliseconds in `PLIMSOLL_INJECT_FORCE_MS`. The calling thread waits, as it does for a real disk.
@@ -185,34 +214,35 @@ impl Reading {
     }
 
     /// Reads from the page cache only. `None`: a part is not there and must be read from the device.
-    pub(crate) fn try_cached(&mut self, fd: BorrowedFd<'_>) -> Option<Result<Bytes, Errno>> {
-        loop {
-            match self.step(fd, ReadWriteFlags::NOWAIT) {
-                Ok(true) => {}
-                Ok(false) => return Some(Ok(self.take())),
-                // Includes EOPNOTSUPP, from file systems that can't read only from the cache. If there is a real error, the blocking
-                // read reports it.
-                Err(_) => return None,
+    pub(crate) fn try_cached(&mut self, fd: BorrowedFd<'_>) -> Option<Bytes> {
+        while let Some((position, rest)) = self.rest() {
+            // After any error, also ENOSYS, EPERM and EOPNOTSUPP, the blocking read decides.
+            match io::preadv2(fd, &mut [IoSliceMut::new(rest)], position, ReadWriteFlags::NOWAIT).ok()? {
+                // Linux 5.9 and 5.10 can return 0 before the end of the file (readv(2), BUGS). Recovery would take the rest of the
+                // segment for a torn tail, and cut it. The seek disturbs nobody: every read and write names its position.
+                0 if position < fs::seek(fd, SeekFrom::End(0)).ok()? => return None,
+                0 => break,
+                n => self.filled += n,
             }
         }
+        Some(self.take())
     }
 
     /// Reads the rest, and waits for the device if necessary.
     pub(crate) fn wait_for_all(mut self, fd: BorrowedFd<'_>) -> Result<Bytes, Errno> {
-        while self.step(fd, ReadWriteFlags::empty())? {}
+        while let Some((position, rest)) = self.rest() {
+            match again(|| io::pread(fd, &mut *rest, position))? {
+                0 => break,
+                n => self.filled += n,
+            }
+        }
         Ok(self.take())
     }
 
-    /// One system call. `false`: there is nothing more to read.
-    fn step(&mut self, fd: BorrowedFd<'_>, flags: ReadWriteFlags) -> Result<bool, Errno> {
+    /// The position of the next read, and its buffer. `None`: the buffer is full.
+    fn rest(&mut self) -> Option<(u64, &mut [u8])> {
         let rest = &mut self.buffer[self.filled..];
-        if rest.is_empty() {
-            return Ok(false);
-        }
-        let position = self.position + self.filled as u64;
-        let n = again(|| io::preadv2(fd, &mut [IoSliceMut::new(rest)], position, flags))?;
-        self.filled += n;
-        Ok(n > 0)
+        (!rest.is_empty()).then_some((self.position + self.filled as u64, rest))
     }
 
     fn take(&mut self) -> Bytes {
@@ -225,9 +255,9 @@ impl Reading {
     }
 }
 
-/// Forces everything on the file system of this directory.
+/// Forces everything on the file system of this directory. Like [`force`], it is never repeated.
 pub(crate) fn sync_file_system(dir: BorrowedFd<'_>) -> Result<(), Errno> {
-    again(|| fs::syncfs(dir))
+    fs::syncfs(dir)
 }
 
 /// Whether the kernel reports write errors at syncfs. Linux does since version 5.8.
@@ -249,8 +279,8 @@ pub(crate) fn is_cached(fd: BorrowedFd<'_>, position: u64, length: u64) -> bool 
     let last = position + length.saturating_sub(1);
     (position..last).step_by(STEP).chain([last]).all(|at| {
         let probe = io::preadv2(fd, &mut [IoSliceMut::new(&mut [0])], at, ReadWriteFlags::NOWAIT);
-        // Only EAGAIN means that it is not there. After any other error assume that it is: then sending it may have to wait.
-        probe != Err(Errno::AGAIN)
+        // A file system that can't tell, such as tmpfs, counts as cached: otherwise every range would be read twice.
+        matches!(probe, Ok(1) | Err(Errno::OPNOTSUPP))
     })
 }
 
@@ -262,14 +292,13 @@ fn open_dir(root: BorrowedFd<'_>, dir: &str) -> Result<OwnedFd, Errno> {
     again(|| open_below(root, relative(dir), flags, Mode::empty()))
 }
 
-/// Opens a path in the data directory. A symbolic link that leads out of it is not followed: otherwise somebody who can make a link there could
-/// have any file of this user read or overwritten.
-fn open_below(root: BorrowedFd<'_>, path: &str, flags: OFlags, mode: Mode) -> Result<OwnedFd, Errno> {
-    match fs::openat2(root, path, flags, mode, ResolveFlags::BENEATH) {
-        // A kernel before 5.6, or a container that does not know the call.
-        Err(Errno::NOSYS) => fs::openat(root, path, flags, mode),
-        opened => opened,
+/// Fills a buffer with random bytes. Early in a boot the call waits, and a signal can interrupt it.
+pub(crate) fn fill_random(mut buffer: &mut [u8]) -> Result<(), Errno> {
+    while !buffer.is_empty() {
+        let filled = again(|| rustix::rand::getrandom(&mut *buffer, rustix::rand::GetRandomFlags::empty()))?;
+        buffer = &mut buffer[filled..];
     }
+    Ok(())
 }
 
 /// Repeats a call while a signal interrupts it before it has done anything.

@@ -9,5 +9,6 @@ mod exit;
 mod http;
 mod json;
 mod letters;
+mod owner;
 pub mod server;
 mod text;

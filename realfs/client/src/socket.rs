@@ -3,7 +3,7 @@
 use crate::error::Error;
 use crate::options::Options;
 #[cfg(feature = "tls")]
-use crate::tls::{Encrypted, Tls};
+use crate::tls::{Encrypted, Tls, explain};
 use crate::wire::{Word, encode_request, expect_reply};
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -11,7 +11,7 @@ use rustix::net::{RecvFlags, SendFlags, recv, send, sockopt};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::os::unix::net::UnixStream;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Begins the address of a Unix socket. Its path follows.
 const UNIX: &str = "unix:";
@@ -184,7 +184,7 @@ impl Socket {
         match &mut self.0 {
             Kind::Plain { socket, .. } => socket.read(room),
             #[cfg(feature = "tls")]
-            Kind::Encrypted(encrypted) => encrypted.read(room),
+            Kind::Encrypted(encrypted) => encrypted.read(room).map_err(explain),
         }
     }
 
@@ -204,7 +204,7 @@ impl Socket {
                     Err(error) if error.kind() == ErrorKind::WouldBlock => {
                         wait_for(encrypted.socket().0.as_fd(), PollFlags::IN, timeout)?;
                     }
-                    received => return received,
+                    received => return received.map_err(explain),
                 }
             },
         }
@@ -215,7 +215,11 @@ impl Socket {
 impl Kind {
     /// Encrypts a connection, and waits for the end of the handshake.
     fn encrypted(socket: Raw, tls: &Tls, address: &str, options: &Options) -> Result<Kind, Error> {
-        let failed = |error: io::Error| Error::Connect { address: address.to_owned(), detail: format!("TLS: {error}") };
+        let failed = |error: io::Error| {
+            let is_unanswered = matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::UnexpectedEof);
+            let hint = if is_unanswered { "; does this port speak TLS?" } else { "" };
+            Error::Connect { address: address.to_owned(), detail: format!("TLS: {}{hint}", explain(error)) }
+        };
         let mut encrypted = tls.encrypt(address, socket)?;
         while encrypted.is_handshaking() {
             match encrypted.send().and_then(|()| encrypted.take_in()) {
@@ -232,10 +236,16 @@ impl Kind {
 
 /// Waits until a socket is ready for one of these. Returns for what.
 pub(crate) fn wait_for(socket: BorrowedFd<'_>, flags: PollFlags, timeout: Duration) -> io::Result<PollFlags> {
-    let timeout = timeout.try_into().map_err(|_| io::Error::from(ErrorKind::InvalidInput))?;
+    let begun = Instant::now();
     let mut ready = [PollFd::new(&socket, flags)];
-    match poll(&mut ready, Some(&timeout))? {
-        0 => Err(ErrorKind::TimedOut.into()),
-        _ => Ok(ready[0].revents()),
+    loop {
+        let left = timeout.saturating_sub(begun.elapsed()).try_into().map_err(|_| ErrorKind::InvalidInput)?;
+        match poll(&mut ready, Some(&left)) {
+            Ok(0) => return Err(ErrorKind::TimedOut.into()),
+            Ok(_) => return Ok(ready[0].revents()),
+            // Any signal with a handler interrupts poll, even with SA_RESTART (signal(7)).
+            Err(rustix::io::Errno::INTR) => {}
+            Err(errno) => return Err(errno.into()),
+        }
     }
 }

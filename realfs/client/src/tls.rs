@@ -3,8 +3,13 @@
 //! [`Tls`] is for [`Options`](crate::Options). [`Encrypted`] is for programs that serve many connections with one thread, as the broker
 //! does.
 
+mod advice;
+mod pem;
+
+pub(crate) use advice::explain;
+pub use pem::Pem;
+
 use crate::error::Error;
-use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, ClientConnection, RootCertStore};
 use std::fmt;
@@ -27,13 +32,23 @@ impl Tls {
     /// asks for a certificate of the client, `identity` names the files with its certificate and its key (PEM).
     ///
     /// # Errors
-    /// [`Error::Request`]: a file can't be used.
+    /// [`Error::Request`]: a file can't be used, or is larger than 1 MiB.
     pub fn new(authorities: Option<&Path>, identity: Option<(&Path, &Path)>) -> Result<Tls, Error> {
+        let read = |path: Option<&Path>| path.map(Pem::read).transpose().map_err(Error::Request);
+        let (certificate, key) = identity.unzip();
+        Tls::from_pem(read(authorities)?.as_ref(), read(certificate)?.as_ref().zip(read(key)?.as_ref()))
+    }
+
+    /// As [`Tls::new`], with the contents of the files.
+    ///
+    /// # Errors
+    /// [`Error::Request`]: a text can't be used.
+    pub fn from_pem(authorities: Option<&Pem>, identity: Option<(&Pem, &Pem)>) -> Result<Tls, Error> {
         let mut roots = RootCertStore::empty();
         match authorities {
-            Some(path) => {
-                for certificate in certificates(path).map_err(Error::Request)? {
-                    roots.add(certificate).map_err(|error| Error::Request(format!("{}: {error}", path.display())))?;
+            Some(pem) => {
+                for certificate in pem.certificates().map_err(Error::Request)? {
+                    roots.add(certificate).map_err(|error| Error::Request(format!("{}: {error}", pem.name)))?;
                 }
             }
             None => drop(roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs)),
@@ -46,8 +61,8 @@ impl Tls {
         let config = match identity {
             None => config.with_no_client_auth(),
             Some((certificate, key)) => {
-                let chain = certificates(certificate).map_err(Error::Request)?;
-                config.with_client_auth_cert(chain, private_key(key).map_err(Error::Request)?).map_err(unusable)?
+                let chain = certificate.certificates().map_err(Error::Request)?;
+                config.with_client_auth_cert(chain, key.private_key().map_err(Error::Request)?).map_err(unusable)?
             }
         };
         Ok(Tls(Arc::new(config)))
@@ -77,12 +92,7 @@ pub fn provider() -> Arc<rustls::crypto::CryptoProvider> {
 /// # Errors
 /// One sentence.
 pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let read = CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    match read {
-        Ok(found) if found.is_empty() => Err(format!("{} has no certificate (PEM)", path.display())),
-        Ok(found) => Ok(found),
-        Err(error) => Err(format!("cannot read the certificate {}: {error}", path.display())),
-    }
+    Pem::read(path)?.certificates()
 }
 
 /// The private key in a file.
@@ -90,7 +100,7 @@ pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String>
 /// # Errors
 /// One sentence.
 pub fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, String> {
-    PrivateKeyDer::from_pem_file(path).map_err(|error| format!("cannot read the key {}: {error}", path.display()))
+    Pem::read(path)?.private_key()
 }
 
 /// The most bytes that one call receives.
@@ -146,7 +156,12 @@ impl<S: Read + Write> Encrypted<S> {
 
     /// The certificate that the other side has shown.
     pub fn peer_certificate(&self) -> Option<&CertificateDer<'static>> {
-        self.tls.peer_certificates()?.first()
+        self.peer_certificates().first()
+    }
+
+    /// That certificate, and the intermediates that came with it.
+    pub fn peer_certificates(&self) -> &[CertificateDer<'static>] {
+        self.tls.peer_certificates().unwrap_or_default()
     }
 
     /// Receives. Fewer bytes than `out` has room for mean that the socket has no more now, or that the other side has ended.
@@ -224,7 +239,15 @@ impl<S: Read + Write> Encrypted<S> {
         if self.decrypted == self.end {
             self.received.resize(RECEIVE_BYTES, 0);
             (self.decrypted, self.end) = (0, 0);
-            self.end = self.socket.read(&mut self.received)?;
+            self.end = loop {
+                match self.socket.read(&mut self.received) {
+                    Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                    read => break read?,
+                }
+            };
+            if self.end == 0 && self.is_handshaking() {
+                return Err(io::Error::new(ErrorKind::UnexpectedEof, "the connection was closed during the handshake"));
+            }
         }
         // Without bytes this notes that the socket was closed.
         self.decrypted += self.tls.read_tls(&mut &self.received[self.decrypted..self.end])?;

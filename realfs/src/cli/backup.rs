@@ -22,9 +22,12 @@ use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
 use super::values::bytes;
 use super::verify::{Access, Offline};
+use crate::calls;
+use crate::owner::Owner;
 use indicatif::HumanBytes;
 use plimsoll_client::{Client, Options};
 use plimsoll_core::format::layout;
+use rustix::fd::AsFd;
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 use serde_json::json;
@@ -175,9 +178,10 @@ fn make(
     let (number, last) = before.last().map_or((0, None), |(number, path)| (*number, Some(path)));
     let path = dir.join(format!("{:06}", number + 1));
     let growing = unfinished(&path);
+    let owner = owner_of_backup(data, dir)?;
     let copy = |last: Option<&PathBuf>| -> Result<_, Failure> {
         let mut copier =
-            Copier::new(last.cloned(), pace, progress::begin("backup", Unit::Bytes, progress::bytes_in(data)));
+            Copier::new(last.cloned(), owner, pace, progress::begin("backup", Unit::Bytes, progress::bytes_in(data)));
         copier.copy_data(data, &growing)?;
         Ok((copier, if verifies { damage_in("backup", &growing, pace)? } else { None }))
     };
@@ -207,6 +211,13 @@ fn make(
     }
     let held = held_in(&path)?;
     Ok(Made { path, held, copied: copier.copied, linked: copier.linked })
+}
+
+/// If the broker's user owns the directory of the backups, it must be able to remove one that root has made. Nobody else gets the messages.
+fn owner_of_backup(data: &Path, dir: &Path) -> Result<Owner, Failure> {
+    let owner_of = |path| Owner::of_path(path).map_err(cannot("read", path));
+    let owner = owner_of(dir)?;
+    Ok(if owner.is_same_user(owner_of(data)?) { owner } else { Owner::default() })
 }
 
 fn pace(text: &str) -> Result<Pace, String> {
@@ -246,7 +257,9 @@ fn lock(dir: &Path) -> Result<File, Failure> {
         Err(error) => return Err(cannot("create", dir)(error)),
     }
     let path = dir.join(layout::LOCK);
-    let file = File::options().write(true).create(true).truncate(false).open(&path).map_err(cannot("open", &path))?;
+    let file = File::open(dir)
+        .and_then(|dir| Ok(File::from(calls::open_lock(dir.as_fd())?)))
+        .map_err(cannot("open", &path))?;
     match flock(&file, FlockOperation::NonBlockingLockExclusive) {
         Ok(()) => Ok(file),
         Err(Errno::WOULDBLOCK) => {

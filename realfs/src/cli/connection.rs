@@ -3,7 +3,6 @@
 use super::failure::Failure;
 use super::values;
 use crate::server::one_line;
-use plimsoll_client::tls::Tls;
 use plimsoll_client::{Client, Error, Login, Options, addresses};
 use std::convert::Infallible;
 use std::fs;
@@ -115,7 +114,7 @@ impl Security {
     pub(crate) fn complete(&self, options: Options) -> Result<Options, Failure> {
         let wants_tls = self.tls || self.ca.is_some() || self.client_cert.is_some();
         let identity = self.client_cert.as_deref().zip(self.client_key.as_deref());
-        let tls = wants_tls.then(|| Tls::new(self.ca.as_deref(), identity)).transpose()?;
+        let tls = wants_tls.then(|| crate::server::client_tls(self.ca.as_deref(), identity)).transpose()?;
         Ok(Options { login: self.login()?, tls, ..options })
     }
 

@@ -7,6 +7,7 @@
 use super::backup::{Copier, Pace, backups, cannot, damage_in, force_dir, held_in};
 use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
+use crate::owner::Owner;
 use crate::server::Directory;
 use plimsoll_core::format::layout;
 use plimsoll_core::format::topic_file::{render_data_format, render_format_with_history};
@@ -23,7 +24,7 @@ Examples:
   plimsoll verify /mnt/backup/000003
 
 Takes the newest backup, or the one that you name. Nothing is overwritten: the data directory must be new or empty. Run it as the \
-user that runs the broker.
+user that runs the broker. Under sudo, the files get the owner of DIR, so create DIR for that user first.
 
 Exit codes: 0 done, 2 usage, 3 restored but damaged, 5 a directory can't be used.")]
 pub(crate) struct Args {
@@ -54,7 +55,8 @@ fn restore(args: &Args) -> Result<(), Failure> {
         }
     }
     let bar = progress::begin("restore", Unit::Bytes, progress::bytes_in(&backup));
-    Copier::new(None, Pace::Full, bar).copy_data(&backup, &growing)?;
+    let owner = Owner::of_path(dir).map_err(cannot("read", dir))?;
+    Copier::new(None, owner, Pace::Full, bar).copy_data(&backup, &growing)?;
     let damage = damage_in("restore", &growing, Pace::Full)?;
     // Offsets above the backup will be used again, so the first start has to record an epoch.
     let format = growing.join(layout::FORMAT);

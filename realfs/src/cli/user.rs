@@ -1,14 +1,18 @@
 //! `plimsoll user`: writes the file of users.
 
+use super::connection::topic_name;
 use super::failure::{Failure, exit_code, output};
 use super::table::Table;
+use crate::owner::{Owner, keep_access};
+use crate::server::USERS_BYTES_MAX;
+use crate::{calls, text};
 use argon2::password_hash::SaltString;
 use argon2::{Argon2, PasswordHasher};
 use plimsoll_core::access::{Right, Rights, User, Users, is_user_name};
 use plimsoll_core::secret::Secret;
 use rustix::fs::FlockOperation;
 use serde_json::json;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
@@ -53,16 +57,16 @@ struct AddArgs {
     /// Its name: 1 to 100 of A-Z a-z 0-9 . _ -
     name: String,
     /// Topics to which it may publish
-    #[arg(long, value_name = "TOPICS", value_delimiter = ',')]
+    #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     publish: Vec<String>,
     /// Topics that it may read, with and without a group
-    #[arg(long, value_name = "TOPICS", value_delimiter = ',')]
+    #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     consume: Vec<String>,
     /// Topics that it may create, change, purge and delete
-    #[arg(long, value_name = "TOPICS", value_delimiter = ',')]
+    #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     manage: Vec<String>,
     /// Topics whose state it may see
-    #[arg(long, value_name = "TOPICS", value_delimiter = ',')]
+    #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     observe: Vec<String>,
     #[command(flatten)]
     at: Place,
@@ -151,9 +155,7 @@ fn password(user: &str) -> Result<Secret, Failure> {
         }
         password
     } else {
-        let mut line = String::new();
-        io::stdin().read_line(&mut line).map_err(|error| wrong(error.to_string()))?;
-        Secret::new(line.trim_end_matches(['\n', '\r']).to_owned())
+        Secret::new(text::first_line(io::stdin().lock()).map_err(|error| wrong(error.to_string()))?)
     };
     match password.expose() {
         "" => Err(wrong("it is empty".to_owned())),
@@ -165,15 +167,14 @@ fn password(user: &str) -> Result<Secret, Failure> {
 fn hash(password: &Secret) -> Result<Secret, Failure> {
     let failed = |what: String| Failure::Refused(format!("cannot hash the password: {what}"));
     let mut random = [0; 16];
-    rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())
-        .map_err(|errno| failed(io::Error::from(errno).to_string()))?;
+    calls::fill_random(&mut random).map_err(|errno| failed(io::Error::from(errno).to_string()))?;
     let salt = SaltString::encode_b64(&random).map_err(|error| failed(error.to_string()))?;
     let hash = Argon2::default().hash_password(password.expose().as_bytes(), &salt);
     hash.map(|hash| Secret::new(hash.to_string())).map_err(|error| failed(error.to_string()))
 }
 
 fn read(path: &Path) -> Result<Secret, Failure> {
-    let text = fs::read_to_string(path).map_err(|error| cannot("read", path, &error))?;
+    let text = text::read_file(path, USERS_BYTES_MAX).map_err(|error| cannot("read", path, &error))?;
     Ok(Secret::new(text))
 }
 
@@ -181,15 +182,17 @@ fn parse(path: &Path, text: &Secret) -> Result<Users, Failure> {
     Users::parse(text.expose()).map_err(|sentence| Failure::Usage(format!("{}: {sentence}", path.display())))
 }
 
-/// Replaces the line of a user, or removes it. Returns whether the file had one. The new file takes the place of the old one at once, and only
-/// its owner can read it.
+/// Replaces the line of a user, or removes it. Returns whether the file had one.
 fn change(path: &Path, name: &str, line: Option<&Secret>) -> Result<bool, Failure> {
     let failed = |error: io::Error| cannot("write", path, &error);
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    // The broker may read the file behind a symbolic link, so that one is replaced.
+    let real = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let parent = real.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // Two changes at the same time must not lose one of them.
     let directory = File::open(parent).map_err(failed)?;
-    rustix::fs::flock(&directory, FlockOperation::LockExclusive).map_err(|errno| failed(errno.into()))?;
-    let old = match fs::read_to_string(path) {
+    rustix::io::retry_on_intr(|| rustix::fs::flock(&directory, FlockOperation::LockExclusive))
+        .map_err(|errno| failed(errno.into()))?;
+    let old = match text::read_file(&real, USERS_BYTES_MAX) {
         Ok(text) => Secret::new(text),
         Err(error) if error.kind() == ErrorKind::NotFound && line.is_some() => Secret::new(String::new()),
         Err(error) => return Err(cannot("read", path, &error)),
@@ -198,12 +201,26 @@ fn change(path: &Path, name: &str, line: Option<&Secret>) -> Result<bool, Failur
     let is_other = |line: &&str| line.split_whitespace().next() != Some(name);
     let lines: Vec<&str> = old.expose().lines().filter(is_other).chain(line.map(Secret::expose)).collect();
     let new = Secret::new(lines.iter().flat_map(|line| [*line, "\n"]).collect());
-    // A temporary file has the mode 0600.
-    let mut file = tempfile::NamedTempFile::new_in(parent).map_err(failed)?;
-    file.write_all(new.expose().as_bytes()).and_then(|()| file.as_file().sync_all()).map_err(failed)?;
-    file.persist(path).map_err(|error| failed(error.error))?;
-    directory.sync_all().map_err(failed)?;
+    replace(&real, parent, new.expose()).and_then(|()| directory.sync_all()).map_err(failed)?;
     Ok(was_there)
+}
+
+/// Replaces the file at once, and keeps who may read it. A first file has the mode 0600.
+fn replace(path: &Path, parent: &Path, text: &str) -> io::Result<()> {
+    if text.len() as u64 > USERS_BYTES_MAX {
+        return Err(io::Error::other(format!(
+            "it would be over the limit of {USERS_BYTES_MAX} bytes; remove users first"
+        )));
+    }
+    let mut file = tempfile::NamedTempFile::new_in(parent)?;
+    match path.try_exists()? {
+        true => keep_access(path, file.as_file())?,
+        false => Owner::of_path(parent)?.apply(file.as_file())?,
+    }
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    file.persist(path)?;
+    Ok(())
 }
 
 fn cannot(what: &str, path: &Path, error: &io::Error) -> Failure {

@@ -5,11 +5,14 @@
 
 use super::Disk;
 use super::clock::now;
-use super::directory::{Directory, Unopened};
+use super::directory::{Directory, Unopened, named_twice};
 use super::disk::Completion;
 use super::options::ServeOptions;
 use super::store::{Store, is_address};
-use super::{descriptors, report::LogFormat};
+use super::{
+    descriptors,
+    report::{LogFormat, shell_word},
+};
 use mio::Waker;
 use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
 use plimsoll_core::effect::{CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
@@ -66,10 +69,7 @@ pub(super) fn open(options: &ServeOptions, last_sign: Option<String>) -> Result<
     for (path, result) in paths.iter().zip(&results) {
         let is_same = |of: &&Directory| matches!(result, Err(Unopened::InUse(_))) && of.is_at(path);
         if results.iter().flatten().find(is_same).is_some() {
-            let path = path.display();
-            return Err(Refused::Unusable(format!(
-                "the directory {path} is named twice, in --data or --copy; name it once"
-            )));
+            return Err(Refused::Unusable(named_twice(path)));
         }
     }
     let mut opened = BTreeMap::new();
@@ -147,7 +147,7 @@ pub(super) fn copy_ahead(
 }
 
 /// The object store that was named, in `--copy` or `--from`.
-fn store(options: &ServeOptions, last_sign: Option<String>) -> Result<Option<GivenStore>, String> {
+pub(super) fn store(options: &ServeOptions, last_sign: Option<String>) -> Result<Option<GivenStore>, String> {
     match (&options.store, &options.from) {
         (Some(copy), Some(from)) if copy != from => {
             Err(format!("--copy {copy} and --from {from} are two object stores; a broker can use one"))
@@ -185,7 +185,7 @@ fn warn(log: LogFormat, paths: &[PathBuf], opened: &BTreeMap<CopyId, Directory>)
     let path = |copy: &CopyId| paths[copy.0 as usize].display();
     for (copy, directory) in opened {
         if let Some(mode) = directory.open_to_others() {
-            let data = path(copy);
+            let data = shell_word(&paths[copy.0 as usize]);
             log.warn(format!("others can enter the data directory (mode {mode:o}); run chmod 700 {data}"));
         }
         if let Some(name) = directory.doubtful_file_system() {

@@ -1,5 +1,6 @@
 //! The data directory: created if it is missing, and locked before the broker uses it.
 
+use crate::calls;
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery;
 use rustix::fd::{AsFd, OwnedFd};
@@ -53,11 +54,7 @@ impl Directory {
         let shown = path.display();
         match fs::mkdir(path, Mode::RWXU) {
             Ok(()) | Err(Errno::EXIST) => {}
-            Err(Errno::NOENT) => {
-                return Err(Unopened::Unusable(format!(
-                    "cannot create the data directory {shown}: its parent does not exist; create that first"
-                )));
-            }
+            Err(Errno::NOENT) => return Err(Unopened::Unusable(without_parent(path))),
             // In a read-only parent this fails even if the directory exists. Opening it below shows whether it can be used.
             Err(_) if path.exists() => {}
             Err(errno) => {
@@ -67,13 +64,11 @@ impl Directory {
         }
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
         let root = fs::open(path, flags, Mode::empty()).map_err(|errno| match errno {
-            Errno::NOTDIR => format!("{shown} is not a directory; choose another with --data"),
+            Errno::NOTDIR => not_a_directory(path),
             errno => format!("cannot open the data directory {shown}: {}", words(errno)),
         });
         let root = root.map_err(Unopened::Unusable)?;
-        // Don't follow a symbolic link: the file that it points to would be overwritten.
-        let flags = OFlags::RDWR | OFlags::CREATE | OFlags::CLOEXEC | OFlags::NOFOLLOW;
-        let lock = fs::openat(&root, layout::LOCK, flags, Mode::RUSR | Mode::WUSR).map_err(|errno| match errno {
+        let lock = calls::open_lock(root.as_fd()).map_err(|errno| match errno {
             Errno::LOOP => format!("{shown}/{} is a symbolic link; remove it", layout::LOCK),
             errno => format!("cannot write in the data directory {shown}: {}", words(errno)),
         });
@@ -134,6 +129,21 @@ pub(crate) fn is_free(path: &Path) -> Result<(), String> {
     let Ok(entries) = std::fs::read_dir(path) else { return Ok(()) };
     let names: Vec<String> = entries.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
     recovery::is_free(names.iter().map(String::as_str))
+}
+
+pub(super) fn without_parent(path: &Path) -> String {
+    if path.as_os_str().is_empty() {
+        return "the setting data is empty; name a directory".to_owned();
+    }
+    format!("cannot create the data directory {}: its parent does not exist; create that first", path.display())
+}
+
+pub(super) fn not_a_directory(path: &Path) -> String {
+    format!("{} is not a directory; choose another with --data", path.display())
+}
+
+pub(super) fn named_twice(path: &Path) -> String {
+    format!("the directory {} is named twice, in --data or --copy; name it once", path.display())
 }
 
 /// Network and memory file systems: the number that statfs(2) returns (linux/magic.h), and the name.

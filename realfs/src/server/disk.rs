@@ -465,7 +465,7 @@ impl Disk {
             Work::Read { position, length } => {
                 let mut reading = Reading::new(position, length);
                 let cached = if length <= INLINE_READ_BYTES { reading.try_cached(fd.as_fd()) } else { None };
-                if let Some(Ok(bytes)) = cached {
+                if let Some(bytes) = cached {
                     self.completed.push_back((effect, Ok(Outcome::Read(bytes))));
                     return;
                 }

@@ -20,7 +20,7 @@ use super::memory;
 use super::net::{self, Connection, Flushed, Received};
 use super::options::{Reload, Reloaded, ServeOptions};
 use super::passwords::Passwords;
-use super::secure::{self, Secured};
+use super::secure::{self, Secured, ServerTls};
 use super::signals::Signals;
 use super::socket::Socket;
 use mio::net::UnixStream;
@@ -32,7 +32,6 @@ use plimsoll_core::effect::{ConnectionId, FieldValue, Outcome, Report};
 use plimsoll_core::event::Event;
 use rustix::fd::{AsRawFd, OwnedFd};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
-use rustls::ServerConfig;
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::sync::Arc;
@@ -92,7 +91,9 @@ pub(super) struct Driver {
     stopping: bool,
     listeners: Vec<Listener>,
     /// For the connections that are accepted from now on.
-    tls: Option<Arc<ServerConfig>>,
+    tls: Option<ServerTls>,
+    /// The connections before this one were accepted with earlier CAs.
+    tls_since: ConnectionId,
     /// The options of the start. They name the files that are read again at SIGHUP.
     options: ServeOptions,
     /// Connections whose TLS handshake has begun, and when it must be finished, in order.
@@ -171,10 +172,7 @@ impl Driver {
         let disk = Disk::new(root, Arc::from(path.as_path()), options.disk_threads, shares.files, wake)?;
         let backend = Backend::new(disk, copies, options.log, addresses, passwords);
         let send_stall = Duration::from_millis(options.config.send_stall_ms_max);
-        for path in &secured.readable {
-            let path = path.display();
-            options.log.warn(format!("everybody on this machine can read the secrets in {path}; run chmod 600 {path}"));
-        }
+        secured.warnings.into_iter().for_each(|warning| options.log.warn(warning));
         options.config.users = secured.users;
         let mut broker = Broker::new(options.config.clone()).map_err(io::Error::other)?;
         broker.serve_from(&choice);
@@ -190,6 +188,7 @@ impl Driver {
             stopping: false,
             listeners,
             tls: secured.tls,
+            tls_since: ConnectionId(0),
             options,
             handshakes: VecDeque::new(),
             local,
@@ -307,7 +306,7 @@ impl Driver {
                     self.accept_later();
                     break;
                 }
-                match self.listeners[index].accept(self.tls.as_ref()) {
+                match self.listeners[index].accept(self.tls.as_ref().map(|tls| &tls.config)) {
                     Ok(accepted) => self.connect(accepted),
                     Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
                     Err(error) if descriptors::are_used_up(&error) => {
@@ -329,11 +328,11 @@ impl Driver {
         self.accept_after_ns = monotonic_ns() + ACCEPT_PAUSE_NS;
     }
 
-    /// Whether clients wait at a listener.
+    /// Whether clients may wait at a listener. If poll fails they may, and nothing would announce them again.
     fn has_waiting(&self, index: usize) -> bool {
         let mut fds = [rustix::event::PollFd::new(&self.listeners[index], rustix::event::PollFlags::IN)];
         let zero = Timespec { tv_sec: 0, tv_nsec: 0 };
-        rustix::event::poll(&mut fds, Some(&zero)).is_ok_and(|ready| ready > 0)
+        rustix::event::poll(&mut fds, Some(&zero)) != Ok(0)
     }
 
     fn connect(&mut self, NewClient { mut socket, peer, identity }: NewClient) {
@@ -370,6 +369,9 @@ impl Driver {
             let received = connection.receive(&mut self.scratch);
             if connection.has_finished_handshake() {
                 let name = connection.stream().certified_name();
+                if id < self.tls_since && self.cut_if_untrusted(id) {
+                    continue;
+                }
                 self.backend.flush_later(id);
                 if let Some(name) = name {
                     self.tell(Event::Identified { connection: id, name });
@@ -384,6 +386,7 @@ impl Driver {
                     self.tell(Event::Received { connection: id, bytes });
                 }
                 Received::End => self.tell(Event::InputEnded { connection: id }),
+                Received::Plaintext => self.close(id, true),
                 Received::Nothing => {}
                 Received::Broken => self.backend.cut(id),
             }
@@ -448,7 +451,11 @@ impl Driver {
     fn close(&mut self, id: ConnectionId, linger: bool) {
         let Some(mut connection) = self.backend.connections.remove(&id) else { return };
         if linger && !connection.input_ended && self.lingering.len() < LINGERING {
-            self.lingering.insert(token_of(id), (connection.end(), monotonic_ns() + LINGER_NS));
+            let socket = connection.end();
+            // The kernel does not announce again what has come already.
+            if !net::drain(&socket, &mut self.scratch) {
+                self.lingering.insert(token_of(id), (socket, monotonic_ns() + LINGER_NS));
+            }
         } else {
             let _ = self.poll.registry().deregister(connection.stream());
         }
@@ -504,7 +511,7 @@ impl Driver {
                 self.backend.flush_later(id);
             }
             self.backend.receive_later(id);
-        } else if let Some((stream, _)) = self.lingering.get_mut(&token)
+        } else if let Some((stream, _)) = self.lingering.get(&token)
             && net::drain(stream, &mut self.scratch)
         {
             self.lingering.remove(&token);
@@ -529,7 +536,8 @@ impl Driver {
         let wanted = (self.reload)().and_then(|wanted| self.options.validate(&wanted.config).map(|()| wanted));
         match wanted.and_then(|wanted| Ok((wanted, secure::read(&self.options)?))) {
             Ok((Reloaded { mut config, kept }, secured)) => {
-                self.tls = secured.tls;
+                secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
+                self.replace_tls(secured.tls);
                 config.users = secured.users;
                 config.memory_bytes = memory::budget(config.memory_bytes);
                 self.tell(Event::Reconfigure { config: Box::new(config), kept_elsewhere: kept });
@@ -539,6 +547,28 @@ impl Driver {
                 self.backend.log.print(&Report { name: "CONFIG_REFUSED", fields });
             }
         }
+    }
+
+    /// Also ends the connections that the new CAs would refuse. A handshake that has begun is checked when it ends.
+    fn replace_tls(&mut self, tls: Option<ServerTls>) {
+        self.tls = tls;
+        self.tls_since = ConnectionId(self.next_connection);
+        for id in self.backend.connections.keys().copied().collect::<Vec<_>>() {
+            self.cut_if_untrusted(id);
+        }
+    }
+
+    /// Returns whether the connection was cut.
+    fn cut_if_untrusted(&mut self, id: ConnectionId) -> bool {
+        let (Some(tls), Some(connection)) = (&self.tls, self.backend.connections.get_mut(&id)) else { return false };
+        let Err(error) = tls.verify(connection.stream().certificates()) else { return false };
+        let name = connection.stream().certified_name().unwrap_or_else(|| "(unknown)".to_owned());
+        let fields = [("action", "CERTIFICATE_REFUSED".to_owned()), ("user", name), ("reason", error.to_string())];
+        self.backend
+            .log
+            .print(&Report { name: "AUDIT", fields: fields.map(|(key, text)| (key, FieldValue::Text(text))).into() });
+        self.backend.cut(id);
+        true
     }
 
     /// Tells the broker to stop cleanly.

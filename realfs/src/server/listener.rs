@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Begins the address of a Unix socket. Its path follows.
-const UNIX: &str = "unix:";
+pub(super) const UNIX: &str = "unix:";
 
 /// Something that clients can connect to.
 pub(super) enum Listener {
@@ -39,11 +39,7 @@ impl Listener {
         if let Some(path) = address.strip_prefix(UNIX) {
             return Listener::bind_unix(Path::new(path), Path::new(path));
         }
-        let unusable =
-            |why: String| io::Error::new(ErrorKind::InvalidInput, format!("{why}; write host:port or unix:/path"));
-        let mut resolved = address.to_socket_addrs().map_err(|error| unusable(error.to_string()))?;
-        let address = resolved.next().ok_or_else(|| unusable("no such host".to_owned()))?;
-        let listener = TcpListener::bind(address)?;
+        let listener = TcpListener::bind(resolve(address)?)?;
         let address = listener.local_addr()?;
         Ok(Listener::Tcp(listener, address))
     }
@@ -107,14 +103,40 @@ impl Listener {
     }
 }
 
+/// The address to listen on for `host:port`.
+pub(super) fn resolve(address: &str) -> io::Result<SocketAddr> {
+    let unusable =
+        |why: String| io::Error::new(ErrorKind::InvalidInput, format!("{why}; write host:port or unix:/path"));
+    let mut resolved = address.to_socket_addrs().map_err(|error| unusable(error.to_string()))?;
+    resolved.next().ok_or_else(|| unusable("no such host".to_owned()))
+}
+
 /// The address and the identity of a client on a Unix socket, which the kernel tells.
 fn behind(stream: &UnixStream) -> (String, Identity) {
-    let Ok(client) = rustix::net::sockopt::socket_peercred(stream) else {
+    // A client outside our PID namespace has the pid 0. Root of another container is not the operator.
+    let Some(client) = peer_credentials(stream).filter(|client| client.pid != 0) else {
         return ("uid=unknown:0".to_owned(), Identity::Unknown);
     };
-    let is_operator = client.uid.is_root() || client.uid == rustix::process::geteuid();
+    let is_operator = client.uid == 0 || client.uid == rustix::process::geteuid().as_raw();
     let identity = if is_operator { Identity::Operator } else { Identity::Unknown };
-    (format!("uid={}:{}", client.uid.as_raw(), client.pid.as_raw_nonzero()), identity)
+    (format!("uid={}:{}", client.uid, client.pid), identity)
+}
+
+/// Not by rustix, which reads the pid into a type that must not be 0.
+fn peer_credentials(stream: &UnixStream) -> Option<libc::ucred> {
+    let mut client = libc::ucred { pid: 0, uid: 0, gid: 0 };
+    let mut length = size_of_val(&client) as libc::socklen_t;
+    // SAFETY: the kernel writes at most `length` bytes to `client`, and any bytes are a valid `ucred`.
+    let result = unsafe {
+        libc::getsockopt(
+            stream.as_raw_fd(),
+            libc::SOL_SOCKET,
+            libc::SO_PEERCRED,
+            (&raw mut client).cast(),
+            &raw mut length,
+        )
+    };
+    (result == 0).then_some(client)
 }
 
 impl std::fmt::Display for Listener {

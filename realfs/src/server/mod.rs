@@ -4,6 +4,7 @@
 //! decides about offsets, acknowledgements, order or recovery, and can't name a level of acknowledgement (a house rule checks that).
 
 mod backend;
+mod check;
 mod clock;
 mod copies;
 mod descriptors;
@@ -19,6 +20,7 @@ mod net;
 mod options;
 mod output;
 mod passwords;
+mod plaintext;
 mod report;
 mod secure;
 mod signals;
@@ -32,6 +34,7 @@ use disk::Disk;
 #[cfg(feature = "inject")]
 use inject::Disk;
 
+pub(crate) use check::check;
 pub(crate) use copies::address_of;
 pub(crate) use descriptors::{Shares, raise_limit};
 pub(crate) use directory::{Directory, is_free};
@@ -42,6 +45,7 @@ pub use options::{HttpAddress, Reload, Reloaded, ServeOptions};
 pub use output::end_output;
 pub use report::LogFormat;
 pub(crate) use report::one_line;
+pub(crate) use secure::{USERS_BYTES_MAX, client_tls};
 pub(crate) use start::serve_process;
 pub use start::{Refusal, serve};
 pub(crate) use store::is_address;

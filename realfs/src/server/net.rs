@@ -1,6 +1,7 @@
 //! Client connections: receiving bytes and sending replies. This file doesn't know what the bytes mean.
 
 use super::disk::Disk;
+use super::plaintext;
 use super::socket::Socket;
 use bytes::{Buf, Bytes, BytesMut};
 use mio::event::Event;
@@ -30,6 +31,8 @@ pub(crate) struct Connection {
     stream: Socket,
     /// The TLS handshake is not finished.
     handshaking: bool,
+    /// The first bytes have shown that the client speaks TLS.
+    speaks_tls: bool,
     /// What is to be sent.
     out: VecDeque<Out>,
     /// The broker wants input from it. `false` is flow control.
@@ -74,6 +77,8 @@ pub(crate) enum Received {
     Nothing,
     /// The client sends nothing more.
     End,
+    /// The client does not speak TLS on a TLS port, and was told so.
+    Plaintext,
     /// The connection is broken.
     Broken,
 }
@@ -107,6 +112,7 @@ impl Connection {
         }
         Connection {
             handshaking: matches!(stream, Socket::Tls(_)),
+            speaks_tls: false,
             stream,
             out: VecDeque::new(),
             reading: true,
@@ -134,7 +140,11 @@ impl Connection {
     /// Receives once. The bytes are copied from `scratch` into an allocation of exactly their size: otherwise a client that sends
     /// single bytes would occupy a large buffer for each of them (P13).
     pub(crate) fn receive(&mut self, scratch: &mut [u8]) -> Received {
-        match self.stream.read(scratch) {
+        let read = match self.refuse_plaintext() {
+            Ok(true) => return Received::Plaintext,
+            looked => looked.and_then(|_| self.stream.read(scratch)),
+        };
+        match read {
             Ok(0) => {
                 self.readable = false;
                 self.input_ended = true;
@@ -153,6 +163,12 @@ impl Connection {
             Err(error) if error.kind() == ErrorKind::Interrupted => Received::Nothing,
             Err(_) => Received::Broken,
         }
+    }
+
+    fn refuse_plaintext(&mut self) -> io::Result<bool> {
+        let (Socket::Tls(tls), false) = (&self.stream, self.speaks_tls) else { return Ok(false) };
+        self.speaks_tls = !plaintext::refuse(tls.socket())?;
+        Ok(!self.speaks_tls)
     }
 
     /// Adds bytes to what is to be sent.
@@ -276,8 +292,7 @@ impl Connection {
             disk.warm(token, fd.clone(), *position, piece as u32);
             return None;
         }
-        let mut at = *position;
-        let sent = match self.stream.send_file(fd, &mut at, piece as usize) {
+        let sent = match self.stream.send_file(fd, *position, piece as usize) {
             // The file has become shorter. There are no bytes to send in place of the missing ones.
             Ok(0) => return Some(Err(ErrorKind::UnexpectedEof.into())),
             Ok(sent) => sent as u64,
@@ -314,10 +329,10 @@ fn advance(bytes: &mut impl Buf, rest: &mut usize) -> usize {
 }
 
 /// Receives input and drops it. `true`: the client sends nothing more.
-pub(crate) fn drain(stream: &mut Socket, scratch: &mut [u8]) -> bool {
+pub(crate) fn drain(stream: &Socket, scratch: &mut [u8]) -> bool {
     // A limit, because a client may send without end. The caller closes the connection after some time.
     for _ in 0..16 {
-        match stream.read(scratch) {
+        match rustix::io::read(stream, &mut *scratch) {
             Ok(0) => return true,
             Ok(_) => {}
             Err(error) if error.kind() == ErrorKind::WouldBlock => return false,

@@ -6,6 +6,8 @@
 //! fill the disk that keeps the output. So of each kind only a limited number of lines is printed in a minute. The others are counted, and
 //! the line `REPEATED` says how many there were. This begins when the broker is ready: a start prints each line once.
 
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::{Arc, Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
@@ -26,7 +28,7 @@ const COMPLETE: &str = "AUDIT";
 const LAST_LINES: Duration = Duration::from_secs(1);
 
 /// A process has one standard output.
-static STANDARD: LazyLock<Output> = LazyLock::new(|| Output::new(Box::new(io::stdout())));
+static STANDARD: LazyLock<Output> = LazyLock::new(|| Output::new(Box::new(Blocking(io::stdout()))));
 
 /// Makes the line that says how many lines were left out. Only the caller knows its format.
 pub(super) type Tell = fn(&Counted) -> String;
@@ -53,6 +55,24 @@ pub(super) fn limit() {
 /// Waits until everything is printed, or for a second if nobody reads it. Call it before the process ends.
 pub fn end_output() {
     STANDARD.end(LAST_LINES);
+}
+
+/// Waits for the reader even if the parent process has made the descriptor non-blocking. Lines would be lost uncounted otherwise.
+struct Blocking(io::Stdout);
+
+impl Write for Blocking {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        loop {
+            match rustix::io::write(&self.0, bytes) {
+                Err(Errno::AGAIN) => poll(&mut [PollFd::new(&self.0, PollFlags::OUT)], None)?,
+                written => return Ok(written?),
+            };
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 struct Output(Arc<Shared>);

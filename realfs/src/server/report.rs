@@ -3,6 +3,7 @@
 use super::output::{self, Counted, Tell};
 use plimsoll_core::effect::{FieldValue, Report};
 use std::io::{self, IsTerminal};
+use std::path::Path;
 use std::time::SystemTime;
 
 /// The format of the lines.
@@ -79,7 +80,8 @@ impl LogFormat {
         output::print(report.name, self.line(report), tell);
         if report.name == "READY" {
             if self == LogFormat::Text && io::stdout().is_terminal() {
-                let program = std::env::args().next().unwrap_or_else(|| "plimsoll".into());
+                let program = std::env::args_os().next().unwrap_or_else(|| "plimsoll".into());
+                let program = one_line(&shell_word(Path::new(&program)));
                 output::print("NEXT", format!("In another terminal: {program} pub \"hello\""), tell);
             }
             output::limit();
@@ -95,7 +97,7 @@ impl LogFormat {
         match (self, &report.fields[..]) {
             // A sentence for people.
             (LogFormat::Text, [("message", _)]) => one_line(&report.to_string().replacen("message=", "", 1)),
-            (LogFormat::Text, _) => report.to_string(),
+            (LogFormat::Text, _) => one_line(&with_single_words(report).to_string()),
             (LogFormat::Json, _) => {
                 let mut object = serde_json::Map::new();
                 let time = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
@@ -109,7 +111,10 @@ impl LogFormat {
                     };
                     object.insert((*key).into(), value);
                 }
-                serde_json::Value::Object(object).to_string()
+                // JSON itself escapes only the characters below U+0020.
+                escape(&serde_json::Value::Object(object).to_string(), is_unprintable, |character| {
+                    format!("\\u{:04x}", u32::from(character))
+                })
             }
         }
     }
@@ -118,14 +123,44 @@ impl LogFormat {
 /// Escapes control characters. Otherwise a file whose name has a line break could print a line of its own, and one with an escape sequence could
 /// change what a terminal shows.
 pub(crate) fn one_line(text: &str) -> String {
-    let mut line = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character.is_control() {
-            true => line.extend(character.escape_default()),
-            false => line.push(character),
+    escape(text, is_unprintable, |character| character.escape_default().to_string())
+}
+
+/// A path as an argument of a command that the operator may paste into a shell.
+pub(super) fn shell_word(path: &Path) -> String {
+    let text = path.to_string_lossy();
+    let text = if text.starts_with('-') { format!("./{text}") } else { text.into_owned() };
+    // Only NUL can't be quoted, and no file has it in its name.
+    shlex::try_quote(&text).unwrap_or_default().into_owned()
+}
+
+/// Percent-encodes white space in all values but the last. Otherwise a path with a space would split its field, or forge the next.
+fn with_single_words(report: &Report) -> Report {
+    let mut report = report.clone();
+    for (_, value) in report.fields.iter_mut().rev().skip(1) {
+        if let FieldValue::Text(text) = value {
+            let encode = |character: char| character.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect();
+            *text = escape(text, |character| character.is_whitespace() || character == '%', encode);
         }
     }
-    line
+    report
+}
+
+/// Control characters, Unicode's line separators, and the characters that change the direction of text.
+fn is_unprintable(character: char) -> bool {
+    character.is_control()
+        || matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
+fn escape(text: &str, is_special: fn(char) -> bool, encode: fn(char) -> String) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for character in text.chars() {
+        match is_special(character) {
+            true => escaped.push_str(&encode(character)),
+            false => escaped.push(character),
+        }
+    }
+    escaped
 }
 
 fn about(counted: &Counted) -> Report {
@@ -158,6 +193,25 @@ mod tests {
         assert_eq!(json, serde_json::json!({"level": "info", "event": "RECOVERY", "topic": "a", "records": 3}));
         let warning = Report { name: "WARN", fields: vec![("message", FieldValue::Text("no disk".into()))] };
         assert_eq!(LogFormat::Text.line(&warning), "WARN no disk");
+    }
+
+    #[test]
+    fn no_character_splits_a_field_or_reaches_the_terminal() {
+        for character in '\0'..='\u{3000}' {
+            let text = format!("a{character}reason=forged");
+            let fields = ["directory", "reason"].map(|key| (key, FieldValue::Text(text.clone()))).into();
+            let report = Report { name: "COPY_LOST", fields };
+            let [line, json] = [LogFormat::Text, LogFormat::Json].map(|format| format.line(&report));
+            assert!(line.split_whitespace().nth(2).unwrap().starts_with("reason=a"), "{line}");
+            assert!(!line.contains(is_unprintable) && !json.contains(is_unprintable), "{line:?} {json:?}");
+            assert_eq!(serde_json::from_str::<serde_json::Value>(&json).unwrap()["directory"], text);
+        }
+    }
+
+    #[test]
+    fn a_path_in_advice_is_one_argument() {
+        let quoted = ["/var/data", "my data; $(x)", "-R"].map(|path| shell_word(Path::new(path)));
+        assert_eq!(quoted, ["/var/data", "'my data; $(x)'", "./-R"]);
     }
 
     /// The table of lines in docs/operations.md says how urgent each one is.

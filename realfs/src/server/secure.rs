@@ -1,23 +1,50 @@
 //! Reads the files that decide who may connect: the users, and the certificate for TLS. They are read at the start and at SIGHUP.
 
 use super::options::{ServeOptions, TlsFiles};
-use plimsoll_client::tls::{certificates, private_key, provider};
+use super::report::shell_word;
+use crate::text;
+use plimsoll_client::Error;
+use plimsoll_client::tls::{Pem, Tls, provider};
 use plimsoll_core::access::Users;
+use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
+use rustls::server::danger::ClientCertVerifier;
 use rustls::{RootCertStore, ServerConfig};
 use std::fs;
+use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
+
+/// The size limit of the file of users. A user takes about 150 bytes.
+pub(crate) const USERS_BYTES_MAX: u64 = 16 << 20;
 
 /// What the files have.
 pub(super) struct Secured {
     /// `None`: everybody may do everything.
     pub(super) users: Option<Users>,
     /// `None`: connections are not encrypted.
-    pub(super) tls: Option<Arc<ServerConfig>>,
-    /// Files with secrets that other users of this machine can read.
-    pub(super) readable: Vec<PathBuf>,
+    pub(super) tls: Option<ServerTls>,
+    /// What the operator should change in them.
+    pub(super) warnings: Vec<String>,
+}
+
+/// The broker's certificate, and the CAs of its clients.
+pub(super) struct ServerTls {
+    pub(super) config: Arc<ServerConfig>,
+    verifier: Option<Arc<dyn ClientCertVerifier>>,
+}
+
+impl ServerTls {
+    /// Checks the certificates of an open connection as a handshake would now.
+    pub(super) fn verify(&self, chain: &[CertificateDer<'_>]) -> Result<(), rustls::Error> {
+        match (&self.verifier, chain) {
+            (Some(verifier), [own, intermediates @ ..]) => {
+                verifier.verify_client_cert(own, intermediates, UnixTime::now()).map(drop)
+            }
+            _ => Ok(()),
+        }
+    }
 }
 
 /// Reads all of them.
@@ -28,36 +55,80 @@ pub(super) fn read(options: &ServeOptions) -> Result<Secured, String> {
     let users = options.users.as_deref().map(read_users).transpose()?;
     let tls = options.tls_files()?;
     let secret = options.users.iter().chain(tls.iter().map(|files| &files.key));
-    let readable = secret.filter(|path| is_readable_by_others(path)).cloned().collect();
-    Ok(Secured { users, tls: tls.as_ref().map(tls_config).transpose()?, readable })
+    let readable = secret.filter(|path| is_readable_by_others(path)).map(|path| shell_word(path));
+    let mut warnings = readable
+        .map(|path| format!("everybody on this machine can read the secrets in {path}; run chmod 600 {path}"))
+        .collect();
+    let tls = tls.map(|files| server_tls(&files, &mut warnings)).transpose()?;
+    Ok(Secured { users, tls, warnings })
+}
+
+/// As [`Tls::new`], but the files are read like all other text files of the program.
+pub(crate) fn client_tls(authorities: Option<&Path>, identity: Option<(&Path, &Path)>) -> Result<Tls, Error> {
+    let read = |what, path: Option<&Path>| path.map(|path| read_pem(what, path)).transpose().map_err(Error::Request);
+    let (certificate, key) = identity.unzip();
+    let (certificate, key) = (read("certificate", certificate)?, read("key", key)?);
+    Tls::from_pem(read("certificate", authorities)?.as_ref(), certificate.as_ref().zip(key.as_ref()))
 }
 
 fn read_users(path: &Path) -> Result<Users, String> {
     let shown = path.display();
-    let text = fs::read_to_string(path)
-        .map_err(|error| format!("cannot read the users in {shown}: {error}; `plimsoll user add` makes the file"))?;
+    let text = text::read_file(path, USERS_BYTES_MAX).map_err(|error| {
+        let advice = match error.kind() {
+            ErrorKind::NotFound => "; `plimsoll user add` makes the file",
+            ErrorKind::PermissionDenied => "; give the file to the user that runs the broker (chown)",
+            _ => "",
+        };
+        format!("cannot read the users in {shown}: {error}{advice}")
+    })?;
     Users::parse(&text).map_err(|sentence| format!("{shown}: {sentence}"))
 }
 
-fn tls_config(files: &TlsFiles) -> Result<Arc<ServerConfig>, String> {
+fn read_pem(what: &str, path: &Path) -> Result<Pem, String> {
+    let shown = path.display();
+    let text = text::read_file(path, text::SMALL_FILE_BYTES_MAX)
+        .map_err(|error| format!("cannot read the {what} {shown} (PEM): {error}"))?;
+    Ok(Pem::new(shown.to_string(), &zeroize::Zeroizing::new(text)))
+}
+
+fn server_tls(files: &TlsFiles, warnings: &mut Vec<String>) -> Result<ServerTls, String> {
     let shown = files.certificate.display();
     let unusable = |error: rustls::Error| format!("the certificate {shown} can't be used: {error}");
-    let builder = ServerConfig::builder_with_provider(provider())
+    let verifier = files.client_authorities.as_deref().map(client_verifier).transpose()?;
+    let chain = read_pem("certificate", &files.certificate)?.certificates()?;
+    // Only a warning, because clients that use OpenSSL accept it.
+    if chain.first().is_some_and(is_authority) {
+        warnings.push(format!(
+            "{shown} is a CA certificate (CA:TRUE), which the command line and the Rust client refuse; make it with -addext basicConstraints=critical,CA:FALSE"
+        ));
+    }
+    let config = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&rustls::version::TLS13])
+        .map_err(unusable)?
+        .with_client_cert_verifier(verifier.clone().unwrap_or_else(WebPkiClientVerifier::no_client_auth))
+        .with_single_cert(chain, read_pem("key", &files.key)?.private_key()?)
         .map_err(unusable)?;
-    let builder = match &files.client_authorities {
-        None => builder.with_no_client_auth(),
-        Some(path) => {
-            let mut roots = RootCertStore::empty();
-            for certificate in certificates(path)? {
-                roots.add(certificate).map_err(unusable)?;
-            }
-            let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider()).build();
-            builder.with_client_cert_verifier(verifier.map_err(|error| format!("{}: {error}", path.display()))?)
-        }
-    };
-    let config = builder.with_single_cert(certificates(&files.certificate)?, private_key(&files.key)?);
-    config.map(Arc::new).map_err(unusable)
+    Ok(ServerTls { config: Arc::new(config), verifier })
+}
+
+fn client_verifier(path: &Path) -> Result<Arc<dyn ClientCertVerifier>, String> {
+    let shown = path.display();
+    let mut roots = RootCertStore::empty();
+    for certificate in read_pem("certificate", path)?.certificates()? {
+        roots.add(certificate).map_err(|error| format!("a certificate in {shown} can't be used: {error}"))?;
+    }
+    WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider())
+        .build()
+        .map_err(|error| format!("{shown}: {error}"))
+}
+
+/// webpki checks the basic constraints before it looks for an issuer.
+fn is_authority(certificate: &CertificateDer<'_>) -> bool {
+    webpki::EndEntityCert::try_from(certificate).is_ok_and(|parsed| {
+        let verified =
+            parsed.verify_for_usage(&[], &[], &[], UnixTime::now(), webpki::KeyUsage::server_auth(), None, None);
+        matches!(verified, Err(webpki::Error::CaUsedAsEndEntity))
+    })
 }
 
 fn is_readable_by_others(path: &Path) -> bool {

@@ -5,11 +5,13 @@ use mio::net::{TcpStream, UnixStream};
 use mio::{Interest, Registry, Token};
 use plimsoll_client::tls::Encrypted;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
+use rustix::io::Errno;
+use rustls::pki_types::CertificateDer;
 use std::io::{self, IoSlice, Read, Write};
 use std::net::Shutdown;
 
-/// The most bytes of a file that are encrypted at once.
-const ENCRYPTED_BYTES: usize = 64 << 10;
+/// The most bytes of a file that are sent at once without sendfile.
+const COPIED_BYTES: usize = 64 << 10;
 
 /// A socket that never blocks.
 pub(crate) enum Socket {
@@ -25,7 +27,10 @@ impl Socket {
             Socket::Tcp(stream) => stream.shutdown(Shutdown::Write),
             Socket::Unix(stream) => stream.shutdown(Shutdown::Write),
             Socket::Tls(tls) => {
-                tls.close();
+                // Before the handshake, the client may be one that reads plain text.
+                if !tls.is_handshaking() {
+                    tls.close();
+                }
                 tls.socket().shutdown(Shutdown::Write)
             }
         };
@@ -62,28 +67,34 @@ impl Socket {
         }
     }
 
-    /// Sends bytes of a file, from `position` on, and moves `position`.
-    pub(crate) fn send_file(&mut self, file: &OwnedFd, position: &mut u64, length: usize) -> io::Result<usize> {
-        match self {
-            Socket::Tcp(stream) => Ok(rustix::fs::sendfile(stream, file, Some(position), length)?),
-            Socket::Unix(stream) => Ok(rustix::fs::sendfile(stream, file, Some(position), length)?),
-            Socket::Tls(tls) => {
-                let mut bytes = vec![0; length.min(ENCRYPTED_BYTES)];
-                let read = rustix::io::pread(file, &mut bytes, *position)?;
-                if read == 0 {
-                    return Ok(0);
-                }
-                let sent = tls.write(&[IoSlice::new(&bytes[..read])])?;
-                *position += sent as u64;
-                Ok(sent)
+    /// Sends bytes of a file, from `position` on.
+    pub(crate) fn send_file(&mut self, file: &OwnedFd, position: u64, length: usize) -> io::Result<usize> {
+        if !matches!(self, Socket::Tls(_)) {
+            let mut offset = position;
+            match rustix::fs::sendfile(&*self, file, Some(&mut offset), length) {
+                // The file system does not support the call, or it is filtered.
+                Err(Errno::INVAL | Errno::NOSYS | Errno::PERM) => {}
+                sent => return Ok(sent?),
             }
+        }
+        let mut bytes = vec![0; length.min(COPIED_BYTES)];
+        match rustix::io::pread(file, &mut bytes, position)? {
+            0 => Ok(0),
+            read => self.write(&bytes[..read]),
+        }
+    }
+
+    /// The client's certificate, and its intermediates.
+    pub(crate) fn certificates(&self) -> &[CertificateDer<'static>] {
+        match self {
+            Socket::Tls(tls) => tls.peer_certificates(),
+            _ => &[],
         }
     }
 
     /// The name of the user in the client's certificate.
     pub(crate) fn certified_name(&self) -> Option<String> {
-        let Socket::Tls(tls) = self else { return None };
-        let certificate = webpki::EndEntityCert::try_from(tls.peer_certificate()?).ok()?;
+        let certificate = webpki::EndEntityCert::try_from(self.certificates().first()?).ok()?;
         certificate.valid_dns_names().next().map(str::to_owned)
     }
 

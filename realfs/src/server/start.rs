@@ -1,5 +1,6 @@
 //! The start of a broker process: from its options to the running event loop.
 
+use super::check;
 use super::copies::{self, Refused};
 use super::driver::Driver;
 use super::listener::Listener;
@@ -8,18 +9,13 @@ use super::options::{HttpAddress, ProcessOptions, Reload, ServeOptions};
 use super::secure::{self, Secured};
 use super::signals::Signals;
 use super::standby::{self, Over};
-use crate::exit;
 use crate::http::{self, StandbyServer, StandbyStatus};
-use plimsoll_core::access::exposure;
-use plimsoll_core::copies::{Needed, Standby};
+use crate::{calls, exit};
 use plimsoll_core::effect::{FieldValue, Report};
 use plimsoll_core::format::layout;
 use std::io::{self, ErrorKind};
 use std::net::TcpListener;
 use std::time::Duration;
-
-/// So long a standby waits at least. Otherwise a sign of life that is a little late would be enough for a takeover.
-const TAKEOVER_AFTER_MS_MIN: u64 = 15_000;
 
 /// Why no broker runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -45,24 +41,13 @@ pub fn serve(options: ServeOptions, reload: Reload) -> Result<i32, Refusal> {
 /// As [`serve`], with all settings.
 pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i32, Refusal> {
     let ProcessOptions { serve: mut options, http_allowed } = options;
-    options.validate(&options.config).map_err(|sentence| Refusal { exit_code: exit::USAGE, sentence })?;
     let halted = |sentence: String| Refusal { exit_code: exit::HALTED, sentence };
     // Who stops the process from now on gets a clean stop.
     let signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
-    let directories = options.copies.len() as u64 + 1;
-    if let Needed::Number(needed) = options.copies_needed
-        && needed > directories
-    {
-        let sentence =
-            format!("--copies-needed must be at most {directories}, the number of directories, not {needed}");
-        return Err(Refusal { exit_code: exit::USAGE, sentence });
-    }
-    let read_secrets =
-        |options: &ServeOptions| secure::read(options).map_err(|sentence| Refusal { exit_code: exit::USAGE, sentence });
-    let mut secured = read_secrets(&options)?;
+    let mut secured = check::settings(&options).map_err(usage)?;
     let (mut page, mut monitoring, status) = (None, None, StandbyStatus::default());
     let (mut listeners, mut directories) = loop {
-        let standby_of = store_to_wait_for(&options)?;
+        let standby_of = check::store_to_wait_for(&options).map_err(usage)?;
         let mut last_sign = None;
         if let Some(from) = &standby_of {
             // It is better to find a busy port now than when the other broker is lost. While it waits, no client must get through.
@@ -88,9 +73,9 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
                 Err(sentence) => return Err(Refusal { exit_code: exit::DIRECTORY, sentence }),
             }
             // A certificate may have been renewed while it waited.
-            match read_secrets(&options) {
+            match secure::read(&options) {
                 Ok(renewed) => secured = renewed,
-                Err(refusal) => options.log.warn(format!("{}; what was read at the start is used", refusal.sentence)),
+                Err(sentence) => options.log.warn(format!("{sentence}; what was read at the start is used")),
             }
         }
         // Listen first: if another process has the port, the data directory stays untouched.
@@ -98,7 +83,7 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
         if page.is_none() {
             page = listen_for_http(&options, &secured)?;
         }
-        rustix::rand::getrandom(&mut options.config.entropy, rustix::rand::GetRandomFlags::empty())
+        calls::fill_random(&mut options.config.entropy)
             .map_err(|errno| halted(format!("no random bytes: {}", io::Error::from(errno))))?;
         match copies::open(&options, last_sign) {
             Ok(directories) => break (listeners, directories),
@@ -137,36 +122,15 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
     run().map_err(|error| halted(format!("cannot run the event loop: {error}")))
 }
 
-/// The store of the other broker, if this process has to wait as a standby.
-fn store_to_wait_for(options: &ServeOptions) -> Result<Option<String>, Refusal> {
-    let copies = std::fs::read(options.data.join(layout::COPIES)).ok();
-    let has_messages = Standby::has_messages(options.data.join(layout::FORMAT).exists(), copies.as_deref());
-    if !options.standby || has_messages {
-        return Ok(None);
-    }
-    let Some(from) = &options.from else {
-        let sentence = "--standby needs --from, the store of the other broker".to_owned();
-        return Err(Refusal { exit_code: exit::USAGE, sentence });
-    };
-    if (1..TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
-        let sentence =
-            "--takeover-after must be at least 15s: the other broker gives a sign of life every 5 seconds".to_owned();
-        return Err(Refusal { exit_code: exit::USAGE, sentence });
-    }
-    Ok(Some(from.clone()))
+fn usage(sentence: String) -> Refusal {
+    Refusal { exit_code: exit::USAGE, sentence }
 }
 
 fn listen_for_clients(options: &ServeOptions, secured: &Secured) -> Result<Vec<Listener>, Refusal> {
     let mut listeners = Vec::new();
     for address in &options.listen {
         let listener = listen(address)?;
-        if let Some(danger) = exposure(listener.is_local(), secured.tls.is_some(), secured.users.is_some()) {
-            if !options.insecure {
-                let sentence = format!(
-                    "--listen {address}: {danger}; use --tls-cert, --tls-key and --users, or say --insecure if that is wanted"
-                );
-                return Err(Refusal { exit_code: exit::USAGE, sentence });
-            }
+        if let Some(danger) = check::client_exposure(options, secured, address, listener.is_local()).map_err(usage)? {
             options.log.warn(format!("{listener}: {danger} (--insecure)"));
         }
         listeners.push(listener);
@@ -177,14 +141,8 @@ fn listen_for_clients(options: &ServeOptions, secured: &Secured) -> Result<Vec<L
 fn listen_for_http(options: &ServeOptions, secured: &Secured) -> Result<Option<TcpListener>, Refusal> {
     let page = http::listen(&options.http, options.log).map_err(|error| cannot_listen(&options.http, &error))?;
     if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
-        && let Some(danger) = exposure(address.ip().is_loopback(), false, secured.users.is_some())
+        && let Some(danger) = check::http_exposure(options, secured, address).map_err(usage)?
     {
-        if !options.insecure {
-            let sentence = format!(
-                "--http {address}: {danger}; let a web server with TLS forward to --http 127.0.0.1:7718, or say --insecure if that is wanted"
-            );
-            return Err(Refusal { exit_code: exit::USAGE, sentence });
-        }
         options.log.warn(format!("http://{address}: {danger} (--insecure)"));
     }
     Ok(page)

@@ -1,6 +1,7 @@
 //! Copies the files of a data directory, and forces them.
 
 use super::super::failure::Failure;
+use crate::owner::Owner;
 use indicatif::ProgressBar;
 use plimsoll_core::format::layout;
 use plimsoll_core::format::watermark::Watermark;
@@ -72,6 +73,7 @@ pub(crate) fn held_in(data: &Path) -> Result<Held, Failure> {
 pub(crate) struct Copier {
     /// The last backup. Segments that are in there already are linked.
     last: Option<PathBuf>,
+    owner: Owner,
     pace: Pace,
     bar: ProgressBar,
     pub(crate) copied: u64,
@@ -80,8 +82,8 @@ pub(crate) struct Copier {
 
 impl Copier {
     /// `bar` counts bytes.
-    pub(crate) fn new(last: Option<PathBuf>, pace: Pace, bar: ProgressBar) -> Copier {
-        Copier { last, pace, bar, copied: 0, linked: 0 }
+    pub(crate) fn new(last: Option<PathBuf>, owner: Owner, pace: Pace, bar: ProgressBar) -> Copier {
+        Copier { last, owner, pace, bar, copied: 0, linked: 0 }
     }
 
     /// Copies a data directory that does not change to a new directory. Leaves out what belongs to the running broker. When this
@@ -91,7 +93,13 @@ impl Copier {
         self.copy_file(from, to, Path::new(layout::FORMAT))?;
         self.copy_dir(from, to, Path::new(layout::TOPICS))?;
         self.bar.finish_and_clear();
-        force_dir(to)
+        self.finish_dir(to)
+    }
+
+    /// The owner changes last, so that no other user can put links into a directory that root is filling.
+    fn finish_dir(&self, dir: &Path) -> Result<(), Failure> {
+        self.owner.apply_to_dir(dir).map_err(cannot("set the owner of", dir))?;
+        force_dir(dir)
     }
 
     fn copy_dir(&mut self, from: &Path, to: &Path, dir: &Path) -> Result<(), Failure> {
@@ -107,7 +115,7 @@ impl Copier {
                 self.copy_file(from, to, &path)?;
             }
         }
-        force_dir(&to.join(dir))
+        self.finish_dir(&to.join(dir))
     }
 
     fn copy_file(&mut self, from: &Path, to: &Path, path: &Path) -> Result<(), Failure> {
@@ -132,6 +140,7 @@ impl Copier {
     fn copy_bytes(&mut self, source: &File, metadata: &Metadata, target: &Path) -> io::Result<()> {
         let mut target = File::create_new(target)?;
         target.set_permissions(Permissions::from_mode(0o600))?;
+        self.owner.apply(&target)?;
         // The kernel copies the bytes, and shares them where the file system can do that.
         loop {
             let begun = Instant::now();

@@ -1,5 +1,6 @@
 //! Where an export goes: standard output, or a file that appears when it is complete.
 
+use crate::owner::keep_access;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -33,7 +34,11 @@ impl Target {
         let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let mut partial = path.clone().into_os_string();
         partial.push(PARTIAL);
-        let file = File::create(&partial)?;
+        // What an interrupted export has left is not reused: it could be a link to a file that would change its owner.
+        let _ = fs::remove_file(&partial);
+        let file = File::create_new(&partial)?;
+        // The export is still of use to a user who may not give it to the former owner.
+        let _ = keep_access(&path, &file);
         let replacement = Replacement { file: file.try_clone()?, partial: partial.into(), path };
         Ok(target(Box::new(file), Some(replacement)))
     }

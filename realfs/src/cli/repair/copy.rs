@@ -1,11 +1,12 @@
 //! Copies a data directory from a device that may fail. What can't be read becomes zeros.
 
+use crate::owner::Owner;
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::repair::Marker;
 use rustix::io::Errno;
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, FileExt};
+use std::io::{self, Seek, Write};
+use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::Path;
 
 /// How much is read at once.
@@ -39,16 +40,18 @@ pub(super) fn copy(from: &Path, to: &Path, progress: &mut dyn FnMut(&Path, u64))
     let advice = format!("this copy is not complete; remove {}, and repeat the copy", to.display());
     let marker = to.join(layout::REPAIRING);
     fs::write(&marker, Marker { advice, ..Marker::default() }.render()).map_err(failed)?;
-    let unreadable = copy_dir(from, to, true, progress)?;
-    // Everything must be on the device before the marker goes.
     let root = File::open(to).map_err(failed)?;
-    rustix::fs::syncfs(&root).map_err(|errno| failed(errno.into()))?;
+    // The marker must be on the device before anything else, and everything else before the marker goes.
+    root.sync_all().map_err(failed)?;
+    let unreadable = copy_dir(from, to, true, progress)?;
     let unfinished = from.join(layout::REPAIRING);
     match unfinished.exists() {
         // The copy continues the repair that was interrupted there.
         true => copy_file(&unfinished, &marker).map(drop)?,
         false => fs::remove_file(&marker).map_err(failed)?,
     }
+    Owner::of_path(from).and_then(|owner| finish(&root, owner)).map_err(failed)?;
+    // This forces the name of the copy, even if its parent can't be opened.
     rustix::fs::syncfs(&root).map_err(|errno| failed(errno.into()))?;
     Ok(unreadable)
 }
@@ -77,21 +80,35 @@ fn copy_dir(from: &Path, to: &Path, is_root: bool, progress: &mut dyn FnMut(&Pat
             unreadable += copy_file(&path, &target)?;
         }
     }
+    let owner = if is_root { Owner::default() } else { Owner::of_path(from).map_err(failed)? };
+    File::open(to)
+        .and_then(|dir| finish(&dir, owner))
+        .map_err(|error| format!("cannot write to {}: {error}", to.display()))?;
     Ok(unreadable)
 }
 
 /// Copies a file, and returns how many bytes could not be read.
 fn copy_file(from: &Path, to: &Path) -> Result<u64, String> {
-    match fs::copy(from, to) {
-        Ok(_) => return Ok(0),
-        Err(error) if error.raw_os_error() == Some(Errno::IO.raw_os_error()) => {}
-        Err(error) => return Err(format!("cannot copy {} to {}: {error}", from.display(), to.display())),
-    }
-    let copied = File::open(from).and_then(|source| {
-        let length = source.metadata()?.len();
-        salvage(length, &mut File::create(to)?, |bytes, position| source.read_exact_at(bytes, position))
+    let copied = File::open(from).and_then(|mut source| {
+        let metadata = source.metadata()?;
+        let mut target = File::options().write(true).create(true).truncate(true).mode(0o600).open(to)?;
+        let unreadable = match io::copy(&mut source, &mut target) {
+            Err(error) if error.raw_os_error() == Some(Errno::IO.raw_os_error()) => {
+                target.rewind()?;
+                salvage(metadata.len(), &mut target, |bytes, position| source.read_exact_at(bytes, position))?
+            }
+            copied => copied.map(|_| 0)?,
+        };
+        target.set_permissions(metadata.permissions())?;
+        finish(&target, Owner::of(&source)?).map(|()| unreadable)
     });
     copied.map_err(|error| format!("cannot copy {} to {}: {error}", from.display(), to.display()))
+}
+
+/// Each file and directory is forced by itself, because syncfs reports no write error before Linux 5.8.
+fn finish(copy: &File, owner: Owner) -> io::Result<()> {
+    owner.apply(copy)?;
+    copy.sync_all()
 }
 
 /// Writes what can be read, and zeros for the rest. Returns how many bytes that are.

@@ -186,12 +186,9 @@ pub(in crate::cli) fn open_unused(
     {
         return Err(format!("{shown} has no directory {}, so it is no data directory", layout::TOPICS));
     }
-    let flags = OFlags::RDWR | OFlags::CREATE | OFlags::CLOEXEC | OFlags::NOFOLLOW;
     let (lock, operation) = match access {
         Access::Read => (calls::open_read_only(root.as_fd(), layout::LOCK), FlockOperation::NonBlockingLockShared),
-        Access::Change => {
-            (fs::openat(&root, layout::LOCK, flags, Mode::RUSR | Mode::WUSR), FlockOperation::NonBlockingLockExclusive)
-        }
+        Access::Change => (calls::open_lock(root.as_fd()), FlockOperation::NonBlockingLockExclusive),
     };
     let lock = match lock {
         Ok(lock) => std::fs::File::from(lock),

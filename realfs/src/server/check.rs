@@ -1,0 +1,135 @@
+//! The reasons to refuse a start that can be found without listening, locking or writing. Each error is one sentence.
+
+use super::listener::{self, UNIX};
+use super::options::ServeOptions;
+use super::secure::{self, Secured};
+use super::store::Monitor;
+use super::{copies, directory};
+use plimsoll_core::access::exposure;
+use plimsoll_core::copies::{Needed, Standby};
+use plimsoll_core::format::layout;
+use std::collections::BTreeSet;
+use std::net::{SocketAddr, ToSocketAddrs};
+use std::path::Path;
+
+/// So long a standby waits at least. Otherwise a sign of life that is a little late would be enough for a takeover.
+const TAKEOVER_AFTER_MS_MIN: u64 = 15_000;
+
+/// Refuses what `serve` would. A port or a directory that is in use is no error: the broker may be running.
+pub(crate) fn check(options: &ServeOptions) -> Result<(), String> {
+    let secured = settings(options)?;
+    store_to_wait_for(options)?;
+    for address in &options.listen {
+        let is_local = is_local(address).map_err(|error| format!("--listen {address}: {error}"))?;
+        client_exposure(options, &secured, address, is_local)?;
+    }
+    if let Some(text) = options.http.text() {
+        for address in
+            text.to_socket_addrs().map_err(|error| format!("--http {text}: {error}; write host:port or off"))?
+        {
+            http_exposure(options, &secured, address)?;
+        }
+    }
+    if let Some(given) = copies::store(options, None)?.filter(|_| !cfg!(feature = "store")) {
+        // Without the feature this only refuses. A real store is not contacted.
+        Monitor::open(&given.name)?;
+    }
+    directories(options)
+}
+
+/// Checks the values, and reads the files that they name.
+pub(super) fn settings(options: &ServeOptions) -> Result<Secured, String> {
+    options.validate(&options.config)?;
+    let directories = options.copies.len() as u64 + 1;
+    if let Needed::Number(needed) = options.copies_needed
+        && needed > directories
+    {
+        return Err(format!("--copies-needed must be at most {directories}, the number of directories, not {needed}"));
+    }
+    secure::read(options)
+}
+
+/// The store of the other broker, if this process has to wait as a standby.
+pub(super) fn store_to_wait_for(options: &ServeOptions) -> Result<Option<String>, String> {
+    let copies = std::fs::read(options.data.join(layout::COPIES)).ok();
+    let has_messages = Standby::has_messages(options.data.join(layout::FORMAT).exists(), copies.as_deref());
+    if !options.standby || has_messages {
+        return Ok(None);
+    }
+    let from = options.from.as_ref().ok_or("--standby needs --from, the store of the other broker")?;
+    if (1..TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
+        return Err(
+            "--takeover-after must be at least 15s: the other broker gives a sign of life every 5 seconds".into()
+        );
+    }
+    Ok(Some(from.clone()))
+}
+
+/// What `--insecure` exposes at an address for clients. Without that flag it is an error.
+pub(super) fn client_exposure(
+    options: &ServeOptions,
+    secured: &Secured,
+    address: &str,
+    is_local: bool,
+) -> Result<Option<&'static str>, String> {
+    match exposure(is_local, secured.tls.is_some(), secured.users.is_some()) {
+        Some(danger) if !options.insecure => Err(format!(
+            "--listen {address}: {danger}; use --tls-cert, --tls-key and --users, or say --insecure if that is wanted"
+        )),
+        danger => Ok(danger),
+    }
+}
+
+/// The same for the HTTP address.
+pub(super) fn http_exposure(
+    options: &ServeOptions,
+    secured: &Secured,
+    address: SocketAddr,
+) -> Result<Option<&'static str>, String> {
+    match exposure(address.ip().is_loopback(), false, secured.users.is_some()) {
+        Some(danger) if !options.insecure => Err(format!(
+            "--http {address}: {danger}; let a web server with TLS forward to --http 127.0.0.1:7718, or say --insecure if that is wanted"
+        )),
+        danger => Ok(danger),
+    }
+}
+
+fn is_local(address: &str) -> std::io::Result<bool> {
+    let Some(path) = address.strip_prefix(UNIX) else {
+        return Ok(listener::resolve(address)?.ip().to_canonical().is_loopback());
+    };
+    std::os::unix::net::SocketAddr::from_pathname(path)?;
+    if has_parent(Path::new(path)) {
+        Ok(true)
+    } else {
+        Err(std::io::Error::other("its directory does not exist; create that first"))
+    }
+}
+
+fn directories(options: &ServeOptions) -> Result<(), String> {
+    let mut seen = BTreeSet::new();
+    for path in [&options.data].into_iter().chain(&options.copies) {
+        directory::is_free(path).map_err(|sentence| format!("{}: {sentence}", path.display()))?;
+        if let Ok(real) = path.canonicalize().or_else(|_| std::path::absolute(path))
+            && !seen.insert(real)
+        {
+            return Err(directory::named_twice(path));
+        }
+    }
+    // With copies, a broker starts without a directory that it can't use.
+    options
+        .copies
+        .iter()
+        .fold(is_usable(&options.data), |usable, copy| usable.or_else(|first| is_usable(copy).or(Err(first))))
+}
+
+fn is_usable(path: &Path) -> Result<(), String> {
+    if path.exists() && !path.is_dir() {
+        return Err(directory::not_a_directory(path));
+    }
+    if has_parent(path) { Ok(()) } else { Err(directory::without_parent(path)) }
+}
+
+fn has_parent(path: &Path) -> bool {
+    std::path::absolute(path).is_ok_and(|path| path.parent().is_none_or(Path::is_dir))
+}
