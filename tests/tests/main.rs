@@ -2,6 +2,7 @@
 
 mod access;
 mod backup;
+mod certificates;
 mod citations;
 mod cli;
 mod client_libraries;
@@ -21,6 +22,7 @@ mod main_job;
 mod memory;
 mod monitoring;
 mod orders_data;
+mod ownership;
 mod printed_lines;
 mod profile;
 mod protocol;
@@ -32,6 +34,7 @@ mod retention;
 mod segments;
 mod slow_start;
 mod stop;
+mod system_calls;
 mod terminal;
 mod torn_tail;
 mod web_page;
