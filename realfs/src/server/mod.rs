@@ -4,7 +4,6 @@
 //! decides about offsets, acknowledgements, order or recovery, and can't name a level of acknowledgement (a house rule checks that).
 
 mod backend;
-mod check;
 mod clock;
 mod copies;
 mod descriptors;
@@ -21,6 +20,7 @@ mod options;
 mod output;
 mod passwords;
 mod plaintext;
+mod preflight;
 mod report;
 mod secure;
 mod signals;
@@ -34,7 +34,6 @@ use disk::Disk;
 #[cfg(feature = "inject")]
 use inject::Disk;
 
-pub(crate) use check::check;
 pub(crate) use copies::address_of;
 pub(crate) use descriptors::{Shares, raise_limit};
 pub(crate) use directory::{Directory, is_free};
@@ -43,6 +42,7 @@ pub(crate) use memory::budget;
 pub(crate) use options::ProcessOptions;
 pub use options::{HttpAddress, Reload, Reloaded, ServeOptions};
 pub use output::end_output;
+pub(crate) use preflight::check;
 pub use report::LogFormat;
 pub(crate) use report::one_line;
 pub(crate) use secure::{USERS_BYTES_MAX, client_tls};

@@ -1,11 +1,11 @@
 //! The start of a broker process: from its options to the running event loop.
 
-use super::check;
 use super::copies::{self, Refused};
 use super::driver::Driver;
 use super::listener::Listener;
 use super::memory;
 use super::options::{HttpAddress, ProcessOptions, Reload, ServeOptions};
+use super::preflight;
 use super::secure::{self, Secured};
 use super::signals::Signals;
 use super::standby::{self, Over};
@@ -44,10 +44,10 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
     let halted = |sentence: String| Refusal { exit_code: exit::HALTED, sentence };
     // Who stops the process from now on gets a clean stop.
     let signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
-    let mut secured = check::settings(&options).map_err(usage)?;
+    let mut secured = preflight::settings(&options).map_err(usage)?;
     let (mut page, mut monitoring, status) = (None, None, StandbyStatus::default());
     let (mut listeners, mut directories) = loop {
-        let standby_of = check::store_to_wait_for(&options).map_err(usage)?;
+        let standby_of = preflight::store_to_wait_for(&options).map_err(usage)?;
         let mut last_sign = None;
         if let Some(from) = &standby_of {
             // It is better to find a busy port now than when the other broker is lost. While it waits, no client must get through.
@@ -130,7 +130,9 @@ fn listen_for_clients(options: &ServeOptions, secured: &Secured) -> Result<Vec<L
     let mut listeners = Vec::new();
     for address in &options.listen {
         let listener = listen(address)?;
-        if let Some(danger) = check::client_exposure(options, secured, address, listener.is_local()).map_err(usage)? {
+        if let Some(danger) =
+            preflight::client_exposure(options, secured, address, listener.is_local()).map_err(usage)?
+        {
             options.log.warn(format!("{listener}: {danger} (--insecure)"));
         }
         listeners.push(listener);
@@ -141,7 +143,7 @@ fn listen_for_clients(options: &ServeOptions, secured: &Secured) -> Result<Vec<L
 fn listen_for_http(options: &ServeOptions, secured: &Secured) -> Result<Option<TcpListener>, Refusal> {
     let page = http::listen(&options.http, options.log).map_err(|error| cannot_listen(&options.http, &error))?;
     if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
-        && let Some(danger) = check::http_exposure(options, secured, address).map_err(usage)?
+        && let Some(danger) = preflight::http_exposure(options, secured, address).map_err(usage)?
     {
         options.log.warn(format!("http://{address}: {danger} (--insecure)"));
     }
