@@ -8,7 +8,7 @@ from typing import TypeVar
 
 from . import _requests as requests
 from ._base import BaseClient
-from ._outcomes import Outcomes
+from ._outcomes import Outcomes, begin
 from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
 from ._requests import Setting
 from ._sockets import ThreadDriver
@@ -90,7 +90,7 @@ class Client(BaseClient[ThreadDriver]):
         stores it once. Without it, the outcome of such a message is `ConnectionLost`: it was stored or not.
         """
         under_way = Window(self._engine, encode_all(messages, topic, level, producer, first), window)
-        return Outcomes(self._driver, under_way, is_in_memory(messages))
+        return begin(self._driver, under_way, is_in_memory(messages))
 
     def fetch(self, group: str, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""

@@ -16,13 +16,19 @@ from ._transports import TaskDriver
 from ._window import Outcome, Window
 
 
+def begin(driver: ThreadDriver, window: Window, at_once: bool) -> Outcomes:
+    """Creates the result last. Otherwise the traceback of a failure would refer to it, and delay its finalizer."""
+    state = _State(driver, window)
+    if at_once:
+        state.collect()
+    return Outcomes(state)
+
+
 class Outcomes(Iterator[Outcome]):
     """Yields `Published`, `Refused` or `ConnectionLost` for each message, in their order."""
 
-    def __init__(self, driver: ThreadDriver, window: Window, at_once: bool) -> None:
-        self._state = _State(driver, window)
-        if at_once:
-            self._state.collect()
+    def __init__(self, state: _State) -> None:
+        self._state = state
         self._finalizer = weakref.finalize(self, self._state.finish_unread)
 
     def __next__(self) -> Outcome:
@@ -68,7 +74,7 @@ class _State:
         error, self._error = self._error, None
         if error is not None:
             raise error
-        return self._advance()
+        return None if self._window.is_finished() else self._advance()
 
     def close(self) -> None:
         self._known.clear()

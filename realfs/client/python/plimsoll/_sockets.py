@@ -7,18 +7,19 @@ import selectors
 import socket
 import ssl
 import threading
+import time
 from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any, TypeVar, cast
 
 from ._connection import Address
-from ._link import Link
+from ._link import Link, Signal
 from ._steps import Invoke, Open, Receive, Refresh, Step, Steps
 
 T = TypeVar("T")
 CHUNK_BYTES = 1 << 16
 POLL_MAX = 1.0
-"""A signal handler that uses the client can take in the reply that the interrupted poll waits for."""
+"""Bounds the delay when a signal handler or a KeyboardInterrupt makes a thread miss its wake-up."""
 WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 # select() fails for descriptors above 1023, and Windows has no poll().
 Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
@@ -29,8 +30,7 @@ class ThreadDriver:
         self._tls = tls
         self.lock = threading.RLock()
         """Guards the logic and the sockets. Nobody blocks while holding it."""
-        # `with` takes the lock itself: a KeyboardInterrupt inside Condition.__enter__ would leave it locked.
-        self.changed = threading.Condition(self.lock)
+        self._condition = threading.Condition(self.lock)
 
     @staticmethod
     def caller() -> object:
@@ -60,8 +60,9 @@ class ThreadDriver:
             raise
 
     def _holds_lock(self) -> bool:
+        """`notify` is the only public way to ask whether this thread owns an RLock."""
         try:
-            self.changed.notify(0)
+            self._condition.notify(0)
         except RuntimeError:
             return False
         return True
@@ -72,23 +73,23 @@ class ThreadDriver:
         if isinstance(step, Invoke):
             return step.function()
         if isinstance(step, Open):
-            return SocketLink(step.address, _connect(step, self._tls), self)
-        with self.lock:
-            if isinstance(step, Refresh):
+            return SocketLink(step.address, _connect(step, self._tls), self.lock)
+        if isinstance(step, Refresh):
+            with self.lock:
                 return cast(SocketLink, step.link).refresh()
-            step.signal.when_set(self.changed.notify_all)
-            return self.changed.wait_for(lambda: step.signal.is_set, min(step.timeout, threading.TIMEOUT_MAX / 2))
+        return _wait(self.lock, step.signal, step.timeout)
 
 
 class SocketLink(Link):
-    def __init__(self, address: Address, connected: socket.socket, driver: ThreadDriver) -> None:
+    def __init__(self, address: Address, connected: socket.socket, lock: threading.RLock) -> None:
         super().__init__(address)
         connected.setblocking(False)
         self._socket = connected
-        self._lock, self._changed = driver.lock, driver.changed
+        self._lock = lock
         self._unsent = bytearray()
         self._reader: int | None = None
         """The thread that polls. No other one may read, or this one would wait for a reply that has come."""
+        self._polled = Signal()
         self._pid = os.getpid()
 
     def receive(self, step: Receive) -> None:
@@ -96,10 +97,15 @@ class SocketLink(Link):
         timeout = min(step.timeout, POLL_MAX)
         try:
             with self._lock:
-                if not self._changed.wait_for(lambda: step.call.is_set or self._reader in (None, me), timeout) or step.call.is_set:
+                if step.call.is_set:
                     return
-                self._reader = me
+                if self._reader is None:
+                    self._reader, self._polled = me, Signal()
+                reader, polled = self._reader, self._polled
                 descriptor, writes = self._socket.fileno(), bool(self._unsent)
+            if reader != me:
+                _wait(self._lock, polled, timeout)
+                return
             is_ready(descriptor, timeout, writes)
             with self._lock:
                 self._transfer()
@@ -107,7 +113,7 @@ class SocketLink(Link):
             with self._lock:
                 if self._reader == me:
                     self._reader = None
-                    self._changed.notify_all()
+                    self._polled.set()
 
     def refresh(self) -> None:
         if self._reader is None:
@@ -155,6 +161,16 @@ class SocketLink(Link):
             with suppress(OSError):
                 self._socket.shutdown(socket.SHUT_RDWR)
         self._socket.close()
+
+
+def _wait(lock: threading.RLock, signal: Signal, timeout: float) -> None:
+    """Uses a bare lock, because `Condition.wait` can turn a KeyboardInterrupt into a RuntimeError."""
+    deadline, woken = time.monotonic() + timeout, threading.Lock()
+    woken.acquire()
+    with lock:
+        signal.when_set(woken.release)
+    while not signal.is_set and (left := deadline - time.monotonic()) > 0:
+        woken.acquire(timeout=min(left, POLL_MAX))
 
 
 def is_ready(descriptor: int, timeout: float, writes: bool = False) -> bool:

@@ -59,6 +59,9 @@ class Window:
         self._session: Session | None = None
         self._turn = Semaphore(1)
 
+    def is_finished(self) -> bool:
+        return self._source is None and self._error is None and not self._entries
+
     def close(self) -> None:
         self._source = self._error = None
         self._entries.clear()
