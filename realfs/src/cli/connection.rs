@@ -3,10 +3,11 @@
 use super::failure::Failure;
 use super::values;
 use crate::server::one_line;
+use crate::text;
 use plimsoll_client::{Client, Error, Login, Options, addresses};
 use std::convert::Infallible;
-use std::fs;
-use std::io::{self, Write};
+use std::fs::File;
+use std::io::{self, BufReader, Write};
 use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -135,9 +136,9 @@ impl Security {
 }
 
 fn first_line(path: &Path) -> Result<String, Failure> {
-    let text = fs::read_to_string(path)
-        .map_err(|error| Failure::Usage(format!("cannot read the password in {}: {error}", path.display())))?;
-    Ok(text.lines().next().unwrap_or_default().to_owned())
+    File::open(path)
+        .and_then(|file| text::first_line(BufReader::new(file)))
+        .map_err(|error| Failure::Usage(format!("cannot read the password in {}: {error}", path.display())))
 }
 
 /// Reads the name of a topic, with or without the `@` of the protocol.

@@ -4,16 +4,19 @@
 //! broker that takes over uses offsets again. So a line is left out only if the topic has a message with the same content
 //! (`import/topic.rs`).
 
-mod ids;
-mod reader;
+pub(super) mod ids;
+mod line;
+pub(super) mod reader;
 mod topic;
 
 use super::failure::{Failure, complain, exit_code, messages, offsets};
 use super::place::Place;
 use super::progress::{self, Unit};
 use super::publish::LevelArg;
-use super::record::Record;
+use crate::exit;
+use crate::text::LineReader;
 use indicatif::ProgressBar;
+use line::Line;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Code, Error, Level, Publisher};
 use serde_json::json;
@@ -21,7 +24,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::PathBuf;
 use std::time::Instant;
-use topic::{Line, Topic};
+use topic::Topic;
 
 /// The longest line: in JSON a byte takes up to six bytes. The rest is for the names of the fields.
 const LINE_BYTES_MAX: u64 = 6 * PAYLOAD_BYTES_CEILING as u64 + (1 << 20);
@@ -42,7 +45,7 @@ offset in each line, and compared with it. A line without these two is published
 
 Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
-    /// What `plimsoll export` has written [default: standard input]
+    /// One JSON object on each line, as from `export` or `consume --format json` [default: standard input]
     #[arg(value_name = "FILE")]
     file: Option<PathBuf>,
     /// How safe a message must be before the broker replies
@@ -83,7 +86,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
     let publisher = Publisher::new(client, name, args.level.level(), args.in_flight as usize, false);
     let topic = Topic::new(publisher, status, bar.clone());
     let mut import = Import { topic, payload_bytes_max, without_origin: 0, line: 0 };
-    let stopped = import.lines(&mut BufReader::with_capacity(1 << 20, input), &bar).err();
+    let stopped = import.lines(BufReader::with_capacity(1 << 20, bar.wrap_read(input))).err();
     let Import { mut topic, without_origin, line, .. } = import;
     // This waits for the messages before a wrong line.
     let settled = if matches!(stopped, Some(Failure::Client(_))) { Ok(()) } else { topic.settle() };
@@ -111,6 +114,8 @@ fn import(args: &Args) -> Result<i32, Failure> {
             "level": summary.level.map(Level::as_str),
             "firstOffset": summary.first_offset,
             "lastOffset": summary.last_offset,
+            "stored": summary.stored,
+            "duplicates": left_out,
             "leftOut": left_out,
             "removedEarlier": summary.removed_earlier,
             "unknown": summary.unknown,
@@ -137,6 +142,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
     }
     match (code, without_origin) {
         (0, _) => {}
+        (exit::USAGE, 0) => text += "; correct the input, and run the command again",
         (_, 0) => text += "; run the same command again for the rest",
         (_, n) => {
             text += &format!("; a repetition would store {} again, which came without log and offset", messages(n))
@@ -156,27 +162,23 @@ struct Import {
 }
 
 impl Import {
-    fn lines(&mut self, input: &mut dyn BufRead, bar: &ProgressBar) -> Result<(), Failure> {
-        let mut line = Vec::new();
+    fn lines(&mut self, input: impl BufRead) -> Result<(), Failure> {
+        let mut lines = LineReader::new(input, LINE_BYTES_MAX);
         loop {
-            line.clear();
             self.line += 1;
-            let read = input.take(LINE_BYTES_MAX).read_until(b'\n', &mut line);
-            if read.map_err(|error| Failure::Usage(format!("cannot read the input: {error}")))? == 0 {
-                return Ok(());
-            }
-            if line.len() as u64 == LINE_BYTES_MAX {
+            let line = lines.next_line().map_err(|error| Failure::Usage(format!("cannot read the input: {error}")))?;
+            let Some(line) = line else { return Ok(()) };
+            if line.len() as u64 > LINE_BYTES_MAX {
                 return Err(Failure::Usage("it is longer than any message that a broker takes".into()));
             }
             if !line.trim_ascii().is_empty() {
-                self.publish(&line)?;
+                self.publish(line)?;
             }
-            bar.inc(line.len() as u64);
         }
     }
 
     fn publish(&mut self, line: &[u8]) -> Result<(), Failure> {
-        let line = Record::parse(line).and_then(|record| Line::new(self.line, record)).map_err(Failure::Usage)?;
+        let line = Line::parse(self.line, line).map_err(Failure::Usage)?;
         if self.topic.has(&line)? {
             return Ok(());
         }

@@ -36,6 +36,7 @@ mod stdout;
 mod table;
 mod top;
 mod topic;
+mod topic_argument;
 mod topic_names;
 mod topic_settings;
 mod topics;
@@ -46,6 +47,9 @@ mod verify;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::CompleteEnv;
 use std::ffi::OsString;
+
+/// The exit code for wrong arguments.
+pub const EXIT_USAGE: i32 = crate::exit::USAGE;
 
 /// A durable log broker that says, with every reply, how safe a message is.
 #[derive(Parser, Debug)]
@@ -124,7 +128,9 @@ fn command() -> clap::Command {
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
     // If a shell asks how a command can go on, this answers and ends the process.
     CompleteEnv::with_factory(command).var(generate::ASKS).complete();
-    let parsed = command().try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
+    let mut command_line = command();
+    let arguments = topic_argument::expand(&mut command_line, arguments.into_iter().collect());
+    let parsed = command_line.try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
         Err(error) => {

@@ -13,7 +13,7 @@ use std::io::Write;
 /// A topic and its broker.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Place {
-    /// The topic
+    /// The topic. @TOPIC is short for this
     #[arg(long, value_name = "TOPIC", value_parser = topic_name, add = topic_names::completer(), default_value = layout::DEFAULT_TOPIC)]
     pub(crate) topic: String,
     #[command(flatten)]

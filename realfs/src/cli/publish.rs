@@ -1,19 +1,27 @@
 //! `plimsoll pub`: publishes messages from arguments, standard input or a file.
 
+mod once;
+mod report;
+
 use super::connection::{Connection, topic_name};
-use super::failure::{Failure, complain, exit_code, messages, offsets, output};
+use super::failure::{Failure, complain, exit_code, messages};
 use super::signals;
 use super::topic_names;
 use crate::exit;
+use crate::text::LineReader;
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
 use memchr::memchr;
+use once::Once;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Client, Error, Hello, Level, Options, Publication, Publisher, Summary};
+use plimsoll_core::format::layout::is_topic_name;
+use plimsoll_core::settings::{SETTINGS, Setting};
+use report::Report;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
+use std::io::{self, BufReader, IsTerminal, Read};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -28,15 +36,20 @@ Examples:
   tail -f events.jsonl | plimsoll pub --topic orders
   plimsoll pub --file events.jsonl --level written --in-flight 1000
   plimsoll pub --batch 100 --file events.jsonl
-  plimsoll pub --producer 17 --retry --file events.jsonl
+  plimsoll pub --once --retry --file events.jsonl
   plimsoll pub --whole --file picture.png
 
-If the first argument begins with @, it names the topic. To publish a message that begins with @, use --topic. \
-Empty lines are skipped and counted. If the reply to a message is lost, the message is counted as UNKNOWN: it was stored or not.
+If the first argument begins with @, it names the topic. To publish a message that begins with @, use --topic.
+
+Lines may end with LF, CRLF or CR. A UTF-8 byte order mark is dropped, and UTF-16 is refused; --raw and --whole keep the exact bytes. \
+Empty lines are skipped and counted.
+
+While too few copies work, the broker answers --level replicated with DURABLE. That is a warning, and with --require-level an error. \
+If the reply to a message is lost, the message is counted as UNKNOWN: it was stored or not.
 
 At the first Ctrl-C nothing more is sent, and the summary is printed as soon as the replies have come. The second one ends the command.
 
-Exit codes: 0 all stored, 1 the broker answered ERR, 2 usage, 6 cannot connect, 7 outcome unknown, 130 interrupted.")]
+Exit codes: 0 all stored or duplicates, 1 the broker answered ERR or --require-level failed, 2 usage, 6 cannot connect, 7 outcome unknown, 130 interrupted.")]
 pub(crate) struct Args {
     /// [@topic] and the messages. Each argument is a message
     #[arg(value_name = "PAYLOAD")]
@@ -45,14 +58,20 @@ pub(crate) struct Args {
     #[arg(long, value_name = "TOPIC", value_parser = topic_name, add = topic_names::completer())]
     topic: Option<String>,
     /// Publish the lines of this file
-    #[arg(long, value_name = "FILE", conflicts_with = "payloads")]
+    #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// Publish all of standard input or of the file as one message
     #[arg(long)]
     whole: bool,
+    /// Split lines at LF only, and keep all other bytes: CR, byte order marks, any encoding
+    #[arg(long)]
+    raw: bool,
     /// How safe a message must be before the broker replies
     #[arg(long, value_enum, default_value_t = LevelArg::Durable, ignore_case = true)]
     level: LevelArg,
+    /// Exit with 1 if a message was stored at a lower level than --level
+    #[arg(long)]
+    require_level: bool,
     /// The key of every message
     #[arg(long)]
     key: Option<String>,
@@ -66,11 +85,16 @@ pub(crate) struct Args {
     /// How many messages (or batches) are sent before the first reply has come. With 1 they keep their order even if a full queue refuses some
     #[arg(long, value_name = "N", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     in_flight: u32,
-    /// After a lost connection try for up to a minute, and send messages without a reply again. They may be stored twice, except with --producer
+    /// After a lost connection try for up to a minute, and send messages without a reply again. They may be stored twice, except with --once or --producer
     #[arg(long)]
     retry: bool,
-    /// Give each message (or batch) an id: this number of the producer, and a number that counts up. The broker stores a message with the
-    /// same id only once, also when the same command is run again. The topic's settings dedup-sequences and dedup-age say for how long
+    /// Skip the lines that an earlier run with --once has stored from this file, if the topic still has them. A file with any change is a
+    /// new file. This reads the whole topic first, and needs the right to consume
+    #[arg(long, requires = "file", conflicts_with_all = ["producer", "sequence", "batch", "whole"])]
+    once: bool,
+    /// Give each message (or batch) an id: this number, and a number that counts up. A message with an id that the broker remembers is a
+    /// duplicate and is not stored, whatever its content. It remembers a producer's last 1000 ids for a day (dedup-sequences, dedup-age).
+    /// With --batch, a pause in piped input changes which messages an id covers. For files use --once
     #[arg(long, value_name = "ID")]
     producer: Option<u64>,
     /// The number of the first message (or batch). To publish other messages with the same producer, continue after its last number
@@ -125,6 +149,10 @@ pub(crate) fn run(mut args: Args) -> i32 {
         let sentence = "--whole takes standard input or --file, not arguments".to_owned();
         return exit_code("pub", Err(Failure::Usage(sentence)));
     }
+    if args.file.is_some() && !args.payloads.is_empty() {
+        let sentence = "--file cannot be used with messages as arguments; a topic is written @orders".to_owned();
+        return exit_code("pub", Err(Failure::Usage(sentence)));
+    }
     let source = match Source::open(&args) {
         Ok(source) => source,
         Err(failure) => return exit_code("pub", Err(failure)),
@@ -132,57 +160,78 @@ pub(crate) fn run(mut args: Args) -> i32 {
     let patience = if args.retry { Duration::from_secs(60) } else { Duration::ZERO };
     let on_wait = |error: &Error| complain("pub", format_args!("{error}; trying again for a minute"));
     let options = Options { reconnect_for: patience, on_wait: Some(on_wait), ..Options::default() };
-    match args.connection.connect_with(options) {
-        Ok(client) => publish(&args, client, source),
-        Err(failure) => exit_code("pub", Err(failure)),
-    }
+    let published = args.connection.connect_with(options).and_then(|client| publish(&args, client, source));
+    published.unwrap_or_else(|failure| exit_code("pub", Err(failure)))
 }
 
-fn publish(args: &Args, client: Client, source: Source) -> i32 {
+/// The argument that was probably meant as the topic, as in `pub orders x` or `pub x @orders`.
+fn misplaced_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a str> {
+    let (None, [first, rest @ ..]) = (&args.topic, &args.payloads[..]) else { return None };
+    if let Some(marked) = rest.iter().find(|payload| payload.strip_prefix('@').is_some_and(is_topic_name)) {
+        return Some(marked);
+    }
+    // `pub one two` looks the same. A script that does this gets no warning unless there is such a topic.
+    let is_likely = is_topic_name(first)
+        && !rest.is_empty()
+        && (io::stderr().is_terminal()
+            || !rest.iter().any(|payload| is_topic_name(payload))
+            || client.topics().is_ok_and(|topics| topics.contains(first)));
+    is_likely.then_some(first)
+}
+
+/// Returns the exit code. An error means that nothing was sent.
+fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failure> {
+    if let Some(word) = misplaced_topic(args, &mut client) {
+        let advice = format!("to name a topic, begin with it: plimsoll pub @{} MESSAGE", word.trim_start_matches('@'));
+        complain("pub", format_args!("warning: \"{word}\" is taken as a message for the topic default; {advice}"));
+    }
     let begun = Instant::now();
     let level = args.level.level();
-    let mut client = client;
     let is_of_lines = matches!(source, Source::Lines { .. });
-    let limits = match (is_of_lines || args.batch.is_some()).then(|| client.hello()).transpose() {
-        Ok(limits) => limits,
-        Err(error) => return exit_code("pub", Err(Failure::Client(error))),
-    };
+    let limits = (is_of_lines || args.batch.is_some()).then(|| client.hello()).transpose()?;
     let mut lines =
         Lines { bytes_max: limits.as_ref().map_or(u64::MAX, |limits| args.line_bytes_max(limits)), ..Lines::default() };
-    if let Err(error) = lines.take_signals() {
-        return exit_code("pub", Err(Failure::Refused(format!("cannot take over signals: {error}"))));
-    }
-    let mut publisher = Publisher::new(client, args.topic.as_deref(), level, args.in_flight as usize, args.retry);
+    let mut publisher = Publisher::new(client, args.topic.as_deref(), level, args.window(), args.retry);
     if let (Some(count), Some(limits)) = (args.batch, limits) {
         publisher = publisher.in_batches(count, limits.publish_batch_bytes_max as usize);
     }
     if let Some(producer) = args.producer {
         publisher = publisher.with_ids(producer, args.sequence);
     }
+    if let Source::Lines { producer: Some(producer), .. } = source {
+        let (searched, once) = Once::search(publisher, args.topic.as_deref(), producer)?;
+        (publisher, lines.once) = (searched, Some(once));
+    }
+    lines.take_signals().map_err(|error| Failure::Refused(format!("cannot take over signals: {error}")))?;
     let progress = source.progress();
     let sent = push_all(args, source, &mut publisher, &progress, &mut lines);
     let (summary, rest) = publisher.finish();
     progress.finish_and_clear();
     let failure = sent.err().or(rest.map(Failure::Client));
     let failure = failure.map(|failure| if is_of_lines { lines.locate(failure, &summary) } else { failure });
+    let mut report = Report { summary, asked: level, empty_lines: lines.empty, elapsed: begun.elapsed() };
+    if let Some(once) = lines.once {
+        report.add(once.skipped);
+    }
+    Ok(conclude(args, &report, failure))
+}
+
+/// Prints the result, and returns the exit code.
+fn conclude(args: &Args, report: &Report, failure: Option<Failure>) -> i32 {
+    let summary = &report.summary;
     // If nothing was stored, the error says everything.
     let is_told = args.json || failure.is_none() || summary.stored + summary.unknown > 0;
-    let printed = if is_told { print(args, &summary, lines.empty, begun.elapsed()) } else { Ok(()) };
-
-    if summary.repeated > 0 && args.producer.is_none() {
+    let printed = if is_told { report.print(args.json) } else { Ok(()) };
+    if let Some(producer) = args.producer {
+        report.warn_about_ids(producer);
+    } else if summary.repeated > 0 && !args.once {
         complain("pub", format_args!("{} messages were repeated and may be stored twice", summary.repeated));
     }
-    if summary.before_failover > 0 {
-        let count = messages(summary.before_failover);
-        let advice = "if the new broker lacks them, export them from the old one's directory and import them";
-        complain(
-            "pub",
-            format_args!("another broker took over after {count} that were not answered REPLICATED; {advice}"),
-        );
-    }
+    report.warn_about_level();
     let code = exit_code("pub", failure.map_or(Ok(()), Err));
     match printed {
         _ if summary.unknown > 0 => exit::UNKNOWN,
+        _ if code == 0 && args.require_level && summary.below_level > 0 => exit::REFUSED,
         Err(failure) if code == 0 => exit_code("pub", Err(failure)),
         _ => code,
     }
@@ -199,6 +248,7 @@ struct Lines {
     /// How many were sent, or skipped because they are empty.
     done: u64,
     empty: u64,
+    once: Option<Once>,
     is_interrupted: Arc<AtomicBool>,
 }
 
@@ -226,7 +276,13 @@ impl Lines {
 
     /// Adds to an error which line it is about, and what was done with the others.
     fn locate(&self, failure: Failure, summary: &Summary) -> Failure {
-        let rest = format!("; {} published, nothing after line {} was sent", messages(summary.stored), self.done);
+        let rest = match self.done {
+            0 => "; nothing was sent".to_owned(),
+            done => format!(
+                "; {} published, nothing after line {done} was sent",
+                messages(summary.stored - summary.duplicates)
+            ),
+        };
         match failure {
             Failure::Client(Error::Broker(error)) => {
                 let line = summary.refused_label.unwrap_or(self.done);
@@ -241,6 +297,25 @@ impl Lines {
 }
 
 impl Args {
+    /// What all messages have in common.
+    fn template(&self) -> Publication<'_> {
+        Publication { key: self.key.as_deref().map(str::as_bytes), headers: &self.headers, ..Publication::default() }
+    }
+
+    /// A retry repeats all requests in flight, so the broker must remember all their ids.
+    fn window(&self) -> usize {
+        let relies_on_ids = self.retry && (self.once || self.producer.is_some());
+        let max = if relies_on_ids { SETTINGS[Setting::DedupSequences as usize].default } else { u64::MAX };
+        u64::from(self.in_flight).min(max) as usize
+    }
+
+    fn unreadable(&self, error: io::Error) -> Failure {
+        let name = self.file.as_ref().map_or("standard input".into(), |path| path.to_string_lossy());
+        let advice =
+            if error.kind() == io::ErrorKind::InvalidData { ", or keep the bytes with --raw or --whole" } else { "" };
+        Failure::Usage(format!("cannot read {name}: {error}{advice}"))
+    }
+
     /// The longest line that this broker takes with these arguments.
     fn line_bytes_max(&self, limits: &Hello) -> u64 {
         let headers: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
@@ -260,8 +335,7 @@ fn push_all(
     progress: &ProgressBar,
     lines: &mut Lines,
 ) -> Result<(), Failure> {
-    let message =
-        Publication { key: args.key.as_deref().map(str::as_bytes), headers: &args.headers, ..Publication::default() };
+    let message = args.template();
     match source {
         Source::Arguments(payloads) => {
             for payload in &payloads {
@@ -274,13 +348,15 @@ fn push_all(
                 .by_ref()
                 .take(u64::from(PAYLOAD_BYTES_CEILING) + 1)
                 .read_to_end(&mut value)
-                .map_err(|error| Failure::Usage(format!("cannot read the input: {error}")))?;
+                .map_err(|error| args.unreadable(error))?;
             publisher.push(&Publication { value: &value, ..message })?;
         }
-        Source::Lines { mut reader, .. } => {
-            let mut line = Vec::new();
+        Source::Lines { reader, .. } => {
+            let split = if args.raw { LineReader::raw } else { LineReader::new };
+            let mut input = split(reader, PAYLOAD_BYTES_CEILING.into());
             loop {
                 lines.check_signals()?;
+                let reader = input.get_ref();
                 if memchr(b'\n', reader.buffer()).is_none() && !is_ready(reader.get_ref(), Duration::ZERO) {
                     // There is no input now (a person types, or `tail -f`). Meanwhile wait for the replies to the messages that were sent.
                     publisher.settle()?;
@@ -288,17 +364,8 @@ fn push_all(
                         lines.check_signals()?;
                     }
                 }
-                line.clear();
-                let bytes = reader
-                    .by_ref()
-                    .take(u64::from(PAYLOAD_BYTES_CEILING) + 1)
-                    .read_until(b'\n', &mut line)
-                    .map_err(|error| Failure::Usage(format!("cannot read the input: {error}")))?;
-                if bytes == 0 {
-                    break;
-                }
+                let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? else { break };
                 let number = lines.done + 1;
-                let value = line.strip_suffix(b"\n").unwrap_or(&line);
                 if value.len() as u64 > lines.bytes_max {
                     // Of a line that is much too long, only the beginning was read.
                     let sentence = format!(
@@ -308,9 +375,10 @@ fn push_all(
                     return Err(Failure::Refused(sentence));
                 }
                 publisher.label(number);
-                match value.is_empty() {
-                    true => lines.empty += 1,
-                    false => publisher.push(&Publication { value, ..message })?,
+                match &mut lines.once {
+                    _ if value.is_empty() => lines.empty += 1,
+                    Some(once) => once.push(publisher, number, Publication { value, ..message })?,
+                    None => publisher.push(&Publication { value, ..message })?,
                 }
                 lines.done = number;
                 if number.is_multiple_of(64) {
@@ -326,7 +394,12 @@ fn push_all(
 enum Source {
     Arguments(Vec<String>),
     Whole(BufReader<File>),
-    Lines { reader: BufReader<File>, terminal: bool },
+    Lines {
+        reader: BufReader<File>,
+        terminal: bool,
+        /// With `--once`: the hash of the file.
+        producer: Option<u64>,
+    },
 }
 
 impl Source {
@@ -335,19 +408,19 @@ impl Source {
             return Ok(Source::Arguments(args.payloads.clone()));
         }
         let file = match &args.file {
-            Some(path) => File::open(path).map_err(|error| (path.display().to_string(), error)),
+            Some(path) => File::open(path),
             // A separate descriptor, because the standard library's buffer doesn't show whether there is more input.
-            None => rustix::io::dup(io::stdin())
-                .map(File::from)
-                .map_err(|error| ("standard input".to_owned(), error.into())),
+            None => rustix::io::dup(io::stdin()).map(File::from).map_err(io::Error::from),
         };
-        let file = file.map_err(|(name, error)| Failure::Usage(format!("cannot read {name}: {error}")))?;
+        let file = file.map_err(|error| args.unreadable(error))?;
         let terminal = file.is_terminal();
         if terminal && !args.whole {
             complain("pub", "each line you type is a message; end with Ctrl-D");
         }
-        let reader = BufReader::with_capacity(1 << 20, file);
-        Ok(if args.whole { Source::Whole(reader) } else { Source::Lines { reader, terminal } })
+        let mut reader = BufReader::with_capacity(1 << 20, file);
+        let producer = args.once.then(|| once::producer(&mut reader, &args.template(), args.raw));
+        let producer = producer.transpose().map_err(|error| args.unreadable(error))?;
+        Ok(if args.whole { Source::Whole(reader) } else { Source::Lines { reader, terminal, producer } })
     }
 
     /// It is drawn only on a terminal, and not while a person types the messages there.
@@ -371,41 +444,4 @@ fn is_ready(file: &File, wait: Duration) -> bool {
         // Read: that reports the error.
         Err(_) => true,
     }
-}
-
-fn print(args: &Args, summary: &Summary, empty: u64, elapsed: Duration) -> Result<(), Failure> {
-    let seconds = elapsed.as_secs_f64();
-    let rate = summary.stored as f64 / seconds.max(1e-9);
-    let level = summary.level.map(Level::as_str);
-    let mut out = output();
-    if args.json {
-        let object = serde_json::json!({
-            "messages": summary.stored,
-            "level": level,
-            "first_offset": summary.first_offset,
-            "last_offset": summary.last_offset,
-            "unknown": summary.unknown,
-            "refused": summary.refused,
-            "repeated": summary.repeated,
-            "queue_full": summary.queue_full,
-            "empty_lines": empty,
-            "seconds": seconds,
-            "messages_per_second": rate,
-        });
-        writeln!(out, "{object}")?;
-    } else {
-        if let (Some(level), Some(first), Some(last)) = (level, summary.first_offset, summary.last_offset) {
-            let (stored, offsets) = (messages(summary.stored), offsets(first, last));
-            writeln!(out, "{stored} {level}, {offsets}, in {seconds:.3} s, {rate:.0} messages/s")?;
-        } else {
-            writeln!(out, "0 messages")?;
-        }
-        if empty > 0 {
-            writeln!(out, "{empty} empty lines left out")?;
-        }
-        if summary.unknown > 0 {
-            writeln!(out, "UNKNOWN {}: sent, but the reply did not come; stored or not", summary.unknown)?;
-        }
-    }
-    Ok(out.flush()?)
 }

@@ -3,12 +3,12 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use plimsoll_core::format::message;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::borrow::Cow;
 
 /// A message. Bytes that are not UTF-8 are in a field whose name ends in `Base64`.
-#[derive(Serialize, Deserialize, Default, Debug)]
-#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+#[derive(Serialize, Default, Debug)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Record<'a> {
     /// Its offset in the log that it comes from.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -37,8 +37,8 @@ pub(crate) struct Record<'a> {
     pub(crate) log: Option<u64>,
 }
 
-#[derive(Serialize, Deserialize, Default, Debug)]
-#[serde(rename_all = "camelCase", deny_unknown_fields, default)]
+#[derive(Serialize, Default, Debug)]
+#[serde(rename_all = "camelCase")]
 struct Header<'a> {
     name: Cow<'a, str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -105,40 +105,6 @@ impl<'a> Record<'a> {
         (self.value, self.value_base64) = text_or_base64(value.into());
         self
     }
-
-    /// Reads a line.
-    ///
-    /// # Errors
-    /// Half a sentence: what is wrong with the line.
-    pub(crate) fn parse(line: &'a [u8]) -> Result<Record<'a>, String> {
-        serde_json::from_slice(line)
-            // The library counts lines within this one.
-            .map_err(|error| error.to_string().replace(" at line 1 column ", " at column "))
-    }
-
-    /// The id with which it was published.
-    pub(crate) fn id(&self) -> Option<(u64, u32)> {
-        let (producer, sequence) = self.id.as_ref()?.split_once(':')?;
-        producer.parse().ok().zip(sequence.parse().ok())
-    }
-
-    /// The bytes of the message.
-    ///
-    /// # Errors
-    /// Half a sentence: what is wrong with the line.
-    pub(crate) fn content(self) -> Result<Content, String> {
-        let mut headers = Vec::new();
-        for Header { name, value, value_base64 } in self.headers {
-            let value = bytes("value", value, value_base64)?.ok_or_else(|| format!("header {name:?} has no value"))?;
-            headers.push((name.into_owned().into_bytes(), value));
-        }
-        let value = bytes("value", self.value, self.value_base64)?.filter(|value| !value.is_empty());
-        Ok(Content {
-            key: bytes("key", self.key, self.key_base64)?,
-            headers,
-            value: value.ok_or("a message needs a value or valueBase64 with at least one byte")?,
-        })
-    }
 }
 
 impl<'a> Header<'a> {
@@ -162,38 +128,5 @@ fn text_or_base64(bytes: Cow<'_, [u8]>) -> (Option<Cow<'_, str>>, Option<String>
     match text {
         Ok(text) => (Some(text), None),
         Err(bytes) => (None, Some(STANDARD.encode(bytes))),
-    }
-}
-
-fn bytes(name: &str, text: Option<Cow<'_, str>>, base64: Option<String>) -> Result<Option<Vec<u8>>, String> {
-    match (text, base64) {
-        (Some(_), Some(_)) => Err(format!("there are both {name} and {name}Base64")),
-        (None, Some(base64)) => {
-            STANDARD.decode(base64).map(Some).map_err(|error| format!("{name}Base64 is not base64: {error}"))
-        }
-        (text, None) => Ok(text.map(|text| text.into_owned().into_bytes())),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_wrong_line_is_told_in_half_a_sentence() {
-        for (line, told) in [
-            ("", "EOF while parsing a value"),
-            ("{\"value\":\"x\"", "at column 12"),
-            ("{\"valu\":\"x\"}", "unknown field `valu`"),
-            ("{}", "needs a value"),
-            ("{\"value\":\"\"}", "at least one byte"),
-            ("{\"value\":\"x\",\"valueBase64\":\"eA==\"}", "both value and valueBase64"),
-            ("{\"valueBase64\":\"?\"}", "valueBase64 is not base64: "),
-            ("{\"value\":\"x\",\"headers\":[{\"name\":\"a\"}]}", "header \"a\" has no value"),
-            ("{\"value\":\"x\",\"offset\":-1}", "invalid value: integer `-1`"),
-        ] {
-            let wrong = Record::parse(line.as_bytes()).and_then(Record::content).unwrap_err();
-            assert!(wrong.contains(told) && !wrong.contains("line 1"), "{line}: {wrong}");
-        }
     }
 }

@@ -48,7 +48,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "PLACE")]
     copy: Vec<String>,
     /// Only this topic
-    #[arg(long)]
+    #[arg(long, value_parser = super::connection::topic_name)]
     topic: Option<String>,
     /// Where a group continues whose offset is unreadable or impossible: start (it gets messages again), end (it misses messages), or
     /// an offset

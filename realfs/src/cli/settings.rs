@@ -8,13 +8,13 @@
 use super::topic_settings::{self, Flag};
 use super::values;
 use crate::server::{HttpAddress, LogFormat, ProcessOptions, Reloaded, ServeOptions, is_address};
+use crate::text;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use plimsoll_core::config::{AtReload, Config, ROWS, Row};
 use plimsoll_core::copies::Needed;
 use plimsoll_core::settings::{SETTINGS as OF_TOPICS, Unit};
 use std::env;
 use std::fmt;
-use std::fs;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -80,7 +80,7 @@ fn of_process() -> [Setting; 17] {
             |options| options.data.display().to_string(),
             |options, text| {
                 options.data = text.into();
-                Ok(())
+                if text.is_empty() { Err("must be a directory".into()) } else { Ok(()) }
             },
         ),
         Setting {
@@ -453,8 +453,9 @@ impl Resolved {
             };
             return Err(format!("{origin}: there is no setting {name}; {advice}"));
         };
-        (SETTINGS[at].set)(&mut self.options, text)
-            .map_err(|must| format!("{} {must}, not {text}", origin.subject(name)))?;
+        (SETTINGS[at].set)(&mut self.options, text).map_err(|must| {
+            format!("{} {must}, not {}", origin.subject(name), if text.is_empty() { "empty" } else { text })
+        })?;
         self.origins[at] = origin;
         Ok(())
     }
@@ -476,7 +477,7 @@ impl Resolved {
 pub(crate) fn resolve(given: &Given) -> Result<Resolved, String> {
     let mut resolved = Resolved { options: defaults(), origins: vec![Origin::Default; SETTINGS.len()] };
     if let Some(path) = &given.file {
-        let text = fs::read_to_string(path)
+        let text = text::read_file(path, text::SMALL_FILE_BYTES_MAX)
             .map_err(|error| format!("the file of settings {} can't be read: {error}", path.display()))?;
         read_file(&mut resolved, path, &text)?;
     }
@@ -517,7 +518,12 @@ fn read_file(resolved: &mut Resolved, path: &Path, text: &str) -> Result<(), Str
     };
     let table = DeTable::parse(text).map_err(|error| {
         let origin = at(error.span().map_or(0, |span| span.start));
-        format!("{origin}: {}", error.message().replace('\n', ", "))
+        let hint = if text.contains('\u{a0}') {
+            "; the file has a no-break space (U+00A0), which TOML does not take as a space"
+        } else {
+            ""
+        };
+        format!("{origin}: {}{hint}", error.message().replace('\n', ", "))
     })?;
     for (key, value) in table.get_ref() {
         let origin = at(key.span().start);

@@ -192,8 +192,14 @@ fn say(sentence: impl std::fmt::Display) -> Result<(), Failure> {
 }
 
 fn create(args: &CreateArgs) -> Result<(), Failure> {
-    args.connection.connect()?.create_with(&args.topic, &args.words.0)?;
-    say(format_args!("created {}", args.topic))
+    let mut client = args.connection.connect()?;
+    // CREATE can be repeated, so its reply is the same for a topic that exists.
+    let existed = client.topics()?.contains(&args.topic);
+    client.create_with(&args.topic, &args.words.0)?;
+    match existed {
+        true => say(format_args!("{} already exists; nothing was changed", args.topic)),
+        false => say(format_args!("created {}", args.topic)),
+    }
 }
 
 fn alter(args: &AlterArgs) -> Result<(), Failure> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// A producer and a sequence.
-pub(super) type Id = (u64, u32);
+pub(crate) type Id = (u64, u32);
 
 /// Where an exported message was.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -35,7 +35,7 @@ const BLOCK: u32 = 256;
 
 /// The offsets of messages by their ids. Consecutive sequences at consecutive offsets are one run, which takes one entry.
 #[derive(Default, Debug)]
-pub(super) struct Index {
+pub(crate) struct Index {
     /// The length of each run, by its first id and offset.
     runs: BTreeMap<(Id, u64), u32>,
     last: (Id, u64),
@@ -46,7 +46,7 @@ impl Index {
         self.runs.len()
     }
 
-    pub(super) fn insert(&mut self, id: Id, offset: u64) {
+    pub(crate) fn insert(&mut self, id: Id, offset: u64) {
         let ((producer, sequence), first) = self.last;
         if let Some(length) = self.runs.get_mut(&self.last)
             && (id, offset) == ((producer, sequence.wrapping_add(*length)), first + u64::from(*length))
@@ -59,7 +59,7 @@ impl Index {
         }
     }
 
-    pub(super) fn offsets(&self, id @ (producer, sequence): Id) -> Vec<u64> {
+    pub(crate) fn offsets(&self, id @ (producer, sequence): Id) -> Vec<u64> {
         let runs = self.runs.range(((producer, sequence - sequence % BLOCK), 0)..=(id, u64::MAX));
         runs.filter(|(((_, first), _), length)| sequence - first < **length)
             .map(|(((_, first), offset), _)| offset + u64::from(sequence - first))

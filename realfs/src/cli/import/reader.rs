@@ -30,8 +30,8 @@ pub(super) struct Digest {
     hash: u64,
 }
 
-pub(super) struct Reader {
-    pub(super) publisher: Publisher,
+pub(crate) struct Reader {
+    pub(crate) publisher: Publisher,
     topic: String,
     bar: ProgressBar,
     /// Behind the last message that is known to be durable.
@@ -42,7 +42,7 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub(super) fn new(publisher: Publisher, status: &TopicStatus, bar: ProgressBar) -> Reader {
+    pub(crate) fn new(publisher: Publisher, status: &TopicStatus, bar: ProgressBar) -> Reader {
         let (topic, durable) = (status.topic.clone(), status.durable);
         Reader { publisher, topic, bar, durable, hasher: RandomState::new(), cache: BTreeMap::new() }
     }
@@ -63,7 +63,7 @@ impl Reader {
     }
 
     /// Calls `found` with the id and the offset of each message that has an id.
-    pub(super) fn search(&mut self, mut range: Range<u64>, mut found: impl FnMut(Id, u64)) -> Result<(), Failure> {
+    pub(crate) fn search(&mut self, mut range: Range<u64>, mut found: impl FnMut(Id, u64)) -> Result<(), Failure> {
         while !range.is_empty() {
             let left = range.end - range.start;
             self.bar.set_message(format!("searching the topic, {left} messages left"));

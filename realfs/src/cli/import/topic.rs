@@ -7,8 +7,9 @@
 //! 3. Under its producer's id, again only in this very log: the producer got no reply, and repeated it to the new broker.
 
 use super::super::failure::Failure;
-use super::super::record::{Content, Record};
-use super::ids::{Id, Index, Origin};
+use super::super::record::Content;
+use super::ids::{Index, Origin};
+use super::line::Line;
 use super::reader::Reader;
 use indicatif::ProgressBar;
 use plimsoll_client::{Error, Level, Publication, Publisher, TopicStatus};
@@ -18,24 +19,6 @@ use std::collections::{BTreeMap, BTreeSet};
 const REPEATED_RUNS_MAX: usize = 1_000_000;
 /// How much the clocks of two brokers may differ.
 const CLOCKS_DIFFER_MS: i64 = 24 * 60 * 60 * 1000;
-
-/// A line of the input.
-pub(super) struct Line {
-    number: u64,
-    pub(super) origin: Option<Origin>,
-    time_ms: Option<i64>,
-    sent_ms: Option<i64>,
-    id: Option<Id>,
-    pub(super) content: Content,
-}
-
-impl Line {
-    pub(super) fn new(number: u64, record: Record<'_>) -> Result<Line, String> {
-        let origin = record.log.zip(record.offset).map(|(log, offset)| Origin { log, offset });
-        let sent_ms = record.sent.or(record.time);
-        Ok(Line { number, origin, time_ms: record.time, sent_ms, id: record.id(), content: record.content()? })
-    }
-}
 
 /// What an import has done.
 #[derive(Default)]

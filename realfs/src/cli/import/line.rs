@@ -1,0 +1,170 @@
+//! Parses a line of input: a message as `export`, `consume --format json` or the HTTP API writes it.
+
+use super::super::record::Content;
+use super::ids::{Id, Origin};
+use crate::json::{Headers, Payload};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+const FORM: &str = r#"write one JSON object on each line, like {"value":"paid"}"#;
+
+/// A line of the input.
+pub(super) struct Line {
+    pub(super) number: u64,
+    pub(super) origin: Option<Origin>,
+    pub(super) time_ms: Option<i64>,
+    pub(super) sent_ms: Option<i64>,
+    pub(super) id: Option<Id>,
+    pub(super) content: Content,
+}
+
+impl Line {
+    /// The error says what is wrong, without the line's number.
+    pub(super) fn parse(number: u64, text: &[u8]) -> Result<Line, String> {
+        let fields = Fields::parse(text)?;
+        let value = bytes("value", fields.value, fields.value_base64, fields.value_hex)?;
+        let content = Content {
+            key: bytes("key", fields.key, fields.key_base64, fields.key_hex)?,
+            headers: fields.headers.map(headers).transpose()?.unwrap_or_default(),
+            value: value
+                .filter(|value| !value.is_empty())
+                .ok_or("a message needs a value or valueBase64 with at least one byte")?,
+        };
+        let id = fields.id.as_ref().and_then(|id| id.split_once(':'));
+        Ok(Line {
+            number,
+            origin: fields.log.zip(fields.offset).map(|(log, offset)| Origin { log, offset }),
+            time_ms: fields.time,
+            sent_ms: fields.sent.or(fields.time),
+            id: id.and_then(|(producer, sequence)| producer.parse().ok().zip(sequence.parse().ok())),
+            content,
+        })
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Fields<'a> {
+    value: Option<Payload>,
+    #[serde(rename = "valueBase64")]
+    value_base64: Option<String>,
+    value_hex: Option<String>,
+    key: Option<Payload>,
+    #[serde(rename = "keyBase64")]
+    key_base64: Option<String>,
+    key_hex: Option<String>,
+    #[serde(borrow)]
+    headers: Option<&'a RawValue>,
+    #[serde(alias = "time_ms")]
+    time: Option<i64>,
+    #[serde(alias = "sent_ms")]
+    sent: Option<i64>,
+    id: Option<String>,
+    log: Option<u64>,
+    offset: Option<u64>,
+    #[serde(rename = "deliveries")]
+    _deliveries: Option<u64>,
+}
+
+impl Fields<'_> {
+    fn parse(text: &[u8]) -> Result<Fields<'_>, String> {
+        let text = std::str::from_utf8(text).map_err(|_| "the text is not UTF-8; save it as UTF-8")?;
+        match text.trim_start().chars().next() {
+            Some('{') => {}
+            Some('[') => return Err(format!("{FORM}, and no array; jq -c '.[]' converts one")),
+            _ => return Err(format!("{FORM}; for lines of plain text use plimsoll pub")),
+        }
+        serde_json::from_str(text).map_err(|error| {
+            // The library counts lines within this one.
+            let message = error.to_string().replace(" at line 1 column ", " at column ");
+            if error.is_data() { message } else { format!("{message}; {FORM}") }
+        })
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NamedHeader {
+    name: String,
+    value: Option<Payload>,
+    #[serde(rename = "valueBase64")]
+    value_base64: Option<String>,
+    value_hex: Option<String>,
+}
+
+type Header = (Vec<u8>, Vec<u8>);
+
+fn headers(json: &RawValue) -> Result<Vec<Header>, String> {
+    let Ok(named) = serde_json::from_str::<Vec<NamedHeader>>(json.get()) else {
+        let form = r#"headers must look like {"source":"shop"} or [{"name":"source","value":"shop"}]"#;
+        return serde_json::from_str(json.get()).map(|Headers(headers)| headers).map_err(|_| form.to_owned());
+    };
+    let decode = |NamedHeader { name, value, value_base64, value_hex }| {
+        let value =
+            bytes("value", value, value_base64, value_hex)?.ok_or_else(|| format!("header {name:?} has no value"))?;
+        Ok((name.into_bytes(), value))
+    };
+    named.into_iter().map(decode).collect()
+}
+
+fn bytes(
+    name: &str,
+    plain: Option<Payload>,
+    base64: Option<String>,
+    hex: Option<String>,
+) -> Result<Option<Vec<u8>>, String> {
+    match (plain, base64, hex) {
+        (plain, None, None) => Ok(plain.map(|Payload(bytes)| bytes)),
+        (None, Some(base64), None) => {
+            STANDARD.decode(base64).map(Some).map_err(|error| format!("{name}Base64 is not base64: {error}"))
+        }
+        (None, None, Some(hex)) => {
+            hex::decode(hex).map(Some).map_err(|error| format!("{name}_hex is not hex: {error}"))
+        }
+        _ => Err(format!("give only one of {name}, {name}Base64 and {name}_hex")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrong_line_says_what_is_wrong() {
+        for (line, expected) in [
+            ("paid", "use plimsoll pub"),
+            ("{", "one JSON object on each line"),
+            (r#"{"value":"x""#, "at column 12"),
+            (r#"{"valu":"x"}"#, "unknown field `valu`"),
+            ("{}", "needs a value"),
+            (r#"{"value":""}"#, "at least one byte"),
+            (r#"{"value":"x","valueBase64":"eA=="}"#, "only one of value, valueBase64"),
+            (r#"{"valueBase64":"?"}"#, "valueBase64 is not base64: "),
+            (r#"{"value_hex":"f"}"#, "value_hex is not hex: "),
+            (r#"{"value":"x","headers":[{"name":"a"}]}"#, "header \"a\" has no value"),
+            (r#"{"value":"x","headers":"a"}"#, "headers must look like"),
+            (r#"{"value":"x","offset":-1}"#, "invalid value: integer `-1`"),
+        ] {
+            let error = Line::parse(1, line.as_bytes()).err().unwrap();
+            assert!(error.contains(expected) && !error.contains("line 1"), "{line}: {error}");
+        }
+    }
+
+    #[test]
+    fn every_form_of_a_message_has_the_same_bytes() {
+        for line in [
+            r#"{"time":5,"keyBase64":"/w==","headers":[{"name":"a","valueBase64":"/w=="}],"valueBase64":"/w=="}"#,
+            r#"{"time_ms":5,"key_hex":"ff","headers":[{"name":"a","value_hex":"ff"}],"value_hex":"ff"}"#,
+            r#"{"sent_ms":5,"key":{"base64":"/w=="},"headers":[["a",{"base64":"/w=="}]],"value":{"base64":"/w=="},"deliveries":1}"#,
+        ] {
+            let Line { sent_ms, content: Content { key, headers, value }, .. } =
+                Line::parse(1, line.as_bytes()).unwrap();
+            assert_eq!(
+                (sent_ms, key, headers, value),
+                (Some(5), Some(vec![255]), vec![(b"a".to_vec(), vec![255])], vec![255])
+            );
+        }
+    }
+}

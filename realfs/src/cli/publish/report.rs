@@ -1,0 +1,122 @@
+//! What `pub` says at the end.
+
+use super::super::failure::{Failure, complain, messages, offsets, output};
+use super::once::Skipped;
+use plimsoll_client::{Level, Summary};
+use std::io::{self, Write};
+use std::time::Duration;
+
+pub(super) struct Report {
+    pub(super) summary: Summary,
+    pub(super) asked: Level,
+    pub(super) empty_lines: u64,
+    pub(super) elapsed: Duration,
+}
+
+impl Report {
+    /// Counts skipped lines as if the broker had answered that they are duplicates.
+    pub(super) fn add(&mut self, skipped: Skipped) {
+        let Some((first, last)) = skipped.offsets else { return };
+        let summary = &mut self.summary;
+        let level = self.asked.min(if skipped.unreplicated > 0 { Level::Durable } else { Level::Replicated });
+        summary.stored += skipped.count;
+        summary.duplicates += skipped.count;
+        summary.below_level += if level < self.asked { skipped.unreplicated } else { 0 };
+        summary.level = Some(summary.level.map_or(level, |sent| sent.min(level)));
+        summary.first_offset = Some(summary.first_offset.map_or(first, |sent| sent.min(first)));
+        summary.last_offset = summary.last_offset.max(Some(last));
+    }
+
+    pub(super) fn print(&self, as_json: bool) -> Result<(), Failure> {
+        let mut out = output();
+        match as_json {
+            true => writeln!(out, "{}", self.json())?,
+            false => self.write_text(&mut out)?,
+        }
+        Ok(out.flush()?)
+    }
+
+    /// Warns if the messages are less safe than the user may think.
+    pub(super) fn warn_about_level(&self) {
+        let Summary { below_level, before_failover, level, .. } = self.summary;
+        if let Some(level) = level.filter(|_| below_level > 0) {
+            let (count, asked, level) = (messages(below_level), self.asked.as_str(), level.as_str());
+            let advice = "too few copies answered in time; check the copies, and do not publish again";
+            complain("pub", format_args!("warning: NOT {asked}: {count} only {level}, because {advice}"));
+        }
+        if before_failover > 0 {
+            let count = messages(before_failover);
+            let advice = "if the new broker lacks them, export them from the old one's directory and import them";
+            complain(
+                "pub",
+                format_args!("another broker took over after {count} that were not answered REPLICATED; {advice}"),
+            );
+        }
+    }
+
+    /// Ids that the user chose may have belonged to other messages. That is not so for those that this run has repeated itself.
+    pub(super) fn warn_about_ids(&self, producer: u64) {
+        let reused = self.summary.duplicates.saturating_sub(self.summary.repeated);
+        if reused > 0 {
+            let count = messages(reused);
+            let advice = "only ids are compared, so new messages need another --producer or --sequence, or --once";
+            complain(
+                "pub",
+                format_args!("warning: {count} NOT stored: producer {producer} has used the same ids before; {advice}"),
+            );
+        }
+    }
+
+    fn rate(&self) -> f64 {
+        self.summary.stored as f64 / self.elapsed.as_secs_f64().max(1e-9)
+    }
+
+    fn json(&self) -> serde_json::Value {
+        let summary = &self.summary;
+        let duplicates = (summary.possible_duplicates == 0).then_some(summary.duplicates);
+        serde_json::json!({
+            "messages": summary.stored,
+            "stored": duplicates.map(|duplicates| summary.stored - duplicates),
+            "duplicates": duplicates,
+            "level": summary.level.map(Level::as_str),
+            "below_level": summary.below_level,
+            "first_offset": summary.first_offset,
+            "last_offset": summary.last_offset,
+            "unknown": summary.unknown,
+            "refused": summary.refused,
+            "repeated": summary.repeated,
+            "queue_full": summary.queue_full,
+            "empty_lines": self.empty_lines,
+            "seconds": self.elapsed.as_secs_f64(),
+            "messages_per_second": self.rate(),
+        })
+    }
+
+    fn write_text(&self, out: &mut impl Write) -> io::Result<()> {
+        let summary = &self.summary;
+        if let (Some(level), Some(first), Some(last)) = (summary.level, summary.first_offset, summary.last_offset) {
+            let (count, level, offsets) = (messages(summary.stored), level.as_str(), offsets(first, last));
+            let (seconds, rate) = (self.elapsed.as_secs_f64(), self.rate());
+            writeln!(out, "{count} {level}, {offsets}, in {seconds:.3} s, {rate:.0} messages/s")?;
+        } else {
+            writeln!(out, "0 messages")?;
+        }
+        if summary.possible_duplicates > 0 {
+            writeln!(out, "duplicates: not known, because the broker is too old to report them")?;
+        } else if summary.duplicates > 0 {
+            writeln!(
+                out,
+                "stored: {}, duplicates (not stored): {}",
+                summary.stored - summary.duplicates,
+                summary.duplicates
+            )?;
+        }
+        if self.empty_lines > 0 {
+            writeln!(out, "{} empty lines left out", self.empty_lines)?;
+        }
+        if summary.unknown > 0 {
+            writeln!(out, "UNKNOWN {}: sent, but the reply did not come; stored or not", summary.unknown)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,45 @@
+//! Lets `@orders` stand for `--topic orders` in every command that has this flag.
+
+use clap::{Arg, Command, ValueHint};
+use std::ffi::OsString;
+use std::path::Path;
+
+/// Rewrites the arguments, of which the first is the program's name. Values of flags, and everything after `--`, stay as they are.
+pub(super) fn expand(root: &mut Command, mut arguments: Vec<OsString>) -> Vec<OsString> {
+    if !arguments.iter().any(|argument| argument.as_encoded_bytes().starts_with(b"@")) {
+        return arguments;
+    }
+    // Only a built command knows how many values its flags take.
+    root.build();
+    let mut command = &*root;
+    let mut rest = arguments.iter_mut().skip(1);
+    while let Some(argument) = rest.next() {
+        let Some(word) = argument.to_str() else { continue };
+        if word == "--" {
+            break;
+        } else if let Some(subcommand) = command.find_subcommand(word) {
+            command = subcommand;
+        } else if flag(command, word).and_then(Arg::get_num_args).is_some_and(|count| count.min_values() > 0) {
+            rest.next();
+        } else if is_topic(command, word) {
+            *argument = format!("--topic={word}").into();
+        }
+    }
+    arguments
+}
+
+fn flag<'a>(command: &'a Command, word: &str) -> Option<&'a Arg> {
+    command.get_arguments().find(|arg| {
+        arg.get_long().is_some_and(|long| word == format!("--{long}"))
+            || arg.get_short().is_some_and(|short| word == format!("-{short}"))
+    })
+}
+
+fn is_topic(command: &Command, word: &str) -> bool {
+    // A message can begin with @, so `pub` has a rule of its own.
+    if !word.starts_with('@') || flag(command, "--topic").is_none() || command.get_name() == "pub" {
+        return false;
+    }
+    let takes_path = command.get_positionals().any(|arg| arg.get_value_hint() == ValueHint::AnyPath);
+    !(takes_path && Path::new(word).exists())
+}

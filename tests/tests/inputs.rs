@@ -1,0 +1,209 @@
+//! Files as people save them (tests/data/inputs), arguments as people type them, and what `pub` says about the result.
+
+use plimsoll_tests::broker::{Broker, binary};
+use plimsoll_tests::workspace;
+use serde_json::{Value, json};
+use std::fs::{self, File};
+use std::process::Command;
+use tempfile::TempDir;
+
+#[test]
+fn lines_are_published_as_an_editor_shows_them() {
+    for (arguments, expected) in [
+        ("pub-crlf.txt", &[&b"a"[..], b"b"][..]),
+        ("pub-cr.txt", &[b"a", b"b"]),
+        ("pub-bom.jsonl", &[b"{\"order\":17}"]),
+        ("pub-bom.jsonl --whole", &[b"\xef\xbb\xbf{\"order\":17}\n"]),
+        ("pub-crlf.txt --raw", &[b"a\r", b"\r", b"b\r"]),
+        ("pub-utf16.txt --raw", &[b"\xff\xfea\0\r\0", b"\0b\0\r\0", b"\0"]),
+    ] {
+        let shell = Shell::new();
+        shell.ok(&format!("pub --file {arguments}"));
+        assert_eq!(shell.broker.read_all(None), expected, "{arguments}");
+    }
+}
+
+#[test]
+fn import_takes_json_as_people_and_consume_write_it() {
+    let shell = Shell::new();
+    for file in ["message-bom.json", "message-object.json", "message-headers.json", "import-from-consume.jsonl"] {
+        assert_eq!(shell.run(&format!("import {file}")).0, 0, "{file}");
+    }
+    assert_eq!(shell.ok("consume --offset 0"), "a\n{\"order\":17}\na\na\n");
+    shell.ok("pub --whole --file pub-utf16.txt");
+    shell.write("consumed", &shell.ok("consume --offset 0 --format json"));
+    shell.ok("topic create copy");
+    assert_eq!(shell.run("import @copy consumed").0, 0);
+    assert_eq!(shell.broker.read_all(Some("copy")), shell.broker.read_all(None));
+    assert_eq!(
+        shell.json("consume @copy --offset 2 --count 1 --format json")["headers"],
+        json!([{"name": "source", "value": "shop"}])
+    );
+}
+
+#[test]
+fn a_file_that_cannot_be_used_is_refused_with_the_cause() {
+    let shell = Shell::new();
+    shell.write("pasted.toml", "queue-messages =\u{a0}500");
+    for (command, cause) in [
+        ("pub --file pub-utf16.txt", "UTF-16"),
+        ("pub --once --file /dev/zero", "regular file"),
+        ("import pub-utf16.txt", "UTF-16"),
+        ("import import-array.json", "no array"),
+        ("config check --config config-empty-data.toml", "empty"),
+        ("config check --config pasted.toml", "no-break space"),
+        ("config check --config pub-utf16.txt", "UTF-16"),
+        ("config check --config /dev/zero", "limit"),
+        ("status --user a --password-file /dev/zero", "limit"),
+    ] {
+        let (code, _, error) = shell.run(command);
+        assert!(code == 2 && error.contains(cause) && !error.contains("same command"), "{command}: {error}");
+    }
+    assert!(shell.broker.read_all(None).is_empty());
+}
+
+#[test]
+fn duplicates_are_counted() {
+    let shell = Shell::new();
+    shell.ok("pub --producer 17 mon1 mon2");
+    let (code, out, error) = shell.run("pub --producer 17 tue1 tue2 tue3");
+    assert!(code == 0 && out.ends_with("\nstored: 1, duplicates (not stored): 2\n"), "{out}");
+    assert!(error.contains("2 messages NOT stored"), "{error}");
+    shell.write("export", &shell.run("export").1);
+    shell.ok("topic create copy");
+    for expected in [(3, 0), (0, 3)] {
+        assert_eq!(counts(&serde_json::from_str(&shell.run("import @copy export --json").2).unwrap()), expected);
+    }
+}
+
+#[test]
+fn the_example_in_the_help_is_safe_to_repeat_and_on_another_file() {
+    let shell = Shell::new();
+    let help = shell.ok("pub --help");
+    let example =
+        help.lines().filter_map(|line| line.strip_prefix("  plimsoll ")).find(|line| line.contains("--retry")).unwrap();
+    let monday: String = (0..3000).map(|number| format!("event {}\n", number % 7)).collect();
+    let tuesday = "event 0\nother\n";
+    for (text, expected) in [(&monday[..], (3000, 0)), (tuesday, (2, 0)), (&monday, (0, 3000))] {
+        shell.write("events.jsonl", text);
+        assert_eq!(counts(&shell.json(&format!("{example} --json"))), expected);
+    }
+    assert_eq!(shell.ok("consume --offset 0"), monday + tuesday);
+    shell.write("events.jsonl", tuesday);
+    assert_eq!(counts(&shell.json(&format!("{example} --json --key other"))), (2, 0));
+}
+
+#[test]
+fn once_continues_a_run_that_stopped_halfway() {
+    let mut shell = Shell::new();
+    let data = shell.dir.path().join("small");
+    shell.broker = Broker::start(&data, &["--max-payload", "100"]);
+    let text = "line\n".repeat(1500) + &"x".repeat(101) + "\nlast\n";
+    shell.write("lines", &text);
+    assert_eq!(shell.run("pub --once --file lines").0, 1);
+    shell.broker.kill();
+    shell.broker.wait();
+    shell.broker = Broker::start(&data, &[]);
+    assert_eq!(counts(&shell.json("pub --once --file lines --json")), (2, 1500));
+    assert_eq!(shell.ok("consume --offset 0"), text);
+}
+
+#[test]
+fn a_lower_level_is_a_warning_or_an_error() {
+    let mut shell = Shell::new();
+    let (data, copy) = (shell.dir.path().join("primary"), shell.dir.path().join("copy"));
+    let with_copy = |wait| Broker::start(&data, &["--copy", copy.to_str().unwrap(), "--replicated-wait", wait]);
+    shell.broker = with_copy("30s");
+    for _ in 0..2 {
+        shell.ok("pub --level replicated --require-level --once --file pub-crlf.txt");
+    }
+    assert!(shell.broker.stop().success());
+    fs::remove_dir_all(&copy).unwrap();
+    fs::write(&copy, "no directory").unwrap();
+    shell.broker = with_copy("10ms");
+    for (flags, expected) in [("--once", 0), ("--require-level", 1), ("--once --require-level", 1)] {
+        let (code, out, error) = shell.run(&format!("pub --level replicated --file pub-cr.txt {flags}"));
+        assert!(code == expected && out.starts_with("2 messages DURABLE"), "{flags}: {out}");
+        assert!(error.contains("NOT REPLICATED: 2 messages only DURABLE"), "{flags}: {error}");
+    }
+}
+
+#[test]
+fn a_topic_in_the_wrong_place_is_published_with_a_warning() {
+    let shell = Shell::new();
+    shell.ok("topic create orders");
+    for command in ["pub orders x", "pub x @orders", "pub new {}"] {
+        let (code, _, error) = shell.run(command);
+        assert!(code == 0 && error.contains("plimsoll pub @"), "{command}: {error}");
+    }
+    assert_eq!(shell.ok("pub --topic default orders @orders").split(',').next(), Some("2 messages DURABLE"));
+    assert_eq!(shell.broker.read_all(None).len(), 8);
+}
+
+#[test]
+fn every_command_takes_a_topic_with_an_at_sign() {
+    let shell = Shell::new();
+    shell.ok("topic create @orders");
+    shell.ok("pub @orders --file pub-cr.txt --key @k");
+    shell.write("@file", "{\"value\":\"c\"}");
+    for (command, expected) in [
+        ("import @file @orders", "offset 2"),
+        ("consume --group g @orders", "a\nb\nc\n"),
+        ("groups @orders --json", "orders"),
+        ("status @orders", "orders"),
+        ("find --key @k @orders --json", "@k"),
+        ("export @orders", "3 messages of topic orders"),
+        ("queue work @orders w --count 1 --exec cat", "a"),
+        ("queue list --json @orders", "orders"),
+    ] {
+        let (code, out, error) = shell.run(command);
+        assert!(code == 0 && (out.clone() + &error).contains(expected), "{command}: {out}{error}");
+    }
+    assert_eq!(shell.run("consume @orders --topic default").0, 2);
+}
+
+fn counts(summary: &Value) -> (u64, u64) {
+    (summary["stored"].as_u64().unwrap(), summary["duplicates"].as_u64().unwrap())
+}
+
+/// A broker, and a working directory with the sample files.
+struct Shell {
+    broker: Broker,
+    dir: TempDir,
+}
+
+impl Shell {
+    fn new() -> Shell {
+        let dir = tempfile::tempdir().unwrap();
+        for file in fs::read_dir(workspace().join("tests/data/inputs")).unwrap().map(Result::unwrap) {
+            fs::copy(file.path(), dir.path().join(file.file_name())).unwrap();
+        }
+        Shell { broker: Broker::start(&dir.path().join("broker"), &[]), dir }
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::write(self.dir.path().join(name), text).unwrap();
+    }
+
+    fn command(&self, words: &str) -> Command {
+        let mut command = Command::new(binary());
+        command.args(words.split(' ')).current_dir(&self.dir).env("PLIMSOLL_ADDRESS", self.broker.address());
+        command
+    }
+
+    fn run(&self, words: &str) -> (i32, String, String) {
+        let output = self.command(words).output().unwrap();
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
+    }
+
+    fn ok(&self, words: &str) -> String {
+        let (code, out, error) = self.run(words);
+        assert!(code == 0 && !error.contains("warning"), "{words}: {error}");
+        out
+    }
+
+    fn json(&self, words: &str) -> Value {
+        serde_json::from_str(&self.ok(words)).unwrap()
+    }
+}
