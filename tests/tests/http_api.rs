@@ -3,6 +3,7 @@
 
 use plimsoll_tests::broker::Broker;
 use plimsoll_tests::web::{broker_with_page, request};
+use plimsoll_tests::workspace;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
@@ -46,15 +47,15 @@ fn messages_come_back_as_they_were_published() {
     let message = json!({"value": "café", "key": {"base64": "/wA="}, "headers": [["a", "1"], ["a", {"base64": "gA=="}]], "sent_ms": -5});
     let mut published = message.clone();
     (published["level"], published["id"]) = (json!("WRITTEN"), json!("18446744073709551615:7"));
-    for _ in 0..2 {
+    for duplicate in [false, true] {
         // The second one is a repetition, and is stored only once.
         let answer = done(&address, "POST /v1/topics/orders/messages", &published);
-        assert_eq!(answer, json!({"offset": 0, "level": "WRITTEN"}));
+        assert_eq!(answer, json!({"offset": 0, "level": "WRITTEN", "duplicate": duplicate}));
     }
     let several = json!({"messages": [{"value": "b"}, message]});
     assert_eq!(
         done(&address, "POST /v1/topics/orders/messages", &several),
-        json!({"offset": 1, "level": "DURABLE", "count": 2})
+        json!({"offset": 1, "level": "DURABLE", "count": 2, "duplicate": false})
     );
     let read = done(&address, "GET /v1/topics/orders/messages?offset=0&max=10", &Value::Null);
     assert_eq!(offsets(&read), [0, 1, 2]);
@@ -73,13 +74,13 @@ fn a_refusal_has_the_code_of_the_broker_and_its_sentence() {
         ("POST /v1/topics/nowhere/messages", json!({"value": "x"}), 404, json!("NO_TOPIC")),
         ("POST /v1/topics/default/messages", json!({"value": "x".repeat(70_000)}), 413, json!("TOO_LARGE")),
         ("POST /v1/topics/default/messages", json!({"value": ""}), 400, json!("EMPTY")),
-        ("POST /v1/topics/default/messages", json!({}), 400, Value::Null),
+        ("POST /v1/topics/default/messages", json!({}), 400, json!("BAD_REQUEST")),
         ("POST /v1/topics/default/groups/g/ack", json!({"offset": 3}), 409, json!("NOT_DELIVERED")),
         ("POST /v1/topics/default/queues/q/confirm", json!({"offsets": [3]}), 404, json!("NO_GROUP")),
         ("GET /v1/topics/default/messages?offset=9", Value::Null, 409, json!("OUT_OF_RANGE")),
-        ("GET /v1/topics/default/messages?ofset=9", Value::Null, 400, Value::Null),
-        ("DELETE /v1/topics", Value::Null, 405, Value::Null),
-        ("GET /v1/nothing", Value::Null, 404, Value::Null),
+        ("GET /v1/topics/default/messages?ofset=9", Value::Null, 400, json!("BAD_REQUEST")),
+        ("DELETE /v1/topics", Value::Null, 405, json!("BAD_REQUEST")),
+        ("GET /v1/nothing", Value::Null, 404, json!("NOT_FOUND")),
     ];
     for (line, body, status, code) in cases {
         let (found, answer) = ask(&address, line, &body);
@@ -212,4 +213,136 @@ fn p13_a_slow_follower_of_a_busy_topic_takes_no_memory() {
     let more = resident().saturating_sub(before);
     // 64 MiB for all answers together, and as much again for what the broker has sent and nobody has read.
     assert!(more < 160, "{} slow followers take {more} MiB", followers.len());
+}
+
+const PUBLISH: &str = "POST /v1/topics/default/messages";
+
+/// Publishes a body as it is written, and reads the message back.
+fn round_trip(address: &str, body: &str) -> Value {
+    let (status, _, answer) = request(address, PUBLISH, &JSON, body);
+    assert_eq!(status, 200, "{body}: {answer}");
+    let offset = serde_json::from_str::<Value>(&answer).unwrap()["offset"].take();
+    done(address, &format!("GET /v1/topics/default/messages?offset={offset}"), &Value::Null)["messages"][0].take()
+}
+
+#[test]
+fn any_json_is_a_value_and_an_object_gives_headers() {
+    let (_data, _broker, address) = started(&[]);
+    let numbers = r#"{"z":123456789012345678901234567890,"a":[0.10,-0,1E400]}"#;
+    for value in [numbers, "null", "false", "17", r#"["YQ=="]"#, "{}", r#"{"base64":"YQ==","name":"a"}"#] {
+        for body in [format!(r#"{{"value": {value} }}"#), format!(r#"{{"messages": [{{"value": {value}}}]}}"#)] {
+            assert_eq!(round_trip(&address, &body)["value"], value);
+        }
+    }
+    let indented = concat!("{\"value\": [\r\n\t", r#""a \" b\\", " c" ], "key": 17, "headers": {"z": 1.0, "a": "b"}}"#);
+    let read = round_trip(&address, indented);
+    assert_eq!(read["value"], r#"["a \" b\\"," c"]"#);
+    assert_eq!((&read["key"], &read["headers"]), (&json!("17"), &json!([["z", "1.0"], ["a", "b"]])));
+    let read = round_trip(&address, r#"{"value": null, "messages": [{"value": "a", "key": null, "sent_ms": 5.0}]}"#);
+    assert_eq!((&read["key"], &read["sent_ms"]), (&Value::Null, &json!(5)));
+    for (file, field, expected) in [
+        ("bom", "value", json!("a")),
+        ("object", "value", json!(r#"{"order":17}"#)),
+        ("headers", "headers", json!([["source", "shop"]])),
+    ] {
+        let body = std::fs::read_to_string(workspace().join(format!("tests/data/inputs/message-{file}.json"))).unwrap();
+        assert_eq!(round_trip(&address, &body)[field], expected);
+    }
+}
+
+#[test]
+fn a_400_names_the_field_and_stores_nothing() {
+    let (_data, broker, address) = started(&[]);
+    let confirm = "POST /v1/topics/default/queues/q/confirm";
+    for (line, body, field) in [
+        (PUBLISH, "{}", "value"),
+        (PUBLISH, r#"{"vaule": 1}"#, "vaule"),
+        (PUBLISH, r#"{"value": 1, "value": 2}"#, "value"),
+        (PUBLISH, r#"{"value": {"base64": "?"}}"#, "value"),
+        (PUBLISH, r#"{"value": 1, "id": "1001"}"#, "id"),
+        (PUBLISH, r#"{"value": 1, "level": "SAFE"}"#, "level"),
+        (PUBLISH, r#"{"value": 1, "headers": "to"}"#, "headers"),
+        (PUBLISH, r#"{"value": 1, "headers": ["to"]}"#, "headers[0]"),
+        (PUBLISH, r#"{"value": 1, "headers": {"a b": 1}}"#, "headers"),
+        (PUBLISH, r#"{"value": 1, "sent_ms": 0.5}"#, "sent_ms"),
+        (PUBLISH, r#"{"messages": []}"#, "messages"),
+        (PUBLISH, r#"{"messages": [{"value": 1}, {}]}"#, "messages[1].value"),
+        (PUBLISH, r#"{"messages": [{"value": 1}, {"value": ""}]}"#, "messages[1].value"),
+        (PUBLISH, r#"{"messages": [{"value": 1}], "key": "k"}"#, "key"),
+        (PUBLISH, r#"{"value": 1} {"value": 2}"#, ""),
+        (PUBLISH, r#"[{"value": 1}]"#, ""),
+        (&format!("{PUBLISH}?level=REPLICATED"), r#"{"value": 1}"#, "level"),
+        (confirm, r#"{"offsets": []}"#, "offsets"),
+        (confirm, r#"{"offsets": [1, 1.5]}"#, "offsets[1]"),
+        (confirm, r#"{"offsets": [1], "consumer": "a b"}"#, "consumer"),
+        ("GET /v1/topics/default/messages?max=0", "", "max"),
+        ("PUT /v1/topics/new", r#"{"settings": {"fast": 1}}"#, "settings"),
+        ("POST /api/publish", r#"{"value": "a"}"#, "topic"),
+    ] {
+        let (status, _, answer) = request(&address, line, &JSON, body);
+        let answer: Value = serde_json::from_str(&answer).unwrap();
+        assert_eq!((status, answer["field"].as_str().unwrap_or_default()), (400, field), "{body}: {answer}");
+        assert!(answer["code"].is_string(), "{answer}");
+    }
+    assert!(broker.read_all(None).is_empty());
+}
+
+#[test]
+fn a_request_that_changes_nothing_says_so() {
+    let (_data, broker, address) = started(&[]);
+    for (id, value, duplicate) in [("17:1", "mon1", false), ("17:1", "tue1", true), ("17:2", "tue2", false)] {
+        assert_eq!(done(&address, PUBLISH, &json!({"id": id, "messages": [{"value": value}]}))["duplicate"], duplicate);
+    }
+    assert_eq!(broker.read_all(None), [b"mon1", b"tue2"]);
+    assert_eq!(done(&address, "PUT /v1/topics/t", &Value::Null), json!({"created": "t"}));
+    assert_eq!(done(&address, "PUT /v1/topics/t", &Value::Null), json!({"created": "t", "existed": true}));
+}
+
+#[test]
+fn replicated_answered_durable_is_a_warning_or_an_error() {
+    let dir = tempfile::tempdir().unwrap();
+    let (data, disk) = (dir.path().join("data"), tempfile::tempdir().unwrap());
+    let copy = disk.path().join("copy");
+    let flags = ["--replicated-wait", "50ms", "--copy", copy.to_str().unwrap()];
+    let first = Broker::start(&data, &flags);
+    first.wait_for_line("COPIES needed=2 complete=2");
+    first.stop();
+    drop(disk);
+    let (_broker, address) = broker_with_page(&data, &flags);
+    for (offset, strict) in [(0, false), (1, true)] {
+        let check = |line: &str, mut body: Value| {
+            (body["level"], body["strict"]) = (json!("REPLICATED"), json!(strict));
+            let (status, answer) = ask(&address, line, &body);
+            let (expected, field) =
+                if strict { ((504, Some("BELOW_LEVEL")), "detail") } else { ((200, None), "warning") };
+            assert_eq!((status, answer["code"].as_str()), expected, "{answer}");
+            assert!(answer[field].to_string().contains("DURABLE but not REPLICATED"), "{answer}");
+        };
+        check(PUBLISH, json!({"value": "a"}));
+        done(&address, "POST /v1/topics/default/groups/g/fetch", &json!({}));
+        check("POST /v1/topics/default/groups/g/ack", json!({"offset": offset}));
+        done(&address, "POST /v1/topics/default/queues/q/reserve", &json!({}));
+        check("POST /v1/topics/default/queues/q/confirm", json!({"offsets": [offset]}));
+    }
+    assert_eq!(done(&address, PUBLISH, &json!({"value": "a", "strict": true}))["warning"], Value::Null);
+}
+
+#[test]
+fn p5_a_follower_that_reconnects_before_its_first_message_skips_none() {
+    let (_data, _broker, address) = started(&[]);
+    let first_id = |headers: &str| {
+        let mut stream = TcpStream::connect(&address).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
+        write!(stream, "GET /v1/topics/default/events HTTP/1.1\r\nHost: {address}\r\n{headers}\r\n").unwrap();
+        let lines = BufReader::new(stream).lines().map(Result::unwrap);
+        lines
+            .take_while(|line| !line.starts_with(':'))
+            .find_map(|line| line.strip_prefix("id: ").map(str::to_owned))
+            .unwrap()
+    };
+    for offset in ["0", "1"] {
+        let id = first_id("");
+        done(&address, PUBLISH, &json!({"value": "meanwhile"}));
+        assert_eq!(first_id(&format!("Last-Event-ID: {id}\r\n")), offset);
+    }
 }

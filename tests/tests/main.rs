@@ -17,6 +17,7 @@ mod golden_format;
 mod healing;
 mod hostile;
 mod http_api;
+mod http_proxy;
 mod inputs;
 mod kept_directories;
 mod main_job;

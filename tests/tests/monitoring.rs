@@ -4,6 +4,7 @@ use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, injecting_binary, run, serve};
 use plimsoll_tests::web::{broker_with_page, get, page_of, request};
 use plimsoll_tests::workspace;
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
@@ -27,12 +28,7 @@ fn busy(address: &str) -> Connection {
     c
 }
 
-#[test]
-fn prometheus_finds_nothing_to_criticise() {
-    let data = tempfile::tempdir().unwrap();
-    let (broker, page) = broker_with_page(data.path(), &[]);
-    let _consumer = busy(broker.address());
-    let metrics = get(&page, "/metrics");
+fn check_with_promtool(metrics: &str) {
     let mut promtool = Command::new("promtool")
         .args(["check", "metrics"])
         .stdin(Stdio::piped())
@@ -43,6 +39,51 @@ fn prometheus_finds_nothing_to_criticise() {
     promtool.stdin.take().unwrap().write_all(metrics.as_bytes()).unwrap();
     let told = promtool.wait_with_output().unwrap();
     assert!(told.status.success() && told.stderr.is_empty(), "{}", String::from_utf8_lossy(&told.stderr));
+}
+
+#[test]
+fn any_path_of_a_copy_comes_back_as_its_label() {
+    let config = Config {
+        cases: 12,
+        max_shrink_iters: 30,
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..Config::default()
+    };
+    // A comma separates the values of --copy, and white space around a value is dropped.
+    let names = r#"([ "\\\n\r\t=%{}#:]|%20|\\n|[^\x00/,]){10,30}x"#;
+    let checked = TestRunner::new(config).run(&names, |name| {
+        let dir = tempfile::tempdir().unwrap();
+        let copy = format!("{}/{name}", dir.path().display());
+        let (_broker, page) = broker_with_page(&dir.path().join("data"), &["--copy", &copy]);
+        let status: serde_json::Value = serde_json::from_str(&get(&page, "/status.json")).unwrap();
+        assert_eq!(status["copy"][0]["directory"], copy);
+        let metrics = get(&page, "/metrics");
+        check_with_promtool(&metrics);
+        assert_eq!(read_label(metrics.split_once("{directory=\"").unwrap().1), copy);
+        Ok(())
+    });
+    checked.unwrap();
+}
+
+/// The value of a label, from after its opening quote.
+fn read_label(text: &str) -> String {
+    let mut chars = text.chars();
+    let next = || match chars.next()? {
+        '"' => None,
+        '\\' => chars.next().map(|escaped| if escaped == 'n' { '\n' } else { escaped }),
+        plain => Some(plain),
+    };
+    std::iter::from_fn(next).collect()
+}
+
+#[test]
+fn prometheus_finds_nothing_to_criticise() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let _consumer = busy(broker.address());
+    let metrics = get(&page, "/metrics");
+    check_with_promtool(&metrics);
     for line in [
         "plimsoll_ready 1",
         "plimsoll_topic_durable_offset{topic=\"orders\"} 3",

@@ -18,7 +18,7 @@ fn shop(address: &str) -> Connection {
     }
     client.seek(Some("orders"), "billing", plimsoll_client::SeekTo::Offset(120)).unwrap();
     for n in 0..6 {
-        client.publish(Some("mails"), Level::Durable, &Publication::new(format!("mail {n}").as_bytes())).unwrap();
+        client.store(Some("mails"), Level::Durable, &Publication::new(format!("mail {n}").as_bytes())).unwrap();
     }
     client.reserve(Some("mails"), "send", 3, 0, 60_000, false).unwrap();
     for offset in 0..3 {
@@ -148,7 +148,7 @@ fn the_page_shows_copies() {
     broker.wait_for_line("COPIES needed=2 complete=2");
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     client.create("orders").unwrap();
-    client.publish(Some("orders"), Level::Replicated, &Publication::new(b"an order")).unwrap();
+    client.store(Some("orders"), Level::Replicated, &Publication::new(b"an order")).unwrap();
 
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
     browser.wait_for_text(copy);
@@ -175,7 +175,7 @@ fn the_page_works_without_a_mouse() {
     }
     assert_eq!(browser.value(focused), "orders");
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    client.publish(Some("orders"), Level::Durable, &Publication::new(b"one more")).unwrap();
+    client.store(Some("orders"), Level::Durable, &Publication::new(b"one more")).unwrap();
     browser.wait_for_text("181 messages behind");
     assert_eq!(browser.value(focused), "orders", "the list was drawn again");
     browser.press("Enter");
@@ -208,4 +208,32 @@ fn other_web_sites_can_do_nothing() {
         request(&page, "POST /api/seek", &[json], r#"{"topic":"default","group":"g","to":"there"}"#);
     assert_eq!(status, 400);
     assert!(body.contains("is not start, end, an offset, or time="), "{body}");
+}
+
+#[test]
+fn a_path_is_shown_as_text_and_a_lost_reply_is_no_success() {
+    let dir = tempfile::tempdir().unwrap();
+    let name = r#"My Disk <b>"é"=100%20\"#;
+    let (broker, page) =
+        broker_with_page(&dir.path().join("data"), &["--copy", dir.path().join(name).to_str().unwrap()]);
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    browser.wait_for_text(name);
+    browser.picture("copy");
+    fits(&mut browser);
+
+    browser.click("default");
+    browser.fill("Message", "once");
+    browser.value(
+        "{ const button = [...document.querySelectorAll('main button')].at(-1); button.click(); button.click() }",
+    );
+    browser.wait_for_text("The message is durable, at offset 0.");
+
+    browser.value("fetch = async () => new Response('<h1>Please sign in</h1>')");
+    browser.fill("Message", "lost");
+    browser.click("Publish");
+    browser.wait_for_text("may or may not have been carried out");
+    browser.picture("lost");
+    assert!(!browser.text().contains("The message is durable"));
+    assert_eq!(browser.value("document.querySelector('textarea').value"), "lost");
+    assert_eq!(broker.read_all(None), [b"once"]);
 }

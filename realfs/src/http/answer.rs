@@ -7,7 +7,7 @@ use hyper::body::Bytes;
 use hyper::{Method, StatusCode};
 use plimsoll_client::{Code, Error};
 use plimsoll_core::effect::FieldValue;
-use serde::de::DeserializeOwned;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 const TEXT: &str = "text/plain; charset=utf-8";
@@ -34,12 +34,6 @@ impl Asked {
         let sentence = "the request must have the header Content-Type: application/json; with curl, use --json";
         Err(Refusal::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, sentence))
     }
-
-    /// The body of a request to `/api/…`.
-    pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
-        serde_json::from_slice(&self.body)
-            .map_err(|error| Refusal::new(StatusCode::BAD_REQUEST, &format!("not understood: {error}")))
-    }
 }
 
 /// The body of an answer: all of it, or what comes as long as somebody reads it.
@@ -60,8 +54,8 @@ impl Answer {
         Answer::whole(TEXT, text.into())
     }
 
-    pub(super) fn json(value: &Value) -> Answer {
-        Answer::json_bytes(format!("{value}\n").into())
+    pub(super) fn json(value: &impl Serialize) -> Answer {
+        Answer::json_bytes(format!("{}\n", json!(value)).into())
     }
 
     /// JSON that was written already.
@@ -82,18 +76,21 @@ impl Answer {
         Answer::whole(kind, Bytes::from_static(text.as_bytes()))
     }
 
-    /// An error, as RFC 9457 has it. `code` is that of the broker, if it has refused the request.
+    /// An error, as RFC 9457 has it.
     pub(super) fn problem(refusal: &Refusal, has_login: bool) -> Answer {
         // Who has not signed in may be allowed to, after that.
         let is_unknown = refusal.status == StatusCode::FORBIDDEN && !has_login;
         let status = if is_unknown { StatusCode::UNAUTHORIZED } else { refusal.status };
-        let problem = json!({
+        let mut problem = json!({
             "type": "about:blank",
             "title": status.canonical_reason(),
             "status": status.as_u16(),
             "code": refusal.code,
             "detail": refusal.sentence,
         });
+        if let Some(field) = &refusal.field {
+            problem["field"] = field.as_str().into();
+        }
         Answer { status, ..Answer::whole(PROBLEM, format!("{problem}\n").into()) }
     }
 }
@@ -102,14 +99,32 @@ impl Answer {
 #[derive(Debug)]
 pub(super) struct Refusal {
     pub(super) status: StatusCode,
-    /// The code of the broker.
-    pub(super) code: Option<String>,
+    /// The code of the broker, or of the gateway.
+    pub(super) code: String,
+    /// The part of the request that is wrong, such as `messages[2].key`.
+    pub(super) field: Option<String>,
     pub(super) sentence: String,
 }
 
 impl Refusal {
     pub(super) fn new(status: StatusCode, sentence: &str) -> Refusal {
-        Refusal { status, code: None, sentence: sentence.to_owned() }
+        Refusal { status, code: code_of(status).to_owned(), field: None, sentence: sentence.to_owned() }
+    }
+
+    /// A field is wrong. An empty name stands for the whole body.
+    pub(super) fn invalid(field: &str, reason: &str) -> Refusal {
+        match field {
+            "" => Refusal::new(StatusCode::BAD_REQUEST, &format!("the body is not understood: {reason}")),
+            _ => Refusal::new(StatusCode::BAD_REQUEST, reason).in_field(field),
+        }
+    }
+
+    /// Names the field that has caused a 400. Other errors stay as they are.
+    pub(super) fn in_field(self, field: &str) -> Refusal {
+        if self.status != StatusCode::BAD_REQUEST {
+            return self;
+        }
+        Refusal { field: Some(field.to_owned()), sentence: format!("{field}: {}", self.sentence), ..self }
     }
 
     /// The reply of the broker was lost.
@@ -130,12 +145,26 @@ impl Refusal {
             Error::Request(_) => Refusal::new(StatusCode::BAD_REQUEST, &error.to_string()),
             Error::Broker(refused) => Refusal {
                 status: status_of(refused.known()),
-                code: Some(refused.code.clone()),
+                code: refused.code.clone(),
+                field: None,
                 sentence: refused.sentence.clone(),
             },
             error if error.is_indeterminate() => Refusal::unknown(),
             error => Refusal::new(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
         }
+    }
+}
+
+/// The code of an error that the gateway finds itself.
+fn code_of(status: StatusCode) -> &'static str {
+    match status {
+        StatusCode::FORBIDDEN => "FORBIDDEN",
+        StatusCode::NOT_FOUND => "NOT_FOUND",
+        StatusCode::CONFLICT => "CONFLICT",
+        StatusCode::PAYLOAD_TOO_LARGE => "TOO_LARGE",
+        StatusCode::SERVICE_UNAVAILABLE => "UNAVAILABLE",
+        status if status.is_server_error() => "OUTCOME_UNKNOWN",
+        _ => "BAD_REQUEST",
     }
 }
 
@@ -148,9 +177,11 @@ fn status_of(code: Option<Code>) -> StatusCode {
         Some(Code::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
         Some(Code::QueueFull) => StatusCode::TOO_MANY_REQUESTS,
         Some(Code::DiskFull | Code::OverCapacity) => StatusCode::INSUFFICIENT_STORAGE,
-        Some(Code::Starting | Code::Stopping | Code::Halted | Code::OverMemory | Code::TooManyConnections) => {
+        Some(Code::Starting | Code::Stopping | Code::OverMemory | Code::TooManyConnections) => {
             StatusCode::SERVICE_UNAVAILABLE
         }
+        // 503 would say that nothing was done.
+        Some(Code::Halted) => StatusCode::BAD_GATEWAY,
         Some(Code::Corrupt) => StatusCode::INTERNAL_SERVER_ERROR,
         _ => StatusCode::CONFLICT,
     }

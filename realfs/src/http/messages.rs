@@ -3,8 +3,8 @@
 //! One request reads a limited part of the log, and says where the next one continues. So the page can show how far it is,
 //! and can stop.
 
-use super::Gateway;
 use super::answer::{Asked, Refusal};
+use super::{Gateway, body};
 use plimsoll_client::{Delivered, Message};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -41,7 +41,7 @@ struct Search {
 
 /// `/api/messages`.
 pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let search: Search = asked.read()?;
+    let search: Search = body::parse(&asked.body)?;
     let topic = Some(search.topic.as_str());
     let begun = Instant::now();
     let mut client = gateway.access.connect(&asked.caller)?;

@@ -10,6 +10,7 @@
 //! | `allowed.rs`, `cors.rs` | the hosts and origins that are let in |
 //! | `routes.rs` | which address answers what |
 //! | `answer.rs` | requests and answers as data |
+//! | `body.rs` | reads the JSON of a request |
 //! | `caller.rs` | who has sent a request |
 //! | `access.rs` | connects to the broker on behalf of whoever asks |
 //! | `measures.rs` | everything that is measured, taken at most twice a second |
@@ -23,6 +24,7 @@ mod access;
 mod allowed;
 mod answer;
 mod api;
+mod body;
 mod caller;
 mod cors;
 mod family;

@@ -1,7 +1,7 @@
 //! What the page's buttons do. Each is a request to the broker, or several.
 
-use super::Gateway;
 use super::answer::{Asked, Done, Refusal};
+use super::{Gateway, body};
 use crate::letters::{self, Deed, Letter, Tally, Trouble, Wanted};
 use hyper::StatusCode;
 use plimsoll_client::{Client, Code, Error, Level, Outcome, PendingState, Publication, SeekTo};
@@ -34,7 +34,7 @@ struct InQueue {
 
 /// Who has the messages of a work queue, for how long, and how often they were delivered.
 pub(super) fn pending(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let InQueue { topic, queue, from } = asked.read()?;
+    let InQueue { topic, queue, from } = body::parse(&asked.body)?;
     let pending = connect(gateway, asked)?.pending(Some(&topic), &queue, from, LISTED_MAX as u64)?;
     let shown = pending.iter().map(|message| {
         let (state, peer, ms) = match &message.state {
@@ -58,7 +58,7 @@ struct ToPublish {
 
 /// Publishes a test message.
 pub(super) fn publish(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let ToPublish { topic, value, key } = asked.read()?;
+    let ToPublish { topic, value, key } = body::parse(&asked.body)?;
     let message = Publication { key: key.as_ref().map(String::as_bytes), ..Publication::new(value.as_bytes()) };
     match connect(gateway, asked)?.publish(Some(&topic), Level::Durable, &message)? {
         Outcome::Stored { offset, level } => Ok(Done {
@@ -81,7 +81,7 @@ struct ToSeek {
 
 /// Moves the committed offset of a group.
 pub(super) fn seek(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let ToSeek { topic, group, to } = asked.read()?;
+    let ToSeek { topic, group, to } = body::parse(&asked.body)?;
     let place = match (to.as_str(), to.strip_prefix("time=")) {
         ("start", _) => Some(SeekTo::Start),
         ("end", _) => Some(SeekTo::End),
@@ -109,7 +109,7 @@ struct ToSteal {
 
 /// Takes messages from consumers that hang.
 pub(super) fn steal(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    let ToSteal { topic, queue, offsets } = asked.read()?;
+    let ToSteal { topic, queue, offsets } = body::parse(&asked.body)?;
     let mut client = connect(gateway, asked)?;
     let mut taken = 0;
     for offset in offsets {
@@ -135,7 +135,7 @@ struct ToPause {
 
 /// Stops the delivery to a group or a work queue, or lets it go on.
 pub(super) fn pause(gateway: &Gateway, asked: &Asked, pauses: bool) -> Result<Done, Refusal> {
-    let ToPause { topic, group } = asked.read()?;
+    let ToPause { topic, group } = body::parse(&asked.body)?;
     connect(gateway, asked)?.pause(Some(&topic), &group, pauses)?;
     Ok(Done { answer: json!({ "paused": pauses }), told: vec![("topic", text(topic)), ("group", text(group))] })
 }
@@ -172,7 +172,7 @@ impl From<Trouble<Infallible>> for Refusal {
 
 /// Counts dead letters, and lists the first ones.
 pub(super) fn letters(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
-    let letters: Letters = asked.read()?;
+    let letters: Letters = body::parse(&asked.body)?;
     let mut shown = Vec::new();
     let mut tally = Tally::default();
     let tell = |letter: &Letter| {
@@ -204,7 +204,7 @@ pub(super) fn discard(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal>
 }
 
 fn work(gateway: &Gateway, asked: &Asked, deed: Deed) -> Result<Done, Refusal> {
-    let letters: Letters = asked.read()?;
+    let letters: Letters = body::parse(&asked.body)?;
     let mut tally = Tally::default();
     let mut connect = || gateway.access.open(&asked.caller);
     letters::work(deed, &mut connect, &letters.topic, &letters.wanted(), &mut tally, |_, _| Ok::<_, Infallible>(()))?;

@@ -77,10 +77,15 @@ fn write_histogram(out: &mut String, name: &str, labels: &str, value: &str) {
     }
 }
 
-/// `topic="orders",group="billing"`. No name can have a character that must be escaped.
+/// `topic="orders",group="billing"`.
 fn labels(family: &Family, of: &Measured) -> String {
     let own = of.fields.iter().take(family.labels.len()).filter(|(name, _)| family.labels.contains(&name.as_str()));
-    own.map(|(name, value)| format!("{name}=\"{value}\"")).collect::<Vec<_>>().join(",")
+    own.map(|(name, value)| format!("{name}=\"{}\"", escape(value))).collect::<Vec<_>>().join(",")
+}
+
+/// The format has these three escapes and no others.
+fn escape(label: &str) -> String {
+    label.replace('\\', r"\\").replace('"', "\\\"").replace('\n', r"\n")
 }
 
 #[cfg(test)]

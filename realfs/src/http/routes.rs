@@ -5,7 +5,7 @@ use super::answer::{Answer, Asked, Done, Refusal};
 use super::measures::Taken;
 use super::{messages, operations, prometheus, status};
 use hyper::{Method, StatusCode};
-use plimsoll_client::Code;
+use plimsoll_client::{Code, Error};
 use plimsoll_core::effect::{FieldValue, Report};
 use serde_json::Value;
 use std::sync::Arc;
@@ -98,7 +98,11 @@ fn measured(gateway: &Gateway, asked: &Asked) -> Result<Arc<Taken>, Refusal> {
 
 /// Whether the broker takes requests. If not, says why, and how far its start is.
 fn ready(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
-    gateway.access.connect(&asked.caller)?.ping()?;
+    let unavailable = |error: Error| match error.is(Code::Halted) {
+        true => Refusal { status: StatusCode::SERVICE_UNAVAILABLE, ..Refusal::of(&error) },
+        false => Refusal::at_sign_in(&error),
+    };
+    gateway.access.open(&asked.caller).and_then(|mut client| client.ping()).map_err(unavailable)?;
     Ok(Answer::text("OK\n".to_owned()))
 }
 

@@ -19,8 +19,8 @@ use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Once};
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
@@ -42,6 +42,8 @@ const GRACE: Duration = Duration::from_secs(30);
 const STALL_MS: u32 = 30_000;
 /// How long nobody is accepted after the process has run out of descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(200);
+/// The first byte that a TLS client sends.
+const TLS_HANDSHAKE: u8 = 0x16;
 
 /// The page loads nothing from elsewhere, and can't be put into a page of somebody else.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -111,6 +113,13 @@ async fn accept(listener: tokio::net::TcpListener, site: Site) {
 async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
     // An error means that the client has left already.
     let _ = sockopt::set_tcp_user_timeout(&stream, STALL_MS);
+    let mut first = [0];
+    if timeout(REQUEST_TIME, stream.peek(&mut first)).await.is_err() {
+        return;
+    }
+    if let ([TLS_HANDSHAKE], Site::Broker(gateway)) = (first, &site) {
+        warn_of_tls(gateway, peer);
+    }
     let follows = Arc::new(AtomicBool::new(false));
     let service = service_fn(|request: Request<Incoming>| {
         let (site, follows) = (site.clone(), follows.clone());
@@ -136,6 +145,16 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
             let _ = timeout(GRACE, connection).await;
         }
     }
+}
+
+/// A TLS client can't show our answer, so the log names the cause. Once is enough, and keeps clients from filling the log.
+fn warn_of_tls(gateway: &Gateway, peer: SocketAddr) {
+    static WARNED: Once = Once::new();
+    WARNED.call_once(|| {
+        gateway
+            .log
+            .warn(format!("{peer} tried TLS, but --http is plain HTTP; use http://, or put a TLS proxy in front"));
+    });
 }
 
 async fn answer(head: &Parts, body: Incoming, peer: SocketAddr, site: Site) -> Answer {

@@ -1,9 +1,8 @@
 //! A request to the API.
 
 use super::pool::Lent;
-use crate::http::Gateway;
 use crate::http::answer::{Asked, Refusal};
-use hyper::StatusCode;
+use crate::http::{Gateway, body};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -20,26 +19,6 @@ pub(crate) struct Call {
     pub(crate) names: Vec<String>,
 }
 
-/// Makes whole numbers of all numbers. Returns false if one is none, or is so large that some programs can't hold it exactly: many have
-/// only floating-point numbers.
-fn make_exact(value: &mut Value) -> bool {
-    const LARGEST: i64 = (1 << 53) - 1;
-    match value {
-        Value::Number(number) => {
-            // For JSON, 5.0 is a whole number too.
-            let whole = number.as_f64().filter(|float| float.fract() == 0.0).map(|float| float as i64);
-            let exact = number.as_i64().or(whole).filter(|number| (-LARGEST..=LARGEST).contains(number));
-            exact.is_some_and(|exact| {
-                *number = exact.into();
-                true
-            })
-        }
-        Value::Array(values) => values.iter_mut().all(make_exact),
-        Value::Object(values) => values.values_mut().all(make_exact),
-        _ => true,
-    }
-}
-
 impl Call {
     /// The topic, which is the first name of every path that has one.
     pub(super) fn topic(&self) -> Option<&str> {
@@ -53,30 +32,31 @@ impl Call {
 
     /// The JSON object in the body.
     pub(super) fn body<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
-        let wrong = |what: &str| Refusal::new(StatusCode::BAD_REQUEST, &format!("the body is not understood: {what}"));
-        let mut value = serde_json::from_slice(&self.asked.body).map_err(|error| wrong(&error.to_string()))?;
-        if !make_exact(&mut value) {
-            return Err(wrong("a number is not whole, or larger than 2^53 - 1"));
-        }
-        serde_json::from_value(value).map_err(|error| wrong(&error.to_string()))
+        body::with_integers(body::parse(&self.asked.body)?)
     }
 
     /// The parameters behind the `?`. All of them are numbers.
     pub(super) fn query<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
-        let wrong =
-            |what: &str| Refusal::new(StatusCode::BAD_REQUEST, &format!("the parameters are not understood: {what}"));
         let mut parameters = Map::new();
-        for part in self.query.split('&').filter(|part| !part.is_empty()) {
-            let (name, value) = part.split_once('=').unwrap_or((part, ""));
-            let mut value = value.parse::<u64>().map_or_else(|_| Value::from(value), Value::from);
-            if !make_exact(&mut value) {
-                return Err(wrong(&format!("{name} is larger than 2^53 - 1")));
-            }
+        for (name, value) in self.parameters() {
+            let value = value.parse::<u64>().map_or_else(|_| Value::from(value), Value::from);
             if parameters.insert(name.to_owned(), value).is_some() {
-                return Err(wrong(&format!("{name} stands there twice")));
+                return Err(Refusal::invalid(name, "duplicate parameter"));
             }
         }
-        serde_json::from_value(parameters.into()).map_err(|error| wrong(&error.to_string()))
+        body::with_integers(parameters.into())
+    }
+
+    /// Refuses fields of the body in the address. To ignore `?level=REPLICATED` would report success for something that was not done.
+    pub(super) fn refuse_in_query(&self, fields: &[&str]) -> Result<(), Refusal> {
+        match self.parameters().find(|(name, _)| fields.contains(name)) {
+            Some((name, _)) => Err(Refusal::invalid(name, "belongs in the JSON body, not in the address")),
+            None => Ok(()),
+        }
+    }
+
+    fn parameters(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.query.split('&').filter(|part| !part.is_empty()).map(|part| part.split_once('=').unwrap_or((part, "")))
     }
 
     /// A connection to the broker on behalf of the caller.
@@ -87,7 +67,7 @@ impl Call {
     /// The same, for a consumer of this name.
     pub(super) async fn consumer(&self, name: &str) -> Result<Lent, Refusal> {
         let mut client = self.client().await?;
-        client.consume_as(name).await?;
+        client.consume_as(name).await.map_err(|error| Refusal::of(&error).in_field("consumer"))?;
         Ok(client)
     }
 }

@@ -2,12 +2,11 @@
 
 use super::Call;
 use super::deliver::Wanted;
-use super::publish::{durable, level};
+use super::level::{Reached, durable, level};
 use crate::http::answer::{Answer, Refusal};
 use plimsoll_client::{Level, PendingState, SeekTo};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::json;
-use std::num::NonZeroU64;
 
 /// How many messages an answer has if the request does not say it.
 const MAX: u64 = 100;
@@ -17,6 +16,13 @@ const LEASE_MS: u64 = 60_000;
 
 fn max() -> u64 {
     MAX
+}
+
+fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+    match u64::deserialize(deserializer)? {
+        0 => Err(de::Error::custom("must be at least 1")),
+        number => Ok(number),
+    }
 }
 
 fn consumer() -> String {
@@ -32,7 +38,7 @@ fn lease_ms() -> u64 {
 struct Read {
     #[serde(default)]
     offset: u64,
-    #[serde(default = "max")]
+    #[serde(default = "max", deserialize_with = "positive")]
     max: u64,
     #[serde(default)]
     wait_ms: u64,
@@ -49,7 +55,7 @@ pub(super) async fn read(call: Call) -> Result<Answer, Refusal> {
 struct Fetch {
     #[serde(default = "consumer")]
     consumer: String,
-    #[serde(default = "max")]
+    #[serde(default = "max", deserialize_with = "positive")]
     max: u64,
     #[serde(default)]
     wait_ms: u64,
@@ -58,6 +64,7 @@ struct Fetch {
 }
 
 pub(super) async fn fetch(call: Call) -> Result<Answer, Refusal> {
+    call.refuse_in_query(&["ack"])?;
     let Fetch { consumer, max, wait_ms, ack } = call.body()?;
     let mut client = call.consumer(&consumer).await?;
     if let Some(offset) = ack {
@@ -74,12 +81,23 @@ struct Ack {
     offset: u64,
     #[serde(default = "durable", deserialize_with = "level")]
     level: Level,
+    #[serde(default)]
+    strict: bool,
+}
+
+#[derive(Serialize)]
+struct Acked {
+    committed: u64,
+    #[serde(flatten)]
+    reached: Reached,
 }
 
 pub(super) async fn ack(call: Call) -> Result<Answer, Refusal> {
-    let Ack { consumer, offset, level } = call.body()?;
-    let (committed, level) = call.consumer(&consumer).await?.ack_at(call.topic(), call.group(), offset, level).await?;
-    Ok(Answer::json(&json!({ "committed": committed, "level": level.as_str() })))
+    call.refuse_in_query(&["level", "strict"])?;
+    let Ack { consumer, offset, level, strict } = call.body()?;
+    let (committed, reached) =
+        call.consumer(&consumer).await?.ack_at(call.topic(), call.group(), offset, level).await?;
+    Ok(Answer::json(&Acked { committed, reached: Reached::check(level, reached, strict, "the acknowledgement")? }))
 }
 
 /// One of the first three.
@@ -121,11 +139,11 @@ pub(super) async fn seek(call: Call) -> Result<Answer, Refusal> {
 struct Reserve {
     #[serde(default = "consumer")]
     consumer: String,
-    #[serde(default = "one")]
+    #[serde(default = "one", deserialize_with = "positive")]
     max: u64,
     #[serde(default)]
     wait_ms: u64,
-    #[serde(default = "lease_ms")]
+    #[serde(default = "lease_ms", deserialize_with = "positive")]
     lease_ms: u64,
 }
 
@@ -147,12 +165,26 @@ struct Confirm {
     offsets: Vec<u64>,
     #[serde(default = "durable", deserialize_with = "level")]
     level: Level,
+    #[serde(default)]
+    strict: bool,
+}
+
+#[derive(Serialize)]
+struct Confirmed {
+    confirmed: Vec<u64>,
+    #[serde(flatten)]
+    reached: Reached,
 }
 
 pub(super) async fn confirm(call: Call) -> Result<Answer, Refusal> {
-    let Confirm { consumer, offsets, level } = call.body()?;
-    let level = call.consumer(&consumer).await?.confirm_at(call.topic(), call.group(), &offsets, level).await?;
-    Ok(Answer::json(&json!({ "confirmed": offsets, "level": level.as_str() })))
+    call.refuse_in_query(&["level", "strict"])?;
+    let Confirm { consumer, offsets, level, strict } = call.body()?;
+    if offsets.is_empty() {
+        return Err(Refusal::invalid("offsets", "needs at least one offset"));
+    }
+    let reached = call.consumer(&consumer).await?.confirm_at(call.topic(), call.group(), &offsets, level).await?;
+    let reached = Reached::check(level, reached, strict, "the confirmation")?;
+    Ok(Answer::json(&Confirmed { confirmed: offsets, reached }))
 }
 
 #[derive(Deserialize)]
@@ -177,7 +209,7 @@ struct Extend {
     #[serde(default = "consumer")]
     consumer: String,
     offset: u64,
-    #[serde(default = "lease_ms")]
+    #[serde(default = "lease_ms", deserialize_with = "positive")]
     lease_ms: u64,
 }
 
@@ -192,13 +224,13 @@ pub(super) async fn extend(call: Call) -> Result<Answer, Refusal> {
 struct Pending {
     #[serde(default)]
     offset: u64,
-    max: Option<NonZeroU64>,
+    #[serde(default = "max", deserialize_with = "positive")]
+    max: u64,
 }
 
 pub(super) async fn pending(call: Call) -> Result<Answer, Refusal> {
     let Pending { offset, max } = call.query()?;
-    let found =
-        call.client().await?.pending(call.topic(), call.group(), offset, max.map_or(MAX, NonZeroU64::get)).await?;
+    let found = call.client().await?.pending(call.topic(), call.group(), offset, max).await?;
     let shown = found.iter().map(|message| {
         let (state, consumer, ms) = match &message.state {
             PendingState::Reserved { peer, left_ms, .. } => ("reserved", Some(peer), Some(*left_ms)),

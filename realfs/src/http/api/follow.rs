@@ -12,6 +12,7 @@ use hyper::StatusCode;
 use hyper::body::Bytes;
 use plimsoll_client::{AsyncClient, Batch, Delivered};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
@@ -44,19 +45,13 @@ struct Place {
 
 pub(super) async fn follow(call: Call) -> Result<Answer, Refusal> {
     let Place { offset } = call.query()?;
-    let last =
-        match &call.last_event {
-            None => None,
-            Some(id) => Some(id.parse::<u64>().ok().and_then(|last| last.checked_add(1)).ok_or_else(|| {
-                Refusal::new(StatusCode::BAD_REQUEST, "Last-Event-ID is not the offset of a message")
-            })?),
-        };
+    let requested = call.last_event.as_deref().map(offset_after).transpose()?.or(offset);
     let Ok(place) = call.gateway.followers.0.clone().try_acquire_owned() else {
         let sentence = format!("{FOLLOWERS_MAX} clients follow a topic already; try again later");
         return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, &sentence));
     };
     let mut client = call.client().await?;
-    let from = match last.or(offset) {
+    let from = match requested {
         Some(offset) => offset,
         None => client.status(call.topic()).await?.durable,
     };
@@ -66,6 +61,9 @@ pub(super) async fn follow(call: Call) -> Result<Answer, Refusal> {
     let (mut sender, body) = Channel::new(1);
     tokio::spawn(async move {
         let _place = place;
+        if requested.is_none() && sender.send_data(start_event(from).into()).await.is_err() {
+            return;
+        }
         loop {
             // The next messages are probably as large as the last ones.
             let max = (count * BYTES_AHEAD / some.len().max(1) as u64).clamp(1, AT_ONCE_MAX);
@@ -84,6 +82,18 @@ pub(super) async fn follow(call: Call) -> Result<Answer, Refusal> {
     Ok(Answer::events(body))
 }
 
+/// Gives an id to a client that has named no offset. Without one it would reconnect at the new end of the topic, and skip messages.
+/// The event has data because some clients ignore the id of an event without any.
+fn start_event(next: u64) -> Vec<u8> {
+    event("start", Some(next), &json!({ "next": next }))
+}
+
+/// Where to continue after the event with this id.
+fn offset_after(id: &str) -> Result<u64, Refusal> {
+    let next = id.parse::<i128>().ok().and_then(|last| u64::try_from(last.checked_add(1)?).ok());
+    next.ok_or_else(|| Refusal::invalid("Last-Event-ID", "must be the id of an event"))
+}
+
 /// The next events, and where to go on behind them.
 async fn read_on(
     call: &Call,
@@ -99,8 +109,8 @@ async fn read_on(
 /// An event for each message and each gap.
 fn events(batch: Batch<'_>) -> Vec<u8> {
     let event = |delivered| match delivered {
-        Delivered::Message(message) => event("message", Some(message.offset), &JsonMessage::from(&message)),
-        Delivered::Gap { first, next } => event("gap", Some(next - 1), &Gap { first, next }),
+        Delivered::Message(message) => event("message", Some(message.offset + 1), &JsonMessage::from(&message)),
+        Delivered::Gap { first, next } => event("gap", Some(next), &Gap { first, next }),
     };
     match batch.is_empty() {
         true => b": no message yet\n\n".to_vec(),
@@ -108,8 +118,9 @@ fn events(batch: Batch<'_>) -> Vec<u8> {
     }
 }
 
-fn event(kind: &str, id: Option<u64>, data: &impl Serialize) -> Vec<u8> {
-    let id = id.map_or_else(String::new, |id| format!("id: {id}\n"));
+/// The id is the offset before `next`: -1 at the start of a topic.
+fn event(kind: &str, next: Option<u64>, data: &impl Serialize) -> Vec<u8> {
+    let id = next.map_or_else(String::new, |next| format!("id: {}\n", i128::from(next) - 1));
     // JSON has no line break, so the data is one line.
     let data = serde_json::to_string(data).expect("it can be written");
     format!("event: {kind}\n{id}data: {data}\n\n").into_bytes()

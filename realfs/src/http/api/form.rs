@@ -4,32 +4,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use plimsoll_client::{Batch, Delivered, Message};
 use serde::ser::SerializeMap;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use serde::{Serialize, Serializer};
 use std::borrow::Cow;
-
-/// Bytes that were sent to us.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Given(pub(super) Vec<u8>);
-
-impl<'de> Deserialize<'de> for Given {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Given, D::Error> {
-        #[derive(Deserialize)]
-        #[serde(deny_unknown_fields)]
-        struct Encoded {
-            base64: String,
-        }
-        #[derive(Deserialize)]
-        #[serde(untagged, expecting = "expected text, or {\"base64\": \"…\"}")]
-        enum Form {
-            Text(String),
-            Encoded(Encoded),
-        }
-        match Form::deserialize(deserializer)? {
-            Form::Text(text) => Ok(Given(text.into_bytes())),
-            Form::Encoded(Encoded { base64 }) => STANDARD.decode(base64).map(Given).map_err(de::Error::custom),
-        }
-    }
-}
 
 /// Bytes that we send.
 struct Shown<'a>(Cow<'a, [u8]>);
@@ -111,15 +87,16 @@ impl<'a> From<Batch<'a>> for Messages<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::json::Payload;
 
     #[test]
     fn any_bytes_come_back() {
         for bytes in [&b"text"[..], "caf\u{e9} \u{0} \"".as_bytes(), b"\xff\x00", b""] {
             let json = serde_json::to_string(&Shown(bytes.into())).expect("JSON");
-            assert_eq!(serde_json::from_str::<Given>(&json).expect("the same"), Given(bytes.to_vec()), "{json}");
+            assert_eq!(serde_json::from_str::<Payload>(&json).expect("the same"), Payload(bytes.to_vec()), "{json}");
         }
-        for wrong in ["5", "null", r#"{"base64":"?"}"#, r#"{"base64":"","more":1}"#, r#"["a"]"#] {
-            assert!(serde_json::from_str::<Given>(wrong).is_err(), "{wrong}");
+        for wrong in [r#"{"base64":"?"}"#, r#"{"base64":5}"#, r#""\ud800""#] {
+            assert!(serde_json::from_str::<Payload>(wrong).is_err(), "{wrong}");
         }
     }
 }

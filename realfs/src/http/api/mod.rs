@@ -9,6 +9,7 @@ mod consume;
 mod deliver;
 mod follow;
 mod form;
+mod level;
 mod pool;
 mod publish;
 mod topics;

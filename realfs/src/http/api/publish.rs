@@ -1,21 +1,29 @@
 //! Publishes one message, or several as one batch.
 
 use super::Call;
-use super::form::Given;
+use super::level::{Reached, durable, level};
 use crate::http::answer::{Answer, Refusal};
-use hyper::StatusCode;
-use plimsoll_client::{Error, Level, Outcome, Publication};
-use serde::{Deserialize, Deserializer, de};
-use serde_json::json;
+use crate::http::body::{self, optional_integer};
+use crate::json::{Headers, Payload};
+use plimsoll_client::{Code, Error, Level, Outcome, Publication};
+use serde::{Deserialize, Deserializer, Serialize, de};
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "an object with a value")]
 struct Message {
-    value: Given,
-    key: Option<Given>,
+    value: Payload,
+    key: Option<Payload>,
     #[serde(default)]
-    headers: Vec<(String, Given)>,
+    headers: Headers,
+    #[serde(default, deserialize_with = "optional_integer")]
     sent_ms: Option<i64>,
+}
+
+impl Message {
+    fn publication(&self) -> Publication<'_> {
+        let key = self.key.as_ref().map(|key| &key.0[..]);
+        Publication { value: &self.value.0, key, headers: &self.headers.0, sent_ms: self.sent_ms, id: None }
+    }
 }
 
 /// One message, or a list of them.
@@ -24,24 +32,59 @@ struct Message {
 struct ToPublish {
     #[serde(default = "durable", deserialize_with = "level")]
     level: Level,
+    #[serde(default)]
+    strict: bool,
     #[serde(default, deserialize_with = "id")]
     id: Option<(u64, u32)>,
     messages: Option<Vec<Message>>,
-    value: Option<Given>,
-    key: Option<Given>,
+    /// `Some(None)` is `null`: a value like any other, but beside `messages` it means that there is none.
+    #[serde(default, deserialize_with = "present")]
+    value: Option<Option<Payload>>,
+    key: Option<Payload>,
     #[serde(default)]
-    headers: Vec<(String, Given)>,
+    headers: Headers,
+    #[serde(default, deserialize_with = "optional_integer")]
     sent_ms: Option<i64>,
 }
 
-pub(super) fn durable() -> Level {
-    Level::Durable
+impl ToPublish {
+    fn into_messages(self) -> Result<Vec<Message>, Refusal> {
+        let ToPublish { messages, value, key, headers, sent_ms, .. } = self;
+        let Some(messages) = messages else {
+            let value =
+                value.ok_or_else(|| Refusal::invalid("value", "missing; send a value or a list of messages"))?;
+            return Ok(vec![Message {
+                value: value.unwrap_or_else(|| Payload(b"null".into())),
+                key,
+                headers,
+                sent_ms,
+            }]);
+        };
+        let beside = [
+            ("value", value.flatten().is_some()),
+            ("key", key.is_some()),
+            ("headers", !headers.0.is_empty()),
+            ("sent_ms", sent_ms.is_some()),
+        ];
+        match beside.iter().find(|(_, is_given)| *is_given) {
+            Some((field, _)) => Err(Refusal::invalid(field, "belongs in each of the messages, not beside them")),
+            None => Ok(messages),
+        }
+    }
 }
 
-pub(super) fn level<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Level, D::Error> {
-    let text = String::deserialize(deserializer)?;
-    let level = Level::ALL.into_iter().find(|level| level.as_str() == text);
-    level.ok_or_else(|| de::Error::custom(format!("a level is ACCEPTED, WRITTEN, DURABLE or REPLICATED, not {text:?}")))
+#[derive(Serialize)]
+struct Published {
+    offset: u64,
+    #[serde(flatten)]
+    reached: Reached,
+    duplicate: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    count: Option<usize>,
+}
+
+fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }
 
 /// A JSON number can't hold every number of a producer, so an id is text.
@@ -53,44 +96,43 @@ fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u64, u32)>, 
     id.map(Some).ok_or_else(|| de::Error::custom(format!("an id is <producer>:<sequence>, not {text:?}")))
 }
 
-/// The headers as the client library takes them.
-fn headers(given: Vec<(String, Given)>) -> Vec<(Vec<u8>, Vec<u8>)> {
-    given.into_iter().map(|(name, value)| (name.into_bytes(), value.0)).collect()
-}
-
 pub(super) async fn publish(call: Call) -> Result<Answer, Refusal> {
-    let ToPublish { level, id, messages, value, key, headers: own, sent_ms } = call.body()?;
-    let wrong = |what: &str| Err(Refusal::new(StatusCode::BAD_REQUEST, what));
-    let is_batch = messages.is_some();
-    let messages = match (messages, value) {
-        (Some(messages), None) if key.is_none() && own.is_empty() && sent_ms.is_none() => messages,
-        (None, Some(value)) => vec![Message { value, key, headers: own, sent_ms }],
-        (None, None) => return wrong("there is no value, and no list of messages"),
-        _ => return wrong("a value, key, headers and sent_ms belong to each of the messages, not beside them"),
-    };
-    let parts: Vec<_> =
-        messages.into_iter().map(|each| (each.value.0, each.key, headers(each.headers), each.sent_ms)).collect();
-    let publications: Vec<Publication<'_>> = parts
-        .iter()
-        .map(|(value, key, headers, sent_ms)| Publication {
-            value,
-            key: key.as_ref().map(|key| &key.0[..]),
-            headers,
-            sent_ms: *sent_ms,
-            id: None,
-        })
-        .collect();
+    call.refuse_in_query(&["level", "strict", "id", "key"])?;
+    let request: ToPublish = body::parse(&call.asked.body)?;
+    let ToPublish { level, strict, id, .. } = request;
+    let is_batch = request.messages.is_some();
+    let messages = request.into_messages()?;
+    let publications: Vec<_> = messages.iter().map(Message::publication).collect();
     let mut client = call.client().await?;
     let outcome = match &publications[..] {
-        [one] if !is_batch => client.publish(call.topic(), level, &Publication { id, ..*one }).await?,
-        all => client.publish_batch(call.topic(), level, id, all).await?,
+        [one] if !is_batch => client.publish(call.topic(), level, &Publication { id, ..*one }).await,
+        all => client.publish_batch(call.topic(), level, id, all).await,
     };
-    match outcome {
-        Outcome::Stored { offset, level } if is_batch => {
-            Ok(Answer::json(&json!({"offset": offset, "level": level.as_str(), "count": publications.len()})))
-        }
-        Outcome::Stored { offset, level } => Ok(Answer::json(&json!({"offset": offset, "level": level.as_str()}))),
-        Outcome::Refused(error) => Err(Error::Broker(error).into()),
+    match outcome.map_err(|error| refusal(&error, &messages, is_batch))? {
+        Outcome::Stored { offset, level: reached } => Ok(Answer::json(&Published {
+            offset,
+            reached: Reached::check(level, reached, strict, &format!("the publish at offset {offset}"))?,
+            duplicate: client.was_duplicate() == Some(true),
+            count: is_batch.then_some(messages.len()),
+        })),
+        Outcome::Refused(error) => Err(refusal(&Error::Broker(error), &messages, is_batch)),
         Outcome::Unknown => Err(Refusal::unknown()),
+    }
+}
+
+/// Finds the field that the broker or the client library has refused.
+fn refusal(error: &Error, messages: &[Message], is_batch: bool) -> Refusal {
+    let refusal = Refusal::of(error);
+    // A bad topic has the same code as a bad header.
+    if refusal.sentence.contains("a header's name") {
+        return refusal.in_field(if is_batch { "messages" } else { "headers" });
+    }
+    if !error.is(Code::Empty) {
+        return refusal;
+    }
+    match messages.iter().position(|message| message.value.0.is_empty()) {
+        Some(index) if is_batch => refusal.in_field(&format!("messages[{index}].value")),
+        Some(_) => refusal.in_field("value"),
+        None => refusal.in_field("messages"),
     }
 }

@@ -3,7 +3,7 @@
 use super::Call;
 use crate::http::answer::{Answer, Refusal};
 use hyper::StatusCode;
-use plimsoll_client::Code;
+use plimsoll_client::{Code, Error};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
@@ -59,8 +59,8 @@ impl Settings {
                 Value::Number(number) => number.to_string(),
                 Value::String(word) if word.parse::<u64>().is_err() => word.clone(),
                 _ => {
-                    let sentence = format!("{name} must be a number or a word, not {value}");
-                    return Err(Refusal::new(StatusCode::BAD_REQUEST, &sentence));
+                    let sentence = format!("must be a number or a word, not {value}");
+                    return Err(Refusal::invalid(&format!("settings.{name}"), &sentence));
                 }
             };
             pairs.push((name.as_str(), text));
@@ -72,18 +72,27 @@ impl Settings {
 pub(super) async fn create(call: Call) -> Result<Answer, Refusal> {
     let settings: Settings = if call.asked.body.is_empty() { Settings::default() } else { call.body()? };
     let mut client = call.client().await?;
+    let existed = client.status(call.topic()).await.is_ok();
     if let Err(error) = client.create_with(&call.names[0], &settings.pairs()?).await {
         // If the topic is there, it is there with other settings.
         let is_there = error.is(Code::BadRequest) && client.status(call.topic()).await.is_ok();
-        let refusal = Refusal::of(&error);
+        let refusal = settings_refusal(&error);
         return Err(if is_there { Refusal { status: StatusCode::CONFLICT, ..refusal } } else { refusal });
     }
-    Ok(Answer::json(&json!({ "created": call.names[0] })))
+    let mut answer = json!({ "created": call.names[0] });
+    if existed {
+        answer["existed"] = true.into();
+    }
+    Ok(Answer::json(&answer))
+}
+
+fn settings_refusal(error: &Error) -> Refusal {
+    if error.is(Code::BadName) { Refusal::of(error) } else { Refusal::of(error).in_field("settings") }
 }
 
 pub(super) async fn alter(call: Call) -> Result<Answer, Refusal> {
     let settings: Settings = call.body()?;
-    call.client().await?.alter(&call.names[0], &settings.pairs()?).await?;
+    call.client().await?.alter(&call.names[0], &settings.pairs()?).await.map_err(|error| settings_refusal(&error))?;
     Ok(Answer::json(&json!({ "altered": call.names[0] })))
 }
 

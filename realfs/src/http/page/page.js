@@ -55,8 +55,10 @@ async function api(operation, body) {
     method: "POST",
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify(body),
-  });
-  const value = await answer.json().catch(() => ({}));
+  }).catch(() => null);
+  const value = await answer?.json().catch(() => null);
+  // A reply that was cut off, or the sign-in page of a proxy, can have the status 200 too.
+  if (!value) throw new Error(`No reply from the broker${answer ? ` (HTTP ${answer.status})` : ""}. The request may or may not have been carried out.`);
   if (!answer.ok) throw new Error(value.detail || `The broker answered ${answer.status}.`);
   return value;
 }
@@ -228,7 +230,7 @@ function chart() {
 function copies() {
   const state = (one) => (one.complete ? "complete" : "not complete: it is being made, or can't be reached");
   return [table(["Copy", "State", "Behind"], status.copy.map((one) => [
-    one.directory, state(one), one.behind_bytes ? time(one.behind_seconds) : "–",
+    el("span", { class: "value" }, one.directory), state(one), one.behind_bytes ? time(one.behind_seconds) : "–",
   ]), "This broker has no copies. With the flag --copy it also survives the loss of a disk or of the machine.")];
 }
 
@@ -426,7 +428,7 @@ function search(name) {
         asked.from = part.next; asked.time_ms = undefined;
       }
       if (mine !== run) return;
-      result.replaceChildren(table(["Offset", "Time", "Key", "Message"], found.map(row), "No such message."));
+      result.replaceChildren(table(["Offset", "Time", "Key", "Message"], found.map(row), stopped ? "Nothing was found before you stopped the search." : "No such message."));
     } catch (error) { told.textContent = error.message; }
     if (mine === run) stop.hidden = progress.hidden = true;
   }
@@ -434,18 +436,24 @@ function search(name) {
 }
 
 function publisher(name) {
+  const submit = el("button", { type: "submit" }, "Publish"), failure = el("p", { class: "bad", role: "alert" });
   const form = el("form", {
     onsubmit: async (event) => {
       event.preventDefault();
+      // A double click would publish twice, and the notice of the last message would seem to be about this one.
+      submit.disabled = true;
+      toast("");
+      failure.textContent = "";
       try {
         const { offset } = await api("publish", { topic: name, ...wanted(form) });
         toast(`The message is durable, at offset ${count(offset)}.`);
         form.reset();
         refresh();
-      } catch (error) { toast(error.message); }
+      } catch (error) { failure.textContent = error.message; }
+      submit.disabled = false;
     },
-  }, el("label", { class: "wide" }, "Message", el("textarea", { name: "value", required: true })), input("Key, if it has one", "key"), el("button", { type: "submit" }, "Publish"));
-  return [el("h2", null, "Publish a test message"), form];
+  }, el("label", { class: "wide" }, "Message", el("textarea", { name: "value", required: true })), input("Key, if it has one", "key"), submit);
+  return [el("h2", null, "Publish a test message"), form, failure];
 }
 
 function topicView(name) {

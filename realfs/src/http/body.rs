@@ -1,0 +1,75 @@
+//! Reads the JSON of a request. An error names the field that is wrong.
+
+use super::answer::Refusal;
+use crate::text;
+use serde::de::{self, DeserializeOwned};
+use serde::{Deserialize, Deserializer};
+use serde_json::{Number, Value};
+
+/// The largest integer that programs with only floating-point numbers hold exactly.
+const INTEGER_MAX: i64 = (1 << 53) - 1;
+const NOT_AN_INTEGER: &str = "must be a whole number, at most 2^53 - 1";
+
+/// Reads a body from its source text.
+pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
+    let body = text::without_bom(body).map_err(not_understood)?;
+    let mut deserializer = serde_json::Deserializer::from_slice(body);
+    let parsed = serde_path_to_error::deserialize(&mut deserializer).map_err(|error| {
+        match body.trim_ascii_start().starts_with(b"{") {
+            true => refusal(&error),
+            false => not_understood("it must be one JSON object, {…}"),
+        }
+    })?;
+    deserializer.end().map_err(|error| not_understood(format!("{error}; send one JSON object in each request")))?;
+    Ok(parsed)
+}
+
+/// Reads a request in which every number is an integer.
+pub(super) fn with_integers<T: DeserializeOwned>(mut value: Value) -> Result<T, Refusal> {
+    make_integers(&mut value).map_err(|path| Refusal::invalid(path.trim_start_matches('.'), NOT_AN_INTEGER))?;
+    serde_path_to_error::deserialize(value).map_err(|error| refusal(&error))
+}
+
+/// Reads one field as [`with_integers`] does.
+pub(super) fn optional_integer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i64>, D::Error> {
+    let number = Option::<Number>::deserialize(deserializer)?;
+    number.map(|number| integer(&number).ok_or_else(|| de::Error::custom(NOT_AN_INTEGER))).transpose()
+}
+
+/// For JSON, 5.0 is an integer too.
+fn integer(number: &Number) -> Option<i64> {
+    let whole = number.as_f64().filter(|float| float.fract() == 0.0).map(|float| float as i64);
+    number.as_i64().or(whole).filter(|number| (-INTEGER_MAX..=INTEGER_MAX).contains(number))
+}
+
+/// An error is the path of a number that is no integer.
+fn make_integers(value: &mut Value) -> Result<(), String> {
+    match value {
+        Value::Number(number) => *number = integer(number).ok_or_else(String::new)?.into(),
+        Value::Array(items) => {
+            for (index, item) in items.iter_mut().enumerate() {
+                make_integers(item).map_err(|path| format!("[{index}]{path}"))?;
+            }
+        }
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                make_integers(field).map_err(|path| format!(".{name}{path}"))?;
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+fn refusal(error: &serde_path_to_error::Error<serde_json::Error>) -> Refusal {
+    let reason = error.inner().to_string().replace("expected u64", "expected a whole number, 0 or more");
+    // For these two the path ends at the object, and only the text has the name.
+    let name = ["missing field `", "duplicate field `"].iter().find_map(|start| reason.strip_prefix(start));
+    let path = format!("{}.{}", error.path(), name.and_then(|name| name.split('`').next()).unwrap_or_default());
+    // The root is written as a dot, and a key that could not be read as a question mark.
+    Refusal::invalid(path.trim_matches(['.', '?']), &reason)
+}
+
+fn not_understood(reason: impl std::fmt::Display) -> Refusal {
+    Refusal::invalid("", &reason.to_string())
+}
