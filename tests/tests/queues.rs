@@ -102,7 +102,7 @@ fn bury_again(_: &Path, n: u64, broker: Option<&Broker>) {
     let (value, headers) = (letter.value.to_vec(), letter.headers().map(|(name, value)| (name.to_vec(), value.into())));
     let headers: Vec<(Vec<u8>, Vec<u8>)> = headers.collect();
     let again = Publication { value: &value, headers: &headers, ..Publication::default() };
-    client.publish(Some(&dead), Level::Durable, &again).unwrap();
+    client.store(Some(&dead), Level::Durable, &again).unwrap();
 }
 
 /// Saves the queue's journal at the first restart, and puts this old state back at another one.

@@ -81,6 +81,17 @@ fn top_prints_a_picture() {
 }
 
 #[test]
+fn top_counts_a_copy_whatever_its_path_is() {
+    let scratch = tempfile::tempdir().unwrap();
+    let copy = scratch.path().join("my disk 100% a=b\u{202e}");
+    std::fs::create_dir(&copy).unwrap();
+    let broker = Broker::start(&scratch.path().join("data"), &["--copy", copy.to_str().unwrap()]);
+    let picture = ask(&broker, &["top", "--every", "100ms"]);
+    assert!(picture.contains(" of 1 complete"), "{picture}");
+    assert!(broker.stop().success());
+}
+
+#[test]
 fn a_group_is_not_created_by_a_typo() {
     let (_data, broker, _holder) = busy();
     let seek = |args: &[&str]| {
