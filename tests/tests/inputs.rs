@@ -51,7 +51,9 @@ fn a_file_that_cannot_be_used_is_refused_with_the_cause() {
         ("import pub-utf16.txt", "UTF-16"),
         ("import import-array.json", "no array"),
         ("config check --config config-empty-data.toml", "empty"),
+        ("config check --config config-missing-users.toml", "missing"),
         ("config check --config pasted.toml", "no-break space"),
+        ("status --ca /dev/zero", "limit"),
         ("config check --config pub-utf16.txt", "UTF-16"),
         ("config check --config /dev/zero", "limit"),
         ("status --user a --password-file /dev/zero", "limit"),
@@ -60,6 +62,27 @@ fn a_file_that_cannot_be_used_is_refused_with_the_cause() {
         assert!(code == 2 && error.contains(cause) && !error.contains("same command"), "{command}: {error}");
     }
     assert!(shell.broker.read_all(None).is_empty());
+}
+
+#[test]
+fn a_byte_order_mark_is_no_part_of_a_password_or_a_user() {
+    let mut shell = Shell::new();
+    shell.ok("user list --users users-bom.txt");
+    let password = File::open(shell.dir.path().join("password-bom.txt")).unwrap();
+    let added = shell.command("user add a --users users-bom.txt --manage @orders").stdin(password).output().unwrap();
+    assert!(added.status.success(), "{added:?}");
+    let users = shell.dir.path().join("users-bom.txt");
+    shell.broker = Broker::start(&shell.dir.path().join("secured"), &["--users", users.to_str().unwrap()]);
+    shell.write("plain", "example");
+    assert_eq!(shell.ok("topic create orders --user a --password-file plain"), "created orders\n");
+    assert!(shell.ok("topic create orders --user a --password-file password-bom.txt").contains("already exists"));
+}
+
+#[test]
+fn a_certificate_may_have_a_byte_order_mark() {
+    // Nobody listens there: the certificate is read before the command connects.
+    let (code, _, error) = Shell::new().run("status --ca cert-bom.pem --address unix:nobody");
+    assert_eq!(code, 6, "{error}");
 }
 
 #[test]

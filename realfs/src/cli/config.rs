@@ -22,6 +22,9 @@ pub(crate) struct Args {
 enum Verb {
     /// Say whether `serve` could run with this file, environment and flags
     ///
+    /// It reads the users and certificates too, so run it as the broker's user. It changes nothing, and does not check whether the ports are
+    /// free or the stored messages are intact.
+    ///
     /// Exit codes: 0 it could, 2 it could not, and the line says why.
     Check(CheckArgs),
     /// Print every setting, its value, and where that comes from
@@ -53,6 +56,7 @@ pub(crate) fn run(args: Args) -> i32 {
 
 fn check(args: &CheckArgs) -> Result<(), Failure> {
     let resolved = settings::resolve(&args.given).map_err(Failure::Usage)?;
+    crate::server::check(&resolved.options).map_err(Failure::Usage)?;
     let given = resolved.rows().filter(|(.., origin)| **origin != Origin::Default).count();
     let mut out = output();
     writeln!(out, "OK: {given} settings are given, the others have their defaults")?;

@@ -64,6 +64,10 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => (exit::REFUSED, error.to_string()),
         Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => (exit::USAGE, sentence),
         Failure::Start(sentence) => (exit::NO_CONNECTION, format!("cannot start a broker: {sentence}")),
+        // A broker is there, and the error has its own advice.
+        Failure::Client(ref error @ Error::Connect { ref detail, .. }) if detail.starts_with("TLS:") => {
+            (exit::NO_CONNECTION, error.to_string())
+        }
         Failure::Client(error @ Error::Connect { .. }) => (
             exit::NO_CONNECTION,
             format!("{error}; start a broker with `plimsoll serve`, or name another with --address"),
