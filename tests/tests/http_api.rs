@@ -266,6 +266,7 @@ fn a_400_names_the_field_and_stores_nothing() {
         (PUBLISH, r#"{"value": 1, "headers": {"a b": 1}}"#, "headers"),
         (PUBLISH, r#"{"value": 1, "sent_ms": 0.5}"#, "sent_ms"),
         (PUBLISH, r#"{"messages": []}"#, "messages"),
+        (PUBLISH, r#"{"messages": [[1, 2]]}"#, "messages[0]"),
         (PUBLISH, r#"{"messages": [{"value": 1}, {}]}"#, "messages[1].value"),
         (PUBLISH, r#"{"messages": [{"value": 1}, {"value": ""}]}"#, "messages[1].value"),
         (PUBLISH, r#"{"messages": [{"value": 1}], "key": "k"}"#, "key"),

@@ -2,9 +2,12 @@
 
 use super::answer::Refusal;
 use crate::text;
-use serde::de::{self, DeserializeOwned};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{self, DeserializeOwned, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Number, Value};
+use std::fmt;
+use std::marker::PhantomData;
 
 /// The largest integer that programs with only floating-point numbers hold exactly.
 const INTEGER_MAX: i64 = (1 << 53) - 1;
@@ -34,6 +37,29 @@ pub(super) fn with_integers<T: DeserializeOwned>(mut value: Value) -> Result<T, 
 pub(super) fn optional_integer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i64>, D::Error> {
     let number = Option::<Number>::deserialize(deserializer)?;
     number.map(|number| integer(&number).ok_or_else(|| de::Error::custom(NOT_AN_INTEGER))).transpose()
+}
+
+/// A struct that must be written as an object. By default serde also fills it from an array: `[1, 2]` would be the value 1 with the key 2.
+pub(super) struct Object<T>(pub(super) T);
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Object<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Object<T>, D::Error> {
+        deserializer.deserialize_map(ObjectVisitor(PhantomData)).map(Object)
+    }
+}
+
+struct ObjectVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Visitor<'de> for ObjectVisitor<T> {
+    type Value = T;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<T, A::Error> {
+        T::deserialize(MapAccessDeserializer::new(map))
+    }
 }
 
 /// For JSON, 5.0 is an integer too.
@@ -70,6 +96,6 @@ fn refusal(error: &serde_path_to_error::Error<serde_json::Error>) -> Refusal {
     Refusal::invalid(path.trim_matches(['.', '?']), &reason)
 }
 
-fn not_understood(reason: impl std::fmt::Display) -> Refusal {
+fn not_understood(reason: impl fmt::Display) -> Refusal {
     Refusal::invalid("", &reason.to_string())
 }

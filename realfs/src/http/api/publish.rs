@@ -3,13 +3,13 @@
 use super::Call;
 use super::level::{Reached, durable, level};
 use crate::http::answer::{Answer, Refusal};
-use crate::http::body::{self, optional_integer};
+use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Payload};
 use plimsoll_client::{Code, Error, Level, Outcome, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
 
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields, expecting = "an object with a value")]
+#[serde(deny_unknown_fields)]
 struct Message {
     value: Payload,
     key: Option<Payload>,
@@ -36,7 +36,7 @@ struct ToPublish {
     strict: bool,
     #[serde(default, deserialize_with = "id")]
     id: Option<(u64, u32)>,
-    messages: Option<Vec<Message>>,
+    messages: Option<Vec<Object<Message>>>,
     /// `Some(None)` is `null`: a value like any other, but beside `messages` it means that there is none.
     #[serde(default, deserialize_with = "present")]
     value: Option<Option<Payload>>,
@@ -68,7 +68,7 @@ impl ToPublish {
         ];
         match beside.iter().find(|(_, is_given)| *is_given) {
             Some((field, _)) => Err(Refusal::invalid(field, "belongs in each of the messages, not beside them")),
-            None => Ok(messages),
+            None => Ok(messages.into_iter().map(|message| message.0).collect()),
         }
     }
 }
@@ -98,7 +98,7 @@ fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u64, u32)>, 
 
 pub(super) async fn publish(call: Call) -> Result<Answer, Refusal> {
     call.refuse_in_query(&["level", "strict", "id", "key"])?;
-    let request: ToPublish = body::parse(&call.asked.body)?;
+    let Object::<ToPublish>(request) = body::parse(&call.asked.body)?;
     let ToPublish { level, strict, id, .. } = request;
     let is_batch = request.messages.is_some();
     let messages = request.into_messages()?;
