@@ -1,0 +1,18 @@
+"""Every client of the check. To add one, subclass `base.Client` and name it here. A new port also needs a line in `broker.LISTENERS`."""
+
+from . import cli, http, python, redis, rust
+
+CLIENTS = {
+    "rust-threads": rust.Threads,
+    "rust-tasks": rust.Tasks,
+    "rust-publisher": rust.Publisher,
+    "python-threads": python.Threads,
+    "python-tasks": python.Tasks,
+    "cli": cli.Cli,
+    "cli-exec": cli.Exec,
+    "http": http.Http,
+    "event-source": http.EventSource,
+    "redis-cli": redis.RedisCli,
+    "redis-py": redis.RedisPy,
+    **{name: redis.library(name) for name in ("ioredis", "node-redis", "go-redis", "Jedis", "redis-rs")},
+}
