@@ -25,6 +25,7 @@ mod memory;
 mod monitoring;
 mod orders_data;
 mod ownership;
+mod preflight;
 mod printed_lines;
 mod profile;
 mod protocol;

@@ -9,7 +9,6 @@ mod copy;
 mod demo;
 mod doctor;
 mod dump;
-mod escape;
 mod exec;
 mod export;
 mod failure;
@@ -44,6 +43,7 @@ mod user;
 mod values;
 mod verify;
 
+use crate::escape;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::CompleteEnv;
 use std::ffi::OsString;

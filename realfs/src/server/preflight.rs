@@ -108,7 +108,8 @@ fn is_local(address: &str) -> std::io::Result<bool> {
 
 fn directories(options: &ServeOptions) -> Result<(), String> {
     let mut seen = BTreeSet::new();
-    for path in [&options.data].into_iter().chain(&options.copies) {
+    let mut paths = [&options.data].into_iter().chain(&options.copies);
+    for path in paths.clone() {
         directory::is_free(path).map_err(|sentence| format!("{}: {sentence}", path.display()))?;
         if let Ok(real) = path.canonicalize().or_else(|_| std::path::absolute(path))
             && !seen.insert(real)
@@ -116,11 +117,11 @@ fn directories(options: &ServeOptions) -> Result<(), String> {
             return Err(directory::named_twice(path));
         }
     }
-    // With copies, a broker starts without a directory that it can't use.
-    options
-        .copies
-        .iter()
-        .fold(is_usable(&options.data), |usable, copy| usable.or_else(|first| is_usable(copy).or(Err(first))))
+    // Only the first start needs all directories.
+    if paths.clone().any(|path| path.join(layout::FORMAT).exists()) {
+        return Ok(());
+    }
+    paths.try_for_each(|path| is_usable(path))
 }
 
 fn is_usable(path: &Path) -> Result<(), String> {

@@ -1,6 +1,7 @@
 //! The lines for the operator on standard output, as text or JSON. docs/operations.md explains them.
 
 use super::output::{self, Counted, Tell};
+use crate::escape;
 use plimsoll_core::effect::{FieldValue, Report};
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -111,10 +112,7 @@ impl LogFormat {
                     };
                     object.insert((*key).into(), value);
                 }
-                // JSON itself escapes only the characters below U+0020.
-                escape(&serde_json::Value::Object(object).to_string(), is_unprintable, |character| {
-                    format!("\\u{:04x}", u32::from(character))
-                })
+                escape::json(&serde_json::Value::Object(object))
             }
         }
     }
@@ -123,7 +121,7 @@ impl LogFormat {
 /// Escapes control characters. Otherwise a file whose name has a line break could print a line of its own, and one with an escape sequence could
 /// change what a terminal shows.
 pub(crate) fn one_line(text: &str) -> String {
-    escape(text, is_unprintable, |character| character.escape_default().to_string())
+    escape::text(text)
 }
 
 /// A path as an argument of a command that the operator may paste into a shell.
@@ -139,28 +137,17 @@ fn with_single_words(report: &Report) -> Report {
     let mut report = report.clone();
     for (_, value) in report.fields.iter_mut().rev().skip(1) {
         if let FieldValue::Text(text) = value {
-            let encode = |character: char| character.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect();
-            *text = escape(text, |character| character.is_whitespace() || character == '%', encode);
+            *text = text.chars().map(encode_in_word).collect();
         }
     }
     report
 }
 
-/// Control characters, Unicode's line separators, and the characters that change the direction of text.
-fn is_unprintable(character: char) -> bool {
-    character.is_control()
-        || matches!(character, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-}
-
-fn escape(text: &str, is_special: fn(char) -> bool, encode: fn(char) -> String) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        match is_special(character) {
-            true => escaped.push_str(&encode(character)),
-            false => escaped.push(character),
-        }
+fn encode_in_word(character: char) -> String {
+    match character.is_whitespace() || character == '%' {
+        true => character.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect(),
+        false => character.to_string(),
     }
-    escaped
 }
 
 fn about(counted: &Counted) -> Report {
@@ -203,7 +190,7 @@ mod tests {
             let report = Report { name: "COPY_LOST", fields };
             let [line, json] = [LogFormat::Text, LogFormat::Json].map(|format| format.line(&report));
             assert!(line.split_whitespace().nth(2).unwrap().starts_with("reason=a"), "{line}");
-            assert!(!line.contains(is_unprintable) && !json.contains(is_unprintable), "{line:?} {json:?}");
+            assert!(!line.contains(escape::is_control) && !json.contains(escape::is_control), "{line:?} {json:?}");
             assert_eq!(serde_json::from_str::<serde_json::Value>(&json).unwrap()["directory"], text);
         }
     }
