@@ -36,3 +36,14 @@ pub mod protocol;
 pub mod recovery;
 pub mod secret;
 pub mod settings;
+
+// Released paths of what has moved.
+#[doc(hidden)]
+pub use format::layout;
+#[deprecated(note = "use `format::message` and the methods of `Frame`")]
+pub mod message;
+#[doc(hidden)]
+pub mod record {
+    pub use crate::format::frame::*;
+    pub use crate::format::kind::{HAS_HEADERS, HAS_KEY, HAS_PRODUCER};
+}

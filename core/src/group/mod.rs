@@ -3,3 +3,7 @@
 pub(crate) mod consumer;
 pub(crate) mod cursor;
 pub(crate) mod share;
+
+// Released paths of what has moved.
+#[doc(hidden)]
+pub use crate::format::{journal, offset_file};

@@ -6,8 +6,12 @@
 //! What stays in memory has a fixed size: the latest timestamp, and the fingerprint that the sidecar must have.
 
 use crate::format::frame::{Frame, Kind};
-use crate::format::sidecar::{ENTRIES_MAX, Entry, take_in};
+use crate::format::sidecar::take_in;
 use alloc::vec::Vec;
+
+// Released paths of what has moved.
+#[doc(hidden)]
+pub use crate::format::sidecar::{ENTRIES_MAX, Entry, fingerprint};
 
 /// The entries of one segment, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

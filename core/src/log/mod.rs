@@ -26,12 +26,19 @@ mod recent;
 pub(crate) mod retention;
 pub(crate) mod roll;
 pub(crate) mod rules;
-pub(crate) mod sidecar;
+#[doc(hidden)]
+pub mod sidecar;
 pub(crate) mod snapshot;
 pub(crate) mod walk;
 pub(crate) mod weight;
 
 pub(crate) use gather::Mark;
+
+// Released paths of what has moved.
+#[doc(hidden)]
+pub use crate::{format::scan, format::topic_file, format::watermark, recovery::search};
+#[doc(hidden)]
+pub mod recovery;
 
 use crate::config::Config;
 use crate::effect::{FileId, IoError, IoErrorKind};

@@ -18,7 +18,7 @@ use crate::account::Part;
 use crate::effect::{FileId, IoErrorKind};
 use crate::format::frame::{self, Decoded, LogId, Salt};
 use crate::format::layout;
-use crate::format::sidecar::{Entry, FILE_BYTES_MAX, Sidecar, decode, encode};
+use crate::format::sidecar::Entry;
 use crate::io::Io;
 use crate::log::check::{Check, Progress};
 use crate::log::index::{Index, Places};
@@ -28,6 +28,9 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use bytes::Bytes;
 use core::cell::RefCell;
+
+// Released paths of what has moved.
+pub use crate::format::sidecar::{FILE_BYTES_MAX, Sidecar, decode, encode};
 
 /// The indexes of closed segments that are in memory, for all topics together. If they exceed the limit, those that
 /// were not used for the longest time are dropped (P13).

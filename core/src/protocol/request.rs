@@ -78,6 +78,11 @@ impl Attributes {
 }
 
 impl Publish {
+    /// How many messages it publishes.
+    pub fn count(&self) -> u32 {
+        self.batch().unwrap_or(1)
+    }
+
     /// For a batch: its number of messages.
     pub fn batch(&self) -> Option<u32> {
         match &self.content {

@@ -8,7 +8,7 @@ use crate::protocol::{Item, LEVELS, Level, PendingState, Reply, percent};
 use alloc::vec::Vec;
 
 /// Appends a reply: all its lines, each with a newline.
-pub(in crate::protocol) fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
+pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
     match reply {
         Reply::Published { offset, level, batch } => {
             number(out, "OK ", *offset);
@@ -255,13 +255,7 @@ pub(in crate::protocol) fn one_line(text: &str) -> impl Iterator<Item = u8> {
 
 /// Appends a delivered message: as `MSG`, or as `MSGN` if a line can't hold the payload. With `meta` it is always
 /// `MSGX`; for a work queue this includes the number of deliveries.
-pub(super) fn encode_message(
-    out: &mut Vec<u8>,
-    offset: u64,
-    message: &Message<'_>,
-    meta: bool,
-    deliveries: Option<u32>,
-) {
+pub fn encode_message(out: &mut Vec<u8>, offset: u64, message: &Message<'_>, meta: bool, deliveries: Option<u32>) {
     let value = message.value;
     // The payload, two numbers of 20 digits and the words around them. So the buffer grows at most once for a message.
     out.reserve(value.len() + 64);
@@ -303,14 +297,14 @@ pub(super) fn encode_message(
 }
 
 /// Appends `GAP`: the messages from `first` up to but not including `next` were removed.
-fn encode_gap(out: &mut Vec<u8>, first: u64, next: u64) {
+pub fn encode_gap(out: &mut Vec<u8>, first: u64, next: u64) {
     number(out, "GAP ", first);
     number(out, " ", next);
     out.push(b'\n');
 }
 
 /// Appends `END`, with the number of messages (or of lines of a list) before it.
-fn encode_end(out: &mut Vec<u8>, count: u64) {
+pub fn encode_end(out: &mut Vec<u8>, count: u64) {
     number(out, "END ", count);
     out.push(b'\n');
 }

@@ -17,14 +17,17 @@ mod tests;
 mod verbs;
 mod words;
 
-pub(super) use encode::{encode_reply, one_line};
+#[doc(hidden)]
+pub use crate::protocol::Limits;
+pub(super) use encode::one_line;
+pub use encode::{encode_end, encode_gap, encode_message, encode_reply};
 pub(super) use verbs::{PENDING_MAX, TOPICS_MAX, request};
 pub use words::{HEADERS_MAX, SKIPPED_BYTES_MAX};
 pub(super) use words::{LastTopic, Verb, consumer_name, group_name, parse_number, quoted, topic_ref};
 
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
-use crate::protocol::{Attributes, Body, Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request};
+use crate::protocol::{Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
