@@ -2,4 +2,5 @@
 
 mod cli;
 mod offline;
+mod released;
 mod serve;
