@@ -1,7 +1,7 @@
 //! The examples of the Rust and the Python library do what they say, also when the broker is killed under them. And the tests of the Python
 //! library itself.
 
-use plimsoll_client::{Client, Level, Options, Outcome, Publication};
+use plimsoll_client::{Client, Level, Options, Outcome, Publication, Publisher};
 use plimsoll_tests::broker::{Broker, PATIENCE, binary, example, lasting_address};
 use plimsoll_tests::postgres::Cluster;
 use plimsoll_tests::workspace;
@@ -108,6 +108,22 @@ fn p16_an_interrupted_publisher_stores_every_line_once() {
 }
 
 #[test]
+fn p16_a_duplicate_is_visible_also_after_a_restart() {
+    let mut broker = Lasting::start();
+    let mut client = Client::connect(&broker.address, Options::default()).expect("it is ready");
+    let message = Publication { id: Some((17, 0)), ..Publication::new(b"mon1") };
+    assert_eq!(client.store(None, Level::Durable, &message).expect("stored").duplicate, Some(false));
+    broker.kill_and_start();
+    assert_eq!(client.store(None, Level::Durable, &message).expect("stored").duplicate, Some(true));
+    let mut publisher = Publisher::new(client, None, Level::Durable, 8, false).with_ids(17, 0);
+    for value in [b"tue1", b"tue2", b"tue3"] {
+        publisher.push(&Publication::new(value)).expect("queued");
+    }
+    let (summary, error) = publisher.finish();
+    assert_eq!((summary.stored, summary.duplicates, summary.possible_duplicates, error), (3, 1, 0, None));
+}
+
+#[test]
 fn p6_a_consumer_writes_every_order_though_the_broker_is_killed() {
     for mut command in examples("consume") {
         let mut broker = Lasting::start();
@@ -128,21 +144,30 @@ fn p6_a_consumer_writes_every_order_though_the_broker_is_killed() {
 
 #[test]
 fn p15_a_worker_runs_every_job_and_tries_a_failed_one_again() {
+    const JOB: &str = r#"case "$(cat)" in
+        "touch hacked") echo >> first ;;
+        slow) echo >> second; sleep 1 ;;
+        flaky) test -e tried || { touch tried; exit 1; }; touch third ;;
+    esac"#;
     for mut command in examples("worker") {
         let mut broker = Lasting::start();
         let directory = tempfile::tempdir().expect("a directory");
         let path = |name: &str| -> PathBuf { directory.path().join(name) };
-        command.args([&broker.address, "orders", "jobs", "w1"]).current_dir(directory.path()).stderr(Stdio::null());
+        command
+            .args([&broker.address, "orders", "jobs", "w1", "sh", "-c", JOB])
+            .current_dir(directory.path())
+            .stderr(Stdio::null());
         let _worker = Running(command.spawn().expect("it can be started"));
         // The broker is killed while the second job runs. That job is given out again, because the leases are gone.
-        broker.publish("echo >> first");
-        broker.publish("echo >> second; sleep 1");
-        broker.publish("test -e tried || { touch tried; exit 1; }; touch third");
+        broker.publish("touch hacked");
+        broker.publish("slow");
+        broker.publish("flaky");
         wait_until("the second job", || path("second").exists());
         broker.kill_and_start();
         wait_until("a failed job again", || path("third").exists());
         let runs = |name: &str| fs::read_to_string(path(name)).expect("it has run").lines().count();
         assert!((1..=2).contains(&runs("first")) && runs("second") >= 1);
+        assert!(!path("hacked").exists(), "a message is data");
         let mut client = Client::connect(&broker.address, Options::default()).expect("it is ready");
         let mut is_done = || client.queues(Some("orders")).expect("a queue")[0].confirmed == 3;
         let begun = Instant::now();

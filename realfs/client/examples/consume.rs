@@ -40,6 +40,7 @@ async fn archive(
             Delivered::Message(message) => {
                 let new = directory.join(format!("{}.tmp", message.offset));
                 fs::write(&new, message.value)?;
+                fs::File::open(&new)?.sync_all()?;
                 fs::rename(&new, directory.join(format!("{}.order", message.offset)))?;
                 last = Some(message.offset);
             }
@@ -50,6 +51,8 @@ async fn archive(
         }
     }
     if let Some(offset) = last {
+        // The acknowledgement survives a power loss, so the files must too.
+        fs::File::open(directory)?.sync_all()?;
         client.ack(Some(topic), group, offset).await?;
     }
     Ok(())

@@ -1,5 +1,6 @@
 //! Publishes each line of the standard input, many at a time. If it is interrupted, run it again with the same input: every line is stored
 //! once. For that, the topic must remember as many ids as there are lines (setting `dedup-sequences`, 1000 by default).
+//! Give each input its own PRODUCER number: the broker compares only ids, and would skip the lines of another input as duplicates.
 //!
 //! `cargo run --example publish -- ADDRESS TOPIC PRODUCER < orders.txt`
 
@@ -22,7 +23,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     publisher.settle()?;
     let (summary, error) = publisher.finish();
-    println!("{} messages are durable", summary.stored);
+    println!(
+        "{} messages are durable, {} were skipped as duplicates",
+        summary.stored - summary.duplicates,
+        summary.duplicates
+    );
     error.map_or(Ok(()), |error: Error| Err(error.into()))
 }
 
