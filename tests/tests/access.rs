@@ -98,9 +98,9 @@ fn users_do_what_they_may_and_a_reload_changes_that_for_open_connections() {
     broker.reload();
     broker.wait_for_line("AUDIT action=USER_CHANGED user=shop");
     broker.wait_for_line("CONFIG_RELOADED changed=users");
-    let gone = shop.purge(Some("orders"), 1);
-    assert!(matches!(gone, Err(Error::Disconnected { .. })), "the hash has another salt: {gone:?}");
-    assert_eq!(shop.purge(Some("orders"), 1), Ok(1), "it signs in again when it connects");
+    let purged = shop.purge(Some("orders"), 1).or_else(|_| shop.purge(Some("orders"), 1));
+    assert!(matches!(shop.loss(), Some(Error::Disconnected { .. })), "the hash has another salt");
+    assert_eq!(purged, Ok(1), "it signs in again when it connects");
 
     assert!(run(["user", "remove", "shop", "--users", text(&users)]).status.success());
     broker.reload();

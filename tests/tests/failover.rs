@@ -167,7 +167,9 @@ fn a_reader_is_told_where_the_logs_part() {
         drop(old);
         new.go_on();
         for (client, next) in &mut readers {
-            assert!(client.read(None, *next, 10, false).unwrap_err().is_indeterminate());
+            // A client that was idle reconnects without an error, and must compare the logs all the same.
+            wait_until("the connection is closed", || !client.is_ready());
+            std::thread::sleep(std::time::Duration::from_millis(10));
             for _ in 0..if *next > 2 { 2 } else { 0 } {
                 let expected = Error::Diverged { address: new.address().to_owned(), resume: 2 };
                 assert_eq!(client.read(None, *next, 10, false).unwrap_err(), expected);
