@@ -138,6 +138,7 @@ impl Security {
 fn first_line(path: &Path) -> Result<String, Failure> {
     File::open(path)
         .and_then(|file| text::first_line(BufReader::new(file)))
+        .and_then(|line| if line.is_empty() { Err(io::Error::other("its first line is empty")) } else { Ok(line) })
         .map_err(|error| Failure::Usage(format!("cannot read the password in {}: {error}", path.display())))
 }
 
@@ -152,6 +153,12 @@ pub(crate) fn topic_name(text: &str) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_empty_password_file_is_named() {
+        let result = first_line(Path::new("/dev/null"));
+        assert!(matches!(result, Err(Failure::Usage(error)) if error.ends_with("/dev/null: its first line is empty")));
+    }
 
     #[test]
     fn an_address_without_a_port_gets_the_default_one() {
