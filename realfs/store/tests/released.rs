@@ -13,7 +13,9 @@ fn a_store_is_measured_emptied_and_claimed() {
     remove_all(&address).unwrap();
     let (sender, completions) = mpsc::channel::<Vec<Completion>>();
     let store = Store::open(&address, move |done| drop(sender.send(done))).unwrap();
-    store.submit(vec![(EffectId(1), Effect::Claim)]);
-    let done = completions.recv_timeout(Duration::from_secs(60)).unwrap();
-    assert!(matches!(done[..], [(EffectId(1), Ok(_))]), "{done:?}");
+    for (id, effect) in [(EffectId(1), Effect::List { dir: String::new() }), (EffectId(2), Effect::Claim)] {
+        store.submit(vec![(id, effect)]);
+        let done = completions.recv_timeout(Duration::from_secs(60)).unwrap();
+        assert!(matches!(done[..], [(same, Ok(_))] if same == id), "{done:?}");
+    }
 }
