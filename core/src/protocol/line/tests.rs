@@ -491,7 +491,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("RESERVE g 1 x 1\n", BadRequest, "the wait in ms must be a whole number"),
         ("RESERVE g 1 1\n", BadRequest, "the lease in ms is missing"),
         ("RESERVE g 1 1 0\n", BadRequest, "the lease in ms must be at least 1"),
-        ("RESERVE g 1 1 1 meta\n", BadRequest, "'meta' is not META"),
+        ("RESERVE g 1 1 1 mega\n", BadRequest, "'mega' is not META"),
         ("RESERVE g 1 1 1 META x\n", BadRequest, "'x' is one word too many"),
         ("RESERVE ../g 1 1 1\n", BadName, "'../g' can't be a group"),
         ("CONFIRM\n", BadRequest, "the group is missing; expected CONFIRM [@topic] <group> <offset>…"),

@@ -143,8 +143,8 @@ fn errors_say_what_to_do() {
         (words("WAITAOF 1 1 0"), "BAD_REQUEST WAITAOF with replicas is not supported: use FORCE REPLICATED"),
         (words("XDEL s 5-1"), "BAD_REQUEST XDEL is not supported: single messages can't be removed"),
         (
-            words("PUB orders durable x"),
-            "BAD_REQUEST a level is written in capitals, not 'durable'; expected PUB [topic] <level> <value>",
+            words("PUB orders safe x"),
+            "BAD_REQUEST the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not 'safe'; expected PUB [topic] <level> <value>",
         ),
         (words("PUB"), "BAD_REQUEST '' can't be an argument here"),
         (command(&[b"PUB", b"DURABLE", b""]), "EMPTY a message has at least one byte"),
