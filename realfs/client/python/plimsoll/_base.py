@@ -5,10 +5,12 @@ from __future__ import annotations
 import os
 import ssl
 from collections.abc import Sequence
-from typing import Any, Generic, TypeVar
+from types import MethodType
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from weakref import WeakValueDictionary
 
 from . import _arguments as check
+from . import _callers as callers
 from ._connection import Options
 from ._engine import Engine
 from ._sockets import ThreadDriver
@@ -48,6 +50,17 @@ class BaseClient(Generic[Driver]):
     def current_address(self) -> str:
         """The one of several addresses to which the client is connected, or was last."""
         return str(self._engine.connector.addresses[0])
+
+    # A type checker that saw this would accept every misspelled attribute.
+    if not TYPE_CHECKING:
+
+        def __getattribute__(self, name: str) -> Any:
+            """Records who publishes or forces. `_callers` explains why the call itself is too late for that."""
+            attribute = object.__getattribute__(self, name)
+            if name not in callers.TRACKED or not isinstance(attribute, MethodType) or not hasattr(self, "_engine"):
+                return attribute
+            self._engine.unforced.add_caller(callers.record(name))
+            return callers.bind_context(attribute) if name == "force" and self._driver_type is ThreadDriver else attribute
 
     def __getstate__(self) -> dict[str, Any]:
         return {name: value for name, value in vars(self).items() if name not in ("_driver", "_engine")}

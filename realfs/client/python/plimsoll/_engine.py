@@ -25,12 +25,12 @@ class Engine:
     def __init__(self, options: Options, driver: Callers) -> None:
         self.connector = Connector(options)
         self.levels = LevelCheck(options.strict_level)
-        self._unforced = Unforced(driver)
+        self.unforced = Unforced(driver)
         self._reader = Reader()
         self._begin()
 
     def _begin(self) -> None:
-        self.session = Session(self.connector, self._unforced.record_loss)
+        self.session = Session(self.connector, self.unforced.record_loss)
         """For everything but consuming. Concurrent publishes are pipelined on it, and so share a force."""
         self._consumer = Consumer(self.connector, self._reader)
         self._in_flight = Semaphore(IN_FLIGHT_MAX)
@@ -62,9 +62,9 @@ class Engine:
         try:
             reached = yield from self.session.ask(request)
         except ConnectionLost:
-            self._unforced.take_loss(request.level)
+            self.unforced.take_loss(request.level)
             raise
-        if self._unforced.take_loss(request.level):
+        if self.unforced.take_loss(request.level):
             raise ConnectionLost(f"a connection ended before its publishes were known to be {request.level.name}; publish them again")
         yield from self.levels.check(request.level, reached)
         return reached
