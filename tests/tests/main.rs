@@ -30,6 +30,7 @@ mod printed_lines;
 mod profile;
 mod protocol;
 mod queues;
+mod reconnecting;
 mod refused_start;
 mod reload;
 mod rescue;

@@ -86,7 +86,8 @@
 //!
 //! A request whose reply was lost may have been carried out or not. The client reports that ([`Outcome::Unknown`],
 //! [`Error::is_indeterminate`]), and only `store` repeats a message, if it has an id. The next request connects again;
-//! [`Options::reconnect_for`] says for how long it tries.
+//! [`Options::reconnect_for`] says for how long it tries. While connections are lost without a successful request, as behind a proxy
+//! whose broker is down, the time between them doubles from 20 ms to 2 s.
 //!
 //! A connection that the broker closed while the client was idle is replaced before anything is sent. If it was used to consume, the next
 //! request of the consumer still fails once, because its position and leases may be gone.
@@ -121,6 +122,7 @@
 //! compiles the broker's core.
 
 mod admin;
+mod backoff;
 mod client;
 mod connection;
 mod consume;

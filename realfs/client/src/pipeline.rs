@@ -1,5 +1,6 @@
 //! Sends publishes, and matches the replies to them.
 
+use crate::backoff::Backoff;
 use crate::connection::OUTBOX_BYTES;
 use crate::error::{Code, Error};
 use crate::in_flight::{Duplicates, Sent};
@@ -100,7 +101,10 @@ impl<T: Transport> Session<T> {
         self.publishes.was_duplicate = None;
         let reply = if self.publishes.unknown == 0 { Some(self.receive_stored().await) } else { None };
         let outcome = match reply {
-            Some(Ok(stored)) => stored,
+            Some(Ok(stored)) => {
+                self.backoff = Backoff::default();
+                stored
+            }
             Some(Err(Error::Broker(error))) => Outcome::Refused(error),
             // The connection is lost. All publishes in flight are unknown now, this one too.
             _ => Outcome::Unknown,

@@ -1,5 +1,6 @@
 //! What both clients do: connect, send requests and receive their replies.
 
+use crate::backoff::Backoff;
 use crate::connection::Connection;
 use crate::error::{Code, Error};
 use crate::failover;
@@ -13,9 +14,6 @@ use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
 
-/// The pauses between attempts to connect: the first one, and the longest. Each is twice as long as the one before it.
-const FIRST_PAUSE: Duration = Duration::from_millis(20);
-const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// The pause before a request is sent again to a broker that is starting.
 const STARTING_PAUSE: Duration = Duration::from_millis(200);
 const DEFAULT_TOPIC: &str = "default";
@@ -42,6 +40,10 @@ pub(crate) struct Session<T> {
     pub(crate) failovers: u64,
     /// When the broker last said whether it is healthy.
     checked: Instant,
+    /// Grows with each lost connection, until a request succeeds. Connecting proves nothing: a proxy accepts even without a broker.
+    pub(crate) backoff: Backoff,
+    /// The earliest time for the next connection. It counts from the start of the last one, so one that has lasted is replaced at once.
+    reconnect_at: Instant,
     histories: BTreeMap<String, History>,
     pub(crate) options: Options,
     /// `None` after it was lost. The next request connects again.
@@ -73,6 +75,8 @@ impl<T: Transport> Session<T> {
             connections: 0,
             failovers: 0,
             checked: Instant::now(),
+            backoff: Backoff::default(),
+            reconnect_at: Instant::now(),
             histories: BTreeMap::new(),
             options,
             connection: None,
@@ -207,15 +211,19 @@ impl<T: Transport> Session<T> {
         self.addresses.rotate_left(index);
         self.failovers += u64::from(self.connections > 0 && index > 0);
         self.connections += 1;
-        self.checked = Instant::now();
+        (self.checked, self.reconnect_at) = (Instant::now(), Instant::now());
         Ok(socket)
     }
 
     async fn connect_patiently(&mut self) -> Result<Connection<T>, Error> {
         let deadline = Instant::now() + self.options.reconnect_for;
-        let mut pause = FIRST_PAUSE;
+        if let Some(pause) = self.reconnect_at.checked_duration_since(Instant::now()) {
+            T::sleep(pause).await;
+        }
+        let mut attempts = Backoff::default();
         let mut on_wait = self.options.on_wait;
         loop {
+            let pause = attempts.next_pause();
             match self.open().await {
                 // Another attempt would not make the password right.
                 Err(error) if !error.is(Code::Denied) && Instant::now() + pause <= deadline => {
@@ -226,7 +234,6 @@ impl<T: Transport> Session<T> {
                 }
                 opened => return self.connection_over(opened?),
             }
-            pause = (pause * 2).min(LONGEST_PAUSE);
         }
     }
 
@@ -280,6 +287,9 @@ impl<T: Transport> Session<T> {
     /// The loops around this are repeated. With an async closure for what differs, a task could not take the client to another thread.
     pub(crate) async fn is_starting<R>(&mut self, reply: &Result<R, Error>, deadline: Instant) -> bool {
         self.note_idle();
+        if reply.is_ok() {
+            self.backoff = Backoff::default();
+        }
         let is_starting = matches!(reply, Err(error) if error.is(Code::Starting)) && Instant::now() < deadline;
         if is_starting {
             T::sleep(STARTING_PAUSE).await;
@@ -452,6 +462,7 @@ impl<T: Transport> Session<T> {
             && error.is_indeterminate()
         {
             self.disconnect();
+            self.reconnect_at += self.backoff.next_pause();
             self.loss = Some(error.clone());
         }
         result

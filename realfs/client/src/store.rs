@@ -7,9 +7,7 @@ use crate::publish::Outcome;
 use crate::session::Session;
 use crate::transport::Transport;
 use crate::wire::{Publication, encode_publish, encode_publish_batch};
-use std::time::{Duration, Instant};
-
-const REPEAT_PAUSE: Duration = Duration::from_millis(20);
+use std::time::Instant;
 
 /// The broker has a message, at least at the level that was asked for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -55,7 +53,7 @@ impl<T: Transport> Session<T> {
         loop {
             match self.try_store(level, has_id, &encode).await {
                 stored @ (Ok(_) | Err(Error::BelowLevel { .. })) => return stored,
-                Err(error) if error.is_indeterminate() && Instant::now() < deadline => T::sleep(REPEAT_PAUSE).await,
+                Err(error) if error.is_indeterminate() && Instant::now() < deadline => {}
                 // Even if the repetition was refused, the first attempt may have stored the message.
                 Err(_) => return Err(loss),
             }

@@ -90,11 +90,11 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// During a pause, the worker checks this often whether it should stop.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// Tries to connect for this long, or as the arguments say. Each attempt is short, so that the worker can stop in between.
-fn connect(args: &Args, shared: &Shared, patience: Option<Duration>) -> Result<Client, Failure> {
+/// Tries to connect for as long as the arguments say. Each attempt is short, so that the worker can stop in between.
+fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
     let options = args.at.connection.options(Options::default())?;
-    let (begun, mut on_wait) = (Instant::now(), options.on_wait.filter(|_| patience.is_none()));
-    let patience = patience.unwrap_or(options.reconnect_for);
+    let (begun, mut on_wait) = (Instant::now(), options.on_wait);
+    let patience = options.reconnect_for;
     let options = Options { reconnect_for: patience.min(WAIT_STEP), on_wait: None, ..options };
     loop {
         match Client::connect(&args.at.connection.address, options.clone()) {
@@ -227,7 +227,7 @@ struct Job<'a> {
 
 impl<'a> Job<'a> {
     fn new(args: &'a Args, shared: &'a Shared) -> Result<Job<'a>, Failure> {
-        let mut client = connect(args, shared, None)?;
+        let mut client = connect(args, shared)?;
         if let Some(from) = args.from {
             client.open(Some(&args.at.topic), &args.group, from)?;
         }
@@ -297,12 +297,15 @@ impl<'a> Job<'a> {
             Some(Code::QueueFull | Code::OverMemory | Code::Corrupt | Code::DiskFull | Code::Starting) => {
                 self.tell_full(&error);
                 self.shared.pause(PAUSE, Shared::is_stopping);
-                Ok(())
             }
-            Some(Code::Stopping | Code::Halted) => self.connect_again(&error),
+            Some(Code::Stopping | Code::Halted) => {
+                self.shared.pause(PAUSE, Shared::is_stopping);
+                self.connect_again(&error);
+            }
             None if error.is_indeterminate() || matches!(error, Error::Connect { .. }) => self.connect_again(&error),
-            _ => Err(error.into()),
+            _ => return Err(error.into()),
         }
+        Ok(())
     }
 
     fn tell_full(&mut self, error: &Error) {
@@ -312,16 +315,17 @@ impl<'a> Job<'a> {
     }
 
     /// Tries until the broker answers again, or a signal comes.
-    fn connect_again(&mut self, error: &Error) -> Result<(), Failure> {
+    fn connect_again(&mut self, error: &Error) {
         complain("queue work", format_args!("{error}; connecting again"));
-        if !self.shared.is_stopping() {
-            match connect(self.args, self.shared, Some(Duration::MAX)) {
-                Ok(client) => self.client = client,
-                Err(Failure::Client(Error::Connect { .. })) => {}
-                Err(failure) => return Err(failure),
+        while !self.shared.is_stopping() {
+            match self.client.ping() {
+                Err(Error::Connect { .. }) => thread::sleep(LOOK),
+                // The client backs off by itself after a lost connection.
+                Err(error) if error.is_indeterminate() => {}
+                // The next request meets the same refusal, and handles it.
+                _ => break,
             }
         }
-        Ok(())
     }
 
     /// Runs the command, and then confirms the message or gives it back.
