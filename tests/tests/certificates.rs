@@ -199,3 +199,11 @@ fn files_are_read_as_people_save_them_and_have_a_size_limit() {
         assert!(Tls::new(Some(&setup.path(file)), None).unwrap_err().to_string().contains(cause));
     }
 }
+
+#[test]
+fn an_untrusted_certificate_is_not_tried_again() {
+    let setup = Setup::new();
+    let broker = setup.serve(&[]);
+    let said = setup.run(binary(), &format!("pub a --tls --retry --address {}", broker.address()));
+    assert!(said.contains("--ca FILE") && !said.contains("trying again"), "{said}");
+}

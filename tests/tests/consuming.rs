@@ -7,16 +7,20 @@ use std::os::unix::net::UnixStream;
 use std::process::{Command, Stdio};
 
 /// A broker, and a directory for commands.
-struct Shell {
+pub(crate) struct Shell {
     broker: Broker,
     dir: tempfile::TempDir,
 }
 
 impl Shell {
-    /// The default topic has three messages.
-    fn new(flags: &[&str]) -> Shell {
+    pub(crate) fn empty(flags: &[&str]) -> Shell {
         let dir = tempfile::tempdir().unwrap();
-        let shell = Shell { broker: Broker::start(&dir.path().join("data"), flags), dir };
+        Shell { broker: Broker::start(&dir.path().join("data"), flags), dir }
+    }
+
+    /// The default topic has three messages.
+    pub(crate) fn new(flags: &[&str]) -> Shell {
+        let shell = Shell::empty(flags);
         shell.ok("plimsoll pub one two three");
         shell
     }
@@ -36,12 +40,12 @@ impl Shell {
         command
     }
 
-    fn ok(&self, script: &str) -> String {
+    pub(crate) fn ok(&self, script: &str) -> String {
         self.ends(script, 0, "")
     }
 
     /// Checks the exit code and a part of standard error. Returns standard output.
-    fn ends(&self, script: &str, code: i32, error: &str) -> String {
+    pub(crate) fn ends(&self, script: &str, code: i32, error: &str) -> String {
         let output = self.command(script).output().unwrap();
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.code() == Some(code) && stderr.contains(error), "{script}: {}: {stderr}", output.status);

@@ -120,8 +120,8 @@ fn the_example_in_the_help_is_safe_to_repeat_and_on_another_file() {
 fn once_continues_a_run_that_stopped_halfway() {
     let mut shell = Shell::new();
     let data = shell.dir.path().join("small");
-    shell.broker = Broker::start(&data, &["--max-payload", "100"]);
-    let text = "line\n".repeat(1500) + &"x".repeat(101) + "\nlast\n";
+    shell.broker = Broker::start(&data, &["--segment-bytes", "4KiB", "--capacity", "112KiB"]);
+    let text = "line\n".repeat(1500) + &("x".repeat(65_000) + "\n").repeat(2);
     shell.write("lines", &text);
     assert_eq!(shell.run("pub --once --file lines").0, 1);
     shell.broker.kill();

@@ -1,6 +1,7 @@
 //! Tests of the real program, and of the pages about it. Each module is about one subject.
 
 mod access;
+mod advice;
 mod backup;
 mod certificates;
 mod citations;

@@ -215,6 +215,13 @@ impl<T: Transport> Session<T> {
         Ok(socket)
     }
 
+    /// Another attempt would not correct a password or a certificate. But a broker that was trusted before may be renewing its certificate.
+    fn is_permanent(&self, error: &Error) -> bool {
+        let is_untrusted =
+            matches!(error, Error::Connect { detail, .. } if detail.starts_with("TLS: invalid peer certificate"));
+        error.is(Code::Denied) || (is_untrusted && self.connections == 0)
+    }
+
     async fn connect_patiently(&mut self) -> Result<Connection<T>, Error> {
         let deadline = Instant::now() + self.options.reconnect_for;
         if let Some(pause) = self.reconnect_at.checked_duration_since(Instant::now()) {
@@ -225,8 +232,7 @@ impl<T: Transport> Session<T> {
         loop {
             let pause = attempts.next_pause();
             match self.open().await {
-                // Another attempt would not make the password right.
-                Err(error) if !error.is(Code::Denied) && Instant::now() + pause <= deadline => {
+                Err(error) if !self.is_permanent(&error) && Instant::now() + pause <= deadline => {
                     if let Some(tell) = on_wait.take() {
                         tell(&error);
                     }

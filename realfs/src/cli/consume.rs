@@ -37,6 +37,8 @@ output was read or closed.
 message. At SIGTERM or SIGINT a running command may finish; a second signal terminates it. If a command or a reader takes longer than \
 the broker's --group-idle, another consumer can take the group over.
 
+The input has the exact bytes of the message, with no newline added. In a shell, read it with `value=$(cat)`, or use --newline.
+
 `plimsoll seek` moves a group. Where messages were removed before they were read, \
 a line GAP <first> <next> is printed on standard error. If another broker takes over that lacks messages which were printed, their offsets come again with other \
 messages. Without a group, a line on standard error then says from which offset.
@@ -68,6 +70,9 @@ pub(crate) struct Args {
     /// Run this command for each message instead of printing it. Exit code 0 acknowledges the message
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["format", "ack_every"])]
     exec: Option<String>,
+    /// End the command's input with a newline, if the message has none. Without one, `while read line` skips the last line
+    #[arg(long, requires = "exec")]
+    newline: bool,
     #[command(flatten)]
     at: Place,
 }
@@ -89,9 +94,8 @@ fn wait(text: &str) -> Result<Duration, String> {
 /// Prints messages.
 pub(crate) fn run(args: Args) -> i32 {
     let result = match &args.exec {
-        Some(script) => {
-            Executor::new(script, &args.at.topic, args.group.as_deref()).and_then(|sink| consume(&args, sink))
-        }
+        Some(script) => Executor::new(script, args.newline, &args.at.topic, args.group.as_deref())
+            .and_then(|sink| consume(&args, sink)),
         None => Printer::new(args.format, args.group.is_some()).and_then(|sink| consume(&args, sink)),
     };
     exit_code("consume", result)

@@ -28,17 +28,19 @@ const TICK: Duration = Duration::from_millis(100);
 pub(crate) struct Runner {
     verb: &'static str,
     script: String,
+    adds_newline: bool,
     prints_to_stderr: bool,
     signals: Arc<AtomicU64>,
 }
 
 impl Runner {
     /// Checks the command without running it, and takes over SIGTERM and SIGINT.
-    pub(crate) fn new(verb: &'static str, script: &str) -> Result<Runner, Failure> {
+    pub(crate) fn new(verb: &'static str, script: &str, adds_newline: bool) -> Result<Runner, Failure> {
         // If our parent ignores SIGCHLD we inherit that, and the kernel would discard exit codes (wait(2)).
         // SAFETY: this installs no handler, and replaces none of ours.
         unsafe { libc::signal(libc::SIGCHLD, libc::SIG_DFL) };
-        let runner = Runner { verb, script: script.to_owned(), prints_to_stderr: false, signals: Arc::default() };
+        let runner =
+            Runner { verb, script: script.to_owned(), adds_newline, prints_to_stderr: false, signals: Arc::default() };
         check(script).map_err(|error| runner.cannot_run(error))?;
         let count = runner.signals.clone();
         signals::take(move || _ = count.fetch_add(1, Ordering::AcqRel)).map_err(|error| runner.cannot_run(error))?;
@@ -66,7 +68,9 @@ impl Runner {
         let reason = match status {
             Ok(status) => match status.code() {
                 Some(126) => "a program is not executable (exit code 126)".to_owned(),
-                Some(127) => "a program was not found (exit code 127)".to_owned(),
+                Some(127) => {
+                    "a program was not found (exit code 127), or its #! line is wrong or ends with CRLF".to_owned()
+                }
                 _ => return Ok(status),
             },
             Err(error) => error.to_string(),
@@ -81,7 +85,7 @@ impl Runner {
     fn spawn(&self, task: &Task) -> io::Result<Child> {
         let mut command = Command::new("sh");
         // In a process group of its own the command doesn't get the signals that a terminal sends to us.
-        command.args(["-c", &self.script]).stdin(task.input()?).process_group(0);
+        command.args(["-c", &self.script]).stdin(task.input(self.adds_newline)?).process_group(0);
         if let [first, others @ ..] = &task.set_environment(&mut command)[..] {
             let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
             let why = "too large for the environment, or with a zero byte";

@@ -2,7 +2,7 @@
 
 use crate::exit;
 use crate::server::one_line;
-use plimsoll_client::Error;
+use plimsoll_client::{Code, Error};
 use std::fmt::Display;
 use std::io::{self, BufWriter, StdoutLock, Write};
 
@@ -61,7 +61,9 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Corrupt(sentence) => (exit::CORRUPT, sentence),
         Failure::Bench(sentence) | Failure::Refused(sentence) => (exit::REFUSED, sentence),
         Failure::Interrupted(sentence) => (exit::INTERRUPTED, sentence),
-        Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => (exit::REFUSED, error.to_string()),
+        Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => {
+            (exit::REFUSED, format!("{error}{}", advice(&error)))
+        }
         Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => (exit::USAGE, sentence),
         Failure::Start(sentence) => (exit::NO_CONNECTION, format!("cannot start a broker: {sentence}")),
         // A broker is there, and the error has its own advice.
@@ -76,6 +78,17 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
     };
     complain(verb, sentence);
     code
+}
+
+/// The broker's errors name requests of the protocol. This names the commands and flags for them.
+fn advice(error: &Error) -> &'static str {
+    if error.is(Code::WrongKind) {
+        "; `plimsoll queue work` takes a work queue, and `plimsoll consume` any other group"
+    } else if error.to_string().contains("sign in first") {
+        "; on the command line, use --user"
+    } else {
+        ""
+    }
 }
 
 /// Prints an error message or a warning: one line on standard error. If that is closed, the verb continues.

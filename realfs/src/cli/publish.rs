@@ -1,5 +1,6 @@
 //! `plimsoll pub`: publishes messages from arguments, standard input or a file.
 
+mod mistakes;
 mod once;
 mod report;
 
@@ -15,13 +16,12 @@ use memchr::memchr;
 use once::Once;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Client, Error, Hello, Level, Options, Publication, Publisher, Summary};
-use plimsoll_core::format::layout::is_topic_name;
 use plimsoll_core::settings::{SETTINGS, Setting};
 use report::Report;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use std::fs::File;
-use std::io::{self, BufReader, IsTerminal, Read};
+use std::io::{self, BufReader, IsTerminal, Read, Seek};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -164,27 +164,9 @@ pub(crate) fn run(mut args: Args) -> i32 {
     published.unwrap_or_else(|failure| exit_code("pub", Err(failure)))
 }
 
-/// The argument that was probably meant as the topic, as in `pub orders x` or `pub x @orders`.
-fn misplaced_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a str> {
-    let (None, [first, rest @ ..]) = (&args.topic, &args.payloads[..]) else { return None };
-    if let Some(marked) = rest.iter().find(|payload| payload.strip_prefix('@').is_some_and(is_topic_name)) {
-        return Some(marked);
-    }
-    // `pub one two` looks the same. A script that does this gets no warning unless there is such a topic.
-    let is_likely = is_topic_name(first)
-        && !rest.is_empty()
-        && (io::stderr().is_terminal()
-            || !rest.iter().any(|payload| is_topic_name(payload))
-            || client.topics().is_ok_and(|topics| topics.contains(first)));
-    is_likely.then_some(first)
-}
-
 /// Returns the exit code. An error means that nothing was sent.
-fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failure> {
-    if let Some(word) = misplaced_topic(args, &mut client) {
-        let advice = format!("to name a topic, begin with it: plimsoll pub @{} MESSAGE", word.trim_start_matches('@'));
-        complain("pub", format_args!("warning: \"{word}\" is taken as a message for the topic default; {advice}"));
-    }
+fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, Failure> {
+    mistakes::warn(args, &mut client);
     let begun = Instant::now();
     let level = args.level.level();
     let is_of_lines = matches!(source, Source::Lines { .. });
@@ -198,7 +180,8 @@ fn publish(args: &Args, mut client: Client, source: Source) -> Result<i32, Failu
     if let Some(producer) = args.producer {
         publisher = publisher.with_ids(producer, args.sequence);
     }
-    if let Source::Lines { producer: Some(producer), .. } = source {
+    if let Source::Lines { producer: Some(producer), ref mut reader, .. } = source {
+        lines.check_file(args, reader).map_err(|failure| lines.locate(failure, publisher.summary()))?;
         let (searched, once) = Once::search(publisher, args.topic.as_deref(), producer)?;
         (publisher, lines.once) = (searched, Some(once));
     }
@@ -224,9 +207,11 @@ fn conclude(args: &Args, report: &Report, failure: Option<Failure>) -> i32 {
     let printed = if is_told { report.print(args.json) } else { Ok(()) };
     if let Some(producer) = args.producer {
         report.warn_about_ids(producer);
+        report.warn_about_window(args.batch.unwrap_or(1));
     } else if summary.repeated > 0 && !args.once {
         complain("pub", format_args!("{} messages were repeated and may be stored twice", summary.repeated));
     }
+    report.explain_repeats();
     report.warn_about_level();
     let code = exit_code("pub", failure.map_or(Ok(()), Err));
     match printed {
@@ -274,6 +259,26 @@ impl Lines {
         }
     }
 
+    fn check_length(&self, number: u64, value: &[u8]) -> Result<(), Failure> {
+        let max = self.bytes_max;
+        if value.len() as u64 > max {
+            // Of a line that is much too long, only the beginning was read.
+            let sentence = format!("TOO_LARGE line {number} has more than the {max} bytes that the broker takes");
+            return Err(Failure::Refused(sentence));
+        }
+        Ok(())
+    }
+
+    /// For `--once` a corrected file is a new one, so the lines before a mistake would be stored twice.
+    fn check_file(&self, args: &Args, file: &mut BufReader<File>) -> Result<(), Failure> {
+        let (mut input, mut number) = (args.split(&mut *file), 0);
+        while let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? {
+            number += 1;
+            self.check_length(number, value)?;
+        }
+        file.rewind().map_err(|error| args.unreadable(error))
+    }
+
     /// Adds to an error which line it is about, and what was done with the others.
     fn locate(&self, failure: Failure, summary: &Summary) -> Failure {
         let rest = match self.done {
@@ -307,6 +312,11 @@ impl Args {
         let relies_on_ids = self.retry && (self.once || self.producer.is_some());
         let max = if relies_on_ids { SETTINGS[Setting::DedupSequences as usize].default } else { u64::MAX };
         u64::from(self.in_flight).min(max) as usize
+    }
+
+    fn split<R: io::BufRead>(&self, reader: R) -> LineReader<R> {
+        let split = if self.raw { LineReader::raw } else { LineReader::new };
+        split(reader, PAYLOAD_BYTES_CEILING.into())
     }
 
     fn unreadable(&self, error: io::Error) -> Failure {
@@ -352,8 +362,7 @@ fn push_all(
             publisher.push(&Publication { value: &value, ..message })?;
         }
         Source::Lines { reader, .. } => {
-            let split = if args.raw { LineReader::raw } else { LineReader::new };
-            let mut input = split(reader, PAYLOAD_BYTES_CEILING.into());
+            let mut input = args.split(reader);
             loop {
                 lines.check_signals()?;
                 let reader = input.get_ref();
@@ -366,14 +375,7 @@ fn push_all(
                 }
                 let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? else { break };
                 let number = lines.done + 1;
-                if value.len() as u64 > lines.bytes_max {
-                    // Of a line that is much too long, only the beginning was read.
-                    let sentence = format!(
-                        "TOO_LARGE line {number} has more than the {} bytes that the broker takes",
-                        lines.bytes_max
-                    );
-                    return Err(Failure::Refused(sentence));
-                }
+                lines.check_length(number, value)?;
                 publisher.label(number);
                 match &mut lines.once {
                     _ if value.is_empty() => lines.empty += 1,

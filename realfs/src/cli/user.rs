@@ -1,7 +1,7 @@
 //! `plimsoll user`: writes the file of users.
 
 use super::connection::topic_name;
-use super::failure::{Failure, exit_code, output};
+use super::failure::{Failure, complain, exit_code, output};
 use super::table::Table;
 use crate::owner::{Owner, keep_access};
 use crate::server::USERS_BYTES_MAX;
@@ -112,8 +112,26 @@ fn add(args: &AddArgs) -> Result<(), Failure> {
     }
     let hash = hash(&password(name)?)?;
     let user = User { name: name.clone(), hash, rights };
+    let lost = lost_rights(&at.users, &user).unwrap_or_default();
     let was_there = change(&at.users, name, Some(&user.line()))?;
+    if !lost.is_empty() {
+        complain("user add", format_args!("warning: {name} no longer has {lost}; name all rights that it should keep"));
+    }
     tell(&at.users, name, if was_there { "changed" } else { "added" })
+}
+
+/// The rights that the file gives to this name, and that `user` lacks.
+fn lost_rights(path: &Path, user: &User) -> Option<String> {
+    let users = parse(path, &read(path).ok()?).ok()?;
+    let before = users.iter().find(|old| old.name == user.name)?.rights.show();
+    let mut lost = Vec::new();
+    for (word, topics) in before.split(' ').filter_map(|right| right.split_once('=')) {
+        let (right, _) = Right::ALL.into_iter().find(|(_, name)| *name == word)?;
+        lost.extend(
+            topics.split(',').filter(|topic| !user.rights.allow(right, topic)).map(|topic| format!("{word}={topic}")),
+        );
+    }
+    Some(lost.join(" "))
 }
 
 fn remove(args: &RemoveArgs) -> Result<(), Failure> {

@@ -68,7 +68,9 @@ pub(super) fn broker_error(text: &[u8]) -> BrokerError {
 /// The error for a line that is no reply to the request. It shows how the line begins.
 pub(crate) fn unexpected(expected: &str, line: &[u8]) -> Error {
     let shown = String::from_utf8_lossy(&line[..line.len().min(80)]);
-    Error::Protocol(format!("expected {expected}, got {shown:?}"))
+    let hint =
+        if line.starts_with(b"HTTP/") { "; this is an HTTP port, use the address in the READY line" } else { "" };
+    Error::Protocol(format!("expected {expected}, got {shown:?}{hint}"))
 }
 
 /// `name=value` words of a line.

@@ -1,7 +1,7 @@
 //! Where `consume` delivers messages: to standard output, or to a command.
 
 use super::super::exec::{Runner, Task};
-use super::super::failure::Failure;
+use super::super::failure::{Failure, complain};
 use super::super::stdout::{self, Stdout};
 use super::format::Format;
 use crate::exit;
@@ -11,6 +11,10 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+/// After waiting this long for its reader, `consume` says so, once.
+const QUIET_WAIT: Duration = Duration::from_secs(3);
 
 /// Takes messages in batches. For each batch the methods are called in this order.
 pub(super) trait Sink {
@@ -30,12 +34,13 @@ pub(super) struct Printer {
     is_terminal: bool,
     /// Without a group nothing is acknowledged, so there is no need to wait for a reader or a disk.
     has_group: bool,
+    has_reported_wait: bool,
 }
 
 impl Printer {
     pub(super) fn new(format: Format, has_group: bool) -> Result<Printer, Failure> {
         let out = BufWriter::with_capacity(64 << 10, Stdout::open()?);
-        Ok(Printer { out, format, is_terminal: io::stdout().is_terminal(), has_group })
+        Ok(Printer { out, format, is_terminal: io::stdout().is_terminal(), has_group, has_reported_wait: false })
     }
 }
 
@@ -48,10 +53,16 @@ impl Sink for Printer {
         Ok(self.format.print(message, self.is_terminal, &mut self.out)?)
     }
 
-    fn finish(&mut self, tick: impl FnMut()) -> Result<(), Failure> {
+    fn finish(&mut self, mut tick: impl FnMut()) -> Result<(), Failure> {
         self.out.flush()?;
         if self.has_group {
-            self.out.get_mut().drain(tick)?;
+            let begun = Instant::now();
+            self.out.get_mut().drain(|| {
+                if begun.elapsed() >= QUIET_WAIT && !std::mem::replace(&mut self.has_reported_wait, true) {
+                    complain("consume", "waiting until the output is read; only then are its messages acknowledged");
+                }
+                tick();
+            })?;
         }
         Ok(())
     }
@@ -68,8 +79,13 @@ pub(super) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
-    pub(super) fn new(script: &str, topic: &'a str, group: Option<&'a str>) -> Result<Executor<'a>, Failure> {
-        let runner = Runner::new("consume", script)?;
+    pub(super) fn new(
+        script: &str,
+        adds_newline: bool,
+        topic: &'a str,
+        group: Option<&'a str>,
+    ) -> Result<Executor<'a>, Failure> {
+        let runner = Runner::new("consume", script, adds_newline)?;
         let is_idle = Arc::new(AtomicBool::new(true));
         for signal in [SIGTERM, SIGINT] {
             signal_hook::flag::register_conditional_shutdown(signal, exit::INTERRUPTED, is_idle.clone())

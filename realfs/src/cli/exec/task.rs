@@ -49,10 +49,13 @@ impl Task {
     }
 
     /// The value in a file. With a pipe we would have to wait until the command reads it.
-    pub(super) fn input(&self) -> io::Result<File> {
+    pub(super) fn input(&self, adds_newline: bool) -> io::Result<File> {
         let mut file =
             memfd_create("message", MemfdFlags::CLOEXEC).map(File::from).or_else(|_| tempfile::tempfile())?;
         file.write_all(&self.value)?;
+        if adds_newline && !self.value.ends_with(b"\n") {
+            file.write_all(b"\n")?;
+        }
         file.rewind()?;
         Ok(file)
     }

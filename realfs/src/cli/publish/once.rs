@@ -74,7 +74,12 @@ impl Once {
             }
         });
         bar.finish_and_clear();
-        searched.map(|()| (reader.publisher, once))
+        match searched {
+            Err(Failure::Client(error)) if error.is(Code::Denied) => Err(Failure::Refused(format!(
+                "{error}; --once reads the topic, so the user needs the right to consume"
+            ))),
+            searched => searched.map(|()| (reader.publisher, once)),
+        }
     }
 
     /// Publishes the message of this line, unless the topic has it.

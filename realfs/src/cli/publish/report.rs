@@ -3,6 +3,7 @@
 use super::super::failure::{Failure, complain, messages, offsets, output};
 use super::once::Skipped;
 use plimsoll_client::{Level, Summary};
+use plimsoll_core::settings::{SETTINGS, Setting};
 use std::io::{self, Write};
 use std::time::Duration;
 
@@ -64,6 +65,25 @@ impl Report {
                 "pub",
                 format_args!("warning: {count} NOT stored: producer {producer} has used the same ids before; {advice}"),
             );
+        }
+    }
+
+    pub(super) fn warn_about_window(&self, messages_per_id: u32) {
+        let window = SETTINGS[Setting::DedupSequences as usize].default;
+        if self.summary.stored.div_ceil(messages_per_id.into()) > window {
+            let limit = format!("by default a topic remembers only a producer's last {window} ids (dedup-sequences)");
+            complain(
+                "pub",
+                format_args!("warning: {limit}, so a second run may store all again; for files use --once"),
+            );
+        }
+    }
+
+    pub(super) fn explain_repeats(&self) {
+        let own = self.summary.duplicates.min(self.summary.repeated);
+        if own > 0 {
+            let reason = "were sent again after a lost reply; the topic keeps the first copy of each";
+            complain("pub", format_args!("up to {own} of the duplicates {reason}"));
         }
     }
 

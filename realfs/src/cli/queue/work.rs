@@ -5,7 +5,7 @@
 //! confirmation.
 
 use super::super::exec::{Runner, Task};
-use super::super::failure::{Failure, complain, exit_code, output};
+use super::super::failure::{Failure, complain, exit_code, messages, output};
 use super::super::place::Place;
 use super::super::seek::seek_to;
 use super::super::stdout;
@@ -32,6 +32,8 @@ The command is run by `sh -c`, with the message on its standard input, and PLIMS
 PLIMSOLL_DELIVERIES, PLIMSOLL_TIME_MS, PLIMSOLL_KEY and for each header PLIMSOLL_HEADER_<name> (with _ for . and -) in its \
 environment. A key or header that has a zero byte or does not fit (128 KiB each) is left out with a warning; PLIMSOLL_OMITTED counts them.
 
+The input has the exact bytes of the message, with no newline added. In a shell, read it with `value=$(cat)`, or use --newline.
+
 If the command can't be run, the worker stops. A syntax error or a missing program at the start of a simple command is found before a \
 message is reserved. At the shell's exit codes 126 (not executable) and 127 (not found) the message is given back first.
 
@@ -56,6 +58,9 @@ pub(super) struct Args {
     /// The command for each message
     #[arg(long, value_name = "COMMAND")]
     exec: String,
+    /// End the command's input with a newline, if the message has none. Without one, `while read line` skips the last line
+    #[arg(long, requires = "exec")]
+    newline: bool,
     /// How many commands run at the same time
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     jobs: u16,
@@ -102,6 +107,7 @@ fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
                 if let Some(report) = on_wait.take() {
                     report(&error);
                 }
+                thread::sleep(LOOK);
             }
             connected => return Ok(connected?),
         }
@@ -130,6 +136,8 @@ struct Shared {
     lost: AtomicU64,
     /// Messages whose confirmation got no reply.
     unknown: AtomicU64,
+    /// Messages that were delayed when the last job stopped waiting.
+    delayed: AtomicU64,
 }
 
 impl Shared {
@@ -152,7 +160,7 @@ impl Shared {
 
 /// Runs commands for messages.
 pub(super) fn run(args: Args) -> i32 {
-    let runner = match Runner::new("queue work", &args.exec) {
+    let runner = match Runner::new("queue work", &args.exec, args.newline) {
         Ok(runner) => runner.printing_to_stderr(args.json),
         Err(failure) => return exit_code("queue work", Err(failure)),
     };
@@ -165,6 +173,7 @@ pub(super) fn run(args: Args) -> i32 {
         dead: AtomicU64::new(0),
         lost: AtomicU64::new(0),
         unknown: AtomicU64::new(0),
+        delayed: AtomicU64::new(0),
     };
     let results: Vec<Result<(), Failure>> = thread::scope(|scope| {
         let work = || {
@@ -188,6 +197,11 @@ pub(super) fn run(args: Args) -> i32 {
 fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure> {
     let Shared { confirmed, given_back, dead, lost, unknown, .. } = shared;
     let counts = [confirmed, given_back, dead, lost, unknown].map(|count| count.load(Ordering::Acquire));
+    let delayed = shared.delayed.load(Ordering::Acquire);
+    // The summary already accounts for those that this worker gave back.
+    if delayed > given_back.load(Ordering::Acquire) {
+        complain("queue work", format_args!("{} still delayed; run again later, or raise --wait", messages(delayed)));
+    }
     // If the command fails before the first message, print only the error.
     if args.json || (has_failed && counts == [0; 5]) {
         return Ok(());
@@ -253,12 +267,20 @@ impl<'a> Job<'a> {
                 None => {
                     self.shared.left.fetch_add(1, Ordering::AcqRel);
                     if self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
+                        self.count_delayed();
                         break;
                     }
                 }
             }
         }
         Ok(())
+    }
+
+    /// This is only for a hint, so an error is ignored.
+    fn count_delayed(&mut self) {
+        let queues = self.client.queues(self.topic()).unwrap_or_default();
+        let delayed = queues.iter().find(|queue| queue.group == self.args.group).map_or(0, |queue| queue.delayed);
+        self.shared.delayed.store(delayed, Ordering::Release);
     }
 
     /// Waits a short time for a message and reserves it.

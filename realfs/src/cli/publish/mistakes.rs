@@ -1,0 +1,42 @@
+//! Warnings about arguments of `pub` that are valid, but probably not what the user meant.
+
+use super::super::failure::complain;
+use super::Args;
+use plimsoll_client::Client;
+use plimsoll_core::format::layout::is_topic_name;
+use rustix::fs::{FileType, fstat};
+use std::io::{self, IsTerminal};
+use std::path::Path;
+
+pub(super) fn warn(args: &Args, client: &mut Client) {
+    if let Some(word) = misplaced_topic(args, client) {
+        let advice = format!("to name a topic, begin with it: plimsoll pub @{} MESSAGE", word.trim_start_matches('@'));
+        complain("pub", format_args!("warning: \"{word}\" is taken as a message for the topic default; {advice}"));
+    }
+    let (word, advice) = match &args.payloads[..] {
+        [word] if word == "-" => (word, "to publish standard input, leave it out"),
+        [word] if Path::new(word).is_file() => (word, "to publish the lines of that file, use --file"),
+        _ => return,
+    };
+    complain("pub", format_args!("warning: \"{word}\" is taken as the message itself; {advice}"));
+}
+
+fn is_input_redirected() -> bool {
+    fstat(io::stdin())
+        .is_ok_and(|stat| matches!(FileType::from_raw_mode(stat.st_mode), FileType::Fifo | FileType::RegularFile))
+}
+
+/// The argument that was probably meant as the topic, as in `pub orders x`, `cat file | pub orders` or `pub x @orders`.
+fn misplaced_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a str> {
+    let (None, [first, rest @ ..]) = (&args.topic, &args.payloads[..]) else { return None };
+    if let Some(marked) = rest.iter().find(|payload| payload.strip_prefix('@').is_some_and(is_topic_name)) {
+        return Some(marked);
+    }
+    // `pub one two` looks the same. A script that does this gets no warning unless there is such a topic.
+    let is_suspect =
+        !rest.is_empty() && (io::stderr().is_terminal() || !rest.iter().any(|payload| is_topic_name(payload)));
+    let is_likely = is_topic_name(first)
+        && (!rest.is_empty() || is_input_redirected())
+        && (is_suspect || client.topics().is_ok_and(|topics| topics.contains(first)));
+    is_likely.then_some(first)
+}

@@ -1,0 +1,86 @@
+//! Common mistakes on the command line get a warning or an error that says what to do.
+
+use crate::consuming::Shell;
+use std::io::{Read, Write};
+use std::net::TcpListener;
+
+#[test]
+fn a_command_can_get_its_message_as_a_line() {
+    let shell = Shell::new(&[]);
+    for verb in ["consume", "queue work q --wait 0s"] {
+        let out = shell.ok(&format!("plimsoll {verb} --newline --exec 'while read l; do echo $l; done'"));
+        assert!(out.starts_with("one\ntwo\nthree\n"), "{out}");
+    }
+}
+
+#[test]
+fn pub_warns_of_arguments_that_were_meant_otherwise() {
+    let shell = Shell::new(&[]);
+    shell.ok("plimsoll topic create m && seq 1001 > f");
+    shell.ends("cat f | plimsoll pub @m -", 0, "leave it out");
+    shell.ends("cat f | plimsoll pub m", 0, "plimsoll pub @m");
+    shell.ends("plimsoll pub @m f", 0, "use --file");
+    shell.ends("plimsoll pub --producer 1 --file f", 0, "use --once");
+    assert_eq!(shell.ok("cat f | plimsoll pub word 2>&1 >/dev/null"), "");
+}
+
+#[test]
+fn once_sends_nothing_of_a_file_with_a_line_that_is_too_long() {
+    let shell = Shell::new(&[]);
+    shell.ends("printf 'a\\n%5000000s\\n' b > f; plimsoll pub --once --file f", 1, "TOO_LARGE line 2");
+    assert_eq!(shell.ok("plimsoll consume"), "one\ntwo\nthree\n");
+}
+
+#[test]
+fn consumers_explain_why_they_get_no_further() {
+    let shell = Shell::new(&[]);
+    shell.ok("plimsoll queue work q --wait 0s --delay 5m --exec false");
+    shell.ends("plimsoll queue work q --wait 0s --exec cat", 0, "3 messages still delayed");
+    shell.ends("plimsoll consume --group q", 1, "plimsoll queue work");
+    shell.ends("printf '#!/bin/sh\\r\\n' > s; chmod +x s; plimsoll consume --exec ./s", 2, "CRLF");
+    shell.ok("plimsoll consume --group g 2> e | timeout 60 sh -c 'until grep -qs waiting e; do sleep 0.1; done'");
+}
+
+#[test]
+fn missing_rights_are_named() {
+    let shell = Shell::new(&[]);
+    let add = "echo secret | plimsoll user add u --users users --publish default";
+    shell.ok(&format!("{add} --consume default"));
+    shell.ends(add, 0, "no longer has consume=default");
+    let guarded = Shell::empty(&["--users", shell.ok("realpath users").trim()]);
+    guarded.ends("plimsoll pub a", 1, "--user");
+    let publish = "PLIMSOLL_PASSWORD=secret plimsoll pub --user u --file f";
+    guarded.ends(&format!("echo a > f; {publish} && {publish} --once"), 1, "--once reads the topic");
+}
+
+/// A server that sends one of these replies on each connection. Returns its address.
+fn scripted(replies: &'static [&str]) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || {
+        for reply in replies {
+            let mut stream = listener.accept().unwrap().0;
+            stream.read_exact(&mut [0]).unwrap();
+            stream.write_all(reply.as_bytes()).unwrap();
+            let _ = stream.shutdown(std::net::Shutdown::Write);
+            let _ = stream.read_to_end(&mut Vec::new());
+        }
+    });
+    address
+}
+
+#[test]
+fn an_http_port_is_recognised() {
+    let address = scripted(&["HTTP/1.1 400 Bad Request\r\n\r\n"]);
+    Shell::empty(&[]).ends(&format!("plimsoll pub a --address {address}"), 7, "this is an HTTP port");
+}
+
+#[test]
+fn duplicates_from_a_retry_are_explained() {
+    let address = scripted(&["", "ENABLED duplicates\nOK 0 DURABLE duplicate=yes\n"]);
+    Shell::empty(&[]).ends(
+        &format!("plimsoll pub a --producer 1 --retry --address {address}"),
+        0,
+        "keeps the first copy",
+    );
+}
