@@ -33,7 +33,7 @@ def main(doc):
     except KeyboardInterrupt:
         return 130
     if left_out := [name for name in CLIENTS if name not in options.names]:
-        print(f"left out: {', '.join(left_out)} (--all runs every client)")
+        print(f"not asked for: {', '.join(left_out)} (--all runs every client)")
     print(f"end to end: {own.testsRun + len(options.names) - failed} passed, {failed} failed")
     return 1 if failed else 0
 
@@ -48,6 +48,7 @@ def parse(doc):
     parser = argparse.ArgumentParser(description=doc, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("names", nargs="*", metavar="NAME", help=f"run only these: {', '.join(known)}")
+    add("--skip", action="append", default=[], choices=known, metavar="NAME", help="leave this one out; may be repeated")
     add("--seconds", type=int, default=40, help="for how long there are faults [40]")
     add("--seed", type=int, default=1, help="decides the messages and the faults, but not the timing of threads [1]")
     add("--all", action="store_true", help="also install and run the newest clients of Redis; needs Node.js, Go, and Java with Maven")
@@ -61,7 +62,7 @@ def parse(doc):
     if options.seconds < 1:
         parser.error("--seconds must be at least 1")
     usual = [name for name in known if options.all or name in SCENARIOS or not CLIENTS[name].is_downloaded]
-    options.names = list(dict.fromkeys(options.names)) or usual
+    options.names = [name for name in dict.fromkeys(options.names or usual) if name not in options.skip]
     return options
 
 

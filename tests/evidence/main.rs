@@ -172,7 +172,9 @@ fn the_program_that_users_run_has_no_injection() {
 
     // The real program can't be built with them by mistake either.
     let built = plimsoll_tests::command(env!("CARGO"))
-        .args(["build", "--locked", "--workspace", "--features", "plimsoll/inject", "--bin", "plimsoll"])
+        // The same flags as for `injecting_binary`, so the library is not compiled again.
+        .args(["build", "--locked", "--workspace", "--example", "publish"])
+        .args(["--features", "plimsoll/inject,plimsoll/store", "--bin", "plimsoll"])
         .current_dir(workspace())
         .output()
         .expect("cargo runs");

@@ -37,8 +37,9 @@ pub fn example(name: &str) -> PathBuf {
 
 fn build(what: &[&str]) -> PathBuf {
     let built = crate::command(env!("CARGO"))
-        // Without a package, features are the same as in `cargo test --workspace`, so nothing is compiled twice.
-        .args(["build", "--locked", "--message-format", "json"])
+        // With the workspace and an example, dependencies get the features that they have in `cargo test --workspace`, so
+        // nothing is compiled twice.
+        .args(["build", "--locked", "--workspace", "--example", "publish", "--message-format", "json"])
         .args(what)
         .current_dir(crate::workspace())
         .stderr(Stdio::inherit())
@@ -49,7 +50,7 @@ fn build(what: &[&str]) -> PathBuf {
         .lines()
         .filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok())
         .filter_map(|message| message["executable"].as_str().map(PathBuf::from))
-        .next_back()
+        .find(|path| what.last().is_some_and(|name| path.ends_with(name)))
         .expect("cargo names the executable")
 }
 

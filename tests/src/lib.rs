@@ -32,6 +32,18 @@ pub fn command(program: &str) -> Command {
     command
 }
 
+/// Panics unless `tests/needs/table` says that the running test has one of these needs. So a forgotten line is noticed on a
+/// machine that lacks nothing, too.
+pub fn assert_declared(needs: &[&str]) {
+    let thread = std::thread::current();
+    // Only the thread that the test harness has started bears the name of the test.
+    let Some(test) = thread.name().filter(|name| *name != "main") else { return };
+    let table = std::fs::read_to_string(workspace().join("tests/needs/table")).expect("the table of needs");
+    let mut rows = table.lines().filter_map(|line| line.split_once(' '));
+    let is_declared = rows.any(|(need, prefix)| needs.contains(&need) && test.starts_with(prefix.trim()));
+    assert!(is_declared, "add the line `{} {test}` to tests/needs/table", needs[0]);
+}
+
 /// The root of the workspace.
 pub fn workspace() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests/ lies in the workspace")

@@ -119,6 +119,7 @@ impl Drop for Mounted {
 }
 
 fn mount(args: &[&str], at: &Path) {
+    crate::assert_declared(if args.contains(&"loop") { &["loop"] } else { &["mount", "loop"] });
     let output = Command::new("mount").args(args).arg(at).output().expect("mount(8) is installed");
     assert!(
         output.status.success(),

@@ -19,6 +19,7 @@ impl Cluster {
     ///
     /// Panics if PostgreSQL is not installed: a test must not pass if it can't check anything.
     pub fn start(log: &Path) -> Cluster {
+        crate::assert_declared(&["postgresql"]);
         let programs = programs();
         let dir = tempfile::tempdir().expect("a temporary directory");
         let user = user();

@@ -64,6 +64,7 @@ pub struct Browser {
 impl Browser {
     /// Opens a page in a window of this width.
     pub fn open(url: &str, width: u32) -> Browser {
+        crate::assert_declared(&["chromium"]);
         let profile = tempfile::tempdir().expect("a temporary directory");
         // Chromium reads commands from descriptor 3 and writes to descriptor 4.
         let script = "exec chromium --headless=new --no-sandbox --disable-gpu --disable-dev-shm-usage --no-first-run \

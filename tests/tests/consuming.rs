@@ -65,6 +65,7 @@ const WORK: &str = "plimsoll queue work q --topic jobs --wait 0s";
 
 /// The start of a command line in which these system calls fail.
 fn failing(calls: &str, error: &str) -> String {
+    plimsoll_tests::assert_declared(&["strace"]);
     format!("strace -f -o trace -e trace={calls} -e inject={calls}:error={error}")
 }
 

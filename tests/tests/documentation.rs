@@ -14,6 +14,7 @@ use std::net::TcpListener;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Stdio};
+use std::sync::Mutex;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Instant;
 
@@ -101,10 +102,55 @@ fn transcripts_are_what_the_broker_answers() {
 
 #[test]
 fn commands_print_what_the_pages_show() {
+    run_pages(Needs::Nothing);
+}
+
+#[test]
+fn commands_with_common_tools_print_what_the_pages_show() {
+    run_pages(Needs::CommonTools);
+}
+
+#[test]
+fn commands_with_redis_cli_print_what_the_pages_show() {
+    run_pages(Needs::RedisCli);
+}
+
+#[test]
+fn commands_with_power_loss_print_what_the_pages_show() {
+    run_pages(Needs::PowerLoss);
+}
+
+/// What the commands of a page need. Each kind has its own test, so that a machine that lacks one still runs the other pages.
+#[derive(Clone, Copy, PartialEq)]
+enum Needs {
+    Nothing,
+    CommonTools,
+    RedisCli,
+    PowerLoss,
+}
+
+fn needs(consoles: &[Block]) -> Needs {
+    let lines = || consoles.iter().flat_map(|block| &block.lines);
+    let uses = |program: &str| lines().any(|line| line.starts_with("$ ") && line.contains(program));
+    if uses("power-loss") {
+        Needs::PowerLoss
+    } else if uses("redis-cli") {
+        Needs::RedisCli
+    } else if uses("curl") || uses("openssl") || uses("python3") {
+        Needs::CommonTools
+    } else {
+        Needs::Nothing
+    }
+}
+
+fn run_pages(kind: Needs) {
+    // Pages may name the same fixed port.
+    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+    let _turn = ONE_AT_A_TIME.lock();
     let mut run = 0;
     for page in pages() {
         let consoles: Vec<Block> = blocks_of(&page).into_iter().filter(|block| block.info == "console").collect();
-        if !consoles.is_empty() {
+        if !consoles.is_empty() && needs(&consoles) == kind {
             // Only the program for tests is built with object stores.
             let needs_store = ["takeover.md", "failover.md", "stores.md"].iter().any(|name| page.ends_with(name));
             let program = if needs_store { injecting_binary() } else { binary() };
@@ -114,7 +160,7 @@ fn commands_print_what_the_pages_show() {
             }
         }
     }
-    assert!(run > 10, "only {run} commands");
+    assert!(run > if kind == Needs::Nothing { 10 } else { 0 }, "only {run} commands");
 }
 
 /// One shell runs all commands of a page, so that `&` and `%1` work as in a reader's terminal. Commands that use files

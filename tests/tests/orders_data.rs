@@ -7,7 +7,7 @@ fn the_committed_events_are_the_generators_output() {
     let committed = std::fs::read_to_string(workspace().join("tests/data/orders-events.jsonl")).expect("is committed");
     assert!(
         committed == orders::events(orders::SEED, orders::EVENTS),
-        "differs: cargo run --bin generate-orders > tests/data/orders-events.jsonl"
+        "differs: ./tests/exec generate-orders > tests/data/orders-events.jsonl"
     );
 }
 

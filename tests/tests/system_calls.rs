@@ -21,6 +21,7 @@ impl Fault {
 
     /// The program, with the fault in all calls or only in those on one file. With `-D` it is our child, and gets our signals.
     pub(crate) fn command(&self, only: Option<&Path>) -> Command {
+        plimsoll_tests::assert_declared(&["strace"]);
         let calls = self.rule.split(':').next().unwrap();
         let mut command = Command::new("strace");
         command

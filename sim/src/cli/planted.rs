@@ -7,7 +7,7 @@ pub(crate) const ABOUT: &str = "Look for bugs that were planted in the broker, a
 #[derive(clap::Args)]
 #[command(after_help = "Needs a build that contains the bugs:
 
-  tests/planted/run cargo run --release --features plimsoll-sim/planted --bin plimsoll-sim -- planted
+  tests/planted/run cargo run --release --features plimsoll-sim/planted --package plimsoll-sim -- planted
 
 Prints for each bug the promise that it should break, the promise that was broken first, how many seeds that took, and how many decisions \
 the shrunk tape has. --tapes writes the tapes to a directory; `plimsoll-sim replay` runs them.

@@ -1,6 +1,6 @@
 //! Prints the synthetic order events of `tests/data/orders-events.jsonl`.
 //!
-//! `cargo run --bin generate-orders > tests/data/orders-events.jsonl`
+//! `./tests/exec generate-orders > tests/data/orders-events.jsonl`
 
 use plimsoll_tests::orders;
 use std::io::Write;

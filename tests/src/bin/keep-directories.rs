@@ -1,6 +1,6 @@
 //! Saves data directories of a released version. `tests/tests/kept_directories.rs` opens them with every later version.
 //!
-//! `cargo run --bin keep-directories -- <the released program, with the feature store> [<a name other than its version>]`
+//! `./tests/exec keep-directories <the released program, with the feature store> [<a name other than its version>]`
 //!
 //! It writes to `tests/data/` what a broker leaves when it is stopped or killed: alone, with copies, with an object store, and
 //! its backups. They contain everything that the format has. Next to each one it writes requests, and the replies

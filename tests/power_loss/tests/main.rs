@@ -1,0 +1,3 @@
+//! The module gives these tests one prefix in tests/needs/table.
+
+mod rig;
