@@ -154,6 +154,15 @@ pub struct Plan {
     pub distinct: Vec<Planned>,
 }
 
+impl Plan {
+    /// Adds a crash that is checked on its own, even if another one leaves the same image.
+    pub fn add(&mut self, crash: Crash) {
+        let place = self.distinct.partition_point(|planned| planned.crash.position <= crash.position);
+        self.distinct.insert(place, Planned { crash, last: crash.position });
+        self.images += 1;
+    }
+}
+
 /// Plans `images` crashes after a position. At most half of them are at answered flushes. The others are between the
 /// flushes, at random moments and with random losses.
 pub fn plan(log: &Log, from: usize, images: usize, seed: u64) -> Plan {

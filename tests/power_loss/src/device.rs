@@ -190,6 +190,15 @@ impl Disk {
         run(Command::new(program).args(words).args(command).args(paths))
     }
 
+    /// Drops the files below a directory from the page cache. `drop_caches` would also take the pages that other tests rely on.
+    ///
+    /// # Errors
+    /// If a file can't be opened.
+    pub fn evict(&self, directory: &Path) -> Result<(), Failure> {
+        let script = r#"sync -f "$0" && find "$0" -type f -exec dd if={} iflag=nocache count=0 status=none ';'"#;
+        self.run_inside(&["sh", "-c", script], &[directory]).map(drop)
+    }
+
     /// The kind of the file system.
     pub fn file_system(&self) -> FileSystem {
         self.file_system

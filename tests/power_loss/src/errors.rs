@@ -97,7 +97,7 @@ pub fn run(disk: &mut Disk, program: &Program, kind: Kind) -> Result<Seen, Failu
     let mut reader_told = false;
     if kind == Kind::Read {
         // The written data is in the page cache, where a read never fails. Empty it.
-        std::fs::write("/proc/sys/vm/drop_caches", "1").map_err(|e| failed("drop_caches", e.to_string()))?;
+        disk.evict(&data)?;
         disk.store.fail(Failing::every(kind));
         reader_told = matches!(client.read(None, 0, 10, false), Err(error) if error.to_string().contains("CORRUPT"));
         disk.store.heal();

@@ -115,7 +115,12 @@ impl Rig {
     ) -> Result<Summary, Failure> {
         let begun = Instant::now();
         let recording = self.record(work, scale)?;
-        let plan = plan(&recording.log, recording.from, scale.images, scale.seed);
+        let mut plan = plan(&recording.log, recording.from, scale.images, scale.seed);
+        if self.control {
+            // Without fdatasync, the first ACK or roll renames an empty file into place, and every later image is refused. A
+            // silent loss shows only before that, where random moments may not fall.
+            plan.add(Crash { position: recording.first_reply, kept: Kept::Nothing });
+        }
         let confirmed = recording.history.confirmed.iter().filter(|confirmed| confirmed.answered.is_some());
         let mut summary = Summary {
             file_system: self.disk.file_system(),

@@ -55,6 +55,8 @@ pub struct Recording {
     pub history: History,
     /// The load begins at this position.
     pub from: usize,
+    /// At this position the last broker had answered one message DURABLE, and had got no other request yet.
+    pub first_reply: usize,
 }
 
 /// Runs the brokers of these sessions on a mounted disk, one after the other, each until it has answered `replies`
@@ -75,6 +77,7 @@ pub fn record(
     let data = disk.at().join("data");
     let store = &disk.store;
     let from = store.position();
+    let mut first_reply = from;
     let mut history = history;
     let mut draws = Seeded::new(seed, 2);
     store.set_overtaking(true);
@@ -87,6 +90,7 @@ pub fn record(
             topics.pop();
         }
         let mut made = History::default();
+        first_reply = worker.publish_first(session, &mut made)?;
         for topic in &topics {
             worker.make(topic, &mut made);
         }
@@ -130,7 +134,7 @@ pub fn record(
     }
     store.set_overtaking(false);
     history.nothing_comes_again()?;
-    Ok(Recording { log: store.log(), history, from })
+    Ok(Recording { log: store.log(), history, from, first_reply })
 }
 
 struct Worker<'a> {
@@ -143,6 +147,18 @@ struct Worker<'a> {
 impl Worker<'_> {
     fn connect(&self) -> Option<Client> {
         Client::connect(self.address, Options::default()).ok()
+    }
+
+    /// Publishes one message DURABLE to a topic that has no other load and so doesn't roll. Returns the position of the reply.
+    fn publish_first(&self, session: u64, history: &mut History) -> Result<usize, String> {
+        let (topic, value) = ("default".to_owned(), format!("first-{session}"));
+        let mut client = self.connect().ok_or("the broker accepts no connection")?;
+        history.sent.push((self.store.position(), topic.clone(), value.clone()));
+        let reply = client.publish(Some(&topic), Level::Durable, &Publication::new(value.as_bytes()));
+        let Ok(Outcome::Stored { offset, .. }) = reply else { return Err(format!("the first publish: {reply:?}")) };
+        let position = self.store.position();
+        history.safe.push(Safe { position, topic, offset, value, acknowledged: true });
+        Ok(position)
     }
 
     fn make(&self, topic: &str, history: &mut History) {

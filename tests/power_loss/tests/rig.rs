@@ -69,15 +69,9 @@ fn a_device_that_fails_halts_the_broker_and_nothing_acknowledged_is_lost() {
 /// The rig can find a loss: this broker answers DURABLE for messages that were never forced.
 #[test]
 fn a_broker_that_acknowledges_early_loses_messages() {
-    let loses_silently = |_| {
-        let (code, lines) = run("control files --images 100 --sessions 1 --replies 100", &FILE_SYSTEMS);
-        // The messages are missing, or the broker notices that itself and refuses to start (P7).
-        lines.iter().for_each(|line| assert!(line.number("lostAcked") + line.number("refused") > 0, "{}", line.0));
-        assert_eq!(code, Some(0));
-        lines.iter().any(|line| line.number("lostAcked") > 0)
-    };
-    // Which of the two it is depends on the timing of a session.
-    assert!((0..5).any(loses_silently));
+    let (code, lines) = run("control files --images 20 --sessions 1 --replies 100", &FILE_SYSTEMS);
+    lines.iter().for_each(|line| assert!(line.number("lostAcked") > 0, "{}", line.0));
+    assert_eq!(code, Some(0));
 }
 
 /// The broker renames a group file and answers ACKED. After the power loss the old file is back (P5).
