@@ -19,6 +19,7 @@ mod checker;
 mod clean_mark;
 pub mod copies;
 pub mod disk;
+mod driver;
 pub mod enumerate;
 pub mod harness;
 mod model;

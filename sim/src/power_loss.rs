@@ -4,14 +4,13 @@
 //! This only shows what the levels mean. [`world`](crate::world) is what checks the promises.
 
 use crate::disk::{EXT4, Options, Seeded, SimDisk};
+use crate::driver::{START_TIME, process::Process};
 use bytes::Bytes;
 use plimsoll_core::access::Identity;
-use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::{ConnectionId, Effect, EffectId, ReplyPart};
-use plimsoll_core::event::{Event, Now};
+use plimsoll_core::effect::{ConnectionId, EffectId};
+use plimsoll_core::event::Event;
 use plimsoll_core::protocol::{ByLevel, Level};
-use std::collections::VecDeque;
 
 /// Messages of one level.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -31,29 +30,29 @@ const EFFECT_NS: u64 = 20_000;
 /// unforced bytes survives.
 pub fn cut(seed: u64) -> ByLevel<Answered> {
     let mut random = Seeded::new(seed, 0);
-    let mut process = Process::start(SimDisk::new(Options::new(&EXT4)));
+    let mut demo = Demo::start(SimDisk::new(Options::new(&EXT4)));
     for level in Level::without_copies() {
-        process.ask(level, &format!("CREATE @{}\n", topic(level)));
+        demo.ask(level, &format!("CREATE @{}\n", topic(level)));
     }
-    process.run();
-    process.replies = ByLevel::default();
+    demo.run();
+    demo.replies = ByLevel::default();
     for _ in 0..random.below(EFFECTS_MAX) {
         let levels: Vec<Level> = Level::without_copies().collect();
         let level = levels[random.below(levels.len() as u64) as usize];
-        process.ask(level, &format!("PUB @{} {} order\n", topic(level), level.as_str()));
-        process.execute_one(&mut random);
+        demo.ask(level, &format!("PUB @{} {} order\n", topic(level), level.as_str()));
+        demo.execute_one(&mut random);
     }
-    let replies = process.replies;
-    process.disk.crash(&mut random);
+    let replies = demo.replies;
+    demo.process.disk.crash(&mut random);
 
-    let mut process = Process::start(process.disk);
-    process.run();
+    let mut demo = Demo::start(demo.process.disk);
+    demo.run();
     for level in Level::without_copies() {
-        process.ask(level, &format!("STATUS @{}\n", topic(level)));
+        demo.ask(level, &format!("STATUS @{}\n", topic(level)));
     }
-    process.run();
+    demo.run();
     ByLevel::from_fn(|level| {
-        let next: u64 = after(&process.replies[level], " next=").unwrap_or(0);
+        let next: u64 = after(&demo.replies[level], " next=").unwrap_or(0);
         let offsets = replies[level].lines().map(|line| after(line, "OK ").expect("it was published"));
         let lost = offsets.filter(|offset: &u64| *offset >= next).count() as u64;
         Answered { messages: replies[level].lines().count() as u64, lost }
@@ -70,79 +69,59 @@ fn after(text: &str, words: &str) -> Option<u64> {
 }
 
 /// A broker on its disk, with a client for each level.
-struct Process {
-    broker: Broker,
-    disk: SimDisk,
-    now: Now,
-    events: VecDeque<Event>,
+struct Demo {
+    process: Process,
     replies: ByLevel<String>,
 }
 
-impl Process {
-    fn start(disk: SimDisk) -> Process {
+impl Demo {
+    fn start(disk: SimDisk) -> Demo {
         let config = Config { gather_ns_max: 0, ..Config::default() };
         let connect = |level: Level| Event::Connected {
             connection: ConnectionId(level as u64),
             peer: "demo".into(),
             identity: Identity::Operator,
         };
-        let mut process = Process {
-            broker: Broker::new(config).expect("the default configuration is valid"),
-            disk,
-            now: Now { monotonic_ns: 1_000_000_000, wall_ms: 1_700_000_000_000 },
-            events: VecDeque::from([Event::Start]),
-            replies: ByLevel::default(),
-        };
-        process.run();
-        process.events.extend(Level::ALL.map(connect));
-        process
+        let mut demo = Demo { process: Process::start(config, disk, START_TIME), replies: ByLevel::default() };
+        demo.run();
+        demo.process.events.extend(Level::ALL.map(connect));
+        demo
     }
 
     /// The client of this level sends a request.
     fn ask(&mut self, level: Level, request: &str) {
         let bytes = Bytes::copy_from_slice(request.as_bytes());
-        self.events.push_back(Event::Received { connection: ConnectionId(level as u64), bytes });
+        self.process.events.push_back(Event::Received { connection: ConnectionId(level as u64), bytes });
         self.handle_events();
     }
 
     /// Executes effects until none is left.
     fn run(&mut self) {
         self.handle_events();
-        while let Some(id) = self.disk.runnable().first().copied() {
+        while let Some(id) = self.process.disk.runnable().first().copied() {
             self.execute(id);
         }
     }
 
     /// Executes one of the effects that can come next.
     fn execute_one(&mut self, random: &mut Seeded) {
-        let runnable = self.disk.runnable();
+        let runnable = self.process.disk.runnable();
         if !runnable.is_empty() {
             self.execute(runnable[random.below(runnable.len() as u64) as usize]);
         }
     }
 
     fn execute(&mut self, id: EffectId) {
-        let result = self.disk.execute(id, None);
-        self.now.monotonic_ns += EFFECT_NS;
-        self.events.push_back(Event::Completed { id, result });
+        let result = self.process.disk.execute(id, None);
+        self.process.now.monotonic_ns += EFFECT_NS;
+        self.process.events.push_back(Event::Completed { id, result });
         self.handle_events();
     }
 
     fn handle_events(&mut self) {
-        loop {
-            let is_due = self.broker.next_wake().is_some_and(|wake| wake <= self.now.monotonic_ns);
-            let Some(event) = self.events.pop_front().or(is_due.then_some(Event::Wake)) else { return };
-            let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
-            self.broker.handle(self.now, event, &mut emitted);
-            for (id, effect) in emitted {
-                match effect {
-                    Effect::Reply { connection, part: ReplyPart::Bytes(bytes) } => {
-                        self.events.push_back(Event::Sent { connection, bytes: bytes.len() as u64 });
-                        self.replies[Level::ALL[connection.0 as usize]] += &String::from_utf8_lossy(&bytes);
-                    }
-                    effect if SimDisk::takes(&effect) => self.disk.submit(id, effect),
-                    _ => {}
-                }
+        while let Some(replies) = self.process.step() {
+            for (client, bytes) in replies {
+                self.replies[Level::ALL[client]] += &String::from_utf8_lossy(&bytes);
             }
         }
     }

@@ -201,17 +201,9 @@ pub(super) fn field<'a>(line: &'a str, name: &str) -> Option<&'a str> {
 
 /// Undoes percent encoding.
 pub(super) fn unpercent(word: &str) -> Vec<u8> {
-    let mut out = Vec::new();
-    let mut bytes = word.bytes();
-    while let Some(byte) = bytes.next() {
-        if byte == b'%' {
-            let hex: String = bytes.by_ref().take(2).map(char::from).collect();
-            out.push(u8::from_str_radix(&hex, 16).unwrap_or(b'?'));
-        } else {
-            out.push(byte);
-        }
-    }
-    out
+    let bytes: Vec<u8> = percent_encoding::percent_decode_str(word).collect();
+    // The library lets a stray `%` through, which would hide a broker that doesn't escape it.
+    if bytes.len() + 2 * word.matches('%').count() == word.len() { bytes } else { b"?".to_vec() }
 }
 
 fn count(line: &str, found: usize) -> Check {

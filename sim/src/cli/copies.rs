@@ -53,10 +53,10 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let mut sum = Stats::default();
     let run = if args.store { copies::takeover::run } else { copies::run };
     let one = |seed| match args.damage {
- true => (seed, damage::run_and_count(seed, mutant, args.verbose)),
- false => (seed, (run(seed, mutant, args.verbose), Tally::default())),
-};
- let mut all = Tally::default();
+        true => (seed, damage::run_and_count(seed, mutant, args.verbose)),
+        false => (seed, (run(seed, mutant, args.verbose), Tally::default())),
+    };
+    let mut all = Tally::default();
     batch::in_order(&batch, &one, &mut |(seed, (finished, tally))| {
         for line in finished.trace.lines.iter().flatten() {
             println!("{:>9.3} ms  {}", line.at_ns as f64 / 1e6, line.text);
@@ -69,10 +69,19 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
         sum.replaced += stats.replaced;
         sum.changes += stats.changes;
         sum.copied_ahead += stats.copied_ahead;
-all.damaged += tally.damaged; all.healed += tally.healed; all.whole += tally.whole; all.beyond_healing += tally.beyond_healing;
+        all.damaged += tally.damaged;
+        all.healed += tally.healed;
+        all.whole += tally.whole;
+        all.beyond_healing += tally.beyond_healing;
         if verdict != Verdict::Clean {
             println!("FAILED seed={seed} {}: {}", verdict.promise(), verdict.words());
-            let store = if args.store { " --store" } else if args.damage { " --damage" } else { "" };
+            let store = if args.store {
+                " --store"
+            } else if args.damage {
+                " --damage"
+            } else {
+                ""
+            };
             println!("  reproduce: plimsoll-sim copies{store} --seed {seed} -v");
             failures += 1;
             if exit == Exit::Clean {
@@ -83,7 +92,9 @@ all.damaged += tally.damaged; all.healed += tally.healed; all.whole += tally.who
     });
     if args.damage {
         let Tally { damaged, healed, whole, beyond_healing, .. } = all;
-        println!("seeds={seeds} violations={failures} damaged={damaged} healed={healed} roundsHealed={whole} roundsBeyondHealing={beyond_healing}");
+        println!(
+            "seeds={seeds} violations={failures} damaged={damaged} healed={healed} roundsHealed={whole} roundsBeyondHealing={beyond_healing}"
+        );
         return Ok(exit);
     }
     let Stats { starts, refused, replicated, replaced, changes, copied_ahead } = sum;

@@ -191,13 +191,11 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let all = EffectKind::ALL.len() * EffectFate::ALL.len() * Phase::ALL.len();
     let elapsed = started.elapsed().as_secs_f64();
     if args.json {
-        let list = |of: &[String]| of.iter().map(|cell| format!("\"{cell}\"")).collect::<Vec<_>>().join(", ");
-        println!(
-            "{{\"seeds\": {}, \"cells\": {all}, \"filled\": {filled}, \"empty\": [{}], \"unexpected\": [{}], \"elapsed_s\": {elapsed:.1}}}",
-            args.count,
-            list(&empty),
-            list(&unexpected)
-        );
+        let result = serde_json::json!({
+            "seeds": args.count, "cells": all, "filled": filled, "empty": empty, "unexpected": unexpected,
+            "elapsed_s": (elapsed * 10.0).round() / 10.0,
+        });
+        println!("{result}");
     } else {
         empty.iter().for_each(|cell| println!("EMPTY: {cell}"));
         unexpected.iter().for_each(|cell| println!("NOT IMPOSSIBLE: {cell}"));

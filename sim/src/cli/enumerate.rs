@@ -145,11 +145,11 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     // A promise can also be broken before any crash; such a finding isn't in the tallies.
     let violations = total.violations.max(found.len() as u64);
     if args.json {
-        println!(
-            "{{\"states\":{},\"distinct\":{},\"crash_points\":{},\"ops\":{},\"violations\":{violations},\
-             \"elapsed_s\":{elapsed:.3},\"final_hash\":\"{:032x}\"}}",
-            total.states, total.distinct, total.crash_points, total.ops, total.hash
-        );
+        let result = serde_json::json!({
+            "states": total.states, "distinct": total.distinct, "crash_points": total.crash_points, "ops": total.ops,
+            "violations": violations, "elapsed_s": (elapsed * 1e3).round() / 1e3, "final_hash": format!("{:032x}", total.hash),
+        });
+        println!("{result}");
     } else {
         let rate = total.distinct as f64 / elapsed.max(0.001);
         println!("total {} elapsed={elapsed:.1}s rate={rate:.0}/s final_hash={:032x}", counts(&total), total.hash);

@@ -7,6 +7,7 @@ use plimsoll_sim::copies::mutant::{CopyMutant, Worlds};
 use plimsoll_sim::copies::{self, takeover};
 use plimsoll_sim::mutant::Mutant;
 use plimsoll_sim::world::Verdict;
+use serde_json::{Value, json};
 use std::time::Instant;
 
 pub(crate) const ABOUT: &str = "Run brokers with bugs, and fail if a bug isn't noticed";
@@ -93,8 +94,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
         }
     }
     if args.json {
-        let rows: Vec<String> = rows.iter().map(Row::json).collect();
-        println!("[{}]", rows.join(",\n "));
+        println!("{}", Value::from_iter(rows.iter().map(Row::json)));
     } else {
         println!(
             "mutants={} survived={survivors} promisesWithout={unguarded} notEquivalent={not_equivalent} elapsed={:.1}s",
@@ -178,15 +178,11 @@ impl Row {
         )
     }
 
-    fn json(&self) -> String {
+    fn json(&self) -> Value {
         let (median, most) = self.seeds();
-        let promises: Vec<String> =
-            self.promises().iter().map(|(promise, count)| format!("\"{promise}\": {count}")).collect();
-        format!(
-            "{{\"mutant\": \"{}\", \"survived\": {}, \"seeds_median\": {median}, \"seeds_most\": {most}, \"promises\": {{{}}}}}",
-            self.mutant.name(),
-            self.survived(),
-            promises.join(", ")
-        )
+        json!({
+            "mutant": self.mutant.name(), "survived": self.survived(), "seeds_median": median, "seeds_most": most,
+            "promises": Value::from_iter(self.promises()),
+        })
     }
 }

@@ -60,6 +60,7 @@ mod hunt {
     use plimsoll_sim::tape::{Lean, Leaning, Tape};
     use plimsoll_sim::world::Verdict;
     use indicatif::{ProgressBar, ProgressStyle};
+    use serde_json::{Value, json};
     use std::fs;
     use std::io::IsTerminal;
     use std::sync::atomic::{AtomicBool, Ordering};
@@ -360,8 +361,7 @@ mod hunt {
             rows.push(row);
         }
         if args.json {
-            let rows: Vec<String> = rows.iter().map(Row::json).collect();
-            println!("[{}]", rows.join(",\n "));
+            println!("{}", Value::from_iter(rows.iter().map(Row::json)));
         } else {
             let elapsed = began.elapsed().as_secs_f64();
             println!("bugs={} survived={survived} longTapes={long} elapsed={elapsed:.1}s", rows.len());
@@ -475,12 +475,11 @@ mod hunt {
             }
         }
 
-        fn json(&self) -> String {
-            let Row { bug, expected, caught } = self;
-            let caught = caught.as_ref().map_or("null".to_owned(), |(promise, seeds, tape)| {
-                format!("{{\"promise\": \"{promise}\", \"seeds\": {seeds}, \"decisions\": {}}}", tape.lines.len())
-            });
-            format!("{{\"bug\": \"{bug}\", \"expected\": \"{expected}\", \"caught\": {caught}}}")
+        fn json(&self) -> Value {
+            let caught = self.caught.as_ref().map(
+                |(promise, seeds, tape)| json!({ "promise": promise, "seeds": seeds, "decisions": tape.lines.len() }),
+            );
+            json!({ "bug": self.bug, "expected": self.expected, "caught": caught })
         }
     }
 }

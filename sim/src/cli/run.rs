@@ -253,29 +253,27 @@ impl Sum {
         )
     }
 
-    fn json(&self, elapsed_s: f64) -> String {
+    fn json(&self, elapsed_s: f64) -> serde_json::Value {
         let total = &self.total;
-        let fields = [
-            ("seeds", self.seeds.to_string()),
-            ("violations", self.failures.to_string()),
-            ("elapsed_s", format!("{elapsed_s:.3}")),
-            ("final_hash", format!("\"{:032x}\"", self.hash)),
-            ("steps", self.steps.to_string()),
-            ("requests", total.requests.to_string()),
-            ("forces", total.forces.to_string()),
-            ("rolls", total.rolls.to_string()),
-            ("packed", total.packed.to_string()),
-            ("kills", total.kills.to_string()),
-            ("power_losses", total.power_losses.to_string()),
-            ("starts", total.starts.to_string()),
-            ("recoveries_interrupted", total.recoveries_interrupted.to_string()),
-            ("faults", total.faults.to_string()),
-            ("armed_never_fired", total.armed_never_fired.to_string()),
-            ("seeds_with_crash", self.with_crash.to_string()),
-            ("seeds_without_fault", self.without_fault.to_string()),
-        ];
-        let fields: Vec<String> = fields.iter().map(|(name, value)| format!("\"{name}\": {value}")).collect();
-        format!("{{{}}}", fields.join(", "))
+        serde_json::json!({
+            "seeds": self.seeds,
+            "violations": self.failures,
+            "elapsed_s": (elapsed_s * 1e3).round() / 1e3,
+            "final_hash": format!("{:032x}", self.hash),
+            "steps": self.steps,
+            "requests": total.requests,
+            "forces": total.forces,
+            "rolls": total.rolls,
+            "packed": total.packed,
+            "kills": total.kills,
+            "power_losses": total.power_losses,
+            "starts": total.starts,
+            "recoveries_interrupted": total.recoveries_interrupted,
+            "faults": total.faults,
+            "armed_never_fired": total.armed_never_fired,
+            "seeds_with_crash": self.with_crash,
+            "seeds_without_fault": self.without_fault,
+        })
     }
 }
 

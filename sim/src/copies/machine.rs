@@ -3,13 +3,14 @@
 use super::mutant::CopyMutant;
 use super::store::{Access, Store};
 use crate::disk::{Choices, Fault, Options, Seeded, SimDisk};
+use crate::driver::{START_TIME, advance_to, client::Client};
 use crate::notice::Notice;
 use bytes::Bytes;
 use plimsoll_core::access::Identity;
 use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Needed, Standby};
-use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId, IoErrorKind, ReplyPart, Report};
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId, IoErrorKind, Report};
 use plimsoll_core::event::{Event, Now};
 use plimsoll_core::recovery::Tool;
 use std::cell::RefCell;
@@ -77,14 +78,6 @@ pub enum Ended {
     Stopped,
 }
 
-/// A connection to the broker.
-#[derive(Default)]
-struct Client {
-    replies: String,
-    reading: bool,
-    unread: VecDeque<Event>,
-}
-
 enum Process {
     Off,
     /// A standby copies what does not change any more.
@@ -119,7 +112,7 @@ pub struct Machine {
     pub(super) needed: Needed,
     process: Process,
     events: VecDeque<Event>,
-    now: Now,
+    pub(super) now: Now,
     starts: u32,
     clients: BTreeMap<ConnectionId, Client>,
     connections: u64,
@@ -144,7 +137,7 @@ impl Machine {
             needed,
             process: Process::Off,
             events: VecDeque::new(),
-            now: Now { monotonic_ns: 1_000_000_000, wall_ms: 1_700_000_000_000 },
+            now: START_TIME,
             starts: 0,
             clients: BTreeMap::new(),
             connections: 0,
@@ -298,7 +291,7 @@ impl Machine {
     pub fn connect(&mut self) -> ConnectionId {
         self.connections += 1;
         let connection = ConnectionId(self.connections);
-        self.clients.insert(connection, Client { reading: true, ..Client::default() });
+        self.clients.insert(connection, Client::default());
         let connected = Event::Connected { connection, peer: "client".into(), identity: Identity::Operator };
         self.tell_of(connection, connected);
         connection
@@ -312,7 +305,8 @@ impl Machine {
 
     /// What a client was answered since the last call. `None`: it is not connected.
     pub fn take_replies(&mut self, connection: ConnectionId) -> Option<String> {
-        self.clients.get_mut(&connection).map(|client| std::mem::take(&mut client.replies))
+        let received = std::mem::take(&mut self.clients.get_mut(&connection)?.received);
+        Some(String::from_utf8_lossy(&received).into_owned())
     }
 
     /// Sends a request, and runs until its reply is complete.
@@ -320,8 +314,9 @@ impl Machine {
         const PARTS: [&str; 4] = ["MSG", "GAP", "METRIC", "TOPIC"];
         self.send(connection, request);
         let is_complete = |client: &Client| {
-            client.replies.ends_with('\n')
-                && client.replies.lines().last().is_some_and(|line| !PARTS.iter().any(|part| line.starts_with(part)))
+            let replies = String::from_utf8_lossy(&client.received);
+            replies.ends_with('\n')
+                && replies.lines().last().is_some_and(|line| !PARTS.iter().any(|part| line.starts_with(part)))
         };
         self.run_until(|machine| machine.clients.get(&connection).is_none_or(is_complete));
         self.take_replies(connection).unwrap_or_default()
@@ -333,17 +328,14 @@ impl Machine {
         self.handle_events();
     }
 
-    pub(super) fn pass(&mut self, ns: u64) {
-        let before_ms = self.now.monotonic_ns / 1_000_000;
-        self.now.monotonic_ns += ns;
-        self.now.wall_ms += (self.now.monotonic_ns / 1_000_000 - before_ms) as i64;
+    fn pass(&mut self, ns: u64) {
+        let end = self.now.monotonic_ns + ns;
+        advance_to(&mut self.now, end);
     }
 
     fn tell_of(&mut self, connection: ConnectionId, event: Event) {
-        match self.clients.get_mut(&connection) {
-            Some(client) if client.reading => self.events.push_back(event),
-            Some(client) => client.unread.push_back(event),
-            None => {}
+        if let Some(client) = self.clients.get_mut(&connection) {
+            client.send(event, &mut self.events);
         }
         self.handle_events();
     }
@@ -438,25 +430,13 @@ impl Machine {
 
     fn carry_out(&mut self, effect: Effect) {
         match effect {
-            Effect::Reply { connection, part } => {
+            Effect::Reply { connection, .. }
+            | Effect::SetReading { connection, .. }
+            | Effect::Disconnect { connection, .. } => {
                 let Some(client) = self.clients.get_mut(&connection) else { return };
-                let bytes = match part {
-                    ReplyPart::Bytes(bytes) => bytes,
-                    ReplyPart::FileRange { .. } => unreachable!("nobody asks for files"),
-                };
-                client.replies += &String::from_utf8_lossy(&bytes);
-                self.events.push_back(Event::Sent { connection, bytes: bytes.len() as u64 });
-            }
-            Effect::SetReading { connection, on } => {
-                let Some(client) = self.clients.get_mut(&connection) else { return };
-                client.reading = on;
-                if on {
-                    self.events.extend(client.unread.drain(..));
-                }
-            }
-            Effect::Disconnect { connection, .. } => {
-                if self.clients.remove(&connection).is_some() {
-                    self.events.push_back(Event::Disconnected { connection });
+                client.carry_out(effect, &mut self.events);
+                if client.closed {
+                    self.clients.remove(&connection);
                 }
             }
             Effect::Report(report) => self.reports.push(report),

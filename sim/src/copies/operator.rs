@@ -2,15 +2,11 @@
 
 use super::machine::Machine;
 use crate::disk::SimDisk;
-use plimsoll_core::effect::{CopyId, Effect, EffectId};
-use plimsoll_core::event::Event;
+use crate::driver;
+use plimsoll_core::effect::{CopyId, Effect};
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::Tool;
 use plimsoll_core::recovery::repair::{GroupOffset, Healer, Options, Repair, Repairer};
-use std::collections::VecDeque;
-
-/// No process gets this far with its numbers.
-const BY_HAND: EffectId = EffectId(u64::MAX);
 
 impl Machine {
     /// All directories, and the store.
@@ -43,9 +39,9 @@ impl Machine {
     pub fn remove_tree(&mut self, place: CopyId, dir: &str) {
         self.tamper(place, &|disk| {
             for (path, content) in disk.tree().into_iter().rev().filter(|(path, _)| layout::is_in(path, dir)) {
-                by_hand(disk, if content.is_some() { Effect::Remove { path } } else { Effect::RemoveDir { path } });
+                _ = disk.apply(if content.is_some() { Effect::Remove { path } } else { Effect::RemoveDir { path } });
             }
-            by_hand(disk, Effect::ForceDir { dir: layout::parent(dir).into() });
+            _ = disk.apply(Effect::ForceDir { dir: layout::parent(dir).into() });
         });
     }
 
@@ -59,7 +55,7 @@ impl Machine {
         self.run_until(|machine| machine.runnable().is_empty());
         let (name, first) = (self.name_of(place), self.first().expect("a broker serves"));
         let rename = Effect::Rename { from: layout::held(&name), to: layout::accepted(&name) };
-        by_hand(&mut self.directories[first.0 as usize].disk, rename)
+        self.directories[first.0 as usize].disk.apply(rename).is_ok()
     }
 
     /// `plimsoll repair --in-place --group-offset start`, with these copies. `None`: it has not ended after so many effects.
@@ -79,7 +75,7 @@ impl Machine {
 
     fn run_tool<T>(
         &mut self,
-        mut tool: Tool<T>,
+        tool: Tool<T>,
         dir: CopyId,
         copies: &[CopyId],
         effects: &mut u64,
@@ -89,29 +85,14 @@ impl Machine {
         self.kill(&mut crate::disk::Replay::default());
         // They are only read.
         let mut copies: Vec<SimDisk> = copies.iter().map(|copy| self.content_of(*copy)).collect();
-        let mut events = VecDeque::from([Event::Start]);
-        loop {
-            let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
-            self.pass(1000);
-            if let Some(ended) = tool.handle(self.now(), events.pop_front().expect("it waits for one"), &mut emitted) {
-                return Some(ended);
-            }
-            for (id, effect) in emitted {
-                let (disk, effect) = match effect {
-                    Effect::Report(_) => continue,
-                    Effect::OnCopy { copy, effect } => (&mut copies[copy.0 as usize], *effect),
-                    effect => (&mut self.directories[dir.0 as usize].disk, effect),
-                };
-                *effects = effects.checked_sub(1)?;
-                disk.submit(id, effect);
-                events.push_back(Event::Completed { id, result: disk.execute(id, None) });
-            }
-        }
+        let ended = driver::run_tool(tool, &mut self.now, 1000, |effect| {
+            *effects = effects.checked_sub(1)?;
+            Some(match effect {
+                Effect::OnCopy { copy, effect } => copies[copy.0 as usize].apply(*effect),
+                effect => self.directories[dir.0 as usize].disk.apply(effect),
+            })
+        });
+        assert!(ended.is_some() || *effects == 0, "the tool is stuck");
+        ended
     }
-}
-
-/// Returns whether it has worked.
-fn by_hand(disk: &mut SimDisk, effect: Effect) -> bool {
-    disk.submit(BY_HAND, effect);
-    disk.execute(BY_HAND, None).is_ok()
 }

@@ -281,6 +281,12 @@ impl SimDisk {
         self.carry_out(pending.seq, &pending.effect, fault)
     }
 
+    /// Submits an effect and executes it at once, under an id that no process reaches.
+    pub(crate) fn apply(&mut self, effect: Effect) -> Result<Outcome, IoError> {
+        self.submit(EffectId(u64::MAX), effect);
+        self.execute(EffectId(u64::MAX), None)
+    }
+
     /// Executes all pending effects in the order of submission, without faults.
     pub fn execute_all(&mut self) -> Vec<(EffectId, Result<Outcome, IoError>)> {
         let pending = std::mem::take(&mut self.pending);

@@ -144,7 +144,7 @@ impl Observer for Seeker {
         let Some(disk) = machine.subsets().into_iter().nth(self.subset) else { return Ok(()) };
         let (point, subset, end, rot) = (self.point, self.subset, self.end, self.rot.as_ref());
         self.told = Crash { before: None, run: 0, point, subset, end, picks: &self.picks, rot, disk: &disk }.in_words();
-        self.before_ready = !machine.ready;
+        self.before_ready = !machine.process.ready;
         let mut left = match self.end {
             End::PowerLost => disk.crash_state(&self.picks).0,
             End::Killed => {

@@ -152,7 +152,7 @@ impl Observer for Explorer<'_, '_> {
     fn at(&mut self, machine: &Machine, ledger: &Ledger) -> Result<(), Broken> {
         let mut hash = StateHash::new();
         ledger.hash_into(&mut hash);
-        hash.number(u64::from(machine.ready));
+        hash.number(u64::from(machine.process.ready));
         let promised = hash.finish();
         for (subset, disk) in machine.subsets().iter().enumerate() {
             // The pending effects count, too: a kill may leave a part of a write.
@@ -163,7 +163,7 @@ impl Observer for Explorer<'_, '_> {
                 continue;
             }
             self.counters().crash_points.fetch_add(1, Relaxed);
-            if let Err(sentence) = self.crashes(disk, subset, ledger, machine.ready) {
+            if let Err(sentence) = self.crashes(disk, subset, ledger, machine.process.ready) {
                 self.search.too_many.lock().expect("no thread panics").get_or_insert(sentence);
                 self.search.stop.store(true, Relaxed);
             }

@@ -4,14 +4,13 @@ use super::ledger::Ledger;
 use super::workload::ClientId;
 use crate::clean_mark;
 use crate::disk::{Fault, SimDisk};
-use crate::notice::Notice;
+use crate::driver::{START_TIME, advance_to, process::Process};
 use crate::paths;
 use crate::promise::{Broken, broken};
 use bytes::Bytes;
 use plimsoll_core::access::Identity;
-use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Halt, IoErrorKind, ReplyPart};
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, IoErrorKind};
 use plimsoll_core::event::{Event, Now};
 use std::collections::{BTreeSet, VecDeque};
 
@@ -20,15 +19,9 @@ const STEPS_MAX: usize = 100_000;
 
 /// A broker, its disk, its clock and the replies to its clients.
 pub(super) struct Machine {
-    broker: Broker,
-    pub(super) disk: SimDisk,
-    now: Now,
-    events: VecDeque<Event>,
+    pub(super) process: Process,
     /// For each client: the beginning of a line that is not complete.
     clients: Vec<Vec<u8>>,
-    pub(super) halted: Option<Halt>,
-    pub(super) ready: bool,
-    stopped: bool,
     /// How many effects were executed that can change the disk.
     pub(super) ops: u64,
     /// The n-th effect from now that fits the aim fails like this.
@@ -68,24 +61,13 @@ impl Machine {
     /// Starts a process on a disk. `after_ms`: the time since the first process of the run started.
     pub(super) fn boot(config: &Config, disk: SimDisk, after_ms: i64) -> Machine {
         // This time does not depend on the moment of the last crash. So equal disks lead to equal recoveries.
-        let now = Now { monotonic_ns: 1_000_000_000, wall_ms: 1_700_000_000_000 + after_ms };
-        Machine {
-            broker: Broker::new(config.clone()).expect("a workload has a valid configuration"),
-            disk,
-            now,
-            events: VecDeque::from([Event::Start]),
-            clients: Vec::new(),
-            halted: None,
-            ready: false,
-            stopped: false,
-            ops: 0,
-            fault: None,
-        }
+        let now = Now { wall_ms: START_TIME.wall_ms + after_ms, ..START_TIME };
+        Machine { process: Process::start(config.clone(), disk, now), clients: Vec::new(), ops: 0, fault: None }
     }
 
     /// The wall time.
     pub(super) fn wall_ms(&self) -> i64 {
-        self.now.wall_ms
+        self.process.now.wall_ms
     }
 
     /// A client sends bytes. A new client connects first.
@@ -93,31 +75,26 @@ impl Machine {
         while self.clients.len() <= client {
             let connection = ConnectionId(self.clients.len() as u64);
             self.clients.push(Vec::new());
-            self.events.push_back(Event::Connected {
+            self.process.events.push_back(Event::Connected {
                 connection,
                 peer: String::from("sim"),
                 identity: Identity::Unknown,
             });
         }
         let bytes = Bytes::copy_from_slice(bytes);
-        self.events.push_back(Event::Received { connection: ConnectionId(client as u64), bytes });
+        self.process.events.push_back(Event::Received { connection: ConnectionId(client as u64), bytes });
     }
 
     /// Asks the process to stop.
     pub(super) fn stop(&mut self) {
-        self.events.push_back(Event::Stop);
-    }
-
-    /// Whether the process has ended by itself.
-    pub(super) fn is_over(&self) -> bool {
-        self.halted.is_some() || self.stopped
+        self.process.events.push_back(Event::Stop);
     }
 
     /// The disk with every subset of the pending effects executed that the contract allows. The first subset is empty.
     pub(super) fn subsets(&self) -> Vec<SimDisk> {
         let mut found = Vec::new();
         let mut seen: BTreeSet<BTreeSet<EffectId>> = BTreeSet::new();
-        let mut queue = VecDeque::from([(BTreeSet::new(), self.disk.clone())]);
+        let mut queue = VecDeque::from([(BTreeSet::new(), self.process.disk.clone())]);
         while let Some((done, mut disk)) = queue.pop_front() {
             // Effects that change nothing make no difference, so they are executed in every subset.
             while let Some(id) = runnable(&disk).into_iter().find(|(_, changes)| !changes).map(|(id, _)| id) {
@@ -141,25 +118,25 @@ impl Machine {
     pub(super) fn run(&mut self, ledger: &mut Ledger, observer: &mut dyn Observer, steps: usize) -> Result<(), Broken> {
         for _ in 0..steps.min(STEPS_MAX) {
             self.handle_events(ledger)?;
-            if self.is_over() {
+            if self.process.is_over() {
                 return observer.at(self, ledger);
             }
             let Some((id, effect)) = self.next() else { return observer.at(self, ledger) };
             if changes_something(&effect) {
-                let name = |file| self.disk.path_of(file).unwrap_or_default();
+                let name = |file| self.process.disk.path_of(file).unwrap_or_default();
                 let path = || SimDisk::path_in(&effect, name).unwrap_or_default();
-                clean_mark::check(&effect, path, |path| self.disk.cached_file(path, 0, u64::MAX))?;
+                clean_mark::check(&effect, path, |path| self.process.disk.cached_file(path, 0, u64::MAX))?;
                 observer.at(self, ledger)?;
                 self.ops += 1;
             }
             let fault = self.fault_of(&effect);
             // The broker relies on no byte of a new file that it has not renamed yet.
-            let is_packing = self.ready && self.is_of_packing(&effect);
-            let result = self.disk.execute(id, fault);
+            let is_packing = self.process.ready && self.is_of_packing(&effect);
+            let result = self.process.disk.execute(id, fault);
             if result.is_err() && !is_packing && matches!(effect, Effect::Force { .. } | Effect::ForceDir { .. }) {
                 ledger.a_force_failed();
             }
-            self.events.push_back(Event::Completed { id, result });
+            self.process.events.push_back(Event::Completed { id, result });
         }
         if steps >= STEPS_MAX {
             return broken("P8", format!("the broker still emits effects after {STEPS_MAX} of them"));
@@ -169,26 +146,21 @@ impl Machine {
 
     /// Lets time pass. The broker is woken at the times that it has asked for.
     pub(super) fn advance(&mut self, ms: u64, ledger: &mut Ledger, observer: &mut dyn Observer) -> Result<(), Broken> {
-        let begin = self.now;
-        let end_ns = begin.monotonic_ns + ms * 1_000_000;
-        let at = |ns: u64| {
-            let wall_ms = begin.wall_ms + ((ns - begin.monotonic_ns) / 1_000_000) as i64;
-            Now { monotonic_ns: ns, wall_ms }
-        };
-        while let Some(wake) = self.broker.next_wake().filter(|wake| *wake <= end_ns) {
-            self.now = at(wake.max(self.now.monotonic_ns));
-            ledger.clock_shows(self.now.wall_ms);
-            self.events.push_back(Event::Wake);
+        let end_ns = self.process.now.monotonic_ns + ms * 1_000_000;
+        while let Some(wake) = self.process.broker.next_wake().filter(|wake| *wake <= end_ns) {
+            advance_to(&mut self.process.now, wake);
+            ledger.clock_shows(self.process.now.wall_ms);
+            self.process.events.push_back(Event::Wake);
             self.run(ledger, observer, usize::MAX)?;
         }
-        self.now = at(end_ns);
-        ledger.clock_shows(self.now.wall_ms);
+        advance_to(&mut self.process.now, end_ns);
+        ledger.clock_shows(self.process.now.wall_ms);
         Ok(())
     }
 
     fn next(&self) -> Option<(EffectId, Effect)> {
-        let first = *self.disk.runnable().first()?;
-        let (id, effect) = self.disk.pending().find(|(id, _)| *id == first)?;
+        let first = *self.process.disk.runnable().first()?;
+        let (id, effect) = self.process.disk.pending().find(|(id, _)| *id == first)?;
         Some((id, effect.clone()))
     }
 
@@ -223,53 +195,21 @@ impl Machine {
         match effect {
             Effect::Create { path, .. } => paths::is_new_segment_file(path),
             Effect::Write { file, .. } | Effect::Force { file } => {
-                self.disk.path_of(*file).is_some_and(|path| paths::is_new_segment_file(&path))
+                self.process.disk.path_of(*file).is_some_and(|path| paths::is_new_segment_file(&path))
             }
             _ => false,
         }
     }
 
     fn handle_events(&mut self, ledger: &mut Ledger) -> Result<(), Broken> {
-        let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
-        loop {
-            let event = match self.events.pop_front() {
-                Some(event) => event,
-                None if !self.is_over()
-                    && self.broker.next_wake().is_some_and(|wake| wake <= self.now.monotonic_ns) =>
-                {
-                    Event::Wake
-                }
-                None => return Ok(()),
-            };
-            self.broker.handle(self.now, event, &mut emitted);
-            for (id, effect) in emitted.drain(..) {
-                self.take(id, effect, ledger)?;
-            }
-        }
-    }
-
-    fn take(&mut self, id: EffectId, effect: Effect, ledger: &mut Ledger) -> Result<(), Broken> {
-        match effect {
-            Effect::Reply { connection, part } => {
-                let bytes = match part {
-                    ReplyPart::Bytes(bytes) => bytes,
-                    ReplyPart::FileRange { file, position, length } => {
-                        self.disk.range(file, position, length).expect("a file that is open")
-                    }
-                };
-                self.events.push_back(Event::Sent { connection, bytes: bytes.len() as u64 });
-                let client = connection.0 as usize;
+        while let Some(replies) = self.process.step() {
+            for (client, bytes) in replies {
                 self.clients[client].extend_from_slice(&bytes);
                 while let Some(end) = self.clients[client].iter().position(|byte| *byte == b'\n') {
                     let line: Vec<u8> = self.clients[client].drain(..=end).collect();
                     ledger.line(client, &String::from_utf8_lossy(&line[..end]))?;
                 }
             }
-            Effect::Report(report) => self.ready |= Notice::of(&report) == Notice::Ready,
-            Effect::Halt(halt) => self.halted = Some(halt),
-            Effect::Stopped => self.stopped = true,
-            Effect::SetReading { .. } | Effect::Disconnect { .. } => {}
-            effect => self.disk.submit(id, effect),
         }
         Ok(())
     }

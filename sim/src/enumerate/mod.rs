@@ -348,7 +348,7 @@ impl<'a> Search<'a> {
     ) -> Result<(), Broken> {
         let mut boots = 0;
         for step in steps {
-            if machine.is_over() && !matches!(step, Step::Restart) {
+            if machine.process.is_over() && !matches!(step, Step::Restart) {
                 continue;
             }
             match *step {
@@ -363,7 +363,7 @@ impl<'a> Search<'a> {
                 Step::Stop => machine.stop(),
                 Step::Restart => {
                     boots += 1;
-                    let mut disk = machine.disk.clone();
+                    let mut disk = machine.process.disk.clone();
                     disk.kill(&mut Replay::new([]));
                     let (ops, fault) = (machine.ops, machine.fault);
                     *machine = Machine::boot(&self.config, disk, boots * self.workload.restart_ms);

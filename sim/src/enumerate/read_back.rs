@@ -19,8 +19,8 @@ impl Search<'_> {
     ) -> Result<Contents, Broken> {
         let groups = self.workload.groups;
         machine.run(ledger, observer, usize::MAX)?;
-        match &machine.halted {
-            Some(_) if machine.disk.is_damaged() => {
+        match &machine.process.halted {
+            Some(_) if machine.process.disk.is_damaged() => {
                 // The damage was detected. Nothing may be changed, so that a person can still save the data.
                 if machine.ops > 0 {
                     return broken("P7", format!("a start that was refused made {} changes", machine.ops));
@@ -31,7 +31,7 @@ impl Search<'_> {
                 return broken("P8", format!("the start was refused: {}", halt.reason));
             }
             Some(halt) => return broken("P8", format!("the start failed: {}", halt.reason)),
-            None if !machine.ready => return broken("P8", "the start does not end"),
+            None if !machine.process.ready => return broken("P8", "the start does not end"),
             None => {}
         }
         let mut ask_of = |client: usize, topic: &str, machine: &mut Machine, ledger: &mut Ledger, requests: &str| {

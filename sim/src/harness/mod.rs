@@ -26,6 +26,7 @@ mod disk;
 pub use disk::NaiveDisk;
 
 use crate::clean_mark;
+use crate::driver::{START_TIME, advance_to, client::Client};
 use crate::passwords;
 use bytes::Bytes;
 use plimsoll_core::access::Identity;
@@ -68,16 +69,6 @@ pub struct Harness {
     clients: BTreeMap<ConnectionId, Client>,
 }
 
-struct Client {
-    connected: bool,
-    reading: bool,
-    unread: VecDeque<Event>,
-    received: Vec<u8>,
-    /// Whether it reads.
-    taking: bool,
-    untaken: u64,
-}
-
 impl Harness {
     /// A broker on an empty disk, before it starts. Panics if the configuration is not valid.
     pub fn new(config: Config) -> Harness {
@@ -93,7 +84,7 @@ impl Harness {
             halted: None,
             stopped: false,
             broker: Broker::new(config).expect("a valid configuration"),
-            now: Now { monotonic_ns: 1_000_000_000, wall_ms: 1_700_000_000_000 },
+            now: START_TIME,
             todo: VecDeque::new(),
             events: VecDeque::new(),
             held: Vec::new(),
@@ -131,15 +122,7 @@ impl Harness {
     /// Connects a client with this address and identity.
     pub fn connect_as(&mut self, peer: &str, identity: Identity) -> ConnectionId {
         let connection = ConnectionId(self.clients.len() as u64);
-        let client = Client {
-            connected: true,
-            reading: true,
-            unread: VecDeque::new(),
-            received: Vec::new(),
-            taking: true,
-            untaken: 0,
-        };
-        self.clients.insert(connection, client);
+        self.clients.insert(connection, Client::default());
         self.tell(Event::Connected { connection, peer: peer.into(), identity });
         connection
     }
@@ -165,7 +148,7 @@ impl Harness {
 
     /// A client disconnects.
     pub fn disconnect(&mut self, connection: ConnectionId) {
-        self.cut(connection);
+        self.on_connection(connection, Effect::Disconnect { connection, now: true });
         self.run();
     }
 
@@ -173,9 +156,9 @@ impl Harness {
     /// memory. [`Harness::replies`] shows them all the same.
     pub fn set_taking(&mut self, connection: ConnectionId, on: bool) {
         let client = self.clients.get_mut(&connection).expect("a known connection");
-        client.taking = on;
+        client.stalled = !on;
         let bytes = std::mem::take(&mut client.untaken);
-        if on && bytes > 0 && client.connected {
+        if on && bytes > 0 && !client.closed {
             self.tell(Event::Sent { connection, bytes });
         }
         self.run();
@@ -186,7 +169,7 @@ impl Harness {
         let client = self.clients.get_mut(&connection).expect("a known connection");
         let bytes = bytes.min(client.untaken);
         client.untaken -= bytes;
-        if bytes > 0 && client.connected {
+        if bytes > 0 && !client.closed {
             self.tell(Event::Sent { connection, bytes });
         }
         self.run();
@@ -194,12 +177,12 @@ impl Harness {
 
     /// Whether the client is still connected.
     pub fn is_connected(&self, connection: ConnectionId) -> bool {
-        self.clients[&connection].connected
+        !self.clients[&connection].closed
     }
 
     /// Whether the broker reads from the connection.
     pub fn is_reading(&self, connection: ConnectionId) -> bool {
-        self.clients[&connection].reading
+        !self.clients[&connection].paused
     }
 
     /// What the client was sent since the last call, as text.
@@ -238,13 +221,13 @@ impl Harness {
         let end = self.now.monotonic_ns + ns;
         self.run();
         while let Some(wake) = self.broker.next_wake().filter(|wake| *wake <= end) {
-            self.set_time(wake.max(self.now.monotonic_ns));
+            advance_to(&mut self.now, wake);
             self.run();
             if self.stop_before.is_some() && !self.todo.is_empty() {
                 return;
             }
         }
-        self.set_time(end);
+        advance_to(&mut self.now, end);
         self.run();
     }
 
@@ -348,16 +331,7 @@ impl Harness {
         self.failures.clear();
         self.halted = None;
         self.stopped = false;
-        for client in self.clients.values_mut() {
-            client.connected = false;
-            client.unread.clear();
-        }
-    }
-
-    fn set_time(&mut self, monotonic_ns: u64) {
-        let passed_ms = monotonic_ns / 1_000_000 - self.now.monotonic_ns / 1_000_000;
-        self.now.monotonic_ns = monotonic_ns;
-        self.now.wall_ms += passed_ms as i64;
+        self.clients.values_mut().for_each(|client| client.closed = true);
     }
 
     fn tell(&mut self, event: Event) {
@@ -365,21 +339,11 @@ impl Harness {
     }
 
     fn client_says(&mut self, connection: ConnectionId, event: Event) {
-        let client = self.clients.get_mut(&connection).expect("a known connection");
-        match (client.connected, client.reading) {
-            (false, _) => {}
-            (true, false) => client.unread.push_back(event),
-            (true, true) => self.events.push_back(event),
-        }
+        self.clients.get_mut(&connection).expect("a known connection").send(event, &mut self.events);
     }
 
-    fn cut(&mut self, connection: ConnectionId) {
-        let client = self.clients.get_mut(&connection).expect("a known connection");
-        if client.connected {
-            client.connected = false;
-            client.unread.clear();
-            self.events.push_back(Event::Disconnected { connection });
-        }
+    fn on_connection(&mut self, connection: ConnectionId, effect: Effect) {
+        self.clients.get_mut(&connection).expect("a known connection").carry_out(effect, &mut self.events);
     }
 
     fn handle(&mut self, event: Event) {
@@ -391,35 +355,13 @@ impl Harness {
 
     fn execute(&mut self, id: EffectId, effect: Effect, path: &str) {
         match effect {
-            Effect::Reply { connection, part } => {
-                let bytes = match part {
-                    ReplyPart::Bytes(bytes) => bytes,
-                    ReplyPart::FileRange { file, position, length } => self.disk.file_range(file, position, length),
-                };
-                let client = self.clients.get_mut(&connection).expect("a known connection");
-                if client.connected {
-                    client.received.extend_from_slice(&bytes);
-                    if client.taking {
-                        self.events.push_back(Event::Sent { connection, bytes: bytes.len() as u64 });
-                    } else {
-                        client.untaken += bytes.len() as u64;
-                    }
-                }
+            Effect::Reply { connection, part: ReplyPart::FileRange { file, position, length } } => {
+                let part = ReplyPart::Bytes(self.disk.file_range(file, position, length));
+                self.on_connection(connection, Effect::Reply { connection, part });
             }
-            Effect::SetReading { connection, on } => {
-                let client = self.clients.get_mut(&connection).expect("a known connection");
-                client.reading = on;
-                if on {
-                    self.events.extend(client.unread.drain(..));
-                }
-            }
-            // Unless it is to be cut at once, the connection is closed when everything was sent. A client that does not read
-            // prevents that.
-            Effect::Disconnect { connection, now } => {
-                if now || self.clients[&connection].untaken == 0 {
-                    self.cut(connection);
-                }
-            }
+            Effect::Reply { connection, .. }
+            | Effect::SetReading { connection, .. }
+            | Effect::Disconnect { connection, .. } => self.on_connection(connection, effect),
             Effect::Report(report) => self.reports.push(report),
             Effect::Halt(halt) => self.halted = Some(halt),
             Effect::Stopped => self.stopped = true,

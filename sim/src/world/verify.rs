@@ -2,12 +2,12 @@
 
 use super::{Flow, World};
 use crate::disk::{Replay, SimDisk, Vandal};
+use crate::driver;
 use crate::harness::{Harness, NaiveDisk};
 use crate::promise::broken;
 use crate::stored::{Layer, StoredLog};
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, EffectId};
-use plimsoll_core::event::Event;
+use plimsoll_core::effect::Effect;
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::repair::{Options, Repairer};
 use plimsoll_core::recovery::{Inspector, Tool};
@@ -78,26 +78,19 @@ impl World {
     fn verifies(&self, mut disk: SimDisk) -> bool {
         #[cfg(feature = "planted")]
         let _switched = plimsoll_core::planted::switch_on(self.plan.config.planted);
-        let found = self.run_tool(Inspector::with_config(self.plan.config.clone()), &mut disk, 1);
+        let found = self.run_tool(Inspector::with_config(self.plan.config.clone()), &mut disk, 0);
         found.is_some_and(|found| found.is_ok_and(|found| found.refusal().is_none()))
     }
 
-    /// Runs a tool in a new process. `None`: it was killed, after so many effects that change the disk.
-    fn run_tool<T>(&self, mut tool: Tool<T>, disk: &mut SimDisk, changes_max: u64) -> Option<Result<T, String>> {
+    /// Runs a tool in a new process. `None`: it was killed, because it needs more than so many changes of the disk.
+    fn run_tool<T>(&self, tool: Tool<T>, disk: &mut SimDisk, mut changes: u64) -> Option<Result<T, String>> {
         disk.kill(&mut Replay::default());
-        let (mut events, mut changes) = (vec![Event::Start], 0);
-        while !events.is_empty() && changes < changes_max {
-            let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
-            if let Some(ended) = events.drain(..).find_map(|event| tool.handle(self.now(), event, &mut emitted)) {
-                return Some(ended);
+        driver::run_tool(tool, &mut self.now(), 0, |effect| {
+            use Effect::{CloseFile, List, Open, Read};
+            if !matches!(effect, List { .. } | Open { .. } | Read { .. } | CloseFile { .. }) {
+                changes = changes.checked_sub(1)?;
             }
-            for (id, effect) in emitted.into_iter().filter(|(_, effect)| SimDisk::takes(effect)) {
-                use Effect::{CloseFile, List, Open, Read};
-                changes += u64::from(!matches!(effect, List { .. } | Open { .. } | Read { .. } | CloseFile { .. }));
-                disk.submit(id, effect);
-            }
-            events.extend(disk.execute_all().into_iter().map(|(id, result)| Event::Completed { id, result }));
-        }
-        None
+            Some(disk.apply(effect))
+        })
     }
 }

@@ -3,6 +3,7 @@
 use super::{InFlight, Turn, World};
 use crate::checker::Ask;
 use crate::model::{Attempt, Level, Repeats};
+use percent_encoding::{NON_ALPHANUMERIC, percent_encode};
 use plimsoll_core::format::frame::{self, Salt};
 use std::fmt::Write;
 
@@ -214,13 +215,8 @@ fn payload(attempt: usize, bytes: usize, binary: bool) -> Vec<u8> {
     out
 }
 
+/// Escapes are in lower case, as the broker writes them.
 fn percent(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut out, byte| {
-        if byte.is_ascii_alphanumeric() {
-            out.push(*byte as char);
-        } else {
-            write!(out, "%{byte:02x}").expect("a string");
-        }
-        out
-    })
+    let lower = |part: &str| if part.starts_with('%') { part.to_lowercase() } else { part.to_owned() };
+    percent_encode(bytes, NON_ALPHANUMERIC).map(lower).collect()
 }
