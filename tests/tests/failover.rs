@@ -228,7 +228,7 @@ fn p19_a_fenced_broker_says_so_in_every_protocol_and_a_publisher_goes_on() {
             std::thread::sleep(Duration::from_millis(2));
         }
         let (status, _, body) = http.join().unwrap();
-        assert!(status == 503 && body.contains("HALTED") && body.contains("fenced: another broker"), "{status} {body}");
+        assert!(status == 502 && body.contains("HALTED") && body.contains("fenced: another broker"), "{status} {body}");
         assert!(matches!(library.join().unwrap(), Err(Error::Broker(error)) if error.is_fenced()));
         new.join().unwrap()
     });
