@@ -11,7 +11,7 @@
 
 from ._asynchronous import AsyncClient
 from ._client import Client
-from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused
+from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Unpublished
 from ._protocol import Gap, Level, Message, Publication, Published
 
 __all__ = [
@@ -28,4 +28,5 @@ __all__ = [
     "Publication",
     "Published",
     "Refused",
+    "Unpublished",
 ]

@@ -12,6 +12,7 @@ from ._outcomes import AsyncOutcomes
 from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
 from ._requests import Setting
 from ._transports import TaskDriver
+from ._unread import Run
 from ._window import Window, encode_all
 
 T = TypeVar("T")
@@ -28,12 +29,24 @@ class AsyncClient(BaseClient[TaskDriver]):
     async def __aenter__(self) -> AsyncClient:
         return self
 
-    async def __aexit__(self, *_: type[BaseException] | BaseException | TracebackType | None) -> None:
-        self.close()
+    async def __aexit__(self, *error: type[BaseException] | BaseException | TracebackType | None) -> None:
+        try:
+            if all(part is None for part in error):
+                await self._driver.run(self._unread.send())
+            else:
+                self._unread.give_up()
+        except BaseException:
+            self._unread.give_up()
+            raise
+        finally:
+            self.close()
 
     def close(self) -> None:
-        """Ends the connections. Calls in progress raise `ConnectionLost`, and later calls connect again."""
-        self._engine.close()
+        """Ends the connections. Calls in progress raise `ConnectionLost`, and later calls connect again.
+
+        Raises `Unpublished` if a `publish_all` was never awaited or iterated. The end of `async with` publishes its messages instead.
+        """
+        self._close()
 
     async def publish(
         self,
@@ -71,8 +84,8 @@ class AsyncClient(BaseClient[TaskDriver]):
         first: int = 0,
     ) -> AsyncOutcomes:
         """As `Client.publish_all`. Await the result, which raises the first failure, or iterate over it with `async for`."""
-        under_way = Window(self._engine, encode_all(messages, topic, level, producer, first), window)
-        return AsyncOutcomes(self._driver, under_way)
+        run = Run(self._unread, Window(self._engine, encode_all(messages, topic, level, producer, first), window))
+        return AsyncOutcomes(self._driver, run)
 
     async def fetch(self, group: str, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""
@@ -165,8 +178,9 @@ class AsyncClient(BaseClient[TaskDriver]):
         """Waits until everything that this client has published has reached this level. Returns the level that it has.
 
         Raises `ConnectionLost` if a connection ended with publishes below the level. A later call does not cover those.
+        First publishes for each `publish_all` whose result nobody has begun to read. Raises `Unpublished` if that has failed.
         """
-        return await self._driver.run(self._engine.force(requests.force(level)))
+        return await self._driver.run(self._force(requests.force(level)))
 
     async def ping(self) -> None:
         """Checks that the broker answers."""

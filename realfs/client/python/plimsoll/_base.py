@@ -13,8 +13,11 @@ from . import _arguments as check
 from . import _callers as callers
 from ._connection import Options
 from ._engine import Engine
+from ._protocol import Level, Request
 from ._sockets import ThreadDriver
+from ._steps import Steps
 from ._transports import TaskDriver
+from ._unread import Unread
 
 Driver = TypeVar("Driver", ThreadDriver, TaskDriver)
 _clients: WeakValueDictionary[int, BaseClient[Any]] = WeakValueDictionary()
@@ -63,7 +66,7 @@ class BaseClient(Generic[Driver]):
             return callers.bind_context(attribute) if name == "force" and self._driver_type is ThreadDriver else attribute
 
     def __getstate__(self) -> dict[str, Any]:
-        return {name: value for name, value in vars(self).items() if name not in ("_driver", "_engine")}
+        return {name: value for name, value in vars(self).items() if name not in ("_driver", "_engine", "_unread")}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         vars(self).update(state)
@@ -72,7 +75,19 @@ class BaseClient(Generic[Driver]):
     def _reset(self) -> None:
         self._driver: Driver = self._driver_type(self._options.tls)
         self._engine = Engine(self._options, self._driver)
+        self._unread = Unread(self._driver)
         _clients[id(self)] = self
+
+    def _force(self, request: Request[Level]) -> Steps[Level]:
+        yield from self._unread.send()
+        reached = yield from self._engine.force(request)
+        self._unread.raise_failure()
+        return reached
+
+    def _close(self) -> None:
+        self._unread.abandon()
+        self._engine.close()
+        self._unread.raise_failure()
 
 
 def _after_fork() -> None:

@@ -8,10 +8,11 @@ from typing import TypeVar
 
 from . import _requests as requests
 from ._base import BaseClient
-from ._outcomes import Outcomes, begin
+from ._outcomes import Outcomes
 from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
 from ._requests import Setting
 from ._sockets import ThreadDriver
+from ._unread import Run
 from ._window import Window, encode_all, is_in_memory
 
 T = TypeVar("T")
@@ -37,13 +38,28 @@ class Client(BaseClient[ThreadDriver]):
     def __enter__(self) -> Client:
         return self
 
-    def __exit__(self, *_: type[BaseException] | BaseException | TracebackType | None) -> None:
+    def __exit__(self, *error: type[BaseException] | BaseException | TracebackType | None) -> None:
+        if any(part is not None for part in error):
+            with self._driver.lock:
+                self._unread.give_up()
         self.close()
 
     def close(self) -> None:
-        """Ends the connections. Calls in progress raise `ConnectionLost`, and later calls connect again."""
-        with self._driver.lock:
-            self._engine.close()
+        """Ends the connections. Calls in progress raise `ConnectionLost`, and later calls connect again.
+
+        First publishes for each `publish_all` whose result nobody has begun to read. Raises `Unpublished` if that has failed.
+        """
+        try:
+            # A signal handler may have interrupted a step of this client.
+            if not self._driver.holds_lock():
+                self._driver.run(self._unread.send())
+        except BaseException:
+            with self._driver.lock:
+                self._unread.give_up()
+            raise
+        finally:
+            with self._driver.lock:
+                self._close()
 
     def publish(
         self,
@@ -84,13 +100,17 @@ class Client(BaseClient[ThreadDriver]):
         """Publishes many messages fast: up to `window` of them are sent before the first reply comes. Yields what became of each, in the order
         of the messages; `.wait()` raises the first failure instead.
 
-        A list is published before this returns. An iterator is published while the result is iterated, or when it is dropped unread.
+        A list is published before this returns. An iterator is published while the result is iterated. If nobody begins to read the
+        result, the iterator is published when the result is dropped, or by `force` or `close`, which raise `Unpublished` for a failure.
 
         With the number of a `producer`, each message gets an id, from `first` on, and is sent again when the connection was lost: the broker
         stores it once. Without it, the outcome of such a message is `ConnectionLost`: it was stored or not.
         """
-        under_way = Window(self._engine, encode_all(messages, topic, level, producer, first), window)
-        return begin(self._driver, under_way, is_in_memory(messages))
+        run = Run(self._unread, Window(self._engine, encode_all(messages, topic, level, producer, first), window))
+        if is_in_memory(messages):
+            self._driver.run(run.collect())
+        # No variable holds the result. The traceback of a failure would refer to it, and delay its finalizer.
+        return Outcomes(self._driver, run)
 
     def fetch(self, group: str, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""
@@ -183,8 +203,9 @@ class Client(BaseClient[ThreadDriver]):
         """Waits until everything that this client has published has reached this level. Returns the level that it has.
 
         Raises `ConnectionLost` if a connection ended with publishes below the level. A later call does not cover those.
+        First publishes for each `publish_all` whose result nobody has begun to read. Raises `Unpublished` if that has failed.
         """
-        return self._driver.run(self._engine.force(requests.force(level)))
+        return self._driver.run(self._force(requests.force(level)))
 
     def ping(self) -> None:
         """Checks that the broker answers."""

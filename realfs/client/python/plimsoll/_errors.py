@@ -48,6 +48,13 @@ class LevelNotReached(PlimsollError):
         self.result = result
 
 
+class Unpublished(PlimsollError):
+    """From `force` and `close`: a `publish_all` has not stored all of its messages, and nobody has read that from its result.
+
+    `__cause__` is its failure, if it had one.
+    """
+
+
 class Diverged(PlimsollError):
     """After a failover: this broker lacks messages that the client has read by offset, and gives their offsets to other messages.
 

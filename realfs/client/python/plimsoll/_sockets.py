@@ -41,7 +41,7 @@ class ThreadDriver:
         return threading.enumerate()
 
     def run(self, steps: Steps[T]) -> T:
-        if self._holds_lock():
+        if self.holds_lock():
             raise RuntimeError("a signal handler or finalizer has interrupted this client; give it a client of its own")
         result, failure = None, None
         try:
@@ -59,7 +59,7 @@ class ThreadDriver:
                 steps.close()
             raise
 
-    def _holds_lock(self) -> bool:
+    def holds_lock(self) -> bool:
         """`notify` is the only public way to ask whether this thread owns an RLock."""
         try:
             self._condition.notify(0)

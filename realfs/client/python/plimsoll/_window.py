@@ -15,7 +15,7 @@ from ._errors import CannotConnect, ConnectionLost, Refused
 from ._link import Call
 from ._protocol import TEMPORARY, Level, Publication, Published, Request, Text, as_level, publish, topic_name
 from ._session import Session
-from ._steps import Invoke, Semaphore, Steps, sleep
+from ._steps import Invoke, Steps, sleep
 
 Outcome = Union[Published, Refused, ConnectionLost]
 
@@ -57,7 +57,6 @@ class Window:
         self._entries: deque[Entry] = deque()
         self._error: Exception | None = None
         self._session: Session | None = None
-        self._turn = Semaphore(1)
 
     def is_finished(self) -> bool:
         return self._source is None and self._error is None and not self._entries
@@ -68,9 +67,6 @@ class Window:
 
     def next(self) -> Steps[Outcome | None]:
         """The outcome of the next message, or `None` at the end. An error is raised after the outcomes of what was sent."""
-        return self._turn.run(self._next())
-
-    def _next(self) -> Steps[Outcome | None]:
         session = self._session = self._session or self._engine.session
         yield from self._fill(session)
         if not self._entries:

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 from urllib.parse import quote
 
-from plimsoll import CannotConnect, Client, ConnectionLost, Diverged, Level, LevelNotReached, Publication, Published, Refused
+from plimsoll import CannotConnect, Client, ConnectionLost, Diverged, Level, LevelNotReached, Publication, Published, Refused, Unpublished
 
 from .support import Case, WithAsyncio, values
 
@@ -173,14 +173,17 @@ class PublishAll(Case):
         self.client.publish_all(letter for letter in "cd")
         with self.assertWarnsRegex(RuntimeWarning, "each character"):
             self.client.publish_all("ef")
-        self.assertEqual(values(self.client), list("abcdef"))
+        with self.assertWarnsRegex(RuntimeWarning, "each key"):
+            self.client.publish_all(dict.fromkeys("gg"))
+        self.assertEqual(values(self.client), list("abcdefg"))
         self.assertEqual([outcome.offset for outcome in kept.wait()], [0, 1])
 
-    def test_a_failure_is_raised_or_logged(self):
+    def test_a_failure_is_raised_and_logged(self):
         self.assertRaisesRegex(Refused, "EMPTY", self.client.publish_all(["a", ""]).wait)
         with self.assertLogs("plimsoll", "ERROR") as logs:
             self.client.publish_all(["a", "b"], topic="nowhere")
         self.assertRegex(logs.output[0], "2 of its messages: NO_TOPIC")
+        self.assertRaisesRegex(Unpublished, "NO_TOPIC", self.client.force)
 
     def test_the_loop_and_the_source_can_use_the_client(self):
         endless = (self.client.topics()[0]["name"] for _ in itertools.count())

@@ -12,7 +12,7 @@ import unittest
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 
-from plimsoll import AsyncClient, ConnectionLost, Level, Refused
+from plimsoll import AsyncClient, ConnectionLost, Level, Refused, Unpublished
 
 from .support import PATIENCE, Case, values, wait_until
 
@@ -166,6 +166,8 @@ class Tasks(Case, unittest.IsolatedAsyncioTestCase):
     async def test_publish_all_must_be_awaited(self):
         with self.assertWarnsRegex(RuntimeWarning, "nothing was published"):
             self.client.publish_all(["forgotten"])
+        with self.assertRaisesRegex(Unpublished, "nothing was published"):
+            await self.client.force()
         with self.assertRaisesRegex(Refused, "EMPTY"):
             await self.client.publish_all(["a", "", "b"])
         self.assertEqual(values(self.other), ["a", "b"])
