@@ -142,9 +142,14 @@ fn a_command_that_cannot_be_run_stops_the_worker() {
     for exec in ["./absent", "absent-program -x", "./plain", "./data", "./absent | cat", "echo \"", " "] {
         assert_eq!(shell.ends(&format!("{WORK} --exec '{exec}'"), 2, "cannot run"), "");
     }
+    shell.ok(r"printf '#!/absent/sh\n' >orphan; chmod +x orphan");
+    for verb in [&format!("{WORK} --jobs 4")[..], CONSUME] {
+        assert_eq!(shell.ends(&format!("{verb} --exec ./crlf"), 2, "the #! line of ./crlf ends with CRLF"), "");
+        assert_eq!(shell.ends(&format!("PATH=$PATH:$PWD {verb} --exec orphan"), 2, "names /absent/sh"), "");
+    }
     // This shows only when it is run, which takes one delivery.
     assert_eq!(
-        shell.ends(&format!("{WORK} --exec ./crlf"), 2, "at offset 0"),
+        shell.ends(&format!("{WORK} --exec 'cd . && ./crlf'"), 2, "at offset 0"),
         "0 confirmed, 0 given back, 1 dead letter\n"
     );
     assert_eq!(shell.ok(&format!("{WORK} --exec cat")), "bc2 confirmed, 0 given back\n");

@@ -6,14 +6,16 @@ pub(crate) use task::Task;
 
 use super::failure::{Failure, complain};
 use super::signals;
+use memchr::memchr;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process_group, pidfd_open};
 use std::fmt::Display;
-use std::io;
+use std::fs::File;
+use std::io::{self, Read};
 use std::ops::ControlFlow;
 use std::os::fd::OwnedFd;
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, ExitStatus};
+use std::process::{Child, Command, ExitStatus, Output};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
@@ -23,6 +25,8 @@ use std::time::{Duration, Instant};
 const GRACE: Duration = Duration::from_secs(10);
 /// While a command runs, the caller gets a turn this often.
 const TICK: Duration = Duration::from_millis(100);
+/// Linux reads so much of a `#!` line.
+const SHEBANG_BYTES_MAX: u64 = 256;
 
 /// A shell command, and the signals that ask to stop running it.
 pub(crate) struct Runner {
@@ -132,9 +136,6 @@ fn pause(pidfd: Option<&OwnedFd>, running_for: Duration) {
 
 /// Finds mistakes before a message is taken, because each delivery brings a job closer to the dead letters.
 fn check(script: &str) -> io::Result<()> {
-    let sh = |args: &[&str]| {
-        Command::new("sh").args(args).output().map_err(|error| io::Error::other(format!("sh: {error}")))
-    };
     // As from `--exec "$UNSET"`. The shell would report success for every message.
     if script.trim().is_empty() {
         return Err(io::Error::other("the command is empty"));
@@ -144,11 +145,51 @@ fn check(script: &str) -> io::Result<()> {
         return Err(io::Error::other(String::from_utf8_lossy(&parsed.stderr).trim()));
     }
     let Some(program) = required_program(script) else { return Ok(()) };
-    let test = if program.contains('/') { r#"test -f "$1" && test -x "$1""# } else { r#"command -v "$1""# };
-    match sh(&["-c", test, "sh", program])?.status.success() {
-        true => Ok(()),
-        false => Err(io::Error::other(format!("{program} was not found, or is not executable"))),
+    let path =
+        locate(program)?.ok_or_else(|| io::Error::other(format!("{program} was not found, or is not executable")))?;
+    // A program may be executable but not readable. Only a path names a file: the shell answers with the bare name for a builtin.
+    let mut start = Vec::new();
+    if path.contains('/')
+        && File::open(&path).and_then(|file| file.take(SHEBANG_BYTES_MAX).read_to_end(&mut start)).is_ok()
+    {
+        check_interpreter(&start).map_err(|error| io::Error::other(format!("the #! line of {path} {error}")))?;
     }
+    Ok(())
+}
+
+/// Refuses a `#!` line at the start of a file, if it certainly can't work.
+fn check_interpreter(start: &[u8]) -> io::Result<()> {
+    let line = memchr(b'\n', start).and_then(|end| str::from_utf8(&start[..end]).ok()?.strip_prefix("#!"));
+    // Only spaces and tabs separate words here. A CR belongs to the last word (execve(2)).
+    let words: Vec<&str> = line.unwrap_or_default().split([' ', '\t']).filter(|word| !word.is_empty()).collect();
+    let needed = match words[..] {
+        [] => return Ok(()),
+        [env, name] if env.ends_with("/env") && !name.starts_with('-') && !name.contains('=') => &words[..],
+        _ => &words[..1],
+    };
+    // Perl and Ruby ignore a CR after their options.
+    let is_strict = words[0].ends_with("sh") || words[0].contains("/python");
+    if (if is_strict { &words[..] } else { needed }).iter().any(|word| word.ends_with('\r')) {
+        return Err(io::Error::other("ends with CRLF; save the file with LF"));
+    }
+    for program in needed {
+        if locate(program)?.is_none() {
+            return Err(io::Error::other(format!("names {program}, which was not found or is not executable")));
+        }
+    }
+    Ok(())
+}
+
+/// What the shell would run for this word.
+fn locate(program: &str) -> io::Result<Option<String>> {
+    let test =
+        if program.contains('/') { r#"test -f "$1" && test -x "$1" && printf %s "$1""# } else { r#"command -v "$1""# };
+    let found = sh(&["-c", test, "sh", program])?;
+    Ok(found.status.success().then(|| String::from_utf8_lossy(&found.stdout).trim_end().to_owned()))
+}
+
+fn sh(args: &[&str]) -> io::Result<Output> {
+    Command::new("sh").args(args).output().map_err(|error| io::Error::other(format!("sh: {error}")))
 }
 
 /// The first word, if it is certainly a command that the script can't do without.
@@ -171,6 +212,24 @@ mod tests {
             ["cat", "cd / && ./x", "A=1 cat", "./absent || cat", "f () (cat) && f", "$TOOL", "exit 3", "! false"]
         {
             assert!(check(script).is_ok(), "{script}");
+        }
+    }
+
+    #[test]
+    fn only_an_interpreter_line_that_cannot_work_is_refused() {
+        for start in
+            ["", "cat\r\n", "#!\n", "#! /bin/sh -e\nx\r\n", "#!/usr/bin/env sh\n", "#!/usr/bin/env -S sh -e\r\n"]
+        {
+            assert!(check_interpreter(start.as_bytes()).is_ok(), "{start:?}");
+        }
+        for (start, cause) in [
+            ("#!/bin/sh\r\n", "CRLF"),
+            ("#!/bin/sh -e\r\n", "CRLF"),
+            ("#!/usr/bin/env cat\r\n", "CRLF"),
+            ("#!/absent/sh\n", "names /absent/sh"),
+            ("#!/usr/bin/env absent-program\n", "names absent-program"),
+        ] {
+            assert!(check_interpreter(start.as_bytes()).unwrap_err().to_string().contains(cause), "{start:?}");
         }
     }
 }

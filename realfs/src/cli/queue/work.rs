@@ -34,8 +34,8 @@ environment. A key or header that has a zero byte or does not fit (128 KiB each)
 
 The input has the exact bytes of the message, with no newline added. In a shell, read it with `value=$(cat)`, or use --newline.
 
-If the command can't be run, the worker stops. A syntax error or a missing program at the start of a simple command is found before a \
-message is reserved. At the shell's exit codes 126 (not executable) and 127 (not found) the message is given back first.
+If the command can't be run, the worker stops. A syntax error, or a missing program or wrong #! line at the start of a simple command, \
+is found before a message is reserved. At the shell's exit codes 126 (not executable) and 127 (not found) the message is given back first.
 
 While the command runs, its lease is extended. If the lease is lost (the connection \
 broke, or `plimsoll queue steal`), another worker may have the message: the command gets SIGTERM, and SIGKILL ten seconds later. If the \
