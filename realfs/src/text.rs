@@ -27,7 +27,11 @@ pub(crate) fn first_line(input: impl BufRead) -> io::Result<String> {
     let mut lines = LineReader::new(input, SMALL_FILE_BYTES_MAX);
     let line = lines.next_line()?.unwrap_or_default();
     check_size(line, SMALL_FILE_BYTES_MAX)?;
-    utf8(line).map(str::to_owned)
+    let line = utf8(line)?;
+    match looks_wide(line.as_bytes()) {
+        true => Err(invalid("the text looks like UTF-16; save it as UTF-8".into())),
+        false => Ok(line.to_owned()),
+    }
 }
 
 /// Drops the BOM from the start of a text. Fails if the text is UTF-16 or UTF-32.
@@ -40,6 +44,12 @@ pub(crate) fn without_bom(bytes: &[u8]) -> io::Result<&[u8]> {
         _ => return Ok(bytes.strip_prefix(BOM).unwrap_or(bytes)),
     };
     Err(invalid(format!("the text is {encoding}; save it as UTF-8")))
+}
+
+/// Whether a line may be UTF-16 or UTF-32 in any script: it begins with a BOM, or a zero byte stands beside its LF. Binary data can look
+/// the same.
+pub(crate) fn looks_wide(line: &[u8]) -> bool {
+    matches!(line, [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [.., 0])
 }
 
 /// Splits a stream into lines, which need not be valid UTF-8.
@@ -157,6 +167,7 @@ mod tests {
             (b"\xfe\xff\0a", "UTF-16"),
             (b"a\0b\0\n\0", "UTF-16"),
             (b"\xff\xfe\0\0a\0\0\0", "UTF-32"),
+            (b"\x18\x04\x32\x04\r\0\n\0", "UTF-16"),
             (b"caf\xe9", "line 1 is not UTF-8"),
         ] {
             assert!(first_line(bytes).unwrap_err().to_string().contains(name), "{bytes:?}");

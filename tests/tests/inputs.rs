@@ -24,6 +24,26 @@ fn lines_are_published_as_an_editor_shows_them() {
 }
 
 #[test]
+fn a_line_that_may_be_utf16_is_published_with_one_warning() {
+    let shell = Shell::new();
+    let wide = |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
+    for (bytes, line) in [
+        ([b"a\r\n".to_vec(), wide("\u{feff}b\r\nc\r\n", u16::to_le_bytes)].concat(), 2),
+        (wide("Иван\r\nПётр\r\n", u16::to_le_bytes), 1),
+        (wide("Иван\nПётр\n", u16::to_le_bytes), 2),
+        (wide("Иван\nПётр\n", u16::to_be_bytes), 1),
+    ] {
+        fs::write(shell.dir.path().join("wide"), bytes).unwrap();
+        let (code, _, error) = shell.run("pub --file wide");
+        assert!(code == 0 && error.contains(&format!("line {line} of wide looks like UTF-16")), "{error}");
+        assert_eq!(error.matches("--raw").count(), 1, "{error}");
+        shell.ok("pub --file wide --raw");
+    }
+    shell.write("binary", "\x01\0\x02\n");
+    shell.ok("pub --file binary");
+}
+
+#[test]
 fn import_takes_json_as_people_and_consume_write_it() {
     let shell = Shell::new();
     for file in ["message-bom.json", "message-object.json", "message-headers.json", "import-from-consume.jsonl"] {
@@ -159,8 +179,12 @@ fn a_topic_in_the_wrong_place_is_published_with_a_warning() {
         let (code, _, error) = shell.run(command);
         assert!(code == 0 && error.contains("plimsoll pub @"), "{command}: {error}");
     }
-    assert_eq!(shell.ok("pub --topic default orders @orders").split(',').next(), Some("2 messages DURABLE"));
-    assert_eq!(shell.broker.read_all(None).len(), 8);
+    for command in ["pub x @orders --topic default", "pub @default @orders x"] {
+        let (code, _, error) = shell.run(command);
+        assert!(code == 0 && error.contains("\"@orders\" is taken as a message"), "{command}: {error}");
+    }
+    assert_eq!(shell.ok("pub --topic default orders @anna").split(',').next(), Some("2 messages DURABLE"));
+    assert_eq!(shell.broker.read_all(None).len(), 12);
 }
 
 #[test]

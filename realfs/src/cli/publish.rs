@@ -9,7 +9,7 @@ use super::failure::{Failure, complain, exit_code, messages};
 use super::signals;
 use super::topic_names;
 use crate::exit;
-use crate::text::LineReader;
+use crate::text::{self, LineReader};
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
 use memchr::memchr;
@@ -20,6 +20,7 @@ use plimsoll_core::settings::{SETTINGS, Setting};
 use report::Report;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal, Read, Seek};
 use std::path::PathBuf;
@@ -41,8 +42,8 @@ Examples:
 
 If the first argument begins with @, it names the topic. To publish a message that begins with @, use --topic.
 
-Lines may end with LF, CRLF or CR. A UTF-8 byte order mark is dropped, and UTF-16 is refused; --raw and --whole keep the exact bytes. \
-Empty lines are skipped and counted.
+Lines may end with LF, CRLF or CR. A UTF-8 byte order mark is dropped, and UTF-16 is refused, or named in a warning if it may be binary \
+data; --raw and --whole keep the exact bytes. Empty lines are skipped and counted.
 
 While too few copies work, the broker answers --level replicated with DURABLE. That is a warning, and with --require-level an error. \
 If the reply to a message is lost, the message is counted as UNKNOWN: it was stored or not.
@@ -88,9 +89,9 @@ pub(crate) struct Args {
     /// After a lost connection try for up to a minute, and send messages without a reply again. They may be stored twice, except with --once or --producer
     #[arg(long)]
     retry: bool,
-    /// Skip the lines that an earlier run with --once has stored from this file, if the topic still has them. A file with any change is a
+    /// Skip the lines that an earlier run with --once has stored from --file, if the topic still has them. A file with any change is a
     /// new file. This reads the whole topic first, and needs the right to consume
-    #[arg(long, requires = "file", conflicts_with_all = ["producer", "sequence", "batch", "whole"])]
+    #[arg(long, conflicts_with_all = ["producer", "sequence", "batch", "whole"])]
     once: bool,
     /// Give each message (or batch) an id: this number, and a number that counts up. A message with an id that the broker remembers is a
     /// duplicate and is not stored, whatever its content. It remembers a producer's last 1000 ids for a day (dedup-sequences, dedup-age).
@@ -151,6 +152,10 @@ pub(crate) fn run(mut args: Args) -> i32 {
     }
     if args.file.is_some() && !args.payloads.is_empty() {
         let sentence = "--file cannot be used with messages as arguments; a topic is written @orders".to_owned();
+        return exit_code("pub", Err(Failure::Usage(sentence)));
+    }
+    if args.once && args.file.is_none() {
+        let sentence = "--once needs --file; for arguments or a pipe, give the messages ids with --producer".to_owned();
         return exit_code("pub", Err(Failure::Usage(sentence)));
     }
     let source = match Source::open(&args) {
@@ -319,8 +324,12 @@ impl Args {
         split(reader, PAYLOAD_BYTES_CEILING.into())
     }
 
+    fn input_name(&self) -> Cow<'_, str> {
+        self.file.as_ref().map_or("standard input".into(), |path| path.to_string_lossy())
+    }
+
     fn unreadable(&self, error: io::Error) -> Failure {
-        let name = self.file.as_ref().map_or("standard input".into(), |path| path.to_string_lossy());
+        let name = self.input_name();
         let advice =
             if error.kind() == io::ErrorKind::InvalidData { ", or keep the bytes with --raw or --whole" } else { "" };
         Failure::Usage(format!("cannot read {name}: {error}{advice}"))
@@ -363,6 +372,7 @@ fn push_all(
         }
         Source::Lines { reader, .. } => {
             let mut input = args.split(reader);
+            let mut expects_text = !args.raw;
             loop {
                 lines.check_signals()?;
                 let reader = input.get_ref();
@@ -376,6 +386,10 @@ fn push_all(
                 let Some(value) = input.next_line().map_err(|error| args.unreadable(error))? else { break };
                 let number = lines.done + 1;
                 lines.check_length(number, value)?;
+                if expects_text && text::looks_wide(value) {
+                    expects_text = false;
+                    progress.suspend(|| mistakes::warn_about_encoding(args, number));
+                }
                 publisher.label(number);
                 match &mut lines.once {
                     _ if value.is_empty() => lines.empty += 1,

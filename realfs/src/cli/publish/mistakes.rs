@@ -1,4 +1,4 @@
-//! Warnings about arguments of `pub` that are valid, but probably not what the user meant.
+//! Warnings about arguments and input of `pub` that are valid, but probably not what the user meant.
 
 use super::super::failure::complain;
 use super::Args;
@@ -13,12 +13,22 @@ pub(super) fn warn(args: &Args, client: &mut Client) {
         let advice = format!("to name a topic, begin with it: plimsoll pub @{} MESSAGE", word.trim_start_matches('@'));
         complain("pub", format_args!("warning: \"{word}\" is taken as a message for the topic default; {advice}"));
     }
+    if let Some((topic, word)) = args.topic.as_ref().zip(second_topic(args, client)) {
+        let advice = "name only one topic, or pass such a message on standard input";
+        complain("pub", format_args!("warning: \"{word}\" is taken as a message for the topic {topic}; {advice}"));
+    }
     let (word, advice) = match &args.payloads[..] {
         [word] if word == "-" => (word, "to publish standard input, leave it out"),
         [word] if Path::new(word).is_file() => (word, "to publish the lines of that file, use --file"),
         _ => return,
     };
     complain("pub", format_args!("warning: \"{word}\" is taken as the message itself; {advice}"));
+}
+
+/// This is no error, because a line of binary data can look the same.
+pub(super) fn warn_about_encoding(args: &Args, line: u64) {
+    let (name, advice) = (args.input_name(), "save text as UTF-8, and publish binary lines with --raw");
+    complain("pub", format_args!("warning: line {line} of {name} looks like UTF-16, and is not converted; {advice}"));
 }
 
 fn is_input_redirected() -> bool {
@@ -39,4 +49,13 @@ fn misplaced_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a str> {
         && (!rest.is_empty() || is_input_redirected())
         && (is_suspect || client.topics().is_ok_and(|topics| topics.contains(first)));
     is_likely.then_some(first)
+}
+
+/// A message that names an existing topic though the topic is given, as in `pub @events @orders x`.
+fn second_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a String> {
+    args.topic.as_ref()?;
+    let mut marked = args.payloads.iter().filter(|word| word.strip_prefix('@').is_some_and(is_topic_name)).peekable();
+    marked.peek()?;
+    let topics = client.topics().ok()?;
+    marked.find(|word| topics.iter().any(|topic| *topic == word[1..]))
 }
