@@ -37,6 +37,22 @@ fn the_check_refuses_what_a_start_refuses_and_writes_nothing() {
 }
 
 #[test]
+fn the_check_refuses_an_address_that_is_given_twice() {
+    let dir = tempfile::tempdir().unwrap();
+    for (flags, code) in [
+        ("--listen 127.0.0.1:7000 --http 127.0.0.1:7000", 2),
+        ("--listen 127.0.0.1:7000 --listen 0.0.0.0:7000 --insecure", 2),
+        ("--listen unix:socket --listen unix:./socket", 2),
+        ("--listen 127.0.0.1:7000 --listen unix:socket --http 127.0.0.2:7000", 0),
+        ("--listen 127.0.0.1:0 --http 127.0.0.1:0", 0),
+    ] {
+        let checked = command(dir.path(), "config check", flags).output().unwrap();
+        assert_eq!(checked.status.code(), Some(code), "{flags}: {checked:?}");
+        assert_eq!(String::from_utf8_lossy(&checked.stderr).contains("takes that address"), code == 2, "{checked:?}");
+    }
+}
+
+#[test]
 fn the_check_accepts_the_settings_of_a_running_broker() {
     let dir = tempfile::tempdir().unwrap();
     let broker = Broker::spawn(command(dir.path(), "serve", "--copy copy"));

@@ -1,7 +1,7 @@
 //! The reasons to refuse a start that can be found without listening, locking or writing. Each error is one sentence.
 
 use super::listener::{self, UNIX};
-use super::options::ServeOptions;
+use super::options::{HttpAddress, ServeOptions};
 use super::secure::{self, Secured};
 use super::store::Monitor;
 use super::{copies, directory};
@@ -30,6 +30,7 @@ pub(crate) fn check(options: &ServeOptions) -> Result<(), String> {
             http_exposure(options, &secured, address)?;
         }
     }
+    distinct_addresses(options)?;
     if let Some(given) = copies::store(options, None)?.filter(|_| !cfg!(feature = "store")) {
         // Without the feature this only refuses. A real store is not contacted.
         Monitor::open(&given.name)?;
@@ -104,6 +105,42 @@ fn is_local(address: &str) -> std::io::Result<bool> {
     } else {
         Err(std::io::Error::other("its directory does not exist; create that first"))
     }
+}
+
+/// The default HTTP address is left out: a broker starts without it if it is taken.
+fn distinct_addresses(options: &ServeOptions) -> Result<(), String> {
+    let clash = |flag, address, other| {
+        Err(format!("{flag} {address}: --listen {other} takes that address; choose another one"))
+    };
+    for (index, address) in options.listen.iter().enumerate() {
+        if let Some(other) = options.listen[..index].iter().find(|other| overlap(address, other)) {
+            return clash("--listen", address, other);
+        }
+    }
+    if let HttpAddress::At(text) = &options.http {
+        // The page takes the first free one of a name's addresses.
+        let taken_by = |address: SocketAddr| options.listen.iter().find(|other| overlap(&address.to_string(), other));
+        let others: Option<Vec<_>> = text.to_socket_addrs().into_iter().flatten().map(taken_by).collect();
+        if let Some([other, ..]) = others.as_deref() {
+            return clash("--http", text, other);
+        }
+    }
+    Ok(())
+}
+
+/// Whether a process can't listen on both.
+fn overlap(one: &str, other: &str) -> bool {
+    let path = |address: &str| std::path::absolute(address.strip_prefix(UNIX)?).ok();
+    if one.starts_with(UNIX) || other.starts_with(UNIX) {
+        return path(one) == path(other);
+    }
+    let (Ok(one), Ok(other)) = (listener::resolve(one), listener::resolve(other)) else { return false };
+    // `[::]` takes the IPv4 addresses too, unless the machine is set up otherwise (ipv6(7)).
+    let is_dual_stack = || std::fs::read("/proc/sys/net/ipv6/bindv6only").is_ok_and(|value| value.starts_with(b"0"));
+    let covers = |all: SocketAddr, any: SocketAddr| {
+        all.ip().is_unspecified() && (all.is_ipv4() == any.is_ipv4() || (all.is_ipv6() && is_dual_stack()))
+    };
+    one.port() != 0 && one.port() == other.port() && (one == other || covers(one, other) || covers(other, one))
 }
 
 fn directories(options: &ServeOptions) -> Result<(), String> {
