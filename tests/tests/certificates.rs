@@ -207,3 +207,36 @@ fn an_untrusted_certificate_is_not_tried_again() {
     let said = setup.run(binary(), &format!("pub a --tls --retry --address {}", broker.address()));
     assert!(said.contains("--ca FILE") && !said.contains("trying again"), "{said}");
 }
+
+#[test]
+fn a_refused_client_certificate_is_a_failure_to_connect() {
+    let setup = Setup::new();
+    let [_, stranger] = ["known", "stranger"].map(|name| setup.client(name));
+    let broker = setup.serve(&["--tls-client-ca", "known-ca.pem"]);
+    let error = Client::connect(broker.address(), with(&stranger)).unwrap_err();
+    assert!(matches!(error, plimsoll_client::Error::Connect { .. }), "{error}");
+    for args in
+        ["status", "pub a --retry", "status --user a", "pub a --client-cert stranger.pem --client-key stranger.key"]
+    {
+        let mut command = Command::new(binary());
+        command.args(args.split(' ')).args(["--ca", "broker.pem", "--address", broker.address()]);
+        let output = command.env("PLIMSOLL_PASSWORD", "b").current_dir(&setup.0).output().unwrap();
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(6) && said.contains("client certificate"), "{args}: {said}");
+        assert!(said.lines().count() == 1 && !said.contains("start a broker"), "{args}: {said}");
+    }
+    setup.expect(&broker, "pub a --ca broker.pem --client-cert known.pem --client-key known.key", "offset 0");
+}
+
+#[test]
+fn a_key_of_another_certificate_is_named() {
+    let setup = Setup::new();
+    setup.certify("other", LEAF);
+    for args in [
+        "status --address unix:nobody --client-cert broker.pem --client-key other.key",
+        "config check --data data --tls-cert broker.pem --tls-key other.key",
+    ] {
+        let said = setup.run(binary(), args);
+        assert!(said.contains("the key other.key does not belong to the certificate broker.pem"), "{said}");
+    }
+}

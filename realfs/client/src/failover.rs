@@ -4,7 +4,7 @@
 
 use crate::error::{Code, Error};
 use crate::options::Options;
-use crate::socket::Socket;
+use crate::socket::{Socket, not_connected};
 use crate::wire::{Fields, expect_reply};
 use std::time::Duration;
 
@@ -70,7 +70,7 @@ pub(crate) fn first_healthy(addresses: Vec<String>, options: &Options) -> Option
 fn probe(address: &str, options: &Options, timeout: Duration) -> Result<(Socket, bool), Error> {
     let options = Options { connect_timeout: timeout, reply_timeout: timeout, ..options.clone() };
     let mut socket = Socket::open_one(address, &options)?;
-    let failed = |error: std::io::Error| Error::Connect { address: address.to_owned(), detail: error.to_string() };
+    let failed = |error| not_connected(address, &error);
     let is_healthy = is_healthy(&socket.exchange(PROBE, timeout).map_err(failed)?)?;
     Ok((socket, is_healthy))
 }

@@ -204,7 +204,9 @@ impl<T: Transport> Session<T> {
         addresses.rotate_left(first);
         let (index, socket) = T::run(move || match probes {
             true => failover::find(&addresses, &options),
-            false => Socket::open_one(&addresses[0], &options).map(|socket| (0, socket)),
+            false => Socket::open_one(&addresses[0], &options)
+                .and_then(|socket| socket.confirm_handshake(&addresses[0], &options))
+                .map(|socket| (0, socket)),
         })
         .await?;
         let index = (first + index) % self.addresses.len();
@@ -217,8 +219,8 @@ impl<T: Transport> Session<T> {
 
     /// Another attempt would not correct a password or a certificate. But a broker that was trusted before may be renewing its certificate.
     fn is_permanent(&self, error: &Error) -> bool {
-        let is_untrusted =
-            matches!(error, Error::Connect { detail, .. } if detail.starts_with("TLS: invalid peer certificate"));
+        let is_untrusted = matches!(error, Error::Connect { detail, .. }
+            if detail.starts_with("TLS: invalid peer certificate") || detail.contains("client certificate"));
         error.is(Code::Denied) || (is_untrusted && self.connections == 0)
     }
 

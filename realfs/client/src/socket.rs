@@ -1,6 +1,6 @@
 //! The socket of a client: TCP or a Unix socket, with or without TLS.
 
-use crate::error::Error;
+use crate::error::{Code, Error};
 use crate::options::Options;
 #[cfg(feature = "tls")]
 use crate::tls::{Encrypted, Tls, explain};
@@ -109,7 +109,7 @@ impl Socket {
 
     /// Signs in, and gives the consumer's name.
     fn introduce(&mut self, address: &str, options: &Options) -> Result<(), Error> {
-        let failed = |error: io::Error| Error::Connect { address: address.to_owned(), detail: error.to_string() };
+        let failed = |error| not_connected(address, &error);
         if let Some(login) = &options.login {
             let reply = self.exchange(&login.request()?, options.reply_timeout).map_err(failed)?;
             expect_reply(&reply, "AUTHENTICATED ", |_| Some(()))?;
@@ -121,6 +121,21 @@ impl Socket {
             expect_reply(&reply, "CONSUMING ", |_| Some(()))?;
         }
         Ok(())
+    }
+
+    /// In TLS 1.3 a client's handshake ends before the broker has judged its certificate. Without a first reply, a refusal would look like a
+    /// connection that was lost during the caller's request.
+    pub(crate) fn confirm_handshake(mut self, address: &str, options: &Options) -> Result<Socket, Error> {
+        let has_replied = options.login.is_some() || options.consumer.is_some();
+        if matches!(self.0, Kind::Plain { .. }) || has_replied {
+            return Ok(self);
+        }
+        let reply = self.exchange(b"PING\n", options.reply_timeout).map_err(|error| not_connected(address, &error))?;
+        match expect_reply(&reply, "PONG", |_| Some(())) {
+            // The broker closes the connection after this one. Other refusals come again for the caller's request.
+            Err(error) if error.is(Code::TooManyConnections) => Err(error),
+            _ => Ok(self),
+        }
     }
 
     /// Sends a request and receives its reply of one line. Nothing else may be on its way.
@@ -232,6 +247,12 @@ impl Kind {
         }
         Ok(Kind::Encrypted(Box::new(encrypted)))
     }
+}
+
+/// The error of an exchange before the caller's first request.
+pub(crate) fn not_connected(address: &str, error: &io::Error) -> Error {
+    let layer = if error.kind() == ErrorKind::InvalidData { "TLS: " } else { "" };
+    Error::Connect { address: address.to_owned(), detail: format!("{layer}{error}") }
 }
 
 /// Waits until a socket is ready for one of these. Returns for what.

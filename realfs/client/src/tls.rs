@@ -62,7 +62,15 @@ impl Tls {
             None => config.with_no_client_auth(),
             Some((certificate, key)) => {
                 let chain = certificate.certificates().map_err(Error::Request)?;
-                config.with_client_auth_cert(chain, key.private_key().map_err(Error::Request)?).map_err(unusable)?
+                let (key_name, name) = (&key.name, &certificate.name);
+                config.with_client_auth_cert(chain, key.private_key().map_err(Error::Request)?).map_err(|error| {
+                    Error::Request(match error {
+                        rustls::Error::InconsistentKeys(_) => {
+                            format!("the key {key_name} does not belong to the certificate {name}; use the key that it was made with")
+                        }
+                        error => format!("the certificate {name} can't be used with the key {key_name}: {error}"),
+                    })
+                })?
             }
         };
         Ok(Tls(Arc::new(config)))

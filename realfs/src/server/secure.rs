@@ -107,7 +107,13 @@ fn server_tls(files: &TlsFiles, warnings: &mut Vec<String>) -> Result<ServerTls,
         .map_err(unusable)?
         .with_client_cert_verifier(verifier.clone().unwrap_or_else(WebPkiClientVerifier::no_client_auth))
         .with_single_cert(chain, read_pem("key", &files.key)?.private_key()?)
-        .map_err(unusable)?;
+        .map_err(|error| match error {
+            rustls::Error::InconsistentKeys(_) => format!(
+                "the key {} does not belong to the certificate {shown}; use the key that it was made with",
+                files.key.display()
+            ),
+            error => unusable(error),
+        })?;
     Ok(ServerTls { config: Arc::new(config), verifier })
 }
 

@@ -57,6 +57,8 @@ class Connector:
             return f"the broker's certificate was rejected ({error.verify_message}); {advice}"
         if "CERTIFICATE_REQUIRED" in str(error):
             return "the broker requires a client certificate; call load_cert_chain on the TLS context"
+        if _is_unknown_client(error):
+            return "the broker refuses the client certificate; it must be signed by a CA in --tls-client-ca"
         if self.options.tls and (isinstance(error, (TimeoutError, socket.timeout)) or _is_not_tls(error)):
             return f"{error}; if the broker does not use TLS on this port, leave out tls="
         return str(error) or type(error).__name__
@@ -115,7 +117,11 @@ def reply(call: Call[T], timeout: float) -> Steps[T]:
 def is_permanent(error: Exception) -> bool:
     """Another attempt would not correct a password or the settings for TLS."""
     is_misconfigured = isinstance(error, (ssl.SSLCertVerificationError, TlsRequired)) or "CERTIFICATE_REQUIRED" in str(error)
-    return is_misconfigured or _is_not_tls(error) or _is_denied(error)
+    return is_misconfigured or _is_unknown_client(error) or _is_not_tls(error) or _is_denied(error)
+
+
+def _is_unknown_client(error: Exception) -> bool:
+    return isinstance(error, ssl.SSLError) and "ALERT_UNKNOWN_CA" in str(error)
 
 
 def _is_not_tls(error: Exception) -> bool:

@@ -153,6 +153,13 @@ class Blocking(Case):
         self.assertEqual(values(client), [*large, "last"])
         self.address = f"localhost:{self.broker.port}"
         self.assertRaisesRegex(CannotConnect, "subjectAltName", self.connect(tls=trusting).ping)
+        other = f"{directory.name}/other.pem"
+        request = request.replace("=broker", "=other") + " -addext basicConstraints=critical,CA:FALSE"
+        subprocess.run([*request.split(), "-out", other, "-keyout", f"{other}.key"], check=True, capture_output=True)
+        self.start("--tls-cert", cert, "--tls-key", key, "--tls-client-ca", cert)
+        self.assertRaisesRegex(CannotConnect, "requires a client certificate", self.connect(tls=trusting).ping)
+        trusting.load_cert_chain(other, f"{other}.key")
+        self.assertRaisesRegex(CannotConnect, "refuses the client certificate", self.connect(tls=trusting).ping)
         self.script(enable=b"\x15\x03\x03\x00\x02\x02\x32")
         self.assertRaisesRegex(CannotConnect, "requires TLS", self.connect().ping)
         self.start()
