@@ -42,6 +42,18 @@ fn consumers_explain_why_they_get_no_further() {
 }
 
 #[test]
+fn an_error_names_the_command_that_helps() {
+    let shell = Shell::new(&[]);
+    shell.ends("plimsoll pub --once hello", 2, "plimsoll pub: --once needs --file; for arguments");
+    shell.ok("plimsoll topic create orders");
+    shell.ends("plimsoll topic create orders --max-deliveries 3", 1, "`plimsoll topic alter orders`");
+    shell.ok(r#"printf '{"value":"a"}\n\n{"value":b}\n{"value":"c"}\n' > f"#);
+    shell.ends("plimsoll import @orders f", 2, "correct line 3, and import only from there on (tail -n +3)");
+    shell.ok(r#"sed 's/:b/:"b"/' f | tail -n +3 | plimsoll import @orders"#);
+    assert_eq!(shell.ok("plimsoll consume @orders"), "a\nb\nc\n");
+}
+
+#[test]
 fn missing_rights_are_named() {
     let shell = Shell::new(&[]);
     let add = "echo secret | plimsoll user add u --users users --publish default";

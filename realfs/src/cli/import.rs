@@ -90,12 +90,15 @@ fn import(args: &Args) -> Result<i32, Failure> {
     let Import { mut topic, without_origin, line, .. } = import;
     // This waits for the messages before a wrong line.
     let settled = if matches!(stopped, Some(Failure::Client(_))) { Ok(()) } else { topic.settle() };
+    let has_wrong_line = settled.is_ok() && matches!(stopped, Some(Failure::Usage(_) | Failure::Refused(_)));
     let stopped = stopped.or(settled.err());
     let needs_copies = stopped.is_none() && args.level == LevelArg::Replicated;
     let unreplicated = if needs_copies { topic.wait_for_copies().err() } else { None };
     bar.finish_and_clear();
     let (summary, lost) = topic.finish();
     let left_out = summary.left_out;
+    let has_all_earlier_lines =
+        has_wrong_line && lost.is_none() && summary.refused_label.is_none() && summary.unknown == 0;
     let failure = stopped.or(lost.map(Failure::Client)).map(|failure| match failure {
         Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => {
             Failure::Usage(format!("line {line}: {sentence}"))
@@ -145,7 +148,10 @@ fn import(args: &Args) -> Result<i32, Failure> {
         (exit::USAGE, 0) => text += "; correct the input, and run the command again",
         (_, 0) => text += "; run the same command again for the rest",
         (_, n) => {
-            text += &format!("; a repetition would store {} again, which came without log and offset", messages(n))
+            text += &format!("; a repetition would store {} again, which came without log and offset", messages(n));
+            if has_all_earlier_lines {
+                text += &format!("; correct line {line}, and import only from there on (tail -n +{line})");
+            }
         }
     }
     complain("import", text);

@@ -7,6 +7,7 @@ use super::topic_names;
 use super::topic_settings::{Flag, flags};
 use super::topics;
 use clap::{Arg, ArgMatches, Command, Subcommand};
+use plimsoll_client::Error;
 use plimsoll_core::settings::{Definition, Setting, Settings};
 use std::io::Write;
 
@@ -195,7 +196,15 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
     let mut client = args.connection.connect()?;
     // CREATE can be repeated, so its reply is the same for a topic that exists.
     let existed = client.topics()?.contains(&args.topic);
-    client.create_with(&args.topic, &args.words.0)?;
+    client.create_with(&args.topic, &args.words.0).map_err(|error| match error {
+        // The broker's advice names requests of the protocol.
+        Error::Broker(refusal) if refusal.sentence.contains("with other settings") => Failure::Refused(format!(
+            "{code} topic {name} already exists, with other settings; see `plimsoll topic show {name}`, and use `plimsoll topic alter {name}`",
+            code = refusal.code,
+            name = args.topic
+        )),
+        error => error.into(),
+    })?;
     match existed {
         true => say(format_args!("{} already exists; nothing was changed", args.topic)),
         false => say(format_args!("created {}", args.topic)),
