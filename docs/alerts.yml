@@ -35,7 +35,7 @@ groups:
         for: 10m
         annotations:
           summary: Less than 10 % of the disk of {{ $labels.instance }} is free.
-          action: Make room, or keep fewer messages (plimsoll topic alter TOPIC --retain 7d).
+          action: Make room, or keep fewer messages (plimsoll topic alter TOPIC --retain-age 7d).
 
       - alert: PlimsollCopyLost
         expr: plimsoll_copy_complete == 0
