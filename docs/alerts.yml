@@ -42,13 +42,13 @@ groups:
         for: 10m
         annotations:
           summary: The copy {{ $labels.directory }} of {{ $labels.instance }} is not complete.
-          action: The last line COPY_LOST or COPY_LEFT_OUT of the broker says why (docs/operations.md, "Copies on other disks").
+          action: The last line COPY_LOST or COPY_LEFT_OUT of the broker says why (docs/copies.md).
 
       - alert: PlimsollDamage
         expr: plimsoll_scrub_damaged_segments > 0 or plimsoll_quarantined_topics > 0
         annotations:
           summary: Messages on {{ $labels.instance }} are damaged.
-          action: See docs/operations.md, "Damage". Check the device too.
+          action: See docs/repair.md, "The scrub". Check the device too.
 
       - alert: PlimsollSlowForces
         expr: histogram_quantile(0.99, rate(plimsoll_force_seconds_bucket[5m])) > 0.5

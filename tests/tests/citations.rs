@@ -130,14 +130,14 @@ fn words(text: &str) -> String {
 }
 
 #[test]
-fn every_printed_line_is_in_operations() {
+fn every_printed_line_is_explained() {
     let code = words(&Sources::read().code);
-    let page = page("operations.md");
+    let page = page("printed-lines.md");
     let mut found = 0;
     for before in ["Report { name: \"", "report(\""] {
         for (at, _) in code.match_indices(before) {
             let name = code[at + before.len()..].split('"').next().expect("a string ends");
-            assert!(page.contains(&format!("`{name}")), "docs/operations.md does not explain {name}");
+            assert!(page.contains(&format!("`{name}")), "docs/printed-lines.md does not explain {name}");
             found += 1;
         }
     }

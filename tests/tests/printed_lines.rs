@@ -1,4 +1,4 @@
-//! The lines that the broker prints for its operator. docs/operations.md calls them stable.
+//! The lines that the broker prints for its operator. docs/printed-lines.md calls them stable.
 
 use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, run, serve};
@@ -9,9 +9,9 @@ use std::io::Read;
 use std::process::Stdio;
 use std::time::Instant;
 
-/// The names in the table of docs/operations.md.
+/// The names in the table of docs/printed-lines.md.
 fn documented() -> Vec<String> {
-    let page = fs::read_to_string(workspace().join("docs/operations.md")).unwrap();
+    let page = fs::read_to_string(workspace().join("docs/printed-lines.md")).unwrap();
     let table = page.split("| line | level | meaning |").nth(1).expect("the table").split("\n\n").next().unwrap();
     let cells = table.lines().filter_map(|row| row.strip_prefix("| `")?.split("` |").next());
     let lines = cells.flat_map(|cell| cell.split("`, `"));

@@ -1,4 +1,4 @@
-//! The lines for the operator on standard output, as text or JSON. docs/operations.md explains them.
+//! The lines for the operator on standard output, as text or JSON. docs/printed-lines.md explains them.
 
 use super::output::{self, Counted, Tell};
 use crate::escape;
@@ -201,10 +201,10 @@ mod tests {
         assert_eq!(quoted, ["/var/data", "'my data; $(x)'", "./-R"]);
     }
 
-    /// The table of lines in docs/operations.md says how urgent each one is.
+    /// The table of lines in docs/printed-lines.md says how urgent each one is.
     #[test]
     fn the_page_has_the_same_levels() {
-        let page = include_str!("../../../docs/operations.md");
+        let page = include_str!("../../../docs/printed-lines.md");
         let table = page.split("| line | level | meaning |").nth(1).expect("the table").split("\n\n").next().unwrap();
         let mut names = Vec::new();
         for row in table.lines().filter(|row| row.starts_with("| `")) {
