@@ -65,6 +65,14 @@ fn links_lead_somewhere() {
 }
 
 #[test]
+fn the_reference_of_settings_and_metrics_is_current() {
+    let mut check = plimsoll_tests::command("python3");
+    check.arg(workspace().join("docs/reference")).arg("--check").arg(binary());
+    let checked = check.output().expect("python3 can be started");
+    assert!(checked.status.success(), "{}", String::from_utf8_lossy(&checked.stderr));
+}
+
+#[test]
 fn transcripts_are_what_the_broker_answers() {
     let mut spoken = 0;
     for page in pages() {
