@@ -131,7 +131,7 @@ fn of_process() -> [Setting; 17] {
         ),
         number(
             "takeover-after",
-            "With --standby: take over when the broker that uses the store was silent for so long. It gives a sign every 5 seconds",
+            "With --standby: take over when the broker that uses the store was silent for so long. It writes a heartbeat every 5 seconds",
             (Unit::Or("off", &Unit::Milliseconds), 0..=86_400_000),
             |options| options.takeover_after_ms,
             |options, number| options.takeover_after_ms = number,

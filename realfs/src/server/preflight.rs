@@ -59,9 +59,7 @@ pub(super) fn store_to_wait_for(options: &ServeOptions) -> Result<Option<String>
     }
     let from = options.from.as_ref().ok_or("--standby needs --from, the store of the other broker")?;
     if (1..TAKEOVER_AFTER_MS_MIN).contains(&options.takeover_after_ms) {
-        return Err(
-            "--takeover-after must be at least 15s: the other broker gives a sign of life every 5 seconds".into()
-        );
+        return Err("--takeover-after must be at least 15s: the other broker writes a heartbeat every 5 seconds".into());
     }
     Ok(Some(from.clone()))
 }
