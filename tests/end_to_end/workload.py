@@ -39,6 +39,8 @@ class Workload:
             if any(len(self.published) - len(consumer.offsets) > BACKLOG for consumer in self.lane.account.consumers.values()):
                 continue
             has_id, headers = draw.random() < 0.7, draw.choice([(), (("to", "a b=%20é"),)])
+            if not self.client.has_attributes:
+                has_id, headers = False, ()
             messages = [
                 Message(f"{producer}.{sequence} café {draw.getrandbits(32):x}", headers, (producer, sequence) if has_id else None)
                 for sequence in itertools.islice(sequences, draw.choice([1, 1, 1, 3, 8]))
@@ -64,7 +66,8 @@ class Workload:
 
     def idle(self):
         """What has not succeeded since the first restart."""
-        return self.lane.account.idle_since(self.lane.rig.ledger.outages[0][1])
+        idle = self.lane.account.idle_since(self.lane.rig.ledger.outages[0][1])
+        return [kind for kind in idle if self.client.has_attributes or not kind.endswith(" id")]
 
     def behind(self):
         """The consumers that have not reached the end of the topic."""

@@ -12,6 +12,7 @@ CLIENTS = {
     "cli-exec": cli.Exec,
     "http": http.Http,
     "event-source": http.EventSource,
+    "page": http.Page,
     "redis-cli": redis.RedisCli,
     "redis-py": redis.RedisPy,
     **{name: redis.library(name) for name in ("ioredis", "node-redis", "go-redis", "Jedis", "redis-rs")},

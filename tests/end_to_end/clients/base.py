@@ -32,6 +32,8 @@ class Client:
     tells_duplicates = True
     # Whether it repeats a publish without an id by itself.
     may_resend = False
+    # Whether its messages can have headers and ids.
+    has_attributes = True
     is_downloaded = False
 
     @classmethod

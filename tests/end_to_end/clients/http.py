@@ -1,11 +1,14 @@
-"""The HTTP API: a pool of connections that are kept alive, and the EventSource of Chromium."""
+"""The HTTP API: a pool of connections that are kept alive, and in Chromium the EventSource and the web page."""
 
 import http.client
 import json
+import re
+import threading
 import time
 
 from browser import Browser
-from processes import PATIENCE
+from ledger import Receipt
+from processes import PATIENCE, wait_until
 from rig import CallError
 
 from .base import COUNT, LEASE_MS, WAIT_MS, Client, batch_receipts, id_text
@@ -91,6 +94,46 @@ class EventSource(Http):
         if is_closed:
             self.subscribe(f"?offset={max(follower.offsets, default=-1) + 1}")
             raise CallError("the EventSource was closed")
+
+    def close(self):
+        super().close()
+        if self.browser:
+            self.browser.close()
+
+
+class Page(Http):
+    """Publishes with the form of the web page, and believes what the page then shows. It consumes over HTTP."""
+
+    has_attributes = False
+    # Chromium repeats a request if a connection that it has used before is cut without a reply.
+    may_resend = True
+
+    def open(self):
+        super().open()
+        self.browser, self.lock = None, threading.Lock()
+
+    def publish(self, messages):
+        with self.lock:
+            self.show_form()
+            receipts = [self.submit(message.value) for message in messages]
+        if not any(receipts):
+            raise CallError("the page shows an error")
+        return receipts
+
+    def show_form(self):
+        url = f"http://{self.lane.proxy.address}/"
+        self.browser = self.browser or Browser(self.lane.processes, url)
+        if self.browser.evaluate("typeof publisher") != "function":
+            self.browser.load(url)
+            raise CallError("the script of the page was cut off")
+        self.browser.evaluate(f"var [, form, failure] = publisher({json.dumps(self.topic)}); document.body.append(form)")
+
+    def submit(self, value):
+        self.browser.evaluate(f"form.elements.value.value = {json.dumps(value)}; form.querySelector('button').click()")
+        assert wait_until(lambda: not self.browser.evaluate("form.querySelector('button').disabled")), "the form stays disabled"
+        notice, failure = self.browser.evaluate("[byId('toast').textContent, failure.textContent]")
+        assert bool(notice) != bool(failure), (notice, failure)
+        return Receipt(int(re.sub(r"\D", "", notice))) if notice else None
 
     def close(self):
         super().close()
