@@ -1,6 +1,6 @@
 //! Users and their rights, and the file that lists them.
 //!
-//! `broker/requests.rs` says which right each request needs. `broker/permissions.rs` refuses what a client may not do.
+//! `session/rights.rs` says which right each request needs, and `session/audit.rs` reports what is refused.
 
 use crate::format::layout;
 use crate::secret::Secret;

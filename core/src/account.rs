@@ -60,6 +60,17 @@ impl Drop for Part {
     }
 }
 
+/// Counts users: each has a clone for as long as it needs something.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct InUse(Rc<()>);
+
+impl InUse {
+    /// Whether anybody else has a clone.
+    pub(crate) fn is_shared(&self) -> bool {
+        Rc::strong_count(&self.0) > 1
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

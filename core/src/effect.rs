@@ -382,7 +382,7 @@ impl fmt::Display for IoError {
     }
 }
 
-/// A line for the operator, as a name and fields, so that a backend can print it as text or as JSON. docs/operations.md
+/// A line for the operator, as a name and fields, so that a backend can print it as text or as JSON. docs/printed-lines.md
 /// explains every line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Report {

@@ -23,12 +23,46 @@ pub(crate) type IoResult<T = Outcome> = Result<T, IoError>;
 
 /// Identifies a running task.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct TaskId(pub(crate) u64);
+pub(crate) struct TaskId {
+    pub(crate) number: u64,
+    pub(crate) home: Home,
+}
+
+impl TaskId {
+    /// The task of a program that has no other.
+    pub(crate) const ONLY: TaskId = TaskId { number: 0, home: Home::Broker };
+}
+
+/// Who owns a task.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Home {
+    Broker,
+    Catalogue,
+    Sessions,
+    /// The partition, or its work queue with this journal.
+    Log(LogKey),
+    Maintenance,
+    Replication,
+}
+
+/// Identifies a partition in memory. It is never reused while the process runs.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) struct PartitionId(pub(crate) u64);
 
 /// Identifies a log in memory: that of a topic, or the journal of a work queue. A key is never reused while the process
 /// runs. So the result of work for a deleted log can't reach another log.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct LogKey(pub(crate) usize);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) struct LogKey {
+    pub(crate) number: u64,
+    pub(crate) partition: PartitionId,
+}
+
+impl LogKey {
+    /// Whether it is the partition's first log, which has the messages, and not a journal.
+    pub(crate) fn is_of_topic(self) -> bool {
+        self.number == self.partition.0
+    }
+}
 
 /// Who gets the completion of an effect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -662,7 +696,7 @@ mod tests {
     fn p13_a_task_that_ends_early_leaves_no_result_in_memory() {
         let io = Io::new();
         let bytes = Bytes::from(alloc::vec![0; 1000]);
-        let task = io.owned_by(Owner::Task(TaskId(1)));
+        let task = io.owned_by(Owner::Task(TaskId::ONLY));
         let read = || task.start(Effect::Read { file: FileId(1), position: 0, length: 1000 });
         let (before, after) = (read(), read());
         io.complete(before, Ok(Outcome::Read(bytes.clone())));

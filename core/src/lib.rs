@@ -18,6 +18,7 @@ mod account;
 mod ballast;
 pub mod broker;
 pub mod config;
+mod context;
 pub mod copies;
 pub mod effect;
 pub mod error;
@@ -28,14 +29,26 @@ mod heal;
 mod history;
 mod io;
 pub mod log;
+mod maintenance;
 mod memory;
 mod meter;
 pub mod metric;
+mod notice;
 mod opened;
+mod operation;
+mod partition;
 pub mod protocol;
 pub mod recovery;
+mod replication;
 pub mod secret;
+mod session;
 pub mod settings;
+mod statistics;
+mod tasks;
+#[cfg(test)]
+mod testing;
+mod timers;
+mod units;
 
 // Released paths of what has moved.
 #[doc(hidden)]

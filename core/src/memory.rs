@@ -10,7 +10,7 @@
 //! | [`Use::Messages`] | messages that wait to be written | a quarter | publishes are refused |
 //! | [`Use::Caches`] | the newest messages, indexes | what the others leave | they are emptied |
 //!
-//! `broker/memory.rs` has what is done at a limit.
+//! `broker/budget.rs` has what is done at a limit.
 
 use crate::account::{Account, Part};
 use crate::error::{Code, RequestError};

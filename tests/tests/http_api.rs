@@ -94,6 +94,31 @@ fn a_refusal_has_the_code_of_the_broker_and_its_sentence() {
     assert_eq!(status, 403);
 }
 
+/// Routers differ in these cases, and clients may depend on the answers.
+#[test]
+fn odd_addresses_and_methods_keep_their_answers() {
+    let (_data, _broker, address) = started(&[]);
+    for (line, status, expected) in [
+        ("POST /v1/topics/default", 405, "\r\nallow: get, put, patch, delete\r\n"),
+        ("PUT /v1/topics/default/messages", 405, "\r\nallow: post, get\r\n"),
+        ("HEAD /v1/topics/default/events", 405, "\r\nallow: get\r\n"),
+        ("HEAD /healthz", 200, "\r\ncontent-length: 3\r\n"),
+        ("GET /v1/topics/", 404, "NOT_FOUND"),
+        ("GET /v1/topics/default/", 404, "NOT_FOUND"),
+        ("GET /v1/topics/default/groups/", 404, "NOT_FOUND"),
+        ("GET /v1/topics/default/groups/g/ack/x", 404, "NOT_FOUND"),
+        ("GET /v1/topics//messages", 404, "NOT_FOUND"),
+        ("PUT /v1/topics//messages", 404, "NOT_FOUND"),
+        ("PUT /v1/topics/a%20b", 400, "BAD_NAME"),
+        ("GET /v1/topics/default/messages?max=1&max=2", 400, r#""field":"max""#),
+        ("GET /v1/topics/default/messages?max=+1&&offset=0", 200, "messages"),
+    ] {
+        let (found, head, body) = request(&address, line, &JSON, "");
+        let answer = format!("{head}\r\n{body}");
+        assert!(found == status && answer.contains(expected), "{line}: {answer}");
+    }
+}
+
 /// Each request can have a connection of its own, and the consumer may be killed between two of them.
 #[test]
 fn p6_a_group_gets_every_message_until_it_is_acknowledged() {

@@ -3,15 +3,13 @@
 //! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from the
 //! same rows ([`SCOPES`]).
 
-use super::Broker;
-use super::requests::Outcome;
+use crate::context::Context;
 use crate::copies::CopyStatus;
 use crate::error::Code;
-use crate::io::LogKey;
-use crate::meter;
 use crate::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
-use crate::protocol::{ByLevel, GroupStatus, LEVELS, Level, QueueStatus, Reply, ScrubStatus, Ticket, TopicStatus};
+use crate::partition::Partition;
+use crate::protocol::{GroupStatus, LEVELS, Level, QueueStatus, ScrubStatus, TopicStatus};
 use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -21,57 +19,27 @@ use core::mem;
 /// is left out is counted.
 const VALUES_MAX: usize = 100_000;
 
-/// What the broker counts while it runs, apart from what its logs, groups and clients know by themselves.
-pub(super) struct Metrics {
-    /// The time from a publish to its reply.
-    acknowledged: ByLevel<Histogram>,
-    forces: Histogram,
-    /// How many messages each force has made durable.
-    forced_messages: Histogram,
-    connections: u64,
-    start: StartResult,
-}
-
 /// What the last start has found.
 #[derive(Clone, Copy, Default)]
-struct StartResult {
-    took_ns: u64,
-    topics: u64,
-    bytes_read: u64,
-    torn_tails: u64,
+pub(super) struct StartResult {
+    pub(super) took_ns: u64,
+    pub(super) topics: u64,
+    pub(super) bytes_read: u64,
+    pub(super) torn_tails: u64,
 }
 
-impl Default for Metrics {
-    fn default() -> Metrics {
-        Metrics {
-            acknowledged: ByLevel::from_fn(|_| Histogram::of_times()),
-            forces: Histogram::of_times(),
-            forced_messages: Histogram::of_counts(),
-            connections: 0,
-            start: StartResult::default(),
-        }
-    }
-}
-
-impl Metrics {
-    /// A publish is answered.
-    pub(super) fn acknowledged(&mut self, level: Level, took_ns: u64) {
-        self.acknowledged[level].observe(took_ns);
-    }
-
-    /// A force has ended, of a topic or of a journal.
-    pub(super) fn forced(&mut self, took_ns: u64, messages: u64) {
-        self.forces.observe(took_ns);
-        self.forced_messages.observe(messages);
-    }
-
-    pub(super) fn connected(&mut self) {
-        self.connections += 1;
-    }
-
-    pub(super) fn started(&mut self, took_ns: u64, topics: u64, bytes_read: u64, torn_tails: u64) {
-        self.start = StartResult { took_ns, topics, bytes_read, torn_tails };
-    }
+/// What the owners of state know about the broker as a whole.
+pub(super) struct OfBroker<'a> {
+    pub(super) cx: &'a Context,
+    pub(super) connections: usize,
+    pub(super) connections_total: u64,
+    /// How many operations were refused, in the order of [`Code::ALL`].
+    pub(super) refused: &'a [u64],
+    pub(super) topics: usize,
+    pub(super) quarantined: usize,
+    pub(super) healed: u64,
+    pub(super) start: StartResult,
+    pub(super) copies: Vec<(String, CopyStatus)>,
 }
 
 /// A kind of thing that is measured.
@@ -86,7 +54,7 @@ pub struct Scope {
 
 /// All kinds of things that are measured.
 pub static SCOPES: [Scope; 9] = [
-    Scope { name: "broker", labels: &[], metrics: || metrics_of(&BROKER) },
+    Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) },
     Scope { name: "scrub", labels: &[], metrics: || metrics_of(&SCRUB) },
     Scope { name: "list", labels: &[], metrics: || metrics_of(&LIST) },
     Scope { name: "publish", labels: &["level"], metrics: || metrics_of(&LEVEL) },
@@ -116,41 +84,41 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-static BROKER: [Row<Broker>; 15] = [
-    row("connections", Gauge, "Clients that are connected", |of| number(of.clients.len())),
-    row("connections_total", Counter, "Clients that have connected", |of| number(of.metrics.connections)),
-    row("topics", Gauge, "Topics that are served", |of| number(of.topics.len())),
-    row("quarantined_topics", Gauge, "Topics that are not served, because they are damaged", |of| {
-        number(of.topics.quarantined.len())
-    }),
-    row("healed_files_total", Counter, "Damaged files that were healed while the broker served", |of| {
-        number(of.healing.healed)
-    }),
-    row("disk_bytes", Gauge, "Disk space that all topics take, as it counts towards --total-capacity", |of| {
-        number(of.topics.disk.bytes())
-    }),
-    row("force_seconds", Buckets, "Time of each force of a log", |of| histogram(&of.metrics.forces)),
-    row("force_messages", Buckets, "Messages that each force has made durable", |of| {
-        histogram(&of.metrics.forced_messages)
-    }),
-    row("disk_full", Gauge, "1 while publishing is refused because the disk is full, else 0", |of| {
-        number(of.disk.is_full())
-    }),
-    row("start_seconds", Gauge, "How long the last start took", |of| {
-        Value::Number(Decimal::ns(of.metrics.start.took_ns))
-    }),
-    row("start_topics", Gauge, "Topics that the last start has found", |of| number(of.metrics.start.topics)),
-    row("start_read_bytes", Gauge, "Bytes that the last start has read", |of| number(of.metrics.start.bytes_read)),
-    row("start_torn_tails", Gauge, "Logs whose torn tail the last start has cut off. Normal after a crash", |of| {
-        number(of.metrics.start.torn_tails)
-    }),
-    row("index_bytes", Gauge, "Memory that the indexes of closed segments may take", |of| {
-        number(of.config.index_bytes)
-    }),
-    row("total_capacity_bytes", Gauge, "Bytes that all topics may have together. 0: no limit", |of| {
-        number(of.config.total_capacity_bytes)
-    }),
-];
+fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 15] {
+    [
+        row("connections", Gauge, "Clients that are connected", |of| number(of.connections)),
+        row("connections_total", Counter, "Clients that have connected", |of| number(of.connections_total)),
+        row("topics", Gauge, "Topics that are served", |of| number(of.topics)),
+        row("quarantined_topics", Gauge, "Topics that are not served, because they are damaged", |of| {
+            number(of.quarantined)
+        }),
+        row("healed_files_total", Counter, "Damaged files that were healed while the broker served", |of| {
+            number(of.healed)
+        }),
+        row("disk_bytes", Gauge, "Disk space that all topics take, as it counts towards --total-capacity", |of| {
+            number(of.cx.disk.used.bytes())
+        }),
+        row("force_seconds", Buckets, "Time of each force of a log", |of| histogram(&of.cx.statistics.forces)),
+        row("force_messages", Buckets, "Messages that each force has made durable", |of| {
+            histogram(&of.cx.statistics.forced_messages)
+        }),
+        row("disk_full", Gauge, "1 while publishing is refused because the disk is full, else 0", |of| {
+            number(of.cx.disk.is_full)
+        }),
+        row("start_seconds", Gauge, "How long the last start took", |of| Value::Number(Decimal::ns(of.start.took_ns))),
+        row("start_topics", Gauge, "Topics that the last start has found", |of| number(of.start.topics)),
+        row("start_read_bytes", Gauge, "Bytes that the last start has read", |of| number(of.start.bytes_read)),
+        row("start_torn_tails", Gauge, "Logs whose torn tail the last start has cut off. Normal after a crash", |of| {
+            number(of.start.torn_tails)
+        }),
+        row("index_bytes", Gauge, "Memory that the indexes of closed segments may take", |of| {
+            number(of.cx.config.index_bytes)
+        }),
+        row("total_capacity_bytes", Gauge, "Bytes that all topics may have together. 0: no limit", |of| {
+            number(of.cx.config.total_capacity_bytes)
+        }),
+    ]
+}
 
 static SCRUB: [Row<ScrubStatus>; 5] = [
     row("running", Gauge, "1 while closed segments are being checked, else 0", |of| number(of.is_running)),
@@ -182,7 +150,7 @@ static COPY: [Row<CopyStatus>; 3] = [
         number(of.is_complete)
     }),
     row("behind_bytes", Gauge, "Memory that holds what the copy has not carried out yet", |of| number(of.behind_bytes)),
-    row("behind_seconds", Gauge, "How long ago the oldest of that was carried out in the first directory", |of| {
+    row("behind_seconds", Gauge, "How long ago the oldest of that was carried out in the primary directory", |of| {
         Value::Number(Decimal::ns(of.behind_ns))
     }),
 ];
@@ -279,7 +247,7 @@ static QUEUE: [Row<(QueueStatus, u64)>; 12] = [
 
 /// Collects the values, up to the limit.
 #[derive(Default)]
-struct List {
+pub(super) struct List {
     /// Those that were not written yet.
     measured: Vec<Measured>,
     lines: u64,
@@ -299,76 +267,64 @@ impl List {
         let values = rows.iter().map(|(metric, value)| (metric.name, value(of))).collect();
         self.measured.push(Measured { scope: scope.name, labels, values });
     }
-}
 
-impl Broker {
-    /// METRICS: everything that is measured. A part of the reply is written after each few topics, so that it counts as the
-    /// client's memory while it grows (P13).
-    pub(super) fn measure(&mut self, ticket: Ticket) -> Outcome {
-        let [of_broker, of_scrub, of_list, of_level, of_code, of_copy, ..] = &SCOPES;
+    /// Begins the list with the broker as a whole.
+    pub(super) fn new(broker: &OfBroker<'_>) -> List {
+        let [of_broker, _, _, of_level, of_code, of_copy, ..] = &SCOPES;
         let mut list = List::default();
-        list.add(of_broker, &[], &BROKER, self);
+        list.add(of_broker, &[], &broker_rows(), broker);
         for row in &LEVELS {
-            list.add(of_level, &[row.word], &LEVEL, &self.metrics.acknowledged[row.level]);
+            list.add(of_level, &[row.word], &LEVEL, &broker.cx.statistics.acknowledged[row.level]);
         }
-        for (word, count) in self.refusals() {
+        for (word, count) in by_word(broker.refused) {
             list.add(of_code, &[word], &CODE, &count);
         }
-        for (directory, status) in self.copies_status() {
-            list.add(of_copy, &[&directory], &COPY, &status);
+        for (directory, status) in &broker.copies {
+            list.add(of_copy, &[directory], &COPY, status);
         }
-        self.clients.is_busy_with(ticket);
-        let each = move |broker: &mut Broker, (list, scrub): &mut (List, ScrubStatus), names: &[String]| {
-            for key in names.iter().filter_map(|name| broker.topics.named(name)) {
-                broker.measure_topic(key, list);
-                broker.add_to_scrub_status(key, scrub);
-            }
-            broker.io.spend(names.len() as u64 * meter::MEASURES);
-            broker.clients.hold_more(ticket, &Reply::Metrics(mem::take(&mut list.measured)))
-        };
-        self.for_all_topics(String::new(), (list, self.scrub_status()), each, move |broker, (list, scrub)| {
-            let mut last = List { lines: list.lines, ..List::default() };
-            last.add(of_scrub, &[], &SCRUB, &scrub);
-            last.add(of_list, &[], &LIST, &list.left_out);
-            broker.clients.hold_more(ticket, &Reply::Metrics(last.measured));
-            broker.clients.hold_more(ticket, &Reply::End(last.lines));
-            broker.clients.release(ticket);
-        });
-        Outcome::Later
+        list
     }
 
-    fn measure_topic(&self, key: LogKey, list: &mut List) {
+    /// Adds a topic with its groups and work queues. `status` is its own.
+    pub(super) fn add_topic(&mut self, cx: &Context, partition: &Partition, status: TopicStatus) {
         let [.., of_topic, of_group, of_queue] = &SCOPES;
-        let topic = self.topics.get(key).expect("it has a name");
-        let status = self.topic_status(key);
-        let durable = status.marks[Level::Durable];
-        let queues = topic.queues().len() as u64;
-        let created_ms = u64::try_from(topic.toml.created_ms).unwrap_or(0);
-        let whole = OfTopic { status, created_ms, delivered: topic.delivered, queues };
-        list.add(of_topic, &[&topic.name], &TOPIC, &whole);
-        for (name, group) in topic.named_groups() {
-            let status = self.group_status(name, group, durable, topic.is_paused(name));
-            list.add(of_group, &[&topic.name, name], &GROUP, &status);
+        let (name, queues): (_, Vec<_>) = (partition.name(), partition.queue_status(cx).collect());
+        let created_ms = u64::try_from(partition.toml().created_ms).unwrap_or(0);
+        let whole = OfTopic { status, created_ms, delivered: partition.delivered(), queues: queues.len() as u64 };
+        self.add(of_topic, &[name], &TOPIC, &whole);
+        for group in partition.group_status() {
+            self.add(of_group, &[name, &group.group], &GROUP, &group);
         }
-        for queue in topic.queues().values() {
-            let status = self.queue_status(queue.journal);
-            let died = self.queues.get(queue.journal).expect("its topic knows it").share.died();
-            let name = status.group.clone();
-            list.add(of_queue, &[&topic.name, &name], &QUEUE, &(status, died));
+        for queue in &queues {
+            self.add(of_queue, &[name, &queue.0.group], &QUEUE, queue);
         }
     }
 
-    /// How many requests were refused, by the word of the code. Some codes share a word.
-    fn refusals(&self) -> Vec<(&'static str, u64)> {
-        let mut words: Vec<(&'static str, u64)> = Vec::new();
-        for ((_, word), count) in Code::ALL.iter().zip(&self.clients.refused) {
-            match words.iter_mut().find(|(known, _)| known == word) {
-                Some((_, sum)) => *sum += count,
-                None => words.push((word, *count)),
-            }
-        }
-        words
+    /// What was added since the last call.
+    pub(super) fn take(&mut self) -> Vec<Measured> {
+        mem::take(&mut self.measured)
     }
+
+    /// The rest of the list, which always fits, and the number of all its lines.
+    pub(super) fn finish(mut self, scrub: &ScrubStatus) -> (Vec<Measured>, u64) {
+        let ([_, of_scrub, of_list, ..], left_out) = (&SCOPES, self.left_out);
+        self.values = 0;
+        self.add(of_scrub, &[], &SCRUB, scrub);
+        self.add(of_list, &[], &LIST, &left_out);
+        (self.measured, self.lines)
+    }
+}
+
+/// How many operations were refused, by the word of the code. Some codes share a word.
+fn by_word(refused: &[u64]) -> Vec<(&'static str, u64)> {
+    let mut words: Vec<(&'static str, u64)> = Vec::new();
+    for ((_, word), count) in Code::ALL.iter().zip(refused) {
+        match words.iter_mut().find(|(known, _)| known == word) {
+            Some((_, sum)) => *sum += count,
+            None => words.push((word, *count)),
+        }
+    }
+    words
 }
 
 #[cfg(test)]

@@ -1,73 +1,42 @@
 //! The broker's state machine: it receives events and emits effects. This file has the main type [`Broker`] and its
 //! loop.
 //!
-//! Each kind of state has its own type: `clients`, `logs`, `topics`, `queues`, `disk_full`, `tasks`,
-//! `timers` and so on. An operation that needs several of them is a method of `Broker`, in another file of this
-//! folder. To find the method that runs a request, look into `requests`.
+//! The broker itself keeps only the catalogue, the life cycle, the budgets and the routing. Connections belong to
+//! `session/`, messages and consumers to `partition/`, and background work to `maintenance/` and `replication.rs`. None of
+//! them calls back: they leave results and notices, which `dispatch.rs` passes on. To find the code that runs a request,
+//! begin in `routing.rs`.
 
+mod budget;
 mod capacity;
-mod clients;
-mod consumers;
-mod copies;
+mod catalogue;
 mod dead_letters;
-mod deletion;
-mod disk_full;
-mod groups;
-mod healing;
-mod journal;
-mod leases;
+mod dispatch;
 mod lifecycle;
-mod logs;
-mod manage;
-mod memory;
+mod listing;
 pub mod metrics;
-mod packing;
-mod permissions;
-mod publish;
-mod queues;
-mod reading;
-mod replies;
-mod requests;
-mod retention;
-mod scrub;
-mod serving;
-mod sign_in;
-mod snapshot;
-mod tasks;
-mod timers;
-mod topics;
+mod routing;
 mod waits;
 
 use crate::config::Config;
-use crate::copies::SharedCopies;
-use crate::effect::{Effect, Effects, FieldValue, Halt, Report};
+use crate::context::Context;
+use crate::copies::{Choice, Location};
+use crate::effect::{ConnectionId, Effect, Effects, Outcome};
 use crate::event::{Event, Now};
-use crate::format::copies_file::Membership;
-use crate::history::Recorder;
-use crate::io::Io;
-use crate::log::sidecar::Indexes;
-use crate::memory::{Memory, Use};
-use alloc::rc::Rc;
+use crate::io::Home;
+use crate::maintenance::Maintenance;
+use crate::partition::Partitions;
+use crate::protocol::{self, CodecFor};
+use crate::replication::Replication;
+use crate::session::Sessions;
+use crate::tasks::Tasks;
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
-use clients::Clients;
-use consumers::NamedHolds;
-use deletion::Deletions;
-use disk_full::DiskFull;
-use healing::Healing;
-use lifecycle::{Start, Stop};
-use logs::Logs;
-use memory::Pressure;
-use metrics::Metrics;
-use packing::Packing;
-use permissions::Refusals;
-use queues::Queues;
-use scrub::Scrub;
-use sign_in::SignIns;
-use snapshot::Snapshot;
-use tasks::Tasks;
-use timers::Timers;
-use topics::Topics;
+use budget::Budget;
+use catalogue::Catalogue;
+use dead_letters::DeadLetters;
+use lifecycle::{Lifecycle, Recovery};
+use listing::Listing;
 use waits::Waits;
 
 /// The broker.
@@ -85,54 +54,25 @@ use waits::Waits;
 /// 4. Send [`Event::Stop`] for a clean stop; it ends with [`Effect::Stopped`]. [`Effect::Halt`] can come at any time.
 ///    After either, the broker may still emit replies to clients, but no disk effects.
 pub struct Broker {
-    config: Rc<Config>,
-    io: Io,
-    indexes: Indexes,
-    memory: Memory,
-    pressure: Pressure,
-    phase: Phase,
-    start: Start,
-    stop: Stop,
-    halt: Option<Halt>,
-    /// A configuration that arrived during the start. It is applied when the start has ended.
-    wanted_config: Option<(Config, Vec<&'static str>)>,
-    clients: Clients,
-    sign_ins: SignIns,
-    refusals: Refusals,
-    waits: Waits,
-    logs: Logs,
-    topics: Topics,
-    queues: Queues,
-    named_holds: NamedHolds,
-    deletions: Deletions,
-    packing: Packing,
-    scrub: Scrub,
-    snapshot: Snapshot,
+    cx: Context,
+    sessions: Sessions,
+    partitions: Partitions,
+    maintenance: Maintenance,
     /// `None`: the broker has only one directory.
-    copies: Option<SharedCopies>,
-    /// What `copies.toml` said at the start.
-    membership: Membership,
-    /// `None`: the directory keeps no history.
-    recorder: Option<Rc<Recorder>>,
-    healing: Healing,
-    disk: DiskFull,
-    metrics: Metrics,
-    tasks: Tasks,
-    timers: Timers,
+    replication: Option<Replication>,
+    catalogue: Catalogue,
+    lifecycle: Lifecycle,
+    budget: Budget,
+    waits: Waits,
+    dead_letters: DeadLetters,
+    tasks: Tasks<Ended>,
 }
 
-/// The phase of the broker's life.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Phase {
-    New,
-    Starting,
-    Serving,
-    /// Accepted requests are finished. New ones are refused.
-    Stopping,
-    /// Every log is being anchored for the last time.
-    Anchoring,
-    Stopped,
-    Halted,
+/// The result of one of the broker's own tasks.
+enum Ended {
+    Start(Box<Recovery>),
+    /// A list has let others have their turns.
+    Pause(Box<Listing>),
 }
 
 impl Broker {
@@ -141,107 +81,167 @@ impl Broker {
     /// # Errors
     /// Returns the error of [`Config::validate`].
     pub fn new(config: Config) -> Result<Broker, String> {
+        Broker::with_codecs(config, protocol::codec_for)
+    }
+
+    /// A broker whose connections get their codecs from this function.
+    pub(crate) fn with_codecs(config: Config, codec_for: CodecFor) -> Result<Broker, String> {
         config.validate()?;
-        let io = Io::new();
-        let memory = Memory::default();
-        memory.set_budget(config.memory_bytes);
-        io.set_memory(config.memory_bytes);
         Ok(Broker {
-            indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
-            logs: Logs::new(&memory),
-            memory,
-            pressure: Pressure::default(),
-            config: Rc::new(config),
-            io,
-            phase: Phase::New,
-            start: Start::default(),
-            stop: Stop::default(),
-            halt: None,
-            wanted_config: None,
-            clients: Clients::default(),
-            sign_ins: SignIns::default(),
-            refusals: Refusals::default(),
+            cx: Context::new(config),
+            sessions: Sessions::new(codec_for),
+            partitions: Partitions::default(),
+            maintenance: Maintenance::new(),
+            replication: None,
+            catalogue: Catalogue::new(),
+            lifecycle: Lifecycle::default(),
+            budget: Budget::default(),
             waits: Waits::default(),
-            topics: Topics::default(),
-            queues: Queues::default(),
-            named_holds: NamedHolds::default(),
-            deletions: Deletions::default(),
-            packing: Packing::default(),
-            scrub: Scrub::default(),
-            snapshot: Snapshot::default(),
-            copies: None,
-            membership: Membership::default(),
-            recorder: None,
-            healing: Healing::default(),
-            disk: DiskFull::default(),
-            metrics: Metrics::default(),
-            tasks: Tasks::default(),
-            timers: Timers::default(),
+            dead_letters: DeadLetters::default(),
+            tasks: Tasks::new(Home::Broker),
         })
+    }
+
+    /// Serves from the directory that was chosen, and uses the others as its copies. Call this before the first event.
+    pub fn serve_from(&mut self, choice: &Choice) {
+        self.cx.io.go_on_from(choice.last);
+        self.lifecycle.membership = choice.membership;
+        self.replication = Replication::new(&mut self.cx, choice);
+    }
+
+    /// Says where all directories and the store are, by [`CopyId`](crate::effect::CopyId). Call this after
+    /// [`Broker::serve_from`].
+    pub fn locate_copies(&mut self, locations: Vec<Location>) {
+        if let Some(replication) = &mut self.replication {
+            replication.locate(locations);
+        }
     }
 
     /// Handles one event and emits the effects that follow from it.
     pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
-        self.io.set_now(now);
+        self.cx.io.set_now(now);
         // While others wait for their turns, the event loop first passes on everything that has arrived. So a small request
         // does not wait until all larger ones that arrived before it have had a turn.
         if self.has_turns() && matches!(event, Event::Received { .. } | Event::Sent { .. }) {
-            self.io.end_event();
+            self.cx.io.end_event();
         }
+        let Broker { cx, sessions, .. } = self;
         match event {
-            Event::Start => self.begin(),
+            Event::Start => self.start(),
             Event::Stop => self.stop(),
             Event::Reconfigure { config, kept_elsewhere } => self.reconfigure(&config, kept_elsewhere),
             Event::Wake => {}
             Event::Completed { id, result } => self.completed(id, result),
-            Event::Connected { connection, peer, identity } => self.connected(connection, peer, identity),
-            Event::Identified { connection, name } => self.identify(connection, &name),
-            Event::Received { connection, bytes } => self.received(connection, bytes),
-            Event::InputEnded { connection } => self.clients.input_ended(connection),
-            Event::Sent { connection, bytes } => self.clients.sent(connection, bytes, now.monotonic_ns),
+            Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
+            Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
+            Event::Received { connection, bytes } => sessions.received(cx, connection, bytes),
+            Event::InputEnded { connection } => sessions.input_ended(connection),
+            Event::Sent { connection, bytes } => sessions.sent(cx, connection, bytes),
             Event::Disconnected { connection } => self.disconnected(connection),
         }
-        self.go_on_copying();
-        self.fire_timers();
+        self.dispatch();
+        if self.replication.is_some() {
+            self.replicate();
+        }
+        while let Some(timer) = self.cx.timers.take_due(self.cx.now()) {
+            self.timer_fired(timer);
+            self.dispatch();
+        }
         self.settle();
-        self.pass_on(effects);
+        match &mut self.replication {
+            Some(replication) => replication.drain(&mut self.cx, effects),
+            None => self.cx.io.drain(effects),
+        }
     }
 
     /// The time of the next [`Event::Wake`], in `monotonic_ns`. `None` if no timer is set. If the last call of
     /// [`Broker::handle`] has left work, this is the time of that call: pass on first what has happened meanwhile.
     pub fn next_wake(&self) -> Option<u64> {
-        let next = || self.timers.next().into_iter().chain(self.io.next_deadline()).min();
-        if self.has_turns() { Some(self.now().monotonic_ns) } else { next() }
+        let next = || self.cx.timers.next().map(|at| at.0).into_iter().chain(self.cx.io.next_deadline()).min();
+        if self.has_turns() { Some(self.cx.now().0) } else { next() }
     }
 
     /// Whether a client or a task waits for its turn.
     fn has_turns(&self) -> bool {
-        self.clients.has_turns() || self.io.has_given_way()
+        self.sessions.has_turns() || self.cx.io.has_given_way()
     }
 
-    fn now(&self) -> Now {
-        self.io.now()
+    fn disconnected(&mut self, connection: ConnectionId) {
+        let Some(caller) = self.sessions.caller(connection).cloned() else { return };
+        let waiting = caller.waiting();
+        self.sessions.disconnected(&mut self.cx, connection);
+        waiting.into_iter().for_each(|operation| drop(self.unpark(operation)));
+        self.partitions.disconnect(&mut self.cx, &caller);
+        self.maintenance.disconnected(&mut self.cx, connection);
+    }
+
+    /// Does what has become possible for the copies. Any event can have changed that.
+    fn replicate(&mut self) {
+        while let Some(task) = self.cx.io.time_out() {
+            self.resume(task);
+            self.dispatch();
+        }
+        let Broker { cx, partitions, maintenance, replication: Some(replication), .. } = self else { return };
+        if !cx.has_ended() {
+            replication.advance(cx, partitions);
+            maintenance.copies_changed(cx, partitions);
+        }
+        // A copy that healing has just found to be lost must not count.
+        self.dispatch();
+        if let Some(replication) = self.replication.as_mut().filter(|_| !self.cx.has_ended()) {
+            replication.acknowledge(&mut self.cx, &mut self.partitions);
+            self.dispatch();
+        }
     }
 
     /// Runs the work that the event has made possible, until nothing is left or the event has had its share (see
     /// `meter.rs`).
     fn settle(&mut self) {
         // Logs write after the turns, so that one force is enough for what all of them have published.
-        while (!self.io.is_event_over() && self.run_turns())
+        while (!self.cx.io.is_event_over() && self.run_turns())
             || self.pump_next()
-            || self.begin_next_deletion()
-            || self.heal_next()
-            || self.keep_to_memory()
-            || self.go_on_stopping()
-        {}
-        self.update_consumed();
-        self.grow_ballast();
-        if let Some(halt) = self.halt.take() {
-            self.io.tell(Effect::Halt(halt));
+            || (!self.maintenance.needs_files() && self.catalogue.remove_next(&mut self.cx, &mut self.partitions))
+            || self.maintenance.begin_next(&mut self.cx, &self.partitions)
+            || self.budget.enforce(&mut self.cx, &mut self.sessions, &self.partitions)
+            || self.continue_stop()
+        {
+            self.dispatch();
+        }
+        while let Some(id) = self.cx.next_to_recount() {
+            self.in_partition(id, |partition, cx| partition.recount(cx));
+        }
+        self.maintenance.grow_ballast(&mut self.cx);
+        self.dispatch();
+        if let Some(halt) = self.cx.take_halt() {
+            self.cx.io.tell(Effect::Halt(halt));
         }
     }
 
-    fn report(&self, name: &'static str, fields: Vec<(&'static str, FieldValue)>) {
-        self.io.tell(Effect::Report(Report { name, fields }));
+    /// Gives a turn to the next sessions and to the next task that has given way. Returns false if nobody waits for one.
+    fn run_turns(&mut self) -> bool {
+        let sessions = self.sessions.next_turns();
+        sessions.into_iter().flatten().for_each(|connection| self.serve(connection));
+        let task = self.cx.io.next_to_continue();
+        if let Some(id) = task {
+            self.cx.io.begin_turn();
+            self.completed(id, Ok(Outcome::Done));
+        }
+        task.is_some() || sessions != [None, None]
+    }
+
+    /// Runs the operations of a session, as far as flow control and its turn allow.
+    fn serve(&mut self, connection: ConnectionId) {
+        let Some(mut turn) = self.sessions.begin_turn(&self.cx, connection) else { return };
+        while let Some(op) = self.sessions.next_operation(&mut self.cx, &mut turn) {
+            self.run(&op, turn.request());
+            self.dispatch();
+        }
+    }
+
+    /// Lets the next log emit its effects. Returns false if none has any.
+    fn pump_next(&mut self) -> bool {
+        let Some(key) = self.cx.next_to_pump() else { return false };
+        self.in_partition(key.partition, |partition, cx| partition.pump(cx, key));
+        true
     }
 }

@@ -51,7 +51,7 @@ impl Mend {
     /// Heals the closed segment with these offsets. It must not be packed or removed meanwhile.
     pub(crate) async fn segment(&self, offsets: Range<u64>) -> Result<Mended, Trouble> {
         let Mend { io, copies, log, .. } = self;
-        let (dir, id, config) = (log.borrow().dir.clone(), log.borrow().id, log.borrow().config.clone());
+        let (dir, id, config) = (String::from(log.borrow().dir()), log.borrow().id(), log.borrow().config().clone());
         let path = layout::segment(&dir, offsets.start);
         caught_up(copies).await;
         let sources = open_sources(io, copies, &config).await;
@@ -67,7 +67,7 @@ impl Mend {
         clean::clear(io, log).await?;
         let tmp = layout::healing(&path);
         let salt = Salt::new(&id, offsets.start);
-        let index = log.borrow().indexes.new_index();
+        let index = log.borrow().new_index();
         let replaced = async {
             let mut out = Writer::create(io, &tmp, salt, index).await?;
             let mut merger = Merger::open(io, &history, &sources, &dir, id).await;
@@ -93,11 +93,11 @@ impl Mend {
     /// Heals a small file from the primary, from what is `known` of it, or else from a copy that has carried out everything.
     pub(crate) async fn small(&self, file: &SmallFile, known: Option<String>) -> Result<Mended, Trouble> {
         let Mend { io, copies, log, .. } = self;
-        let (dir, id, config) = (log.borrow().dir.clone(), log.borrow().id, log.borrow().config.clone());
+        let (dir, id, config) = (String::from(log.borrow().dir()), log.borrow().id(), log.borrow().config().clone());
         let path = file.path(&dir);
         if *file == SmallFile::Watermark {
             let kept = self.keep(&path, false).await?;
-            log.borrow_mut().mending.renews_watermark = true;
+            log.borrow_mut().renew_watermark();
             tell(io, &path, kept, "memory");
             return Ok(Mended::Done);
         }
@@ -139,7 +139,7 @@ impl Mend {
         }
         for copy in self.damaged_in.iter().flatten() {
             let (name, is_store) = self.copies.borrow_mut().get_mut(*copy).name_and_kind();
-            let io = reader(&self.io, *copy, &self.log.borrow().config);
+            let io = reader(&self.io, *copy, self.log.borrow().config());
             // A copy that fails here fails to follow too.
             kept.push((Some(name), if is_store { None } else { Aside::new(&io).keep(path).await.unwrap_or_default() }));
         }

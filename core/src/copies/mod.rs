@@ -13,7 +13,7 @@
 //! - `standby.rs` decides when to take over.
 //! - `run.rs` begins a new run when the copies that are answered for change.
 //!
-//! `broker/copies.rs` connects this with the rest of the broker.
+//! `replication.rs` connects this with the rest of the broker.
 
 mod choose;
 mod follower;
@@ -48,7 +48,7 @@ use crate::heal::source::Source;
 use crate::history::Recorder;
 use crate::io::{Io, IoResult, LogKey, TaskId};
 use crate::memory::{Memory, Use};
-use crate::protocol::{Level, Reply, Ticket};
+use crate::operation::ReplyAt;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -213,11 +213,8 @@ impl Marks {
 }
 
 /// A reply that waits until the copies have what it tells.
-pub(crate) struct HeldReply {
-    pub(crate) ticket: Ticket,
-    /// With `number` and the level that was reached it makes the reply.
-    pub(crate) make: fn(u64, Option<Level>) -> Reply,
-    pub(crate) number: u64,
+struct HeldReply {
+    reply: ReplyAt,
     since_ns: u64,
     /// The position of the stream at which it was durable.
     position: u64,
@@ -246,14 +243,8 @@ pub(crate) struct Copies {
     run_begun: (u64, u64),
     /// No new run begins before this time.
     pub(crate) run_after_ns: u64,
-    /// A timer is set that looks after them.
-    pub(crate) is_watched: bool,
-    /// A sign of life is being written into the store.
-    pub(crate) is_showing_life: bool,
     /// The store was just claimed. Its standbys have heard nothing since the last process.
     pub(crate) is_heartbeat_due: bool,
-    /// The broker has stopped, and the last run has ended.
-    pub(crate) has_ended: bool,
     waiting_bytes_max: u64,
     memory: Memory,
     pub(crate) locations: Locations,
@@ -311,10 +302,7 @@ impl Copies {
             run_task: None,
             run_begun: (0, 0),
             run_after_ns: 0,
-            is_watched: false,
-            is_showing_life: false,
             is_heartbeat_due: false,
-            has_ended: false,
             memory: memory.clone(),
             waiting_bytes_max: if memory_bytes == 0 {
                 WAITING_BYTES_MAX
@@ -491,16 +479,10 @@ impl Copies {
     }
 
     /// Everything that is durable now has to be in enough copies before this reply.
-    pub(crate) fn hold_reply(
-        &mut self,
-        now_ns: u64,
-        ticket: Ticket,
-        number: u64,
-        make: fn(u64, Option<Level>) -> Reply,
-    ) {
+    pub(crate) fn hold_reply(&mut self, now_ns: u64, reply: ReplyAt) {
         self.hurry();
         let position = self.stream.position;
-        self.replies.push_back(HeldReply { ticket, make, number, since_ns: now_ns, position });
+        self.replies.push_back(HeldReply { reply, since_ns: now_ns, position });
     }
 
     /// The next mark that enough copies have reached.
@@ -510,14 +492,14 @@ impl Copies {
     }
 
     /// The next reply that has waited for enough copies.
-    pub(crate) fn next_reply(&mut self, now_ns: u64) -> Option<HeldReply> {
+    pub(crate) fn next_reply(&mut self, now_ns: u64) -> Option<ReplyAt> {
         let position = self.answered_for(now_ns)?;
-        self.replies.pop_front_if(|reply| reply.position <= position)
+        self.replies.pop_front_if(|reply| reply.position <= position).map(|held| held.reply)
     }
 
     /// The next reply that has waited since this time or longer.
-    pub(crate) fn next_late_reply(&mut self, since_max_ns: u64) -> Option<HeldReply> {
-        self.replies.pop_front_if(|reply| reply.since_ns <= since_max_ns)
+    pub(crate) fn next_late_reply(&mut self, since_max_ns: u64) -> Option<ReplyAt> {
+        self.replies.pop_front_if(|reply| reply.since_ns <= since_max_ns).map(|held| held.reply)
     }
 
     /// What comes up to this position of the stream can be answered `REPLICATED`.

@@ -15,6 +15,7 @@ use crate::log::{Log, SharedLog};
 use crate::opened::Opened;
 use crate::recovery::reading::read_whole;
 use alloc::rc::{Rc, Weak};
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 use core::ops::Range;
@@ -74,11 +75,11 @@ impl Scrub<'_> {
     }
 
     async fn log(&mut self, log: &SharedLog, small: &[SmallFile]) {
-        let (dir, id) = (log.borrow().dir.clone(), log.borrow().id);
+        let (dir, id) = (String::from(log.borrow().dir()), log.borrow().id());
         let segments: Vec<_> = {
             let log = log.borrow();
-            let ends = log.segments.iter().skip(1).map(|next| next.base).chain([log.durable()]);
-            log.segments.iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
+            let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.durable()]);
+            log.segments().iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
         };
         let active = log.borrow().active().base;
         caught_up(self.copies).await;
@@ -144,8 +145,8 @@ impl Scrub<'_> {
     }
 
     fn found(&self, log: &SharedLog, target: Target) {
-        if self.counts() && !log.borrow().deleting {
-            self.copies.borrow_mut().found_damage(log.borrow().dir.clone(), target, self.place);
+        if self.counts() && !log.borrow().is_retired() {
+            self.copies.borrow_mut().found_damage(log.borrow().dir().into(), target, self.place);
         }
     }
 

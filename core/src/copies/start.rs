@@ -61,7 +61,7 @@ pub(crate) async fn start(
     };
     history.epoch_mut().last_run = (own.set, own.served_run());
     unfinished.into_iter().for_each(|removal| history.add_removal(removal));
-    let logs = started.logs.iter().map(|found| found.log.borrow()).map(|log| (log.id, log.dir.clone(), log.next()));
+    let logs = started.logs.iter().map(|found| found.log.borrow()).map(|log| (log.id(), log.dir().into(), log.next()));
     history.begin_epoch(new_id(), io.now().wall_ms, logs.collect());
     for found in &started.logs {
         if let Role::Topic { groups, toml } = &found.role {

@@ -10,6 +10,7 @@ pub(crate) mod history;
 pub mod journal;
 pub mod kind;
 pub mod layout;
+pub(crate) mod log_file;
 pub mod message;
 pub mod offset_file;
 pub mod producers;

@@ -2,6 +2,7 @@
 
 use crate::format::frame::LogId;
 use crate::format::history::Removal;
+pub(crate) use crate::format::log_file::{SmallFile, Target};
 use crate::format::topic_file::TopicToml;
 use crate::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
 use crate::format::{layout, offset_file, producers};
@@ -11,23 +12,6 @@ use crate::recovery::reading::{list_or_nothing, read_whole};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-
-/// A file that is read and replaced as a whole.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum SmallFile {
-    Producers,
-    Group(String),
-    Toml,
-    Watermark,
-}
-
-/// A file of a log.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Target {
-    Small(SmallFile),
-    /// The segment at this offset.
-    Segment(u64),
-}
 
 impl Target {
     /// The file with this path, and the directory of its log.

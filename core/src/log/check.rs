@@ -1,7 +1,7 @@
 //! Checks a closed segment: reads all of its frames, and compares them with what the log says about it.
 //!
 //! A start does not read every closed segment. The rest is checked while the broker serves: when a reader needs an index,
-//! or by the scrubber (`broker/scrub.rs`).
+//! or by the scrubber (`maintenance/scrub.rs`).
 
 use super::index::{Index, Places};
 use super::walk::{self, READ_BYTES_MAX, Walked};

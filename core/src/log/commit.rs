@@ -26,6 +26,7 @@ use crate::log::recent::{Recent, RecentBatches};
 use crate::log::rules::Flush;
 use crate::log::{CleanMark, Log, Roll, Trouble};
 use crate::protocol::{ByLevel, Level, Ticket};
+use crate::units::Instant;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -85,7 +86,7 @@ pub(crate) struct Forced {
 }
 
 /// A request that waits until a mark has passed an offset.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Waiter {
     pub(crate) offset: u64,
     pub(crate) ticket: Ticket,
@@ -94,14 +95,14 @@ pub(crate) struct Waiter {
 }
 
 /// The reply to a request that waits for a mark.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum Answer {
     /// The message has reached the level of the mark.
     Published {
         /// For a batch: how many messages it has.
         batch: Option<u32>,
         /// When the request came.
-        since_ns: u64,
+        since: Instant,
     },
     /// So many messages of a work queue are confirmed. The reply waits for the copies too.
     Confirmed { count: u64 },

@@ -6,7 +6,8 @@
 //! offset.
 //!
 //! Each file in this folder does one task of a log: `admit.rs` lets messages in, `commit.rs` writes and forces them,
-//! `read.rs` reads them, and `retention.rs` removes them.
+//! `read.rs` reads them, and `retention.rs` removes them. `driver.rs` starts that work, and `handle.rs` is what others see.
+//! The fields of a log are private to this folder.
 
 pub(crate) mod admit;
 pub(crate) mod anchor;
@@ -16,13 +17,16 @@ pub(crate) mod clean;
 pub(crate) mod commit;
 pub(crate) mod create;
 pub(crate) mod dedup;
+mod driver;
 pub(crate) mod files;
 mod gather;
+mod handle;
 pub mod index;
 pub(crate) mod mending;
 pub(crate) mod pack;
 pub(crate) mod read;
 mod recent;
+pub(crate) mod recovered;
 pub(crate) mod retention;
 pub(crate) mod roll;
 pub(crate) mod rules;
@@ -32,7 +36,9 @@ pub(crate) mod snapshot;
 pub(crate) mod walk;
 pub(crate) mod weight;
 
+pub(crate) use driver::{Driver, Progress};
 pub(crate) use gather::Mark;
+pub(crate) use handle::LogHandle;
 
 // Released paths of what has moved.
 #[doc(hidden)]
@@ -40,6 +46,7 @@ pub use crate::{format::scan, format::topic_file, format::watermark, recovery::s
 #[doc(hidden)]
 pub mod recovery;
 
+use crate::account::{InUse, Part};
 use crate::config::Config;
 use crate::effect::{FileId, IoError, IoErrorKind};
 use crate::format::frame::{LogId, Salt};
@@ -174,50 +181,52 @@ pub(crate) type SharedLog = Rc<RefCell<Log>>;
 
 /// A running log. The module documentation explains its marks.
 pub(crate) struct Log {
-    pub(crate) key: LogKey,
+    key: LogKey,
     /// For messages to people: the topic's name, or `topic/queue` for a journal.
-    pub(crate) name: String,
+    name: String,
     /// Its directory.
-    pub(crate) dir: String,
-    pub(crate) id: LogId,
-    pub(crate) io: Io,
-    pub(crate) config: Rc<Config>,
-    pub(crate) rules: Rules,
+    dir: String,
+    id: LogId,
+    io: Io,
+    config: Rc<Config>,
+    rules: Rules,
     /// The log start offset: the first offset that readers can get.
-    pub(crate) start: u64,
+    start: u64,
     marks: ByLevel<u64>,
     /// Never empty. The last one is the active segment.
-    pub(crate) segments: VecDeque<Segment>,
+    segments: VecDeque<Segment>,
     /// The size of all segments.
-    pub(crate) size: Size,
-    pub(crate) weight: Weight,
-    pub(crate) space: Space,
-    pub(crate) roll: Roll,
-    pub(crate) commit: Commit,
+    size: Size,
+    weight: Weight,
+    space: Space,
+    roll: Roll,
+    commit: Commit,
     /// The indexes of closed segments, shared with all logs.
-    pub(crate) indexes: Indexes,
-    pub(crate) watermark: FileId,
+    indexes: Indexes,
+    watermark: FileId,
     /// The sequence of the slot that was written last.
-    pub(crate) sequence: u64,
+    sequence: u64,
     /// The durable watermark that both slots hold, forced.
-    pub(crate) anchored: u64,
-    pub(crate) anchoring: bool,
-    pub(crate) clean: CleanMark,
+    anchored: u64,
+    anchoring: bool,
+    clean: CleanMark,
     /// The slot that may be half written, because the disk was full during an anchoring.
-    pub(crate) torn: Option<anchor::SlotRole>,
-    pub(crate) packing: PackState,
-    pub(crate) mending: Mending,
+    torn: Option<anchor::SlotRole>,
+    packing: PackState,
+    mending: Mending,
     /// The publishes with an id that are remembered.
-    pub(crate) dedup: Dedup,
+    dedup: Dedup,
     /// The last damage that a reader has met, so that the next reader finds the messages behind it at once.
-    pub(crate) damage: Option<Damage>,
-    pub(crate) retention: Retention,
+    damage: Option<Damage>,
+    retention: Retention,
     /// The log was deleted. No new work is begun, and its files are removed when the current work has ended.
-    pub(crate) deleting: bool,
+    deleting: bool,
     /// When the last message was published, or something else in its directory was changed.
-    pub(crate) last_change_ns: u64,
-    /// Whether a timer is set that checks if the log is idle.
-    pub(crate) idle_timer_armed: bool,
+    last_change_ns: u64,
+    /// The tasks that work on it.
+    users: InUse,
+    /// Its 1 in the number of logs.
+    counted: Part,
 }
 
 /// What a new log needs, apart from what its files contain.
@@ -269,11 +278,11 @@ impl Parts {
 
 impl Log {
     /// Creates a log without segments, with all marks at 0.
-    pub(crate) fn new(parts: Parts, watermark: FileId) -> Log {
+    fn new(parts: Parts, watermark: FileId) -> Log {
         let Parts { io, config, indexes, name, dir, id, rules } = parts;
         Log {
-            // The real key is set when the log is added to the table of logs.
-            key: LogKey(usize::MAX),
+            // The real key is set when the log gets its handle.
+            key: LogKey::default(),
             name,
             dir,
             id,
@@ -302,8 +311,57 @@ impl Log {
             retention: Retention::default(),
             deleting: false,
             last_change_ns: 0,
-            idle_timer_armed: false,
+            users: InUse::default(),
+            counted: Part::default(),
         }
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub(crate) fn dir(&self) -> &str {
+        &self.dir
+    }
+
+    pub(crate) fn id(&self) -> LogId {
+        self.id
+    }
+
+    pub(crate) fn config(&self) -> &Rc<Config> {
+        &self.config
+    }
+
+    pub(crate) fn watermark_file(&self) -> FileId {
+        self.watermark
+    }
+
+    pub(crate) fn segments(&self) -> &VecDeque<Segment> {
+        &self.segments
+    }
+
+    /// The size of all segments.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.size.bytes()
+    }
+
+    /// The size of the segments that this process has not read yet.
+    pub(crate) fn unchecked_bytes(&self) -> u64 {
+        self.segments.iter().filter(|segment| segment.checked == Checked::NotYet).map(|segment| segment.end).sum()
+    }
+
+    pub(crate) fn has_producers_file(&self) -> bool {
+        self.dedup.is_stored
+    }
+
+    /// Whether it was deleted, and only finishes its work.
+    pub(crate) fn is_retired(&self) -> bool {
+        self.deleting
+    }
+
+    /// Whether it has the clean mark.
+    pub(crate) fn is_clean(&self) -> bool {
+        self.clean == CleanMark::Valid
     }
 
     pub(crate) fn marks(&self) -> ByLevel<u64> {
@@ -314,7 +372,7 @@ impl Log {
         self.marks[level]
     }
 
-    pub(crate) fn set_mark(&mut self, level: Level, mark: u64) {
+    fn set_mark(&mut self, level: Level, mark: u64) {
         self.marks[level] = mark;
     }
 
@@ -343,7 +401,7 @@ impl Log {
         self.segments.back().expect("a log has an active segment")
     }
 
-    pub(crate) fn active_mut(&mut self) -> &mut Segment {
+    fn active_mut(&mut self) -> &mut Segment {
         self.segments.back_mut().expect("a log has an active segment")
     }
 
@@ -355,7 +413,7 @@ impl Log {
 
     /// Adds a new active segment, for a new log or after a roll. Returns the index of the segment that is closed by
     /// this.
-    pub(crate) fn push_segment(&mut self, file: FileId, base: u64) -> Rc<Places> {
+    fn push_segment(&mut self, file: FileId, base: u64) -> Rc<Places> {
         let closed = self.segments.back_mut().map(|segment| (segment.file, Rc::new(segment.index.close())));
         if let Some((file, places)) = &closed {
             self.indexes.keep_closed(*file, places);

@@ -1,5 +1,5 @@
 //! Packing: rewrites a closed segment in which most messages are confirmed. Short frames (runs) take the place of the
-//! confirmed messages. So one unconfirmed message does not keep gigabytes on the disk. `broker/packing.rs` decides when
+//! confirmed messages. So one unconfirmed message does not keep gigabytes on the disk. `maintenance/packing.rs` decides when
 //! a segment is packed.
 //!
 //! The new file replaces the old one: write `.tmp`, force it, rename it, force the directory. After a crash at any step
@@ -84,6 +84,24 @@ impl Log {
             segment.checked == Checked::Whole && live < there && live * 100 < there * below_percent && is_new
         });
         found.map(|(_, offsets)| offsets)
+    }
+
+    /// The segment with this base offset was chosen. Retention keeps it until [`Log::packing_ended`].
+    pub(crate) fn begin_packing(&mut self, base: u64) {
+        (self.packing.segment, self.packing.cancelled) = (Some(base), false);
+    }
+
+    pub(crate) fn cancel_packing(&mut self) {
+        self.packing.cancelled = true;
+    }
+
+    pub(crate) fn is_packing_cancelled(&self) -> bool {
+        self.packing.cancelled
+    }
+
+    pub(crate) fn packing_ended(&mut self, has_failed: bool) {
+        self.packing.segment = None;
+        self.packing.failed += u64::from(has_failed);
     }
 
     /// The end of the last segment that is packed or being packed. Some publishes below this offset may be known only

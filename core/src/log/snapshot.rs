@@ -1,4 +1,4 @@
-//! The part of a snapshot that comes from one log. `broker/snapshot.rs` explains snapshots.
+//! The part of a snapshot that comes from one log. `maintenance/snapshot.rs` explains snapshots.
 //!
 //! 1. [`Log::picture`] notes what the log has at one moment.
 //! 2. [`link`] gives the files a second name in the snapshot. Until then none of them may be removed or packed.

@@ -4,6 +4,7 @@
 //! Only this folder knows the bytes of a protocol (`tests/house_rules` checks this). To add a protocol, write a
 //! [`Codec`] and add a row to `PROTOCOLS`. There are the line protocol, in `line`, and that of Redis, in `redis`.
 
+mod compound;
 #[cfg(test)]
 mod decoding;
 mod features;
@@ -16,6 +17,7 @@ pub mod redis;
 mod reply;
 mod request;
 
+pub use compound::{Compound, Join};
 pub use input::{Body, BodyReader, Input};
 pub use level::{ByLevel, LEVELS, Level};
 pub use messages::{Item, Messages};
@@ -34,6 +36,11 @@ pub trait Codec {
     /// Takes the next request from the front of `input`. The next call must get the same `input`, with the bytes that
     /// were left in it.
     fn next(&mut self, input: &mut Input) -> Next;
+
+    /// The other operations of the request that [`Codec::next`] has just returned, if it has several.
+    fn compound(&mut self) -> Option<Compound> {
+        None
+    }
 
     /// Appends an encoded reply to `out`. For [`Reply::Frames`] this is only the line before the frames: the backend
     /// sends the frames from their file. For [`Reply::End`], `out` has the parts of the list and nothing else.
@@ -110,6 +117,9 @@ static PROTOCOLS: [Protocol; 2] = [
     },
     Protocol { begins_with: |_| true, codec: |limits, _| Box::new(LineCodec::new(limits)) },
 ];
+
+/// What makes the codec of a connection: [`codec_for`], or that of a test.
+pub(crate) type CodecFor = fn(u8, Limits, ConnectionId) -> Box<dyn Codec>;
 
 /// The codec for a connection that begins with this byte.
 pub(crate) fn codec_for(first: u8, limits: Limits, connection: ConnectionId) -> Box<dyn Codec> {

@@ -1,5 +1,5 @@
 //! The requests of clients, as plain data. `line/verbs.rs` and `line/publish.rs` read them from the bytes of a
-//! connection, and `broker/requests.rs` runs them.
+//! connection, and `broker/routing.rs` runs them.
 
 use crate::effect::ConnectionId;
 use crate::event::RECEIVED_BYTES_MAX;
@@ -13,12 +13,13 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// Identifies one request of one connection, so that its reply can be put in the right place.
+/// The id of an operation: of a request, or of one part of a [`Compound`](super::Compound) request. It puts the result in the
+/// right place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Ticket {
     /// The connection that has sent the request.
     pub connection: ConnectionId,
-    /// The number of the request in this connection.
+    /// The number of the operation in this connection.
     pub request: u64,
 }
 

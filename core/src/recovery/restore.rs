@@ -27,16 +27,16 @@ use crate::format::scan::{Scan, Step};
 use crate::format::watermark::Slot;
 use crate::io::{Io, Owner};
 use crate::log::anchor::{self, SlotRole, renew_watermark};
-use crate::log::commit::Commit;
 use crate::log::create;
 use crate::log::files::{remove_tree, replace};
-use crate::log::retention::Retention;
+use crate::log::recovered::Recovered;
 use crate::log::sidecar::Indexes;
-use crate::log::{Checked, CleanMark, Log, Parts, Segment, SharedLog, Trouble, clean};
-use crate::protocol::Level;
+use crate::log::{Checked, Log, Parts, Segment, SharedLog, Trouble, clean};
 use crate::recovery::in_place;
 use crate::recovery::inspect::{FoundSegment, TopicFindings};
 use crate::recovery::reading::read_whole;
+use crate::units::Offset;
+use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -94,17 +94,7 @@ pub(crate) async fn restore(
         None => Parts::of_topic(io_of_log, config, indexes, &found.name, &found.toml),
         Some(group) => Parts::of_journal(io_of_log, config, indexes, &found.name, group, found.toml.log_id),
     };
-    let mut log = Log::new(parts, watermark(found));
-    log.start = found.start;
-    // What was removed was stored before.
-    let first = found.segments.first().map_or(0, |segment| segment.base);
-    log.retention = Retention::recovered(found.start, found.stored_below.max(first));
-    Level::without_copies().for_each(|level| log.set_mark(level, found.end));
-    log.sequence = sequence;
-    if is_clean {
-        (log.clean, log.anchored) = (CleanMark::Valid, found.end);
-    }
-    log.dedup = core::mem::take(&mut found.dedup);
+    let (mut segments, mut ready_bytes) = (VecDeque::new(), 0);
     let last = found.segments.len() - 1;
     for (at, mut segment) in core::mem::take(&mut found.segments).into_iter().enumerate() {
         if at < last {
@@ -112,9 +102,8 @@ pub(crate) async fn restore(
             // the log (P13).
             segment.index.close();
         }
-        log.space.ready = if is_clean { segment.length } else { segment.end };
-        log.commit = Commit::recovered(found.end, segment.end);
-        log.segments.push_back(Segment {
+        ready_bytes = if is_clean { segment.length } else { segment.end };
+        segments.push_back(Segment {
             base: segment.base,
             file: segment.file,
             salt: Salt::new(&found.toml.log_id, segment.base),
@@ -126,13 +115,18 @@ pub(crate) async fn restore(
             checked: if segment.is_checked { Checked::Whole } else { Checked::NotYet },
         });
     }
-    log.store_closed();
-    log.resize(log.segments.iter().map(|segment| segment.end).sum(), 0);
-    // If everything was purged, the active segment still has to be closed and removed. Crash story: a power loss came between the purge and that. The topic
-    // was over its capacity, so nobody could publish, and a new PURGE had nothing to do.
-    log.want_start(log.start);
-    log.retention.active_since_ns = (found.end > log.active().base).then_some(io.now().monotonic_ns);
-    Ok(Rc::new(RefCell::new(log)))
+    let recovered = Recovered {
+        watermark: watermark(found),
+        sequence,
+        is_clean,
+        start: Offset(found.start),
+        end: Offset(found.end),
+        dedup: core::mem::take(&mut found.dedup),
+        stored_below: Offset(found.stored_below),
+        segments,
+        ready_bytes,
+    };
+    Ok(Rc::new(RefCell::new(Log::recovered(parts, recovered))))
 }
 
 /// Step 3.
@@ -159,7 +153,7 @@ async fn force_everything(io: &Io, found: &TopicFindings, dir: &str) -> Result<(
 
 /// Step 4. Every directory up to the data directory must have been forced before.
 pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> Result<(), Trouble> {
-    if log.borrow().clean == CleanMark::Valid {
+    if log.borrow().is_clean() {
         return Ok(());
     }
     if found.slots.starts_differ() || found.slots.is_renewed() {
@@ -167,7 +161,7 @@ pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> R
     } else {
         // If a process crash has interrupted a write, the slot may look unchanged but be only in the page cache
         // (crash story: *both slots torn*).
-        let file = log.borrow().watermark;
+        let file = log.borrow().watermark_file();
         io.force(file).await.map_err(Trouble::Halt)?;
         anchor::anchor(io, log, first_to_write(found)).await?;
     }

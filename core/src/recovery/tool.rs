@@ -15,7 +15,7 @@ pub struct Tool<T> {
 
 impl<T> Tool<T> {
     pub(crate) fn running<F: Future<Output = Result<T, String>> + 'static>(task: impl FnOnce(Io) -> F) -> Tool<T> {
-        let io = Io::new().owned_by(Owner::Task(TaskId(0)));
+        let io = Io::new().owned_by(Owner::Task(TaskId::ONLY));
         Tool { task: Box::pin(task(io.clone())), io, started: false }
     }
 

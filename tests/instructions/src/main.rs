@@ -4,6 +4,7 @@
 //!     count-instructions                  the names of the cases
 //!     count-instructions CASE MESSAGES
 
+#[path = "../../../core/src/testing/files.rs"]
 mod files;
 
 use bytes::Bytes;
@@ -11,7 +12,7 @@ use files::Files;
 use plimsoll_core::access::Identity;
 use plimsoll_core::broker::Broker;
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::{ConnectionId, Effect, EffectId, ReplyPart};
+use plimsoll_core::effect::{self, ConnectionId, Effect, EffectId, ReplyPart};
 use plimsoll_core::event::{Event, Now};
 use std::collections::VecDeque;
 use std::process::ExitCode;

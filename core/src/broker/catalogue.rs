@@ -1,0 +1,247 @@
+//! The catalogue: which topics there are. Creates and deletes them, within the limits. The steps of a deletion are in
+//! `partition/removal.rs`.
+
+use super::capacity;
+use crate::context::{Context, Phase};
+use crate::error::{Code, RequestError};
+use crate::format::layout::{self, LogName};
+use crate::format::topic_file::TopicToml;
+use crate::io::{Home, PartitionId, TaskId};
+use crate::log::create::{self, new_log_id};
+use crate::log::{Log, Parts, Trouble};
+use crate::memory::Use;
+use crate::meter;
+use crate::notice::Notice;
+use crate::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::partition::{Partition, Partitions, Removed, check_settings, no_topic, not_created};
+use crate::protocol::{Reply, Ticket};
+use crate::settings::Settings;
+use crate::tasks::Tasks;
+use crate::timers::Timer;
+use crate::units::Instant;
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::RefCell;
+
+/// The changes to the table of partitions that are under way.
+pub(super) struct Catalogue {
+    /// The topics that clients have created since the start, or are creating, each with the client's address.
+    makers: BTreeMap<String, String>,
+    creating: BTreeSet<String>,
+    /// The topics that are being deleted, each with the operations that have asked for it.
+    deleting: BTreeMap<String, (PartitionId, Vec<Ticket>)>,
+    /// The partitions in which a work queue is being deleted.
+    deleting_queues: BTreeSet<PartitionId>,
+    tasks: Tasks<Ended>,
+    /// When the age of messages and segments is checked next.
+    age_timer: Option<Instant>,
+}
+
+/// The result of a task.
+enum Ended {
+    Creation(String, Result<Box<(Log, TopicToml)>, Trouble>),
+    Removal(Removed),
+}
+
+impl Catalogue {
+    pub(super) fn new() -> Catalogue {
+        Catalogue {
+            makers: BTreeMap::new(),
+            creating: BTreeSet::new(),
+            deleting: BTreeMap::new(),
+            deleting_queues: BTreeSet::new(),
+            tasks: Tasks::new(Home::Catalogue),
+            age_timer: None,
+        }
+    }
+
+    /// Whether no topic is being deleted.
+    pub(super) fn is_settled(&self) -> bool {
+        self.deleting.is_empty()
+    }
+
+    /// Continues one of its tasks.
+    pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
+        match self.tasks.resume(task) {
+            None => {}
+            Some(Ended::Creation(name, Ok(created))) => {
+                let (log, toml) = *created;
+                self.creating.remove(&name);
+                partitions.add(Partition::new(cx, Rc::new(RefCell::new(log)), toml, Vec::new()));
+                cx.notify(Notice::TopicsChanged);
+                cx.notify(Notice::Wake(Cause::Topic(name)));
+                cx.notify(Notice::Room);
+            }
+            Some(Ended::Creation(name, Err(trouble))) => {
+                self.creating.remove(&name);
+                self.makers.remove(&name);
+                if let Some(error) = not_created(cx, &LogName::topic(&name), trouble) {
+                    let refusal = RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
+                    cx.notify(Notice::RefuseWaiters(Cause::Topic(name), refusal));
+                }
+            }
+            Some(Ended::Removal(removed)) => {
+                let (_, deletes) = self.deleting.remove(&removed.name.topic).expect("it was being deleted");
+                removed.answer(cx, &deletes);
+                cx.notify(Notice::Wake(Cause::Topic(removed.name.topic)));
+            }
+        }
+    }
+
+    // ---- creation ----
+
+    /// CREATE. A repeated one succeeds. One with other settings fails, because the topic does not have them.
+    pub(super) fn create(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        op: &Operation,
+        name: &str,
+        settings: Settings,
+    ) -> HandlerResult {
+        check_settings(cx, name, &settings)?;
+        match partitions.named(name) {
+            None => self.begin_creation(cx, partitions, name, settings, op.caller.address()),
+            Some(partition) if partition.toml().settings == settings || settings == Settings::NONE => {
+                Ok(Outcome::Done(Reply::Created { topic: name.into() }))
+            }
+            Some(_) => Err(RequestError::new(
+                Code::BadRequest,
+                format!("topic {name} is there already, with other settings; see SETTINGS @{name}, and use ALTER"),
+            )),
+        }
+    }
+
+    /// Starts to create a topic, unless one of this name is being created or deleted. `maker` is the address of the client
+    /// that wants it, or empty. Returns the wait for that.
+    pub(super) fn begin_creation(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        name: &str,
+        settings: Settings,
+        maker: &str,
+    ) -> HandlerResult {
+        if partitions.quarantined().contains_key(name) {
+            return Err(partitions.missing(name));
+        }
+        let wait = Outcome::wait([Cause::Topic(name.into())]);
+        if self.creating.contains(name) || self.deleting.contains_key(name) {
+            return Ok(wait);
+        }
+        self.check_quotas(cx, partitions.len() + self.creating.len(), maker)?;
+        cx.memory.check(Use::State)?;
+        if !capacity::make_room_for_topic(cx, partitions, self.creating.len())? {
+            return Ok(Outcome::wait([Cause::Capacity]));
+        }
+        self.creating.insert(name.into());
+        self.makers.insert(name.into(), maker.into());
+        let toml = TopicToml::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, settings);
+        let (parts, name) = (Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml), name.into());
+        self.tasks.spawn(cx, None, |io| async move {
+            Ended::Creation(name, create::create(io, parts, toml.render()).await.map(|log| Box::new((log, toml))))
+        });
+        Ok(wait)
+    }
+
+    /// Fails if there may be no more than these topics, or if clients at this address have created as many as they may.
+    /// Otherwise one client could use up `--max-topics`.
+    fn check_quotas(&self, cx: &Context, topics: usize, maker: &str) -> Result<(), RequestError> {
+        let max = cx.config.topics_max as usize;
+        if topics >= max {
+            let message = format!("there are {max} topics already, the most that --max-topics allows");
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        let max = cx.config.topics_per_client_max as usize;
+        if maker.is_empty() || topics < max {
+            return Ok(());
+        }
+        // Without this, clients that are refused again and again would stop all others for seconds (P13).
+        cx.io.spend(topics as u64 * meter::TOPIC);
+        if self.makers.values().filter(|other| *other == maker).count() < max {
+            return Ok(());
+        }
+        let message = format!(
+            "clients at {maker} have created {max} topics, the most that --max-topics-per-client allows; DELETE some"
+        );
+        Err(RequestError::new(Code::BadRequest, message))
+    }
+
+    // ---- deletion ----
+
+    pub(super) fn delete(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        operation: Ticket,
+        name: &str,
+    ) -> HandlerResult {
+        if name == layout::DEFAULT_TOPIC {
+            let message = format!("topic {name} can't be deleted; PURGE @{name} takes its messages away");
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        if let Some((_, deletes)) = self.deleting.get_mut(name) {
+            deletes.push(operation);
+            return Ok(Outcome::Pending);
+        }
+        let partition = partitions.unname(name).ok_or_else(|| no_topic(name))?;
+        partition.retire(cx);
+        self.makers.remove(name);
+        self.deleting.insert(name.into(), (partition.id(), Vec::from([operation])));
+        Ok(Outcome::Pending)
+    }
+
+    /// A work queue of this partition has lost its name.
+    pub(super) fn queue_deleted(&mut self, partition: PartitionId) {
+        self.deleting_queues.insert(partition);
+    }
+
+    /// Begins to remove the files of a deleted topic or work queue on which nothing works any more. Returns false if there
+    /// is none.
+    #[inline]
+    pub(super) fn remove_next(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
+        if (self.deleting.is_empty() && self.deleting_queues.is_empty()) || cx.phase() > Phase::Stopping {
+            return false;
+        }
+        self.deleting_queues.retain(|id| partitions.get(*id).is_some_and(Partition::is_deleting_queue));
+        if self.deleting_queues.iter().any(|id| partitions.get_mut(*id).is_some_and(|it| it.remove_next_queue(cx))) {
+            return true;
+        }
+        let mut ids = self.deleting.values().map(|(id, _)| *id);
+        let Some(id) = ids.find(|id| partitions.get(*id).is_some_and(Partition::can_close)) else { return false };
+        let remove = partitions.remove(id).expect("just found").close(cx);
+        self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
+        cx.notify(Notice::TopicsChanged);
+        cx.notify(Notice::SpaceFreed);
+        true
+    }
+
+    // ---- the age of messages ----
+
+    /// Sets the timer that checks the age of messages and segments. The topic with the shortest time limit decides: there
+    /// are eight checks within its limit. There is at least one check a minute, so that a change of the wall clock is
+    /// noticed.
+    pub(super) fn arm_age(&mut self, cx: &mut Context, partitions: &Partitions) {
+        const MIN_MS: u64 = 10;
+        const MAX_MS: u64 = 60_000;
+        let limit_ms = partitions.iter().filter_map(|partition| partition.log().borrow().age_interval_ms()).min();
+        if let Some(limit_ms) = limit_ms.filter(|_| cx.is_serving()) {
+            cx.timers.advance(&mut self.age_timer, cx.now().after_ms((limit_ms / 8).clamp(MIN_MS, MAX_MS)), Timer::Age);
+        }
+    }
+
+    pub(super) fn age_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.age_timer = None;
+        for log in partitions.iter().map(Partition::log) {
+            if cx.is_serving() && log.borrow().age_interval_ms().is_some() {
+                log.borrow_mut().age(cx.io.now());
+                cx.pump_soon(log.key());
+            }
+        }
+        self.arm_age(cx, partitions);
+    }
+}

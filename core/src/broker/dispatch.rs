@@ -1,0 +1,182 @@
+//! Dispatch: passes each completion, timer and notice to the owner that it concerns.
+
+use super::{Broker, Ended};
+use crate::context::Context;
+use crate::effect::EffectId;
+use crate::io::{Home, IoResult, LogKey, Owner, PartitionId, TaskId};
+use crate::log::Progress;
+use crate::notice::Notice;
+use crate::operation::Cause;
+use crate::partition::Partition;
+use crate::timers::Timer;
+
+impl Broker {
+    /// Delivers all results and handles all notices. Call this after every call of an owner.
+    #[inline]
+    pub(super) fn dispatch(&mut self) {
+        loop {
+            if !self.cx.outbox.is_empty() {
+                self.sessions.deliver(&mut self.cx);
+            }
+            if !self.cx.has_notices() {
+                return;
+            }
+            self.next_notice();
+        }
+    }
+
+    fn next_notice(&mut self) {
+        let Broker { cx, sessions, partitions, catalogue, waits, dead_letters, maintenance, replication, .. } = self;
+        match cx.next_notice().expect("there is one") {
+            Notice::Resume(task) => self.resume(task),
+            Notice::Halted => self.halted(),
+
+            Notice::Retry(operation) => self.retry(operation),
+            Notice::GiveUp(operation) => self.give_up(operation),
+            Notice::Refuse(operation, error) => self.refuse(operation, error),
+            Notice::Wake(cause) => waits.take(&cause).into_iter().for_each(|id| cx.notify(Notice::Retry(id))),
+            Notice::RefuseWaiters(cause, error) => {
+                waits.take(&cause).into_iter().for_each(|id| cx.notify(Notice::Refuse(id, error.clone())));
+            }
+            Notice::Park(parked) => self.park(parked.0, parked.1),
+            Notice::Continue(next) => self.run(&next.0, &next.1),
+            Notice::Ready(queue) => self.wake_consumer(queue),
+
+            Notice::Room => dead_letters.advance(cx, catalogue, partitions),
+            Notice::Durable(key) => {
+                if let Some(replication) = replication {
+                    partitions.log(key).into_iter().for_each(|log| replication.durable_moved(log));
+                }
+            }
+            Notice::Rolled => maintenance.rolled(cx, partitions),
+            Notice::Confirmed(partition) => maintenance.confirmed(cx, partitions, partition),
+            Notice::DeadLetter(letter) => {
+                dead_letters.push(*letter);
+                dead_letters.advance(cx, catalogue, partitions);
+            }
+            Notice::Damaged => maintenance.heal_for_readers(cx, partitions),
+            Notice::CloseFiles(files) => {
+                sessions.let_go_of(cx, &files);
+                files.into_iter().for_each(|file| cx.io.close(file));
+            }
+            Notice::LogClosed(key) => sessions.callers().for_each(|caller| caller.usage().forget_log(key)),
+            Notice::QueueDeleted(partition) => catalogue.queue_deleted(partition),
+            Notice::SpaceFreed => {
+                cx.notify(Notice::Wake(Cause::Capacity));
+                cx.notify(Notice::Room);
+            }
+            Notice::DiskFull(error, log) => {
+                maintenance.disk_full(cx, partitions, &error);
+                if let Some(key) = log {
+                    self.in_partition(key.partition, |partition, cx| partition.progress(cx, key, Progress::ROOM));
+                }
+            }
+            Notice::TopicsChanged => self.topics_changed(),
+            Notice::Sealed => self.lifecycle.sealed(),
+
+            Notice::AwaitCopies => replication.iter_mut().for_each(|replication| replication.hurry()),
+            Notice::Replicate(reply) => replication.as_mut().expect("the level was checked").hold(cx, reply),
+            Notice::CopyLost(copy, reason) => replication.iter_mut().for_each(|it| it.lose(cx, copy, &reason)),
+        }
+    }
+
+    /// Does nothing if the partition was deleted in the meantime.
+    #[inline]
+    pub(super) fn in_partition(&mut self, id: PartitionId, call: impl FnOnce(&mut Partition, &mut Context)) {
+        if let Some(partition) = self.partitions.get_mut(id) {
+            call(partition, &mut self.cx);
+        }
+    }
+
+    pub(super) fn topics_changed(&mut self) {
+        self.catalogue.arm_age(&mut self.cx, &self.partitions);
+        self.budget.bound_caches(&self.cx, &self.partitions);
+    }
+
+    /// Serves the consumer of a work queue that has waited longest, if there is a message for it. The next one follows
+    /// when that is done.
+    fn wake_consumer(&mut self, queue: LogKey) {
+        let partition = self.partitions.get_mut(queue.partition);
+        let Some(id) = partition.and_then(|partition| partition.next_to_wake(&self.cx, queue)) else { return };
+        // A client that has closed its sending side can't confirm.
+        match self.waits.get(id).is_some_and(|parked| parked.op.caller.has_ended()) {
+            true => self.give_up(id),
+            false => self.retry(id),
+        }
+        self.cx.notify(Notice::Ready(queue));
+    }
+
+    /// Passes the result of an effect to its owner.
+    pub(super) fn completed(&mut self, id: EffectId, result: IoResult) {
+        let Broker { cx, partitions, maintenance, replication, .. } = self;
+        replication.iter_mut().for_each(|replication| replication.completed(cx, id, result.is_ok()));
+        let Some((owner, result)) = cx.io.complete(id, result).filter(|_| !cx.has_ended()) else { return };
+        match (owner, result.map(|result| result.map(|_| ()))) {
+            (Owner::Task(task), _) => self.resume(task),
+            (Owner::Log(key, work), Some(result)) => {
+                self.in_partition(key.partition, |partition, cx| partition.completed(cx, key, work, id, result));
+            }
+            (Owner::BallastRemoved, Some(_)) => maintenance.ballast_removed(cx, partitions),
+            (Owner::Follower(copy), Some(result)) => {
+                replication.as_mut().expect("it has a follower").followed(cx, partitions, copy, id, result);
+            }
+            (Owner::Nobody, _) | (_, None) => {}
+        }
+    }
+
+    /// Continues a task. After a halt none does (P10).
+    pub(super) fn resume(&mut self, task: TaskId) {
+        let Broker { cx, sessions, partitions, catalogue, maintenance, replication, .. } = self;
+        match task.home {
+            _ if cx.has_ended() => {}
+            Home::Log(key) => self.in_partition(key.partition, |partition, cx| partition.resume(cx, task)),
+            Home::Sessions => sessions.resume(cx, task),
+            Home::Catalogue => catalogue.resume(cx, partitions, task),
+            Home::Maintenance => maintenance.resume(cx, partitions, task, &|since| sessions.was_active_since(since)),
+            Home::Replication => replication.iter_mut().for_each(|it| it.resume(cx, partitions, task)),
+            Home::Broker => match self.tasks.resume(task) {
+                Some(Ended::Start(result)) => self.started(*result),
+                Some(Ended::Pause(listing)) => drop(self.list(*listing)),
+                None => {}
+            },
+        }
+    }
+
+    pub(super) fn timer_fired(&mut self, timer: Timer) {
+        let Broker { cx, sessions, partitions, catalogue, dead_letters, maintenance, replication, .. } = self;
+        match timer {
+            Timer::Pump(key) => cx.pump_soon(key),
+            Timer::Idle(key) => self.in_partition(key.partition, |partition, cx| partition.idle_timer(cx, key)),
+            Timer::Queue(key) => self.in_partition(key.partition, |partition, cx| partition.queue_timer(cx, key)),
+            Timer::Holds(id) => self.in_partition(id, Partition::holds_timer),
+            Timer::Wait(operation) => self.give_up(operation),
+            Timer::DeadLetters => {
+                dead_letters.timer_fired();
+                dead_letters.advance(cx, catalogue, partitions);
+            }
+            Timer::Age => catalogue.age_timer(cx, partitions),
+
+            Timer::Session(id) => {
+                let has_reserved = sessions.caller(id).is_some_and(|caller| partitions.reserved_by(caller) > 0);
+                sessions.check_deadlines(cx, id, has_reserved);
+            }
+            Timer::SignIn => sessions.check_next_password(cx),
+            Timer::Refusals => sessions.report_refusals(cx),
+
+            Timer::Pack => maintenance.pack_timer(cx, partitions),
+            Timer::Scrub => maintenance.scrub_timer(cx, partitions, &|since| sessions.was_active_since(since)),
+            Timer::Full => maintenance.probe_for_space(cx),
+
+            Timer::Copies => {
+                replication.iter_mut().for_each(|it| it.look(cx, partitions, maintenance.reserve_bytes(cx)))
+            }
+            Timer::Heartbeat => {
+                replication.iter_mut().for_each(|replication| replication.heartbeat_timer(cx));
+                maintenance.heal_for_readers(cx, partitions);
+            }
+
+            Timer::Start => self.start_takes_long(),
+            Timer::Stop => self.stop_takes_long(),
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Operations that go through all topics: TOPICS, METRICS and SCRUB.
+//!
+//! There can be thousands of topics, so others have their turns in between. What is created or deleted meanwhile may be
+//! missed. A part of the reply is written after each few topics, so that it counts as the client's memory while it grows
+//! (P13).
+
+use super::metrics::List;
+use crate::context::Context;
+use crate::meter;
+use crate::operation::{Operation, Output};
+use crate::partition::Partitions;
+use crate::protocol::{Reply, ScrubStatus, TopicStatus};
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// How many topics are looked at before the work is counted.
+const TOPICS_AT_ONCE: u64 = 64;
+
+/// A list that is being made.
+pub(super) struct Listing {
+    op: Operation,
+    /// The name of the last topic that is in it.
+    last: String,
+    content: Content,
+}
+
+/// What is listed, and what was found so far.
+pub(super) enum Content {
+    /// All topics that the caller may see, also quarantined ones. With their number.
+    Topics(u64),
+    Metrics(List, ScrubStatus),
+    Scrub(ScrubStatus),
+}
+
+impl Listing {
+    pub(super) fn new(op: &Operation, content: Content) -> Listing {
+        Listing { op: op.clone(), last: String::new(), content }
+    }
+
+    /// Lists topics until the turn is over. Returns itself if there are more.
+    pub(super) fn advance(mut self, cx: &mut Context, partitions: &Partitions) -> Option<Listing> {
+        let at_once = cx.io.scaled(TOPICS_AT_ONCE) as usize;
+        while self.op.caller.is_connected() && !self.op.caller.is_cut_off() {
+            let mut names = partitions.names_behind(&self.last, at_once);
+            self.add(cx, partitions, &names);
+            let is_turn_over = cx.io.spend(names.len() as u64 * meter::TOPIC);
+            match names.pop() {
+                Some(name) if names.len() + 1 == at_once => self.last = name,
+                _ => {
+                    self.finish(cx);
+                    break;
+                }
+            }
+            if is_turn_over {
+                return Some(self);
+            }
+        }
+        None
+    }
+
+    fn add(&mut self, cx: &mut Context, partitions: &Partitions, names: &[String]) {
+        let served = names.iter().filter_map(|name| partitions.named(name));
+        let part = match &mut self.content {
+            Content::Topics(count) => {
+                let seen = names.iter().filter(|name| cx.config.users.is_none() || self.op.caller.may_observe(name));
+                let topics: Vec<TopicStatus> = seen.map(|name| status(cx, partitions, name)).collect();
+                *count += topics.len() as u64;
+                Reply::Topics(topics)
+            }
+            Content::Metrics(list, scrub) => {
+                for partition in served {
+                    let status = partition.status(cx);
+                    add_segments(scrub, &status);
+                    list.add_topic(cx, partition, status);
+                }
+                cx.io.spend(names.len() as u64 * meter::MEASURES);
+                Reply::Metrics(list.take())
+            }
+            Content::Scrub(scrub) => return served.for_each(|partition| add_segments(scrub, &partition.status(cx))),
+        };
+        cx.outbox.push(self.op.id, Output::Part(part));
+    }
+
+    fn finish(self, cx: &mut Context) {
+        let lines = match self.content {
+            Content::Topics(count) => count,
+            Content::Metrics(list, scrub) => {
+                let (rest, lines) = list.finish(&scrub);
+                cx.outbox.push(self.op.id, Output::Part(Reply::Metrics(rest)));
+                lines
+            }
+            Content::Scrub(scrub) => return cx.outbox.answer(self.op.id, Reply::Scrub(scrub)),
+        };
+        cx.outbox.push(self.op.id, Output::Part(Reply::End(lines)));
+        cx.outbox.push(self.op.id, Output::Release);
+    }
+}
+
+fn status(cx: &Context, partitions: &Partitions, name: &str) -> TopicStatus {
+    let quarantined = || TopicStatus {
+        topic: name.into(),
+        quarantined: partitions.quarantined().get(name).map(|damage| damage.reason),
+        ..TopicStatus::default()
+    };
+    partitions.named(name).map_or_else(quarantined, |partition| partition.status(cx))
+}
+
+fn add_segments(scrub: &mut ScrubStatus, topic: &TopicStatus) {
+    scrub.unchecked_bytes += topic.unchecked_bytes;
+    scrub.damaged_segments += topic.damaged_segments;
+}

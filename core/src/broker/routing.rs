@@ -1,0 +1,269 @@
+//! Routing: finds who runs an operation, and acts on the outcome. This is the index of all requests; those on one
+//! partition continue in `partition/requests.rs`.
+
+use super::listing::{Content, Listing};
+use super::metrics::{List, OfBroker};
+use super::waits::Parked;
+use super::{Broker, Ended, capacity};
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::layout;
+use crate::operation::{Block, Cause, HandlerResult, Operation, Outcome, ReplyAt, Wait};
+use crate::partition::{NotPublished, Read, no_topic};
+use crate::protocol::{Hello, Level, Publish, ReadFrom, Reply, Request, Ticket, TopicRef};
+use crate::session::audit_request;
+use crate::settings::Settings;
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::vec::Vec;
+
+impl Broker {
+    /// Runs an operation, for the first time or after a wait.
+    #[inline]
+    pub(super) fn run(&mut self, op: &Operation, request: &Request) {
+        let outcome = match (self.sessions.authorize(&mut self.cx, &op.caller, request), request) {
+            (Err(denial), _) => Err(denial),
+            (Ok(()), Request::Publish(publish)) => self.publish(op, publish),
+            (Ok(()), Request::As { consumer, request }) => {
+                self.sessions.consume_as(op.id.connection, consumer);
+                return self.run(op, request);
+            }
+            (Ok(()), _) => self.route(op, request).inspect(|outcome| {
+                if !matches!(outcome, Outcome::Wait(_)) {
+                    audit_request(&self.cx, &op.caller, request);
+                }
+            }),
+        };
+        match outcome {
+            Ok(Outcome::Done(reply)) => self.cx.outbox.answer(op.id, reply),
+            Ok(Outcome::Pending) => {}
+            Ok(Outcome::Blocking { reply_bytes }) => self.sessions.block(op.id, Block::Running, reply_bytes),
+            Ok(Outcome::Wait(mut wait)) => {
+                wait.request.get_or_insert_with(|| Box::new(request.clone()));
+                self.park(op.clone(), wait);
+            }
+            Err(error) => self.cx.outbox.refuse(op.id, error),
+        }
+    }
+
+    fn route(&mut self, op: &Operation, request: &Request) -> HandlerResult {
+        let Broker { cx, sessions, partitions, catalogue, maintenance, .. } = self;
+        check_limits(cx, request)?;
+        match request {
+            Request::Auth { .. } | Request::Consumer { .. } | Request::Reset | Request::Ping | Request::Quit => {
+                Ok(sessions.execute(cx, op, request))
+            }
+            Request::Hello => Ok(Outcome::Done(self.hello())),
+
+            Request::Create { topic, settings } => catalogue.create(cx, partitions, op, topic, **settings),
+            Request::Delete { topic, group: None } => catalogue.delete(cx, partitions, op.id, topic),
+            Request::Delete { topic, .. } if partitions.named(topic).is_none() => Err(no_topic(topic)),
+            Request::Open { topic: Some(topic), makes_topic: true, .. }
+                if partitions.named(topic).is_none() && !partitions.quarantined().contains_key(&**topic) =>
+            {
+                let create = Request::Create { topic: (**topic).into(), settings: Box::default() };
+                sessions.authorize(cx, &op.caller, &create)?;
+                catalogue.begin_creation(cx, partitions, topic, Settings::NONE, op.caller.address())
+            }
+
+            Request::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
+            Request::Force { level } => Ok(self.force(op, *level)),
+            Request::Topics => Ok(self.list(Listing::new(op, Content::Topics(0)))),
+            Request::Metrics => Ok(self.list(Listing::new(op, self.metrics()))),
+            Request::Scrub { now } => {
+                if *now {
+                    maintenance.scrub_now(cx, partitions)?;
+                }
+                let content = Content::Scrub(maintenance.scrub_status(cx));
+                Ok(self.list(Listing::new(op, content)))
+            }
+            Request::Snapshot { end } => maintenance.snapshot(cx, partitions, op, *end),
+
+            _ => {
+                let reserves = matches!(request, Request::Reserve { .. } | Request::Claim { .. });
+                let reserved = if reserves { partitions.reserved_by(&op.caller) } else { 0 };
+                let topic = request.verb_and_topic().1.expect("every other request names a topic");
+                partitions.find(topic)?.execute(cx, op, request, reserved)
+            }
+        }
+    }
+
+    #[inline]
+    fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
+        let Broker { cx, partitions, catalogue, .. } = self;
+        cx.can_reach(publish.level)?;
+        let name = name_of(&publish.topic);
+        let Some(partition) = partitions.named_mut(name) else {
+            if publish.topic.is_none() || !cx.config.auto_create {
+                return Err(partitions.missing(name));
+            }
+            return catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address());
+        };
+        match partition.publish(cx, op, publish) {
+            Ok(outcome) => Ok(outcome),
+            Err(NotPublished::Refused(error)) => Err(error),
+            Err(NotPublished::OverTotal(over)) => {
+                let log = partition.log().clone();
+                capacity::make_room_for_publish(cx, partitions, &log, &over)
+            }
+        }
+    }
+
+    // ---- operations on several partitions ----
+
+    /// FORCE: answers when everything that the connection has published has reached a level. So a client can publish
+    /// quickly at a lower level, and wait once.
+    fn force(&mut self, op: &Operation, level: Level) -> Outcome {
+        let unforced = &mut op.caller.usage().unforced;
+        unforced.retain(|id, end| {
+            let log = self.partitions.get(*id).map(|partition| partition.log()).filter(|log| log.durable() < *end);
+            log.inspect(|log| log.want_durable(&mut self.cx, *end - 1)).is_some()
+        });
+        if let Some(id) = unforced.keys().next() {
+            return Outcome::wait([Cause::Durable(*id)]);
+        }
+        self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
+        Outcome::Pending
+    }
+
+    fn read(
+        &mut self,
+        op: &Operation,
+        from: &[(TopicRef, ReadFrom)],
+        max: u64,
+        wait_ms: u64,
+        meta: bool,
+    ) -> HandlerResult {
+        let mut read = Read { from: Vec::new(), names_topics: from.len() > 1, max, meta };
+        let (mut causes, mut resolved) = (Vec::new(), Vec::new());
+        for (topic, place) in from {
+            let partition = self.partitions.find(name_of(topic))?;
+            let (offset, has_messages) = partition.locate(&self.cx, *place)?;
+            read.from.extend(has_messages.then(|| (partition.log().clone(), offset)));
+            causes.push(Cause::Visible(partition.id()));
+            resolved.push((topic.clone(), ReadFrom::Offset(offset.0)));
+        }
+        if let Some(first) = read.from.first().and_then(|(log, _)| self.partitions.get_mut(log.key().partition)) {
+            return Ok(first.read(&mut self.cx, op, read));
+        }
+        let mut outcome = Outcome::no_messages(&self.cx.config, self.cx.now(), causes, wait_ms);
+        if let Outcome::Wait(wait) = &mut outcome {
+            // After the wait the request reads from the same offsets. The end will be another one then.
+            wait.request = Some(Box::new(Request::Read { from: resolved, max, wait_ms, meta }));
+        }
+        Ok(outcome)
+    }
+
+    /// Goes on with a list. If its turn ends, a task brings it back after the others have had theirs.
+    pub(super) fn list(&mut self, listing: Listing) -> Outcome {
+        if let Some(listing) = listing.advance(&mut self.cx, &self.partitions) {
+            self.tasks.spawn(&mut self.cx, None, |io| async move {
+                io.give_way().await;
+                Ended::Pause(Box::new(listing))
+            });
+        }
+        Outcome::BLOCKING
+    }
+
+    fn metrics(&self) -> Content {
+        let (connections_total, refused) = self.sessions.counts();
+        let broker = OfBroker {
+            cx: &self.cx,
+            connections: self.sessions.callers().len(),
+            connections_total,
+            refused,
+            topics: self.partitions.len(),
+            quarantined: self.partitions.quarantined().len(),
+            healed: self.maintenance.healed(),
+            start: self.lifecycle.start_result(),
+            copies: self.replication.iter().flat_map(|replication| replication.status(&self.cx)).collect(),
+        };
+        Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx))
+    }
+
+    /// Clients with several addresses choose their broker by this reply.
+    fn hello(&self) -> Reply {
+        let config = &self.cx.config;
+        let hello = Box::new(Hello {
+            version: env!("CARGO_PKG_VERSION"),
+            payload_bytes_max: config.payload_bytes_max,
+            publish_batch_bytes_max: config.publish_batch_bytes_max,
+            queue_messages: config.queue_messages,
+            unanswered_max: config.unanswered_max,
+            fetch_wait_ms_max: config.fetch_wait_ms_max,
+            fetch_bytes_max: config.fetch_bytes_max,
+        });
+        let is_detached = self.replication.as_ref().is_some_and(|replication| replication.is_detached());
+        if is_detached { Reply::DetachedHello(hello) } else { Reply::Hello(hello) }
+    }
+
+    // ---- waits ----
+
+    pub(super) fn park(&mut self, mut op: Operation, Wait { causes, deadline, request }: Wait) {
+        op.deadline = op.deadline.or(deadline);
+        let parked = Parked { op, request: request.expect("a wait that is parked has its request"), causes };
+        let block = if parked.is_for_messages() { Block::WaitingForMessages } else { Block::Waiting };
+        self.sessions.block(parked.op.id, block, parked.request.memory());
+        self.waits.park(&mut self.cx, &mut self.partitions, parked);
+    }
+
+    /// `None`: the operation does not wait any more.
+    pub(super) fn unpark(&mut self, id: Ticket) -> Option<Parked> {
+        let parked = self.waits.unpark(&mut self.cx, &mut self.partitions, id)?;
+        self.sessions.unblock(id);
+        Some(parked)
+    }
+
+    pub(super) fn retry(&mut self, id: Ticket) {
+        if let Some(Parked { op, request, .. }) = self.unpark(id) {
+            self.run(&op, &request);
+        }
+    }
+
+    /// Ends a wait with a reply without messages: the time is over, or the client has closed its sending side.
+    pub(super) fn give_up(&mut self, id: Ticket) {
+        let Some(Parked { op, request, .. }) = self.unpark(id) else { return };
+        if let Request::Fetch { topic, group, .. } = &*request
+            && let Some(partition) = self.partitions.named_mut(name_of(topic))
+        {
+            partition.fetch_ended(&self.cx, &op.caller, group);
+        }
+        self.cx.outbox.answer(id, Reply::nothing());
+    }
+
+    pub(super) fn refuse(&mut self, id: Ticket, error: RequestError) {
+        if self.unpark(id).is_some() {
+            self.cx.outbox.refuse(id, error);
+        }
+    }
+}
+
+fn name_of(topic: &TopicRef) -> &str {
+    topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC)
+}
+
+/// Fails if a request asks for more than this broker gives, whatever its topic.
+fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestError> {
+    let lease = |ms, consequence| within("a lease", ms, "--max-lease", cx.config.lease_ms_max, consequence);
+    match *request {
+        Request::Ack { level: Some(level), .. }
+        | Request::Confirm { level: Some(level), .. }
+        | Request::Force { level } => cx.can_reach(level),
+        Request::Reserve { lease_ms, .. } | Request::Claim { lease_ms, .. } => lease(lease_ms, "nothing was reserved"),
+        Request::Extend { lease_ms, .. } => lease(lease_ms, "the lease was not extended"),
+        Request::Abort { delay_ms, .. } => {
+            within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Fails if a client asks for a longer time than the setting allows. Otherwise a mistake in the client could hide a
+/// message for ever.
+fn within(what: &str, ms: u64, setting: &str, ms_max: u64, consequence: &str) -> Result<(), RequestError> {
+    if ms <= ms_max {
+        return Ok(());
+    }
+    let message = format!("{what} of {ms} ms is over the limit of {ms_max} ms ({setting}); {consequence}");
+    Err(RequestError::new(Code::BadRequest, message))
+}

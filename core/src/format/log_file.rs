@@ -1,0 +1,20 @@
+//! The kinds of files that a log has. `heal/small.rs` finds and reads them.
+
+use alloc::string::String;
+
+/// A file that is read and replaced as a whole.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum SmallFile {
+    Producers,
+    Group(String),
+    Toml,
+    Watermark,
+}
+
+/// A file of a log.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Target {
+    Small(SmallFile),
+    /// The segment at this offset.
+    Segment(u64),
+}

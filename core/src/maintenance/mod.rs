@@ -1,0 +1,196 @@
+//! Maintenance: the work that no single partition can do alone, because it shares the disk or runs one at a time.
+//!
+//! Architecture invariant: nothing here knows a session or the broker. Each part gets the partitions as an argument.
+
+mod disk_full;
+mod healing;
+mod packing;
+mod scrub;
+mod snapshot;
+
+use crate::context::Context;
+use crate::copies::SharedCopies;
+use crate::effect::{ConnectionId, IoError, IoErrorKind};
+use crate::error::RequestError;
+use crate::io::{PartitionId, TaskId};
+use crate::operation::{HandlerResult, Operation};
+use crate::partition::Partitions;
+use crate::protocol::ScrubStatus;
+use crate::units::Instant;
+use disk_full::DiskFull;
+use healing::Healing;
+use packing::Packing;
+use scrub::Scrub;
+use snapshot::Snapshot;
+
+/// Whether clients have sent requests after a time. The scrub is slower then.
+pub(crate) type Activity<'a> = &'a dyn Fn(Instant) -> bool;
+
+/// The parts of maintenance, and what they need of each other.
+pub(crate) struct Maintenance {
+    disk: DiskFull,
+    snapshot: Snapshot,
+    packing: Packing,
+    scrub: Scrub,
+    healing: Healing,
+}
+
+impl Maintenance {
+    pub(crate) fn new() -> Maintenance {
+        Maintenance {
+            disk: DiskFull::new(),
+            snapshot: Snapshot::new(),
+            packing: Packing::new(),
+            scrub: Scrub::new(),
+            healing: Healing::new(),
+        }
+    }
+
+    /// The broker is ready. `ballast`: whether the start had room for it, beside a reserve of `reserve_bytes`.
+    pub(crate) fn started(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        copies: Option<SharedCopies>,
+        (ballast, reserve_bytes): (bool, u64),
+    ) {
+        self.healing.started(copies);
+        self.scrub.started(cx, partitions, &mut self.healing);
+        self.disk.started(cx, partitions, ballast, reserve_bytes);
+    }
+
+    /// Continues one of its tasks.
+    pub(crate) fn resume(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        task: TaskId,
+        activity: Activity<'_>,
+    ) {
+        self.disk.resume(cx, partitions, task);
+        self.scrub.resume(cx, &mut self.healing, task, activity);
+        self.healing.resume(cx, task);
+        let needed_files = self.snapshot.needs_files();
+        self.snapshot.resume(cx, partitions, task);
+        let has_packed = self.packing.resume(cx, partitions, task);
+        if (has_packed || needed_files) && !self.snapshot.needs_files() {
+            self.packing.choose(cx, partitions);
+        }
+    }
+
+    /// Begins the next piece of work that is possible now. Returns false if there is none.
+    #[inline]
+    pub(crate) fn begin_next(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
+        (!self.snapshot.needs_files() && self.packing.begin(cx, partitions)) || self.healing.begin_next(cx, partitions)
+    }
+
+    /// Whether no segment may be removed or packed, and no topic deleted.
+    pub(crate) fn needs_files(&self) -> bool {
+        self.snapshot.needs_files()
+    }
+
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.scrub.reconfigure(cx, partitions, &mut self.healing);
+    }
+
+    /// The broker stops, and waits for nothing that can be done later.
+    pub(crate) fn stop(&mut self) {
+        self.packing.stop();
+        self.snapshot.give_up();
+        self.healing.stop_scrubbing_copies();
+    }
+
+    // ---- a full disk ----
+
+    /// Space or file descriptors are missing. A snapshot gives way before producers have to.
+    pub(crate) fn disk_full(&mut self, cx: &mut Context, partitions: &mut Partitions, error: &IoError) {
+        if !(error.kind == IoErrorKind::NoSpace && self.snapshot.free_space(cx, partitions)) {
+            self.disk.full(cx, partitions, error);
+        }
+    }
+
+    pub(crate) fn probe_for_space(&mut self, cx: &mut Context) {
+        self.disk.probe(cx);
+    }
+
+    pub(crate) fn ballast_removed(&mut self, cx: &mut Context, partitions: &Partitions) {
+        disk_full::retry_writes(cx, partitions);
+    }
+
+    #[inline]
+    pub(crate) fn grow_ballast(&mut self, cx: &mut Context) {
+        self.disk.grow_ballast(cx);
+    }
+
+    /// How large the reserve must be now.
+    pub(crate) fn reserve_bytes(&self, cx: &Context) -> u64 {
+        self.disk.sizes(cx).reserve
+    }
+
+    // ---- snapshots ----
+
+    /// SNAPSHOT, and SNAPSHOT END.
+    pub(crate) fn snapshot(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        op: &Operation,
+        end: bool,
+    ) -> HandlerResult {
+        if end { self.snapshot.end(cx, op.id.connection) } else { self.snapshot.begin(cx, partitions, op.id) }
+    }
+
+    pub(crate) fn disconnected(&mut self, cx: &mut Context, connection: ConnectionId) {
+        self.snapshot.leave(cx, connection);
+    }
+
+    // ---- packing ----
+
+    /// Confirmations in this partition have become durable.
+    pub(crate) fn confirmed(&mut self, cx: &mut Context, partitions: &Partitions, id: PartitionId) {
+        self.packing.confirmed(cx, partitions, id);
+    }
+
+    pub(crate) fn pack_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.packing.timer_fired();
+        if !self.snapshot.needs_files() {
+            self.packing.choose(cx, partitions);
+        }
+    }
+
+    // ---- the scrub, and healing ----
+
+    /// There is a new closed segment to check.
+    pub(crate) fn rolled(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.scrub.arm(cx, partitions);
+    }
+
+    pub(crate) fn scrub_timer(&mut self, cx: &mut Context, partitions: &Partitions, activity: Activity<'_>) {
+        self.scrub.step(cx, partitions, &mut self.healing, activity);
+    }
+
+    /// `SCRUB NOW`: a round through everything begins at once.
+    pub(crate) fn scrub_now(&mut self, cx: &mut Context, partitions: &Partitions) -> Result<(), RequestError> {
+        self.scrub.begin_now(cx, partitions, &mut self.healing)
+    }
+
+    /// How far the round is, without what each partition knows of its segments.
+    pub(crate) fn scrub_status(&self, cx: &Context) -> ScrubStatus {
+        self.scrub.status(cx)
+    }
+
+    /// Heals what readers could not read.
+    pub(crate) fn heal_for_readers(&mut self, cx: &Context, partitions: &Partitions) {
+        self.healing.heal_for_readers(cx, partitions);
+    }
+
+    /// The copies may have made progress, or have found damage.
+    pub(crate) fn copies_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.healing.copies_changed(cx, partitions);
+    }
+
+    /// How many files were healed since the broker is ready.
+    pub(crate) fn healed(&self) -> u64 {
+        self.healing.healed()
+    }
+}

@@ -1,0 +1,138 @@
+//! Packing: chooses which segment is packed, and when. [`pack`] does the work.
+//!
+//! Only one segment is packed at a time, so that producers get nearly all of the disk's time. A message counts as
+//! confirmed only when the journal that says so is forced. A message that is confirmed while the broker waits for that
+//! force stays in the segment until the next pack.
+
+use crate::context::Context;
+use crate::effect::FieldValue;
+use crate::io::{Home, LogKey, PartitionId, TaskId};
+use crate::log::pack::{self, Packed};
+use crate::notice::Notice;
+use crate::partition::{PackCandidate, Partitions};
+use crate::tasks::Tasks;
+use crate::timers::Timer;
+use crate::units::{Instant, Offset};
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::vec::Vec;
+use core::mem;
+
+/// The time between a confirmation and the search for a segment to pack.
+const LOOK_MS: u64 = 1_000;
+/// The time between a failed pack and the next attempt.
+const RETRY_MS: u64 = 30_000;
+
+/// The state of packing.
+pub(super) struct Packing {
+    /// The partitions in which messages were confirmed since the last search, each with the earliest time for the next.
+    due: BTreeMap<PartitionId, Instant>,
+    /// It waits until the journals are forced.
+    chosen: Option<(PartitionId, PackCandidate)>,
+    /// At most one.
+    tasks: Tasks<(PartitionId, Offset, Packed)>,
+    is_timer_set: bool,
+}
+
+impl Packing {
+    pub(super) fn new() -> Packing {
+        Packing { due: BTreeMap::new(), chosen: None, tasks: Tasks::new(Home::Maintenance), is_timer_set: false }
+    }
+
+    /// Confirmations in a partition have become durable.
+    pub(super) fn confirmed(&mut self, cx: &mut Context, partitions: &Partitions, id: PartitionId) {
+        if partitions.get(id).is_some_and(|partition| partition.packs_below().is_some()) {
+            self.due.entry(id).or_default();
+            self.arm(cx);
+        }
+    }
+
+    fn arm(&mut self, cx: &mut Context) {
+        if !self.due.is_empty() && cx.is_serving() && !mem::replace(&mut self.is_timer_set, true) {
+            cx.timers.set(cx.now().after_ms(LOOK_MS), Timer::Pack);
+        }
+    }
+
+    pub(super) fn timer_fired(&mut self) {
+        self.is_timer_set = false;
+    }
+
+    /// Looks for a segment to pack, unless there is one already.
+    pub(super) fn choose(&mut self, cx: &mut Context, partitions: &Partitions) {
+        if !cx.is_serving() || self.chosen.is_some() || !self.tasks.is_empty() {
+            return;
+        }
+        for (id, earliest) in mem::take(&mut self.due) {
+            let Some(partition) = partitions.get(id).filter(|it| it.packs_below().is_some()) else { continue };
+            if self.chosen.is_some() || earliest > cx.now() || partition.is_creating_queue() {
+                self.due.insert(id, earliest);
+            } else if let Some(candidate) = partition.pack_candidate() {
+                for (key, next) in candidate.journals.iter().filter(|(_, next)| *next > Offset(0)) {
+                    partition.log_of(*key).expect("just seen").want_durable(cx, *next - 1);
+                }
+                partition.log().borrow_mut().begin_packing(candidate.base.0);
+                self.chosen = Some((id, candidate));
+            }
+        }
+        self.arm(cx);
+    }
+
+    /// Starts to pack the chosen segment, if the journals are forced far enough and the log start is not being moved.
+    /// Returns whether it did.
+    #[inline]
+    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
+        // A queue can have been deleted meanwhile, and so can the topic.
+        let is_forced = |(key, next): &(LogKey, Offset)| partitions.log(*key).is_none_or(|log| log.durable() >= *next);
+        let is_ready = |(id, candidate): &mut (PartitionId, PackCandidate)| {
+            let is_free = partitions.get(*id).is_none_or(|partition| !partition.log().borrow().is_preparing_start());
+            is_free && cx.is_serving() && candidate.journals.iter().all(is_forced)
+        };
+        let Some((id, PackCandidate { base, live, .. })) = self.chosen.take_if(is_ready) else { return false };
+        let partition = partitions.get(id).filter(|partition| partition.packs_below().is_some());
+        let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.borrow().is_packing_cancelled());
+        self.tasks.spawn(cx, log.as_ref().and_then(|log| log.in_use()), |io| async move {
+            match log {
+                Some(log) => (id, base, pack::pack(io, log.shared(), base.0, live).await),
+                None => (id, base, Packed::GivenUp),
+            }
+        });
+        true
+    }
+
+    /// Continues a task, if it is this one's. Returns whether a pack has ended.
+    pub(super) fn resume(&mut self, cx: &mut Context, partitions: &Partitions, task: TaskId) -> bool {
+        let Some((id, base, packed)) = self.tasks.resume(task) else { return false };
+        let Some(partition) = partitions.get(id) else { return true };
+        let mut log = partition.log().borrow_mut();
+        log.packing_ended(matches!(packed, Packed::Failed(_)));
+        match packed {
+            Packed::Done { file, end, index, removed, live } => {
+                // Another segment may be worth packing.
+                self.due.entry(id).or_default();
+                let old = Vec::from_iter(pack::replace(&mut log, base.0, live, (file, end, index, removed)));
+                old.iter().for_each(|old| cx.indexes.forget(*old));
+                cx.notify(Notice::CloseFiles(old));
+            }
+            Packed::GivenUp if log.is_packing_cancelled() => _ = self.due.entry(id).or_default(),
+            Packed::GivenUp => {}
+            // This includes a full disk. It does not stop producers, because the space of the new file was freed again.
+            Packed::Failed(error) => {
+                self.due.insert(id, cx.now().after_ms(RETRY_MS));
+                let fields = [
+                    ("topic", FieldValue::Text(partition.name().into())),
+                    ("segment", FieldValue::Number(base.0)),
+                    ("reason", FieldValue::Text(format!("{error}"))),
+                ];
+                cx.report("PACK_FAILED", fields);
+            }
+            Packed::Halt(error) => cx.halt("packing a segment", &error),
+        }
+        cx.pump_soon(partition.log().key());
+        true
+    }
+
+    /// A stop does not wait for a pack. The logs cancel the one that runs.
+    pub(super) fn stop(&mut self) {
+        self.chosen = None;
+    }
+}

@@ -1,0 +1,89 @@
+//! The one way from an operation to its session.
+
+use crate::error::RequestError;
+use crate::protocol::{Level, Reply, Ticket};
+use crate::units::Offset;
+use alloc::vec::Vec;
+
+/// The results that the sessions have not taken yet, in order. The broker empties it after every call of an owner.
+#[derive(Default)]
+pub(crate) struct Outbox(Vec<(Ticket, Output)>);
+
+/// A result, or a step towards one.
+#[derive(Debug, PartialEq)]
+pub(crate) enum Output {
+    /// The result.
+    Reply(Reply),
+    /// The result [`Reply::Published`]. Most are of this kind, and a whole reply takes long to move.
+    Published {
+        offset: Offset,
+        level: Level,
+        batch: Option<u32>,
+    },
+    /// The publish stores nothing, because its id is known (P16). Its result follows.
+    Duplicate,
+    /// The result, which must not be sent before [`Output::Release`]. Its bytes count from now on (P13).
+    Held(Reply),
+    /// One more part of a long list. It is sent after [`Output::Release`].
+    Part(Reply),
+    Release,
+}
+
+impl Outbox {
+    #[inline]
+    pub(crate) fn push(&mut self, operation: Ticket, output: Output) {
+        self.0.push((operation, output));
+    }
+
+    #[inline]
+    pub(crate) fn answer(&mut self, operation: Ticket, reply: Reply) {
+        self.push(operation, Output::Reply(reply));
+    }
+
+    pub(crate) fn refuse(&mut self, operation: Ticket, error: RequestError) {
+        self.answer(operation, Reply::Error(error));
+    }
+
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Passes every entry to `take`, and forgets it.
+    #[inline]
+    pub(crate) fn drain(&mut self, mut take: impl FnMut(Ticket, &Output)) {
+        /// One force can answer a hundred thousand publishes. Their room is not kept.
+        const ENTRIES_KEPT: usize = 1024;
+        self.0.iter().for_each(|(operation, output)| take(*operation, output));
+        self.0.clear();
+        self.0.shrink_to(ENTRIES_KEPT);
+    }
+}
+
+/// A result that lacks only the level that was reached.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ReplyAt {
+    operation: Ticket,
+    /// With `number` and the level it makes the reply.
+    make: fn(u64, Option<Level>) -> Reply,
+    number: u64,
+}
+
+impl ReplyAt {
+    pub(crate) fn acked(operation: Ticket, committed: Offset) -> ReplyAt {
+        ReplyAt { operation, make: |committed, level| Reply::Acked { committed, level }, number: committed.0 }
+    }
+
+    pub(crate) fn confirmed(operation: Ticket, count: u64) -> ReplyAt {
+        ReplyAt { operation, make: |count, level| Reply::Confirmed { count, level }, number: count }
+    }
+
+    pub(crate) fn forced(operation: Ticket) -> ReplyAt {
+        ReplyAt { operation, make: |_, level| Reply::Forced { level: level.unwrap_or(Level::Durable) }, number: 0 }
+    }
+
+    /// `level`: `None` if the request has named none.
+    pub(crate) fn answer(self, outbox: &mut Outbox, level: Option<Level>) {
+        outbox.answer(self.operation, (self.make)(self.number, level));
+    }
+}

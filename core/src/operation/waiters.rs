@@ -1,0 +1,81 @@
+//! Lists of waiting operations, by what they wait for. Each partition has its own, and the broker has one for the rest.
+
+use crate::io::{LogKey, PartitionId};
+use crate::protocol::Ticket;
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::string::String;
+
+/// What an operation waits for.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Cause {
+    /// Space in a log: a roll, a chunk of reserved space or a write.
+    Room(LogKey),
+    /// Consumers may get more messages.
+    Visible(PartitionId),
+    /// Messages have become durable, or the partition is gone.
+    Durable(PartitionId),
+    /// The work queue with this journal has a message. The operation that has waited longest gets it.
+    Message(LogKey),
+    /// A work queue of this name was created or deleted.
+    Queue(PartitionId, String),
+    /// A topic of this name was created or deleted.
+    Topic(String),
+    /// Space in the total capacity.
+    Capacity,
+    /// The snapshot was removed.
+    Snapshot,
+}
+
+impl Cause {
+    /// The partition that has the waiters. `None`: the broker has them.
+    pub(crate) fn partition(&self) -> Option<PartitionId> {
+        match self {
+            Cause::Room(log) | Cause::Message(log) => Some(log.partition),
+            Cause::Visible(id) | Cause::Durable(id) | Cause::Queue(id, _) => Some(*id),
+            Cause::Topic(_) | Cause::Capacity | Cause::Snapshot => None,
+        }
+    }
+
+    /// Whether a reply without messages can end the wait.
+    pub(crate) fn is_for_messages(&self) -> bool {
+        matches!(self, Cause::Visible(_) | Cause::Message(_))
+    }
+}
+
+/// Waiting operations, in order of arrival. No list is empty.
+#[derive(Default)]
+pub(crate) struct Waiters(BTreeMap<Cause, VecDeque<Ticket>>);
+
+impl Waiters {
+    pub(crate) fn add(&mut self, cause: Cause, operation: Ticket) {
+        self.0.entry(cause).or_default().push_back(operation);
+    }
+
+    pub(crate) fn remove(&mut self, cause: &Cause, operation: Ticket) {
+        if let Some(waiting) = self.0.get_mut(cause) {
+            waiting.retain(|other| *other != operation);
+            if waiting.is_empty() {
+                self.0.remove(cause);
+            }
+        }
+    }
+
+    pub(crate) fn count(&self, cause: &Cause) -> usize {
+        self.0.get(cause).map_or(0, VecDeque::len)
+    }
+
+    /// Removes the operation that has waited longest.
+    pub(crate) fn pop(&mut self, cause: &Cause) -> Option<Ticket> {
+        let waiting = self.0.get_mut(cause)?;
+        let first = waiting.pop_front();
+        if waiting.is_empty() {
+            self.0.remove(cause);
+        }
+        first
+    }
+
+    /// Removes all operations that wait for this cause.
+    pub(crate) fn take(&mut self, cause: &Cause) -> VecDeque<Ticket> {
+        self.0.remove(cause).unwrap_or_default()
+    }
+}

@@ -1,0 +1,452 @@
+//! The ordered consumer groups of a partition: FETCH, ACK, SEEK and the DELETE of a group (P5, P6). The state of one group
+//! is in `cursor.rs`.
+//!
+//! A client that gives its name keeps the groups that it holds when its connection ends. A group would stay with a name
+//! for ever, so it is freed when the name has not used it for a while.
+
+use super::cursor::{Group, Holder, Purpose, Requester};
+use super::topic::{Topic, report_damage};
+use crate::context::Context;
+use crate::effect::ConnectionId;
+use crate::error::{Code, RequestError};
+use crate::format::history::Removal;
+use crate::format::layout;
+use crate::format::offset_file::encode_offset;
+use crate::history::{self, Recorder};
+use crate::io::{Home, Io, TaskId};
+use crate::log::read::{self, Delivered, Wanted};
+use crate::log::{SharedLog, Trouble, clean, files};
+use crate::notice::Notice;
+use crate::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
+use crate::protocol::{GroupStatus, Level, Reply, SeekTo};
+use crate::tasks::Tasks;
+use crate::timers::Timer;
+use crate::units::Offset;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::mem;
+
+/// All ordered groups of a partition.
+pub(super) struct Groups {
+    by_name: BTreeMap<String, Group>,
+    /// Those that named consumers hold, or have held until recently. While there are any, [`Timer::Holds`] is set.
+    held_by_name: BTreeSet<String>,
+    /// Commits that have found no room during the probe for free space that is running.
+    after_probe: Vec<Commit>,
+    tasks: Tasks<Ended>,
+}
+
+/// What a FETCH asks for.
+#[derive(Clone, Copy)]
+pub(super) struct Fetch {
+    pub(super) max: u64,
+    pub(super) wait_ms: u64,
+    pub(super) meta: bool,
+}
+
+/// An attempt to replace the offset file of a group.
+struct Commit {
+    group: String,
+    offset: Offset,
+    purpose: Purpose,
+    /// How many probes for free space had ended before. `None` for the second attempt, which is made if a probe had taken
+    /// the space (P11).
+    probes: Option<u64>,
+}
+
+/// The result of a task.
+enum Ended {
+    Fetch { op: Operation, group: String, meta: bool, delivered: Delivered },
+    Search { op: Operation, group: String, found: Result<u64, RequestError> },
+    Commit(Commit, Result<(), Trouble>),
+}
+
+impl Groups {
+    /// `committed`: what the offset files say.
+    pub(super) fn new(topic: &Topic, committed: Vec<(String, u64)>) -> Groups {
+        Groups {
+            by_name: committed.into_iter().map(|(name, offset)| (name, Group::recovered(Offset(offset)))).collect(),
+            held_by_name: BTreeSet::new(),
+            after_probe: Vec::new(),
+            tasks: Tasks::new(Home::Log(topic.log.key())),
+        }
+    }
+
+    pub(super) fn by_name(&self) -> &BTreeMap<String, Group> {
+        &self.by_name
+    }
+
+    /// Whether no offset file is being replaced.
+    pub(super) fn are_settled(&self) -> bool {
+        self.by_name.values().all(Group::is_settled)
+    }
+
+    pub(super) fn add(&mut self, cx: &mut Context, topic: &Topic, name: &str, maker: &str) {
+        self.by_name.entry(name.into()).or_insert_with(|| Group::new(maker.into()));
+        cx.recount_soon(topic.id());
+    }
+
+    /// Forgets a group that has neither a file nor a holder.
+    pub(super) fn forget_if_empty(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+        if !topic.is_paused(name) && self.by_name.get(name).is_some_and(Group::is_empty) {
+            self.by_name.remove(name);
+            cx.recount_soon(topic.id());
+        }
+    }
+
+    pub(super) fn status(&self, topic: &Topic) -> Vec<GroupStatus> {
+        let status = |(name, group): (&String, &Group)| GroupStatus {
+            group: name.clone(),
+            committed: group.committed().0,
+            lag: topic.log.durable().above(group.committed()),
+            held: group.holder().is_some_and(|holder| !holder.caller.has_left()),
+            paused: topic.is_paused(name),
+        };
+        self.by_name.iter().map(status).collect()
+    }
+
+    /// Continues a task, if it is one of the groups'.
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
+        match self.tasks.resume(task) {
+            None => {}
+            Some(Ended::Fetch { op, group, meta, delivered }) => self.fetched(cx, topic, &op, &group, meta, delivered),
+            Some(Ended::Search { op, group, found }) => self.searched(cx, topic, &op, &group, found),
+            Some(Ended::Commit(commit, Err(Trouble::Full(_))))
+                if commit.probes.is_some_and(|probes| probes != cx.disk.probes || cx.disk.is_probing) =>
+            {
+                self.after_probe.push(commit);
+                self.retry_commits(cx, topic);
+            }
+            Some(Ended::Commit(commit, result)) => self.committed(cx, topic, &commit.group, result),
+        }
+    }
+
+    // ---- FETCH ----
+
+    /// The group must exist.
+    pub(super) fn fetch(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        name: &str,
+        fetch: Fetch,
+    ) -> HandlerResult {
+        self.hold(cx, topic, &op.caller, name)?;
+        self.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
+        let limit = if topic.is_paused(name) { Offset(0) } else { topic.visible(cx)? };
+        let (next, hint) = self.by_name[name].next_delivery().expect("just held");
+        if next >= limit {
+            return Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Visible(topic.id())], fetch.wait_ms));
+        }
+        let reply_bytes = cx.reply_bytes_max();
+        let wanted = Wanted { next: next.0, limit: limit.0, messages_max: fetch.max, bytes_max: reply_bytes, hint };
+        let (log, op, group) = (topic.log.shared(), op.clone(), String::from(name));
+        self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
+            Ended::Fetch { op, group, meta: fetch.meta, delivered: read::deliver(io, log, wanted).await }
+        });
+        Ok(Outcome::Blocking { reply_bytes })
+    }
+
+    fn fetched(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut Topic,
+        op: &Operation,
+        name: &str,
+        meta: bool,
+        delivered: Delivered,
+    ) {
+        if !op.caller.is_connected() {
+            return;
+        }
+        let Delivered { messages, next, hint, damage, .. } = delivered;
+        if let Some(holder) = self.note_active(cx, &op.caller, name) {
+            holder.advance(Offset(next), hint);
+        }
+        if let Some(damage) = &damage {
+            report_damage(cx, damage);
+        }
+        topic.delivered += messages.count();
+        match damage {
+            Some(damage) if messages.is_empty() => cx.outbox.refuse(op.id, damage),
+            _ => cx.outbox.answer(op.id, Reply::Messages { messages, meta }),
+        }
+    }
+
+    // ---- who holds a group ----
+
+    /// A caller has used a group. Only that keeps the group: a consumer that hangs may still answer a PING. Returns its
+    /// state, if it is the holder.
+    pub(super) fn note_active(&mut self, cx: &Context, caller: &Caller, name: &str) -> Option<&mut Holder> {
+        let holder = self.by_name.get_mut(name)?.holder_mut(&caller.consumer())?;
+        (holder.active, holder.caller) = (cx.now(), caller.clone());
+        Some(holder)
+    }
+
+    /// Makes the caller the holder. Fails if another consumer holds the group and is not idle.
+    fn hold(&mut self, cx: &mut Context, topic: &Topic, caller: &Caller, name: &str) -> Result<(), RequestError> {
+        self.take_from_other(cx, topic, caller, name)?;
+        let group = self.by_name.get_mut(name).expect("the partition has made it");
+        if group.holder().is_some() {
+            return Ok(());
+        }
+        if group.is_sought_by_other(caller.connection()) {
+            let message = format!("a SEEK of another connection in group {name} is being carried out; try again");
+            return Err(RequestError::new(Code::GroupBusy, message));
+        }
+        group.hold(caller, cx.now());
+        match caller.consumer() {
+            Consumer::Named(_) => self.watch_named(cx, topic, name.into()),
+            Consumer::Connection(_) => caller.usage().groups.push((topic.id(), name.into())),
+        }
+        Ok(())
+    }
+
+    /// Takes the group from another consumer, if one holds it. Fails unless that one has left or is idle.
+    fn take_from_other(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        caller: &Caller,
+        name: &str,
+    ) -> Result<(), RequestError> {
+        let Some(group) = self.by_name.get_mut(name) else { return Ok(()) };
+        let Some(other) = group.holder().filter(|holder| holder.consumer != caller.consumer()) else { return Ok(()) };
+        let (idle_ms, unused_ms) = (cx.config.group_idle_ms, cx.now().ms_since(other.active));
+        if other.has_left() {
+            other.caller.waiting().into_iter().for_each(|operation| cx.notify(Notice::GiveUp(operation)));
+        } else if unused_ms < idle_ms || group.is_in_use() {
+            let message = format!(
+                "group {name} is held by {}, which has not used it for {unused_ms} ms; after {idle_ms} ms it can be taken over",
+                other.consumer.as_other()
+            );
+            return Err(RequestError::new(Code::GroupBusy, message));
+        }
+        release(topic, name, group);
+        Ok(())
+    }
+
+    /// Frees a group after its holder has disconnected.
+    pub(super) fn leave(&mut self, cx: &mut Context, topic: &Topic, connection: ConnectionId, name: &str) {
+        if let Some(group) = self.by_name.get_mut(name)
+            && group.holder_mut(&Consumer::Connection(connection)).is_some()
+        {
+            group.release();
+            self.forget_if_empty(cx, topic, name);
+        }
+    }
+
+    fn watch_named(&mut self, cx: &mut Context, topic: &Topic, name: String) {
+        if self.held_by_name.is_empty() {
+            cx.timers.set(cx.now().after_ms(cx.config.group_idle_ms), Timer::Holds(topic.id()));
+        }
+        self.held_by_name.insert(name);
+    }
+
+    /// Frees the groups that their named consumers have not used for `group_idle_ms`.
+    pub(super) fn free_idle(&mut self, cx: &mut Context, topic: &Topic) {
+        for name in mem::take(&mut self.held_by_name) {
+            let Some(group) = self.by_name.get_mut(&name) else { continue };
+            let Some(Holder { consumer: Consumer::Named(_), active, .. }) = group.holder() else { continue };
+            if group.is_in_use() || cx.now().ms_since(*active) < cx.config.group_idle_ms {
+                self.watch_named(cx, topic, name);
+            } else {
+                group.release();
+                self.forget_if_empty(cx, topic, &name);
+            }
+        }
+    }
+
+    // ---- ACK, SEEK, DELETE ----
+
+    pub(super) fn ack(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        name: &str,
+        offset: Offset,
+        level: Option<Level>,
+    ) -> HandlerResult {
+        let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
+        let committed = self.by_name.get(name).map_or(Offset(0), Group::committed);
+        if offset < committed {
+            cx.answer_at(level, ReplyAt::acked(op.id, committed));
+            return Ok(Outcome::Pending);
+        }
+        let consumer = op.caller.consumer();
+        if offset >= delivered {
+            let message = format!(
+                "offset {offset} was not delivered to {} in group {name}; FETCH it first (committed is {committed})",
+                consumer.as_sender()
+            );
+            return Err(RequestError::new(Code::NotDelivered, message));
+        }
+        self.wish(cx, topic, name, Purpose::Ack, offset + 1, Requester { operation: op.id, level });
+        // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
+        Ok(if matches!(consumer, Consumer::Named(_)) { Outcome::BLOCKING } else { Outcome::Pending })
+    }
+
+    /// The group must exist. The SEEK blocks, because a FETCH after it must start at the new offset.
+    pub(super) fn seek(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        name: &str,
+        to: SeekTo,
+    ) -> HandlerResult {
+        self.take_from_other(cx, topic, &op.caller, name)?;
+        let offset = match to {
+            // Crash story: *the group above the line*. A committed offset must not be above the durable watermark.
+            SeekTo::Offset(offset) => topic.check_range(Offset(offset)),
+            SeekTo::Start => Ok(topic.log.start()),
+            SeekTo::End => Ok(topic.log.durable()),
+            SeekTo::TimeMs(time_ms) => {
+                let (log, limit, op, group) = (topic.log.shared(), topic.log.durable(), op.clone(), name.into());
+                self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
+                    Ended::Search { op, group, found: read::find_time(io, log, time_ms, limit.0).await }
+                });
+                return Ok(Outcome::BLOCKING);
+            }
+        };
+        let offset = offset.inspect_err(|_| self.forget_if_empty(cx, topic, name))?;
+        self.wish(cx, topic, name, Purpose::Seek, offset, Requester { operation: op.id, level: None });
+        Ok(Outcome::BLOCKING)
+    }
+
+    fn searched(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        name: &str,
+        found: Result<u64, RequestError>,
+    ) {
+        if op.caller.is_connected() {
+            // Another connection may have become the holder during the search.
+            match found.and_then(|offset| self.take_from_other(cx, topic, &op.caller, name).map(|()| Offset(offset))) {
+                Ok(to) => self.wish(cx, topic, name, Purpose::Seek, to, Requester { operation: op.id, level: None }),
+                Err(error) => cx.outbox.refuse(op.id, error),
+            }
+        }
+        self.forget_if_empty(cx, topic, name);
+    }
+
+    /// The offset 0 is stored first, and then the file is removed. If a power loss brings the file back, it says 0, which
+    /// means the same as no file. The DELETE blocks, because a FETCH after it creates a new group.
+    pub(super) fn delete(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, name: &str) -> HandlerResult {
+        if !self.by_name.contains_key(name) {
+            let message = format!("topic {0} has no group {name}; GROUPS @{0} lists them", topic.name);
+            return Err(RequestError::new(Code::NoGroup, message));
+        }
+        self.take_from_other(cx, topic, &op.caller, name)?;
+        self.wish(cx, topic, name, Purpose::Delete, Offset(0), Requester { operation: op.id, level: None });
+        Ok(Outcome::BLOCKING)
+    }
+
+    // ---- the offset files ----
+
+    fn wish(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        name: &str,
+        purpose: Purpose,
+        offset: Offset,
+        waiter: Requester,
+    ) {
+        // It can have been forgotten during a search by time.
+        self.add(cx, topic, name, "");
+        self.by_name.get_mut(name).expect("just added").wish(purpose, offset, waiter);
+        self.begin_commit(cx, topic, name);
+    }
+
+    /// Starts to replace the offset file of a group, unless a replacement is running or none is wanted.
+    fn begin_commit(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+        if let Some((offset, purpose)) = self.by_name.get_mut(name).and_then(Group::begin) {
+            self.write(cx, topic, Commit { group: name.into(), offset, purpose, probes: Some(cx.disk.probes) });
+        }
+    }
+
+    /// Repeats the commits that have met a probe for free space, unless it is still running.
+    pub(super) fn retry_commits(&mut self, cx: &mut Context, topic: &Topic) {
+        if !cx.disk.is_probing {
+            for commit in mem::take(&mut self.after_probe) {
+                self.write(cx, topic, Commit { probes: None, ..commit });
+            }
+        }
+    }
+
+    fn write(&mut self, cx: &mut Context, topic: &Topic, commit: Commit) {
+        let (log, recorder) = (topic.log.shared(), cx.recorder.clone());
+        self.tasks.spawn(cx, None, |io| async move {
+            let result = write_commit(&io, &log, recorder, &commit).await;
+            Ended::Commit(commit, result)
+        });
+    }
+
+    fn committed(&mut self, cx: &mut Context, topic: &Topic, name: &str, result: Result<(), Trouble>) {
+        let full = match result {
+            Ok(()) => None,
+            Err(Trouble::Full(error)) => Some(error),
+            Err(Trouble::Halt(error)) => return cx.halt(&format!("storing the offset of group {name}"), &error),
+        };
+        let group = self.by_name.get_mut(name).expect("a group is kept while it is being stored");
+        let done = if full.is_none() { group.stored() } else { group.refused() };
+        if full.is_none() && done.purpose == Purpose::Delete {
+            release(topic, name, group);
+        }
+        let committed = group.committed();
+        cx.recount_soon(topic.id());
+        topic.log.check_retention(cx);
+        for Requester { operation, level } in done.waiters {
+            match done.purpose {
+                _ if full.is_some() => {
+                    let message =
+                        format!("no room to store the offset of group {name}; it stays at {committed}; try again");
+                    cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, message));
+                }
+                Purpose::Ack => cx.answer_at(level, ReplyAt::acked(operation, committed)),
+                Purpose::Seek => cx.outbox.answer(operation, Reply::Sought { offset: committed.0 }),
+                Purpose::Delete => {
+                    cx.outbox.answer(operation, Reply::Deleted { topic: topic.name.clone(), group: Some(name.into()) });
+                }
+            }
+        }
+        if let Some(error) = full {
+            cx.notify(Notice::DiskFull(error, None));
+        }
+        self.begin_commit(cx, topic, name);
+        self.forget_if_empty(cx, topic, name);
+    }
+}
+
+/// Takes a group from a holder that is still connected.
+fn release(topic: &Topic, name: &str, group: &mut Group) {
+    if let Some(holder) = group.release() {
+        holder.caller.usage().forget_group(topic.id(), name);
+    }
+}
+
+async fn write_commit(
+    io: &Io,
+    log: &SharedLog,
+    recorder: Option<Rc<Recorder>>,
+    commit: &Commit,
+) -> Result<(), Trouble> {
+    let dir = String::from(log.borrow().dir());
+    let (groups, path) = (layout::groups(&dir), layout::group_offset(&dir, &commit.group));
+    let removal = Removal::of_group(log.borrow().id(), &commit.group);
+    clean::clear(io, log).await?;
+    files::replace(io, &groups, &path, Bytes::from(encode_offset(commit.offset.0))).await?;
+    if commit.purpose != Purpose::Delete {
+        return history::revive(io, recorder.as_deref(), &removal).await;
+    }
+    history::remove(io, recorder.as_deref(), Vec::from([removal]), files::remove(io, &groups, &path)).await
+}

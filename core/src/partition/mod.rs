@@ -1,0 +1,430 @@
+//! A partition: one log of messages, with its ordered groups, its work queues and their journals, and the operations that
+//! wait for any of them. Today a topic has exactly one.
+//!
+//! Architecture invariant: nothing here knows a session, another partition, maintenance or the broker. Results go to the
+//! outbox, and everything else that concerns others is a [`Notice`].
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `requests.rs` | the index of the operations |
+//! | `topic.rs` | what all parts share: the log, the settings, the waiters |
+//! | `publish.rs`, `reading.rs`, `settings.rs` | operations without a group |
+//! | `groups.rs`, `cursor.rs` | ordered groups |
+//! | `queues.rs`, `queue/` | work queues |
+//! | `removal.rs` | deletion |
+//! | `upkeep.rs` | what maintenance and replication need |
+//! | `table.rs` | all partitions |
+
+mod cursor;
+mod groups;
+mod publish;
+mod queue;
+mod queues;
+mod reading;
+mod removal;
+mod requests;
+mod settings;
+mod table;
+#[cfg(test)]
+mod tests;
+mod topic;
+mod upkeep;
+
+pub(crate) use publish::NotPublished;
+pub(crate) use queues::not_created;
+pub(crate) use reading::Read;
+pub(crate) use removal::Removed;
+pub(crate) use settings::check_settings;
+pub(crate) use table::Partitions;
+pub(crate) use topic::no_topic;
+pub(crate) use upkeep::PackCandidate;
+
+use crate::account::Part;
+use crate::context::{Context, Phase};
+use crate::effect::{ConnectionId, EffectId};
+use crate::error::RequestError;
+use crate::format::journal::Replayed;
+use crate::format::layout::LogName;
+use crate::format::topic_file::TopicToml;
+use crate::io::{Home, Io, IoResult, LogKey, PartitionId, TaskId, Work};
+use crate::log::rules::Rules;
+use crate::log::{Driver, LogHandle, Progress, SharedLog};
+use crate::memory::Use;
+use crate::notice::Notice;
+use crate::operation::{Caller, Cause, Operation, Outcome, Waiters};
+use crate::protocol::{GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus};
+use crate::settings::Policy;
+use crate::units::Offset;
+use alloc::string::String;
+use alloc::vec::Vec;
+use groups::Groups;
+use queue::Queue;
+use queues::Queues;
+use reading::Reads;
+use settings::{Alteration, Alterations};
+use topic::Topic;
+
+/// The memory for a group (P13).
+const GROUP_BYTES: u64 = 640;
+
+/// See the module.
+///
+/// # How to drive it
+///
+/// 1. Pass operations to [`Partition::publish`] and [`Partition::execute`]. If one has to wait, call [`Partition::wait`] for
+///    each of its causes, and run it again at [`Notice::Retry`].
+/// 2. Pass the completions of its effects to [`Partition::completed`] and [`Partition::resume`].
+/// 3. After each call, empty the outbox and handle the notices.
+/// 4. Before the event ends, call [`Partition::pump`] for each log that [`Context::next_to_pump`] names. Only that writes,
+///    so one force is enough for all operations of an event.
+pub(crate) struct Partition {
+    topic: Topic,
+    driver: Driver,
+    groups: Groups,
+    queues: Queues,
+    reads: Reads,
+    alterations: Alterations,
+    /// What its groups take of the memory, and of the disk.
+    memory: Part,
+    disk: Part,
+}
+
+impl Partition {
+    /// For a log that was just created, or found at the start. `groups`: what their offset files say.
+    pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicToml, groups: Vec<(String, u64)>) -> Partition {
+        let (key, name) = (cx.new_log_key(None), log.borrow().name().into());
+        let (driver, policy) = (Driver::new(cx, key, log), Policy::new(&toml.settings, &cx.config.topic_defaults));
+        let topic = Topic { name, log: driver.log().clone(), toml, policy, waiters: Waiters::default(), delivered: 0 };
+        let mut disk = Part::default();
+        disk.join(&cx.disk.used);
+        cx.recount_soon(key.partition);
+        Partition {
+            driver,
+            groups: Groups::new(&topic, groups),
+            queues: Queues::new(&topic),
+            reads: Reads::new(&topic),
+            alterations: Alterations::new(&topic),
+            memory: cx.memory.part(Use::State),
+            disk,
+            topic,
+        }
+    }
+
+    /// Adds a work queue that the start has found.
+    pub(crate) fn add_queue(&mut self, cx: &mut Context, name: String, journal: SharedLog, replayed: &Replayed) {
+        self.queues.add(cx, &self.topic, name, journal, replayed);
+    }
+
+    /// The start has added all work queues. A group that has acknowledged nothing has no file. If it is paused, it must
+    /// still be seen.
+    pub(crate) fn started(&mut self, cx: &mut Context) {
+        for name in self.topic.toml.paused.iter().filter(|name| !self.queues.has(name)) {
+            self.groups.add(cx, &self.topic, name, "");
+        }
+        self.logs().for_each(|log| cx.pump_soon(log.key()));
+    }
+
+    pub(crate) fn id(&self) -> PartitionId {
+        self.topic.id()
+    }
+
+    /// The name of its topic.
+    pub(crate) fn name(&self) -> &str {
+        &self.topic.name
+    }
+
+    /// What `topic.toml` says.
+    pub(crate) fn toml(&self) -> &TopicToml {
+        &self.topic.toml
+    }
+
+    /// The log of its messages.
+    pub(crate) fn log(&self) -> &LogHandle {
+        &self.topic.log
+    }
+
+    /// That log, and then the journals.
+    pub(crate) fn logs(&self) -> impl Iterator<Item = &LogHandle> {
+        [self.log()].into_iter().chain(self.queues.all().map(Queue::log))
+    }
+
+    /// `None`: it was the journal of a queue that is gone.
+    pub(crate) fn log_of(&self, key: LogKey) -> Option<&LogHandle> {
+        if key.is_of_topic() { Some(self.log()) } else { self.queues.get(key).map(Queue::log) }
+    }
+
+    fn driver_of(&mut self, key: LogKey) -> Option<&mut Driver> {
+        if key.is_of_topic() { Some(&mut self.driver) } else { self.queues.get_mut(key).map(Queue::driver) }
+    }
+
+    fn drivers(&mut self) -> impl Iterator<Item = &mut Driver> {
+        [&mut self.driver].into_iter().chain(self.queues.all_mut().map(Queue::driver))
+    }
+
+    // ---- operations; see also `requests.rs` ----
+
+    #[inline]
+    pub(crate) fn publish(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        publish: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        publish::publish(cx, &self.topic.log, op, publish)
+    }
+
+    /// Where a READ begins, and whether there are messages for it.
+    pub(crate) fn locate(&self, cx: &Context, from: ReadFrom) -> Result<(Offset, bool), RequestError> {
+        let offset = match from {
+            ReadFrom::Offset(offset) => self.topic.check_durable(Offset(offset))?,
+            ReadFrom::End => self.log().durable(),
+        };
+        Ok((offset, offset < self.topic.visible(cx)?))
+    }
+
+    /// Runs a READ that begins in this partition.
+    pub(crate) fn read(&mut self, cx: &mut Context, op: &Operation, read: Read) -> Outcome {
+        self.reads.read(cx, &self.topic, op, read)
+    }
+
+    pub(crate) fn wait(&mut self, cause: Cause, operation: Ticket) {
+        assert_eq!(cause.partition(), Some(self.id()));
+        self.topic.waiters.add(cause, operation);
+    }
+
+    pub(crate) fn stop_waiting(&mut self, cause: &Cause, operation: Ticket) {
+        self.topic.waiters.remove(cause, operation);
+    }
+
+    /// After [`Notice::Ready`]: takes the operation that has waited longest, if the queue has a message for it.
+    pub(crate) fn next_to_wake(&mut self, cx: &Context, queue: LogKey) -> Option<Ticket> {
+        self.queues.get(queue)?.next_to_wake(cx, &mut self.topic)
+    }
+
+    /// A FETCH has waited in vain. That counts as a use of the group.
+    pub(crate) fn fetch_ended(&mut self, cx: &Context, caller: &Caller, group: &str) {
+        self.groups.note_active(cx, caller, group);
+    }
+
+    /// After [`Notice::DeadLetter`]: the message is durable in the dead-letter topic.
+    pub(crate) fn dead_lettered(&mut self, cx: &mut Context, queue: LogKey, offset: Offset) {
+        if let Some(queue) = self.queues.get_mut(queue) {
+            queue.dead_lettered(cx, &self.topic, offset);
+        }
+    }
+
+    // ---- events ----
+
+    /// Lets one of its logs start everything that can begin now.
+    pub(crate) fn pump(&mut self, cx: &mut Context, key: LogKey) {
+        // Retention must not go by groups that have moved back since.
+        if cx.take_recount(self.id()) {
+            self.recount(cx);
+        }
+        if let Some(driver) = self.driver_of(key).filter(|_| cx.phase() < Phase::Anchoring) {
+            driver.pump(cx);
+        }
+    }
+
+    /// Updates what follows from its groups: their memory, and the offset up to which all of them have acknowledged.
+    pub(crate) fn recount(&mut self, cx: &Context) {
+        let groups = self.groups.by_name();
+        self.memory.set((groups.len() + self.queues.len()) as u64 * GROUP_BYTES);
+        self.disk.set(groups.len() as u64 * cx.config.block_bytes);
+        let by_groups = groups.values().map(|group| group.lowest());
+        self.log().set_consumed(by_groups.chain(self.queues.by_name().map(Queue::confirmed)).min());
+    }
+
+    /// An effect that one of its logs has started without a task has ended. The result of a write can arrive later than
+    /// that of the force that covers it, and so after its queue is gone.
+    pub(crate) fn completed(&mut self, cx: &mut Context, key: LogKey, work: Work, id: EffectId, result: IoResult<()>) {
+        if let Some(progress) = self.driver_of(key).map(|driver| driver.completed(cx, work, id, result)) {
+            self.progress(cx, key, progress);
+        }
+    }
+
+    /// Continues one of its tasks.
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        let Home::Log(key) = task.home else { unreachable!("{task:?} belongs to no partition") };
+        if let Some(queue) = self.queues.get_mut(key) {
+            return queue.resume(cx, &mut self.topic, task);
+        }
+        if let Some(progress) = self.driver.resume(cx, task) {
+            return self.progress(cx, key, progress);
+        }
+        if let Some(alteration) = self.alterations.resume(cx, &mut self.topic, task) {
+            return self.altered(cx, alteration);
+        }
+        self.groups.resume(cx, &mut self.topic, task);
+        self.queues.resume(cx, &mut self.topic, task);
+        self.reads.resume(cx, task, |cx| status(cx, &self.topic, &self.groups, &self.queues));
+    }
+
+    /// One of its logs has made progress.
+    pub(crate) fn progress(&mut self, cx: &mut Context, key: LogKey, progress: Progress) {
+        if let Some(queue) = self.queues.get_mut(key) {
+            return queue.progress(cx, &mut self.topic, progress);
+        }
+        // The result that moved a mark may have halted the broker. Then nothing is acknowledged (P10).
+        if cx.has_ended() || !key.is_of_topic() {
+            return;
+        }
+        if progress.has_room {
+            cx.notify(Notice::Room);
+            self.topic.wake(cx, &Cause::Room(key));
+        }
+        let Some(level) = progress.moved else { return };
+        self.driver.answer_below(cx, level, self.log().mark(level));
+        if level == Level::Durable {
+            cx.notify(Notice::Durable(key));
+            self.topic.wake(cx, &Cause::Durable(key.partition));
+        }
+        // Only now do readers see the messages (P4).
+        if level == self.log().visible_level() {
+            self.wake_consumers(cx);
+        }
+    }
+
+    fn wake_consumers(&mut self, cx: &mut Context) {
+        self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        self.queues.by_name().for_each(|queue| queue.wake(cx, &self.topic));
+    }
+
+    pub(crate) fn idle_timer(&mut self, cx: &mut Context, key: LogKey) {
+        match self.queues.get_mut(key) {
+            Some(queue) => queue.driver().idle(cx, false, false),
+            None if !key.is_of_topic() => {}
+            None => self.driver.idle(cx, !self.alterations.are_settled(), !self.groups.are_settled()),
+        }
+    }
+
+    pub(crate) fn queue_timer(&mut self, cx: &mut Context, key: LogKey) {
+        if let Some(queue) = self.queues.get_mut(key) {
+            queue.timer_fired(cx, &self.topic);
+        }
+    }
+
+    pub(crate) fn holds_timer(&mut self, cx: &mut Context) {
+        self.groups.free_idle(cx, &self.topic);
+    }
+
+    fn leave_group(&mut self, cx: &mut Context, connection: ConnectionId, name: &str) {
+        self.groups.leave(cx, &self.topic, connection, name);
+    }
+
+    fn leave_queue(&mut self, cx: &mut Context, caller: &Caller, key: LogKey) {
+        if let Some(queue) = self.queues.get_mut(key) {
+            queue.disconnect(cx, &self.topic, caller);
+        }
+    }
+
+    // ---- settings ----
+
+    fn altered(&mut self, cx: &mut Context, alteration: Alteration) {
+        match alteration {
+            Alteration::Settings(_) => self.reconfigure(cx),
+            Alteration::Pause { pauses: true, .. } => {}
+            Alteration::Pause { group, pauses: false } => {
+                self.wake_consumers(cx);
+                // Perhaps only the pause has kept it.
+                self.groups.forget_if_empty(cx, &self.topic, &group);
+            }
+        }
+        cx.notify(Notice::TopicsChanged);
+        cx.notify(Notice::SpaceFreed);
+    }
+
+    /// Applies the topic's settings, and those of the broker, to its logs.
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
+        let visible = self.log().visible_level();
+        self.topic.policy = Policy::new(&self.topic.toml.settings, &cx.config.topic_defaults);
+        self.log().set_rules(cx, Rules::of_topic(&self.topic.policy, &cx.config));
+        self.log().check_retention(cx);
+        for queue in self.queues.all() {
+            queue.reconfigure(cx);
+            cx.pump_soon(queue.key());
+        }
+        if self.log().visible_level() < visible {
+            self.wake_consumers(cx);
+        }
+    }
+
+    // ---- lists ----
+
+    pub(crate) fn status(&self, cx: &Context) -> TopicStatus {
+        status(cx, &self.topic, &self.groups, &self.queues)
+    }
+
+    /// How many messages its groups and work queues have got since the start.
+    pub(crate) fn delivered(&self) -> u64 {
+        self.topic.delivered
+    }
+
+    pub(crate) fn group_status(&self) -> Vec<GroupStatus> {
+        self.groups.status(&self.topic)
+    }
+
+    /// Each work queue, with its number of dead letters.
+    pub(crate) fn queue_status(&self, cx: &Context) -> impl Iterator<Item = (QueueStatus, u64)> {
+        self.queues.by_name().map(|queue| (queue.status(cx, &self.topic), queue.dead_letters()))
+    }
+
+    // ---- a stop, and a deletion (see `removal.rs`) ----
+
+    /// Whether all accepted work is finished and answered, apart from running tasks.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.driver.is_settled() && self.queues.all().all(Queue::is_settled) && self.has_no_changes()
+    }
+
+    /// Whether no small file is being replaced, and no queue deleted.
+    fn has_no_changes(&self) -> bool {
+        self.alterations.are_settled() && self.groups.are_settled() && !self.queues.is_deleting()
+    }
+
+    /// Records the final durable watermark of its logs. It must be settled.
+    pub(crate) fn seal(&mut self, cx: &mut Context) {
+        self.drivers().for_each(|driver| driver.seal(cx));
+    }
+
+    /// Its topic has lost its name. Operations that wait here run again, and get an error.
+    pub(crate) fn retire(&mut self, cx: &mut Context) {
+        self.log().retire(cx);
+        self.topic.wake(cx, &Cause::Room(self.topic.log.key()));
+        self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        let gone = no_topic(&self.topic.name);
+        self.queues.retire_all(cx, &mut self.topic, &gone);
+    }
+
+    /// Whether nothing works on it any more.
+    pub(crate) fn can_close(&self) -> bool {
+        self.log().can_close() && self.queues.all().all(Queue::can_close) && self.has_no_changes()
+    }
+
+    /// Closes its logs, and returns the task that removes their files.
+    pub(crate) fn close(mut self, cx: &mut Context) -> impl AsyncFnOnce(Io) -> Removed + use<> {
+        let remove = removal::close(cx, LogName::topic(&self.topic.name), self.logs().cloned().collect());
+        self.topic.wake(cx, &Cause::Durable(self.topic.id()));
+        remove
+    }
+
+    /// Whether one of its work queues is being deleted.
+    pub(crate) fn is_deleting_queue(&self) -> bool {
+        self.queues.is_deleting()
+    }
+
+    /// Begins to remove the files of a deleted work queue. Returns false if none is ready for that.
+    pub(crate) fn remove_next_queue(&mut self, cx: &mut Context) -> bool {
+        self.queues.remove_next(cx, &self.topic)
+    }
+}
+
+fn status(cx: &Context, topic: &Topic, groups: &Groups, queues: &Queues) -> TopicStatus {
+    let own = topic.log.status();
+    let in_journals: u64 = queues.all().map(|queue| queue.log().borrow().unhealed_files().count() as u64).sum();
+    TopicStatus {
+        has_copies: cx.has_copies,
+        groups: groups.by_name().len() as u64,
+        damaged_segments: own.damaged_segments + in_journals,
+        ..own
+    }
+}

@@ -1,0 +1,58 @@
+//! Publishing: gives a message its offset, and replies when the message has reached the requested level (P3). Whether
+//! the log can take the message is decided in `log/admit.rs`.
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::log::LogHandle;
+use crate::log::admit::Admission;
+use crate::log::capacity::OverTotal;
+use crate::log::commit::Answer;
+use crate::notice::Notice;
+use crate::operation::{Cause, Operation, Outcome, Output};
+use crate::protocol::{Level, Publish};
+use crate::units::Offset;
+
+/// Why a publish has no offset.
+pub(crate) enum NotPublished {
+    Refused(RequestError),
+    /// There is room only if messages are removed, perhaps from other partitions.
+    OverTotal(OverTotal),
+}
+
+#[inline]
+pub(super) fn publish(
+    cx: &mut Context,
+    log: &LogHandle,
+    op: &Operation,
+    publish: &Publish,
+) -> Result<Outcome, NotPublished> {
+    let (level, mut usage) = (publish.level, op.caller.usage());
+    let admission = log.borrow_mut().admit(op.id.connection, &mut usage.batch, publish);
+    cx.pump_soon(log.key());
+    let (offset, batch) = match admission {
+        Admission::Admitted(offset) => (Offset(offset), publish.batch()),
+        // A repeated publish (P16). The stored message may not have reached the requested level yet.
+        Admission::Known(first) => {
+            cx.outbox.push(op.id, Output::Duplicate);
+            (Offset(first.offset), publish.batch().map(|_| first.count))
+        }
+        Admission::Wait => return Ok(Outcome::wait([Cause::Room(log.key())])),
+        Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
+        Admission::Refused(error) => return Err(NotPublished::Refused(error)),
+    };
+    if level < Level::Durable {
+        // That may include messages of others.
+        usage.unforced.insert(log.key().partition, log.next());
+    } else if level.definition().needs_copies {
+        // It can be durable already, if it is a repeated one.
+        cx.notify(Notice::AwaitCopies);
+    }
+    let is_reached = offset < log.mark(level);
+    if is_reached {
+        cx.statistics.acknowledged(level, cx.now().ns_since(op.received));
+        cx.outbox.push(op.id, Output::Published { offset, level, batch });
+    } else {
+        log.wait(level, offset, op.id, Answer::Published { batch, since: op.received });
+    }
+    Ok(Outcome::Pending)
+}

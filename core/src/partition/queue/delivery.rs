@@ -1,0 +1,368 @@
+//! RESERVE and CLAIM: take messages, read them from the log, and deliver them (P15).
+//!
+//! The reply is sent after the delivery is written to the journal, so that a killed broker forgets none.
+
+use super::Queue;
+use super::share::{Reader, Taken};
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::journal::{self, Run};
+use crate::io::Io;
+use crate::log::SharedLog;
+use crate::log::read::{self, Wanted};
+use crate::memory::Use;
+use crate::meter;
+use crate::notice::Notice;
+use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
+use crate::partition::topic::{Topic, report_damage};
+use crate::protocol::{Claim, Messages, Reply, Request};
+use crate::units::{Instant, Offset};
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+/// How long a damaged message is set aside before it is read again. The device may have had a passing failure.
+const DAMAGED_MS: u64 = 60_000;
+
+/// What a RESERVE asks for.
+#[derive(Clone, Copy)]
+pub(in crate::partition) struct Reserve {
+    pub(in crate::partition) max: u64,
+    pub(in crate::partition) wait_ms: u64,
+    pub(in crate::partition) lease_ms: u64,
+    pub(in crate::partition) meta: bool,
+}
+
+/// What messages are read for.
+enum Purpose {
+    Reserve {
+        request: Reserve,
+        /// When its wait ends.
+        deadline: Instant,
+        /// Messages that were removed before they were ever delivered.
+        gap: Option<Range<Offset>>,
+    },
+    Claim(Claiming),
+}
+
+/// What a CLAIM asks for.
+struct Claiming {
+    claim: Claim,
+    /// When its leases end.
+    until: Instant,
+    meta: bool,
+}
+
+/// The result of reading messages.
+pub(super) struct Ended {
+    op: Operation,
+    purpose: Purpose,
+    taken: Vec<Taken>,
+    read: Read,
+}
+
+#[derive(Debug, Default)]
+struct Read {
+    messages: Messages,
+    /// The offsets of the messages, in ascending order.
+    offsets: Vec<Offset>,
+    /// The offsets that can't be read, with the reasons.
+    damaged: Vec<(Range<Offset>, RequestError)>,
+}
+
+impl Queue {
+    /// `reserved`: how many messages the connection has without a name, in all work queues.
+    pub(in crate::partition) fn reserve(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        request: Reserve,
+        reserved: u64,
+    ) -> HandlerResult {
+        let (now, waits_for) = (cx.now(), [Cause::Message(self.key())]);
+        if topic.is_paused(&self.name) {
+            return Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms));
+        }
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        let consumer = op.caller.consumer();
+        let max = request.max.min(self.reservations_left(cx, &consumer, reserved)?);
+        let (bounds, start, limit) = (self.bounds(cx, topic), topic.log.start(), topic.visible(cx)?);
+        // The gap is reported with the next message.
+        let gap = Some(self.share.next()..start).filter(|gap| !gap.is_empty() && start < limit);
+        if let Some(gap) = &gap {
+            self.journal.push(journal::encode_confirm(&self.share.gone(gap.clone(), op.id)), None);
+        }
+        let taken = self.share.take(max, limit, bounds, Reader { consumer: &consumer, by: op.id }, now);
+        let pending = self.share.pending();
+        let outcome = if !taken.is_empty() {
+            let deadline = now.after_ms(request.wait_ms.min(cx.config.fetch_wait_ms_max));
+            Ok(self.begin_reading(cx, topic, op, taken, Purpose::Reserve { request, deadline, gap }))
+        } else if limit <= self.share.next() || pending < bounds.pending_max {
+            Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
+        } else if bounds.pending_max < u64::from(cx.config.pending_max) {
+            Err(cx.memory.refusal(Use::State))
+        } else {
+            let message = format!(
+                "work queue {} has {pending} messages that were reserved and are not confirmed, the most that --max-pending allows",
+                self.name
+            );
+            Err(RequestError::new(Code::TooManyPending, message))
+        };
+        self.changed(cx, topic);
+        outcome
+    }
+
+    /// Delivers messages again that were delivered and are not confirmed: those that this consumer has, because the reply
+    /// may have been lost with its connection, or those that others have had for too long.
+    pub(in crate::partition) fn claim(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        (claim, lease_ms, meta): (&Claim, u64, bool),
+        reserved: u64,
+    ) -> HandlerResult {
+        if topic.is_paused(&self.name) {
+            return Ok(Outcome::Done(Reply::nothing()));
+        }
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        let left = if claim.own { u64::MAX } else { self.reservations_left(cx, &op.caller.consumer(), reserved)? };
+        let claim = Claim { max: claim.max.min(left), ..claim.clone() };
+        let claiming = Claiming { claim, until: cx.now().after_ms(lease_ms), meta };
+        Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| Outcome::Done(Reply::nothing())))
+    }
+
+    /// How many more messages a consumer may reserve (P13): a connection over all work queues, a name in each of them.
+    fn reservations_left(&self, cx: &Context, consumer: &Consumer, reserved: u64) -> Result<u64, RequestError> {
+        let own = if let Consumer::Named(_) = consumer { self.share.reserved_by(consumer) } else { reserved };
+        u64::from(cx.config.reserved_max).checked_sub(own).filter(|left| *left > 0).ok_or_else(|| {
+            let message = format!(
+                "{} has {own} messages reserved, the most that --max-reserved allows; CONFIRM or ABORT some",
+                consumer.as_sender()
+            );
+            RequestError::new(Code::TooManyReserved, message)
+        })
+    }
+
+    /// Reads the next messages for a CLAIM. `None`: there are none.
+    fn claim_next(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, claiming: Claiming) -> Option<Outcome> {
+        cx.io.spend(self.share.pending() * meter::PENDING);
+        let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
+        let taken = self.share.claim(&claiming.claim, topic.deliveries_max(), reader, cx.now()..claiming.until);
+        let outcome = (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, Purpose::Claim(claiming)));
+        self.changed(cx, topic);
+        outcome
+    }
+
+    fn begin_reading(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        taken: Vec<Taken>,
+        purpose: Purpose,
+    ) -> Outcome {
+        op.caller.usage().queues.insert(self.key());
+        self.callers.insert(op.id.connection, op.caller.clone());
+        // Not the visible offset: a message that was delivered before may be above that after a restart.
+        let (log, limit, reply_bytes, op) = (topic.log.shared(), topic.log.durable(), cx.reply_bytes_max(), op.clone());
+        self.deliveries.spawn(cx, topic.log.in_use(), |io| async move {
+            let mut read = read_taken(io, log, &taken, limit, reply_bytes).await;
+            read.offsets.sort_unstable();
+            Ended { op, purpose, taken, read }
+        });
+        Outcome::Blocking { reply_bytes }
+    }
+
+    pub(super) fn delivery_ended(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut Topic,
+        Ended { op, purpose, taken, read }: Ended,
+    ) {
+        match purpose {
+            _ if !op.caller.is_connected() => self.put_back(cx, &op, &taken, &[], cx.now()),
+            Purpose::Reserve { request, deadline, gap } => {
+                if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
+                    // Nothing could be read. If there are other messages, they are delivered now.
+                    let Reserve { max, wait_ms, lease_ms, meta } = request;
+                    let (topic, group) = (Some(topic.name.as_str().into()), self.name.clone());
+                    let request =
+                        Some(Box::new(Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms, meta }));
+                    let wait =
+                        Wait { causes: Vec::from([Cause::Message(self.key())]), deadline: Some(deadline), request };
+                    cx.notify(Notice::Park(Box::new((op, wait))));
+                    cx.notify(Notice::Ready(self.key()));
+                }
+            }
+            Purpose::Claim(claiming) => self.claimed(cx, topic, &op, claiming, &taken, read),
+        }
+        self.journal.flush(cx, &self.share);
+        self.changed(cx, topic);
+    }
+
+    /// Answers a RESERVE. Returns false if there is nothing to answer with.
+    fn reserved(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut Topic,
+        op: &Operation,
+        (request, gap): (Reserve, Option<Range<Offset>>),
+        taken: &[Taken],
+        mut read: Read,
+    ) -> bool {
+        read.offsets.iter().for_each(|offset| self.share.deliver(*offset, cx.now(), request.lease_ms));
+        // The log says which offsets are gone. Some of them were confirmed, or another consumer still has them. Each of
+        // the others is lost for this queue, and belongs to exactly one gap.
+        let mut gone: Vec<Run> = Vec::new();
+        read.messages.narrow_gaps(|gap| {
+            let lost = self.share.gone(Offset(gap.start)..Offset(gap.end), op.id);
+            gone.extend(&lost);
+            joined(&lost)
+        });
+        if !gone.is_empty() {
+            self.journal.push(journal::encode_confirm(&gone), None);
+        }
+        if read.offsets.len() < taken.len() {
+            self.put_back(cx, op, taken, &read.damaged, Instant::ZERO);
+        }
+        let mut messages = Messages::default();
+        gap.into_iter().for_each(|gap| messages.push_gap(gap.start.0..gap.end.0));
+        messages.append(read.messages);
+        let has_reply = !messages.is_empty();
+        if has_reply {
+            self.answer(cx, topic, op, &read.offsets, messages, request.meta);
+        }
+        has_reply
+    }
+
+    fn claimed(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut Topic,
+        op: &Operation,
+        mut claiming: Claiming,
+        taken: &[Taken],
+        mut read: Read,
+    ) {
+        let now = cx.now();
+        // Somebody can have confirmed a message while they were read. Then the others are read again. If the new lease
+        // has run out meanwhile, nothing is delivered, and the client can ask again.
+        let is_whole =
+            !read.offsets.is_empty() && read.offsets.iter().all(|offset| self.share.is_read_by(*offset, op.id));
+        if is_whole {
+            read.offsets.iter().for_each(|offset| self.share.deliver(*offset, now, 0));
+        }
+        // What did not fit into the reply, is damaged, or is gone from the log goes back to whoever had it.
+        self.put_back(cx, op, taken, &[], now);
+        if is_whole {
+            // The next RESERVE reports what is gone from the log.
+            read.messages.narrow_gaps(|_| Vec::new());
+            return self.answer(cx, topic, op, &read.offsets, read.messages, claiming.meta);
+        }
+        let mut goes_on = now < claiming.until;
+        if read.offsets.is_empty() {
+            // None of them can be read, but others may follow. Otherwise the client would get the same ones each time,
+            // and never one behind them.
+            claiming.claim.from = taken.last().map_or(Offset(0), |last| last.offset + 1).max(topic.log.start()).0;
+            goes_on &= claiming.claim.only.is_empty();
+        }
+        if !(goes_on && self.claim_next(cx, topic, op, claiming).is_some()) {
+            cx.outbox.answer(op.id, Reply::nothing());
+        }
+    }
+
+    /// Puts back what was taken and not delivered, to be delivered from `due` on. Damaged messages are set aside.
+    fn put_back(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        taken: &[Taken],
+        damaged: &[(Range<Offset>, RequestError)],
+        due: Instant,
+    ) {
+        let is_there =
+            |consumer: &Consumer| !matches!(consumer, Consumer::Connection(id) if !self.callers.contains_key(id));
+        for &Taken { offset, .. } in taken {
+            if self.share.is_read_by(offset, op.id) {
+                let damage = damaged.iter().find(|(offsets, _)| offsets.contains(&offset));
+                self.share.put_back(offset, damage.map_or(due, |_| cx.now().after_ms(DAMAGED_MS)), is_there);
+                if let Some((_, damage)) = damage.filter(|_| self.share.note_damaged(offset)) {
+                    report_damage(cx, damage);
+                }
+            }
+        }
+    }
+
+    /// Records the deliveries, and holds the reply until that is written.
+    fn answer(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut Topic,
+        op: &Operation,
+        offsets: &[Offset],
+        messages: Messages,
+        meta: bool,
+    ) {
+        topic.delivered += messages.count();
+        let reply = Reply::Messages { messages, meta };
+        if offsets.is_empty() {
+            return cx.outbox.answer(op.id, reply);
+        }
+        self.journal.push(journal::encode_reserve(&journal::runs(offsets.iter().map(|offset| offset.0))), Some(op.id));
+        cx.outbox.push(op.id, Output::Held(reply));
+    }
+}
+
+/// Reads the messages that were taken for a consumer, in the same order, until the reply has about `bytes_max`. A work
+/// queue has no order, so this goes on behind a damaged message.
+async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offset, mut bytes_max: u64) -> Read {
+    let mut read = Read::default();
+    for run in taken.chunk_by(|one, next| one.offset + 1 == next.offset) {
+        let Offset(begin) = run[0].offset;
+        let end = begin + run.len() as u64;
+        // Skip what lies in a gap that was found already. Runs come in the order of their due times, not of their
+        // offsets, so any of the gaps can match.
+        let mut first = read.messages.gaps().find(|gap| gap.contains(&begin)).map_or(begin, |gap| gap.end);
+        while first < end {
+            if bytes_max == 0 {
+                return read;
+            }
+            let wanted =
+                Wanted { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint: None };
+            let mut delivered = read::deliver(io.clone(), log.clone(), wanted).await;
+            let is_gone = |offset: &u64| delivered.messages.gaps().any(|gap| gap.contains(offset));
+            let offsets: Vec<u64> = (first..delivered.next.min(end)).filter(|offset| !is_gone(offset)).collect();
+            read.messages.push_deliveries(offsets.iter().map(|offset| run[(offset - begin) as usize].deliveries));
+            read.offsets.extend(offsets.into_iter().map(Offset));
+            read.messages.append(core::mem::take(&mut delivered.messages));
+            (first, bytes_max) = (delivered.next, bytes_max.saturating_sub(delivered.bytes));
+            if delivered.damage.is_some() {
+                first = read::next_readable(&io, &log, &delivered, end).await;
+                read.damaged.extend(delivered.damage.map(|damage| (Offset(delivered.next)..Offset(first), damage)));
+            } else if first < end {
+                return read;
+            }
+        }
+    }
+    read
+}
+
+/// Joins runs that follow each other.
+fn joined(runs: &[Run]) -> Vec<Range<u64>> {
+    let mut joined: Vec<Range<u64>> = Vec::new();
+    for (first, count) in runs {
+        let end = first + u64::from(*count);
+        match joined.last_mut() {
+            Some(last) if last.end == *first => last.end = end,
+            _ => joined.push(*first..end),
+        }
+    }
+    joined
+}

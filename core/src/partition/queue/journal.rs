@@ -1,0 +1,195 @@
+//! The journal of a work queue: the operations that must survive a restart, in the order in which they took effect.
+//! Their bytes are defined in `format/journal.rs`.
+//!
+//! Operations that can't be written yet wait in memory, in order. A **checkpoint** holds the whole state of the queue,
+//! so it replaces the waiting operations. Each new segment begins with a checkpoint. When this checkpoint is forced,
+//! the journal starts there, and retention removes the segments before it. (Crash story: *the checkpoint that was not
+//! there yet*.)
+
+use super::share::Share;
+use crate::context::Context;
+use crate::format::journal::encode_checkpoint;
+use crate::log::admit::Appended;
+use crate::log::commit::Answer;
+use crate::log::rules::Rules;
+use crate::log::{Driver, LogHandle};
+use crate::operation::{Cause, Outcome, Output};
+use crate::protocol::{Level, Ticket};
+use crate::units::Offset;
+use alloc::collections::VecDeque;
+use alloc::vec::Vec;
+use core::mem;
+
+/// The journal's log, its waiting records and its newest checkpoint.
+pub(super) struct Journal {
+    pub(super) driver: Driver,
+    /// Records that have taken effect and are not in the log yet.
+    records: VecDeque<Record>,
+    checkpoint: Checkpoint,
+    /// The size of the last checkpoint.
+    checkpoint_bytes: u64,
+    /// Pairs of a journal offset and a message offset. When the journal is forced up to and including the first, all
+    /// messages below the second are confirmed durably.
+    confirmations: VecDeque<(Offset, Offset)>,
+    /// All messages below this offset are confirmed, and the confirmations are forced.
+    confirmed: Offset,
+}
+
+struct Record {
+    bytes: Vec<u8>,
+    /// The held reply of this operation is sent when the record is written.
+    awaited_by: Option<Ticket>,
+}
+
+/// The state of the newest checkpoint.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Checkpoint {
+    No,
+    /// A checkpoint must be written before anything else: a new segment has begun, or records were left out because the
+    /// disk was full.
+    Due,
+    /// The checkpoint has this offset, in the segment with this base offset. It is not durable yet.
+    At {
+        offset: Offset,
+        base: Offset,
+    },
+}
+
+impl Journal {
+    /// `confirmed`: what the log says of the messages below it.
+    pub(super) fn new(driver: Driver, confirmed: Offset) -> Journal {
+        let (records, confirmations) = (VecDeque::new(), VecDeque::new());
+        Journal { driver, records, checkpoint: Checkpoint::No, checkpoint_bytes: 0, confirmations, confirmed }
+    }
+
+    pub(super) fn log(&self) -> &LogHandle {
+        self.driver.log()
+    }
+
+    pub(super) fn confirmed(&self) -> Offset {
+        self.confirmed
+    }
+
+    /// Adds a record. The held reply of `awaited_by` is sent when it is written.
+    pub(super) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<Ticket>) {
+        self.records.push_back(Record { bytes, awaited_by });
+    }
+
+    /// Notes that all messages below `floor` are confirmed as soon as the journal is forced up to and including `at`.
+    pub(super) fn confirmed_below(&mut self, floor: Offset, at: Offset) {
+        self.confirmations.push_back((at, floor));
+    }
+
+    /// Whether nothing is left to write. A checkpoint that is due does not count if the disk has no space.
+    pub(super) fn is_settled(&self) -> bool {
+        self.records.is_empty() && (self.checkpoint != Checkpoint::Due || !self.log().has_space())
+    }
+
+    /// Gives the log its segment size, which depends on the settings and on the size of a checkpoint.
+    pub(super) fn apply_rules(&self, cx: &Context) {
+        self.log().set_rules(cx, Rules::of_journal(&cx.config, self.checkpoint_bytes));
+    }
+
+    /// The log has a new segment, which begins with a checkpoint.
+    pub(super) fn rolled(&mut self) {
+        self.checkpoint = Checkpoint::Due;
+    }
+
+    /// Writes the waiting records, as far as the log has space. If the disk is full, the operations that wait for them
+    /// are answered anyway: a delivery count that is too low after a restart is better than consumers that get no
+    /// messages.
+    pub(super) fn flush(&mut self, cx: &mut Context, share: &Share) {
+        if self.checkpoint == Checkpoint::Due {
+            let bytes = encode_checkpoint(&share.checkpoint(cx.io.now()));
+            match self.append_now(cx, &bytes) {
+                Appended::At(at) => self.checkpoint_written(cx, Offset(at), bytes.len() as u64),
+                Appended::Later => return,
+                Appended::Full => return self.leave_out(cx),
+            }
+        }
+        while let Some(record) = self.records.front() {
+            match self.append_now(cx, &record.bytes) {
+                Appended::At(at) => self.release_when_written(Offset(at), record.awaited_by),
+                Appended::Later => return,
+                Appended::Full => return self.leave_out(cx),
+            }
+            self.records.pop_front();
+        }
+    }
+
+    /// Writes the waiting records. If some are left, returns the wait for an operation that would add more: they could
+    /// pile up in memory.
+    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, share: &Share) -> Option<Outcome> {
+        self.flush(cx, share);
+        (self.is_behind() && self.log().has_space()).then(|| self.wait_for_room(cx))
+    }
+
+    pub(super) fn wait_for_room(&self, cx: &mut Context) -> Outcome {
+        cx.pump_soon(self.log().key());
+        Outcome::wait([Cause::Room(self.log().key())])
+    }
+
+    /// Writes a record that has not taken effect yet, unless others have to be written first.
+    pub(super) fn append(&self, cx: &mut Context, record: &[u8]) -> Appended {
+        match self.is_behind() {
+            true if self.log().has_space() => Appended::Later,
+            true => Appended::Full,
+            false => self.append_now(cx, record),
+        }
+    }
+
+    /// The durable watermark has moved, so the segments before a durable checkpoint can be removed. Returns whether
+    /// confirmations have become durable.
+    pub(super) fn forced(&mut self, cx: &mut Context) -> bool {
+        let (durable, waiting) = (self.log().durable(), self.confirmations.len());
+        while let Some((_, floor)) = self.confirmations.pop_front_if(|(at, _)| *at < durable) {
+            self.confirmed = floor;
+        }
+        if let Checkpoint::At { offset, base } = self.checkpoint
+            && offset < durable
+        {
+            self.checkpoint = Checkpoint::No;
+            self.log().want_start(cx, base, None);
+        }
+        self.confirmations.len() < waiting
+    }
+
+    fn is_behind(&self) -> bool {
+        !self.records.is_empty() || self.checkpoint == Checkpoint::Due
+    }
+
+    fn append_now(&self, cx: &mut Context, record: &[u8]) -> Appended {
+        let appended = self.log().borrow_mut().append(record);
+        if !cx.is_serving() {
+            self.log().flush();
+        }
+        cx.pump_soon(self.log().key());
+        appended
+    }
+
+    /// The checkpoint has got an offset. It replaces the waiting records, so their operations now wait for it.
+    fn checkpoint_written(&mut self, cx: &mut Context, offset: Offset, bytes: u64) {
+        self.checkpoint_bytes = bytes;
+        self.apply_rules(cx);
+        self.log().want_durable(cx, offset);
+        self.checkpoint = Checkpoint::At { offset, base: self.log().active_base() };
+        for record in mem::take(&mut self.records) {
+            self.release_when_written(offset, record.awaited_by);
+        }
+    }
+
+    fn release_when_written(&self, offset: Offset, operation: Option<Ticket>) {
+        if let Some(operation) = operation {
+            self.log().wait(Level::Written, offset, operation, Answer::Held);
+        }
+    }
+
+    /// Drops the waiting records because the disk is full, and sends the replies that were held for them. The journal must
+    /// not contain later records without these. So the next thing to write is a checkpoint, which includes all of them.
+    fn leave_out(&mut self, cx: &mut Context) {
+        self.checkpoint = Checkpoint::Due;
+        for operation in mem::take(&mut self.records).into_iter().filter_map(|record| record.awaited_by) {
+            cx.outbox.push(operation, Output::Release);
+        }
+    }
+}

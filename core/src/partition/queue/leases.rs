@@ -1,0 +1,147 @@
+//! What can be done with a message that was delivered: CONFIRM, ABORT, EXTEND and STEAL (P15).
+//!
+//! The reply to a CONFIRM is sent after its record is forced.
+
+use super::Queue;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::journal::{self, Reason};
+use crate::log::admit::Appended;
+use crate::log::commit::Answer;
+use crate::operation::{HandlerResult, Operation, Outcome, Output};
+use crate::partition::topic::Topic;
+use crate::protocol::{Level, Reply};
+use crate::units::Offset;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+impl Queue {
+    /// `any`: whoever has the messages; those that are not pending are left out.
+    pub(in crate::partition) fn confirm(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        mut offsets: Vec<Offset>,
+        any: bool,
+        level: Option<Level>,
+    ) -> HandlerResult {
+        let confirmed = |count| Reply::Confirmed { count, level: level.map(|_| Level::Durable) };
+        offsets.sort_unstable();
+        offsets.dedup();
+        if any {
+            offsets.retain(|offset| self.share.is_unconfirmed(*offset));
+            if offsets.is_empty() {
+                return Ok(Outcome::Done(confirmed(0)));
+            }
+        } else {
+            self.check_reserved(op, &offsets, "nothing was confirmed")?;
+        }
+        self.journal.flush(cx, &self.share);
+        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        let at = match self.journal.append(cx, &record) {
+            Appended::At(at) => Offset(at),
+            Appended::Later => return Ok(self.journal.wait_for_room(cx)),
+            Appended::Full => {
+                let message = format!(
+                    "no room to record the confirmation in work queue {}; nothing was confirmed; try again",
+                    self.name
+                );
+                return Err(RequestError::new(Code::DiskFull, message));
+            }
+        };
+        let count = offsets.len() as u64;
+        let answer = if level.is_some_and(|level| level.definition().needs_copies) {
+            Answer::Confirmed { count }
+        } else {
+            cx.outbox.push(op.id, Output::Held(confirmed(count)));
+            Answer::Held
+        };
+        self.log().gather(&mut op.caller.usage().batch);
+        self.log().wait(Level::Durable, at, op.id, answer);
+        offsets.iter().for_each(|offset| self.share.finish(*offset));
+        self.journal.confirmed_below(self.share.floor(), at);
+        self.wake(cx, topic);
+        Ok(Outcome::Pending)
+    }
+
+    pub(in crate::partition) fn abort(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        offset: Offset,
+        delay_ms: u64,
+    ) -> HandlerResult {
+        self.check_reserved(op, &[offset], "nothing was given back")?;
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, topic.deliveries_max());
+        // Without a delay there is nothing to record: a restart makes the message available anyway.
+        if delay_ms > 0 {
+            self.record_delay(cx, offset, delay_ms);
+        }
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
+    }
+
+    pub(in crate::partition) fn extend(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        offset: Offset,
+        lease_ms: u64,
+    ) -> HandlerResult {
+        self.check_reserved(op, &[offset], "its lease was not extended")?;
+        self.share.extend(offset, cx.now(), cx.now().after_ms(lease_ms));
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Extended { offset: offset.0 }))
+    }
+
+    /// Lets others reserve a message at once: ends its lease, or its delay.
+    pub(in crate::partition) fn steal(&mut self, cx: &mut Context, topic: &Topic, offset: Offset) -> HandlerResult {
+        if self.share.holder(offset).is_some() {
+            self.share.give_back(offset, cx.now(), Reason::Stolen, topic.deliveries_max());
+        } else if self.share.is_delayed(offset, cx.now()) {
+            if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+                return Ok(wait);
+            }
+            self.share.end_delay(offset, cx.now());
+            // Otherwise a restart would read the old delay from the journal.
+            self.record_delay(cx, offset, 0);
+        } else {
+            let message = format!(
+                "offset {offset} is neither reserved nor delayed in work queue {}; PENDING lists what is",
+                self.name
+            );
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Stolen { offset: offset.0 }))
+    }
+
+    fn record_delay(&mut self, cx: &mut Context, offset: Offset, delay_ms: u64) {
+        self.journal.push(journal::encode_abort(offset.0, cx.io.now().wall_ms.saturating_add_unsigned(delay_ms)), None);
+        self.journal.flush(cx, &self.share);
+    }
+
+    /// Fails unless the caller has a lease for each of these messages.
+    fn check_reserved(&self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
+        let consumer = op.caller.consumer();
+        let mut others = offsets.iter().filter(|offset| self.share.holder(**offset) != Some(&consumer));
+        let Some(first) = others.next() else { return Ok(()) };
+        let more = match others.count() {
+            0 => String::new(),
+            count => format!(" (and {count} more)"),
+        };
+        let message = format!(
+            "offset {first}{more} is not reserved by {} in work queue {}; {consequence}; its lease may have run out",
+            consumer.as_sender(),
+            self.name
+        );
+        Err(RequestError::new(Code::NotReserved, message))
+    }
+}

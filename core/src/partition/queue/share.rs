@@ -1,0 +1,654 @@
+//! A work queue: which consumer has reserved which message, and until when (P15).
+//!
+//! A message is delivered to one consumer at a time. It belongs to this consumer until the consumer confirms it or gives it
+//! back, or the lease expires. If the consumer is a connection without a name, the lease also ends with the connection. Messages that were given back are delivered again
+//! before new ones, in the order in which they become due. Leases are kept only in memory, and use the monotonic clock.
+//! What survives a restart is in the [`journal`](crate::format::journal).
+//!
+//! | a message | is |
+//! |---|---|
+//! | below `next` and not pending | confirmed, or no longer in the log |
+//! | pending and reading | being read from the log, for a RESERVE or a CLAIM |
+//! | pending and leased | at a consumer |
+//! | pending and ready | delivered again when it is due |
+//! | pending and dying | on its way to the dead letters |
+//! | from `next` on | not delivered yet |
+
+use crate::account::{Account, Part};
+use crate::effect::ConnectionId;
+use crate::event::Now;
+use crate::format::journal::{self, Dying, Kept, Reason, Replayed, Run};
+use crate::operation::Consumer;
+use crate::protocol::{Claim, ConsumerStatus, PendingState, PendingStatus, QueueStatus, Ticket};
+use crate::units::{Instant, Offset};
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+/// The state of a pending message.
+#[derive(Clone, PartialEq, Eq, Debug)]
+enum State {
+    /// It ends with [`Share::deliver`] or [`Share::put_back`]. The delivery is not counted before.
+    Reading {
+        consumer: Consumer,
+        by: Ticket,
+        claim: Option<Box<Claimed>>,
+    },
+    Leased {
+        consumer: Consumer,
+        until: Instant,
+    },
+    Ready {
+        due: Instant,
+    },
+    Dying(Dying),
+}
+
+/// What a CLAIM adds to [`State::Reading`]. Its lease begins at once, because the message was delivered before: whoever
+/// has processed it must be able to confirm it during the read.
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Claimed {
+    until: Instant,
+    /// What the message goes back to if it is not delivered after all.
+    before: Pending,
+}
+
+impl State {
+    /// Who has the message, or is about to get it.
+    fn consumer(&self) -> Option<&Consumer> {
+        match self {
+            State::Reading { consumer, .. } | State::Leased { consumer, .. } => Some(consumer),
+            State::Ready { .. } | State::Dying(_) => None,
+        }
+    }
+
+    /// When its lease ends, if it has one.
+    fn lease(&self) -> Option<Instant> {
+        match self {
+            State::Leased { until, .. } => Some(*until),
+            State::Reading { claim: Some(claim), .. } => Some(claim.until),
+            _ => None,
+        }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Pending {
+    deliveries: u32,
+    /// How its last delivery has ended.
+    reason: Reason,
+    /// When it was delivered last, or its lease was extended. After a restart: when the broker has started.
+    since: Instant,
+    state: State,
+}
+
+impl Pending {
+    fn is_exhausted(&self, deliveries_max: Option<u64>) -> bool {
+        deliveries_max.is_some_and(|max| u64::from(self.deliveries) >= max)
+    }
+}
+
+/// A message that is being read for a consumer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Taken {
+    pub(super) offset: Offset,
+    /// Includes this delivery.
+    pub(super) deliveries: u32,
+}
+
+/// The operation that takes messages, and whose it is.
+#[derive(Clone, Copy)]
+pub(super) struct Reader<'a> {
+    pub(super) consumer: &'a Consumer,
+    pub(super) by: Ticket,
+}
+
+/// The limits of a work queue.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Bounds {
+    /// How many messages may be pending.
+    pub(super) pending_max: u64,
+    /// How often a message is delivered before it becomes a dead letter.
+    pub(super) deliveries_max: Option<u64>,
+}
+
+/// A work queue. The module documentation explains the states of a message. The sets are indexes of `pending`.
+#[derive(Debug, Default)]
+pub(super) struct Share {
+    next: Offset,
+    pending: BTreeMap<Offset, Pending>,
+    leases: BTreeSet<(Instant, Offset)>,
+    owned: BTreeMap<Consumer, BTreeSet<Offset>>,
+    ready: BTreeSet<(Instant, Offset)>,
+    dying: BTreeSet<Offset>,
+    /// The pending messages that could not be read at the last attempt.
+    damaged: BTreeSet<Offset>,
+    /// The sequence of the next dead letter.
+    sequence: u32,
+    /// What the pending messages take of the memory.
+    memory: Part,
+}
+
+/// The memory for a pending message (P13).
+const PENDING_BYTES: u64 = 192;
+
+impl Share {
+    /// Creates the state from the journal. There are no leases, because the connections that had them are gone. No message
+    /// waits for longer than `delay_ms_max`.
+    pub(super) fn recovered(replayed: &Replayed, now: Now, delay_ms_max: u64) -> Share {
+        let mut share = Share { next: Offset(replayed.next), sequence: replayed.sequence, ..Share::default() };
+        let since = Instant(now.monotonic_ns);
+        for (offset, kept) in &replayed.pending {
+            // If the wall clock was set back, the message still does not wait longer than its original delay.
+            let left_ms = u64::try_from(kept.due_ms.saturating_sub(now.wall_ms)).unwrap_or(0);
+            let left_ms = left_ms.min(kept.delay_ms).min(delay_ms_max);
+            let due = if left_ms == 0 { Instant::ZERO } else { since.after_ms(left_ms) };
+            let state = kept.dying.map_or(State::Ready { due }, State::Dying);
+            share.insert(
+                Offset(*offset),
+                Pending { deliveries: kept.deliveries, reason: Reason::Restarted, since, state },
+            );
+        }
+        share
+    }
+
+    /// Counts the pending messages in this account.
+    pub(super) fn join(&mut self, account: &Account) {
+        self.memory.join(account);
+    }
+
+    /// The state that must survive a restart.
+    pub(super) fn checkpoint(&self, now: Now) -> Replayed {
+        let kept = |pending: &Pending| {
+            let mut kept = Kept { deliveries: pending.deliveries, ..Kept::default() };
+            match pending.state {
+                State::Ready { due } if due.0 > now.monotonic_ns => {
+                    kept.due_ms = now.wall_ms.saturating_add_unsigned(Instant(now.monotonic_ns).ms_until(due));
+                }
+                State::Dying(dying) => kept.dying = Some(dying),
+                State::Ready { .. } | State::Reading { .. } | State::Leased { .. } => {}
+            }
+            kept
+        };
+        let pending = self.pending.iter().map(|(offset, pending)| (offset.0, kept(pending))).collect();
+        Replayed { next: self.next.0, pending, sequence: self.sequence }
+    }
+
+    /// No message from this offset on was ever delivered.
+    pub(super) fn next(&self) -> Offset {
+        self.next
+    }
+
+    /// Every message below this offset is confirmed, or no longer in the log.
+    pub(super) fn floor(&self) -> Offset {
+        self.pending.keys().next().copied().unwrap_or(self.next)
+    }
+
+    /// The offsets of all pending messages, in order.
+    pub(super) fn offsets(&self) -> impl Iterator<Item = Offset> + '_ {
+        self.pending.keys().copied()
+    }
+
+    /// How many messages are pending.
+    pub(super) fn pending(&self) -> u64 {
+        self.pending.len() as u64
+    }
+
+    /// Whether a message below `limit` could be delivered now.
+    pub(super) fn has_ready(&self, limit: Offset, pending_max: u64, now: Instant) -> bool {
+        self.ready.first().is_some_and(|(due, _)| *due <= now) || (self.next < limit && self.pending() < pending_max)
+    }
+
+    // ---- reading ----
+
+    /// RESERVE: takes at most `max` messages below `limit`: first those that are due again, then new ones in their order.
+    /// A message that was delivered often enough becomes a dead letter instead.
+    pub(super) fn take(
+        &mut self,
+        max: u64,
+        limit: Offset,
+        bounds: Bounds,
+        reader: Reader<'_>,
+        now: Instant,
+    ) -> Vec<Taken> {
+        let mut taken = Vec::new();
+        while (taken.len() as u64) < max {
+            let (offset, before) = match self.ready.first().copied().filter(|(due, _)| *due <= now) {
+                Some((_, offset)) => (offset, self.remove(offset).expect("it was just seen")),
+                None if self.next < limit && self.pending() < bounds.pending_max => {
+                    self.next = self.next + 1;
+                    let state = State::Ready { due: Instant::ZERO };
+                    (self.next - 1, Pending { deliveries: 0, reason: Reason::Restarted, since: now, state })
+                }
+                None => break,
+            };
+            match before.is_exhausted(bounds.deliveries_max) {
+                true => self.die(offset, before),
+                false => taken.push(self.begin_reading(offset, &before, reader, now, None)),
+            }
+        }
+        taken
+    }
+
+    /// CLAIM: takes messages again that were delivered and are not confirmed, with a lease that ends at `until`. A message
+    /// that was delivered often enough becomes a dead letter instead.
+    pub(super) fn claim(
+        &mut self,
+        claim: &Claim,
+        deliveries_max: Option<u64>,
+        reader: Reader<'_>,
+        Range { start: now, end: until }: Range<Instant>,
+    ) -> Vec<Taken> {
+        let is_wanted = |pending: &Pending| {
+            let is_free = match &pending.state {
+                State::Leased { consumer, .. } => !claim.own || consumer == reader.consumer,
+                State::Ready { due } => !claim.own && *due <= now,
+                State::Reading { .. } | State::Dying(_) => false,
+            };
+            is_free && now.ms_since(pending.since) >= claim.idle_ms
+        };
+        let named = claim.only.iter().filter_map(|offset| self.pending.get_key_value(&Offset(*offset)));
+        let all = self.pending.range(Offset(claim.from)..).filter(|_| claim.only.is_empty());
+        let mut room = claim.max;
+        let wanted = named.chain(all).filter(|(_, pending)| is_wanted(pending)).take_while(|(_, pending)| {
+            let has_room = room > 0;
+            room -= u64::from(has_room && !pending.is_exhausted(deliveries_max));
+            has_room
+        });
+        let mut taken = Vec::new();
+        for offset in wanted.map(|(offset, _)| *offset).collect::<Vec<_>>() {
+            // A request can name an offset twice.
+            if !is_wanted(&self.pending[&offset]) {
+                continue;
+            }
+            let before = self.remove(offset).expect("it was just seen");
+            if before.is_exhausted(deliveries_max) {
+                let reason = match before.state.consumer() {
+                    Some(owner) if owner == reader.consumer => Reason::Disconnected,
+                    Some(_) => Reason::Stolen,
+                    None => before.reason,
+                };
+                self.die(offset, Pending { reason, ..before });
+            } else {
+                let claimed = Box::new(Claimed { until, before: before.clone() });
+                taken.push(self.begin_reading(offset, &before, reader, now, Some(claimed)));
+            }
+        }
+        taken
+    }
+
+    fn begin_reading(
+        &mut self,
+        offset: Offset,
+        before: &Pending,
+        reader: Reader<'_>,
+        now: Instant,
+        claim: Option<Box<Claimed>>,
+    ) -> Taken {
+        let state = State::Reading { consumer: reader.consumer.clone(), by: reader.by, claim };
+        self.insert(offset, Pending { deliveries: before.deliveries, reason: before.reason, since: now, state });
+        Taken { offset, deliveries: before.deliveries.saturating_add(1) }
+    }
+
+    /// Whether the message is still being read for this operation. One that is claimed can be confirmed meanwhile, or lose
+    /// its lease.
+    pub(super) fn is_read_by(&self, offset: Offset, operation: Ticket) -> bool {
+        matches!(self.pending.get(&offset), Some(Pending { state: State::Reading { by, .. }, .. }) if *by == operation)
+    }
+
+    /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
+    pub(super) fn deliver(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
+        let pending = self.pending.get_mut(&offset).expect("it is being read");
+        let State::Reading { consumer, claim, .. } = &pending.state else {
+            panic!("offset {offset} is not being read")
+        };
+        let until = claim.as_ref().map_or(now.after_ms(lease_ms), |claim| claim.until);
+        if claim.is_none() {
+            pending.since = now;
+            self.leases.insert((until, offset));
+        }
+        pending.state = State::Leased { consumer: consumer.clone(), until };
+        pending.deliveries = pending.deliveries.saturating_add(1);
+        self.damaged.remove(&offset);
+    }
+
+    /// The message is not delivered after all. One that was claimed goes back to whoever had it, if `is_there` says that he
+    /// still is. Every other can be delivered from `due` on.
+    pub(super) fn put_back(&mut self, offset: Offset, due: Instant, is_there: impl Fn(&Consumer) -> bool) {
+        let pending = self.remove(offset).expect("it is being read");
+        let State::Reading { claim, .. } = pending.state else { panic!("offset {offset} is not being read") };
+        let state = State::Ready { due };
+        let back = match claim {
+            Some(claim) if claim.before.state.consumer().is_none_or(is_there) => claim.before,
+            Some(_) => Pending { reason: Reason::Disconnected, state, ..pending },
+            None => Pending { state, ..pending },
+        };
+        self.insert(offset, back);
+    }
+
+    /// These messages are no longer in the log. Removes them from the queue too, and returns those that were removed,
+    /// including messages that were never delivered. Those that a consumer has, or that another operation reads, stay.
+    pub(super) fn gone(&mut self, offsets: Range<Offset>, operation: Ticket) -> Vec<Run> {
+        let is_lost = |pending: &Pending| match &pending.state {
+            State::Reading { by, .. } => *by == operation,
+            State::Ready { .. } => true,
+            State::Leased { .. } | State::Dying(_) => false,
+        };
+        let lost = self.pending.range(offsets.clone()).filter(|(_, pending)| is_lost(pending));
+        let lost: Vec<u64> = lost.map(|(offset, _)| offset.0).collect();
+        lost.iter().for_each(|offset| self.finish(Offset(*offset)));
+        let mut gone = journal::runs(lost);
+        // There can be very many messages, so use as few runs as possible.
+        while offsets.contains(&self.next) {
+            let count = u32::try_from(offsets.end.above(self.next)).unwrap_or(u32::MAX);
+            gone.push((self.next.0, count));
+            self.next = self.next + u64::from(count);
+        }
+        gone
+    }
+
+    /// Notes that a pending message can't be read. Returns whether this is new, and no part of damage that is known: the
+    /// message before it may be damaged too.
+    pub(super) fn note_damaged(&mut self, offset: Offset) -> bool {
+        let is_known = offset > Offset(0) && self.damaged.contains(&(offset - 1));
+        self.damaged.insert(offset) && !is_known
+    }
+
+    // ---- leases ----
+
+    /// Whether the message was delivered and is not confirmed, whoever has it.
+    pub(super) fn is_unconfirmed(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| match &pending.state {
+            State::Ready { .. } => pending.deliveries > 0,
+            state => state.lease().is_some(),
+        })
+    }
+
+    /// How many messages this consumer has, or is about to get.
+    pub(super) fn reserved_by(&self, consumer: &Consumer) -> u64 {
+        self.owned.get(consumer).map_or(0, BTreeSet::len) as u64
+    }
+
+    /// Who has a lease for the message.
+    pub(super) fn holder(&self, offset: Offset) -> Option<&Consumer> {
+        let state = &self.pending.get(&offset)?.state;
+        state.lease().and(state.consumer())
+    }
+
+    /// Whether the message was given back, or set aside because it is damaged, and can't be delivered yet.
+    pub(super) fn is_delayed(&self, offset: Offset, now: Instant) -> bool {
+        matches!(self.pending.get(&offset), Some(Pending { state: State::Ready { due }, .. }) if *due > now)
+    }
+
+    /// A delayed message can be delivered now.
+    pub(super) fn end_delay(&mut self, offset: Offset, now: Instant) {
+        if let Some(pending) = self.remove(offset) {
+            self.insert(offset, Pending { state: State::Ready { due: now }, ..pending });
+        }
+    }
+
+    /// The message is confirmed, or no longer in the log. It is never delivered again.
+    pub(super) fn finish(&mut self, offset: Offset) {
+        self.damaged.remove(&offset);
+        self.remove(offset);
+    }
+
+    /// Sets a new end of a lease.
+    pub(super) fn extend(&mut self, offset: Offset, now: Instant, until: Instant) {
+        let Some(consumer) = self.holder(offset).cloned() else { return };
+        let pending = self.remove(offset).expect("it has a holder");
+        self.insert(offset, Pending { since: now, state: State::Leased { consumer, until }, ..pending });
+    }
+
+    /// Ends a lease. The message can be delivered again from `due` on. If it was delivered often enough, it becomes a dead
+    /// letter.
+    pub(super) fn give_back(&mut self, offset: Offset, due: Instant, reason: Reason, deliveries_max: Option<u64>) {
+        let Some(pending) = self.remove(offset) else { return };
+        let pending = Pending { reason, state: State::Ready { due }, ..pending };
+        if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
+    }
+
+    /// Ends the leases that have expired.
+    pub(super) fn expire(&mut self, now: Instant, deliveries_max: Option<u64>) {
+        while let Some((until, offset)) = self.leases.first().copied().filter(|(until, _)| *until <= now) {
+            self.give_back(offset, until, Reason::Expired, deliveries_max);
+        }
+    }
+
+    /// A connection has ended, on which `consumer` has consumed last. What a RESERVE was reading for it does not count as
+    /// delivered. A named consumer keeps its leases.
+    pub(super) fn disconnect(
+        &mut self,
+        connection: ConnectionId,
+        consumer: &Consumer,
+        now: Instant,
+        deliveries_max: Option<u64>,
+    ) {
+        for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
+            if matches!(self.pending[&offset].state, State::Reading { by, claim: None, .. } if by.connection == connection)
+            {
+                self.put_back(offset, Instant::ZERO, |_| true);
+            }
+        }
+        for offset in self.owned.get(&Consumer::Connection(connection)).cloned().unwrap_or_default() {
+            self.give_back(offset, now, Reason::Disconnected, deliveries_max);
+        }
+    }
+
+    /// The next time at which a lease expires or a message becomes due.
+    pub(super) fn next_change(&self, now: Instant) -> Option<Instant> {
+        // Messages that are due already wait for a consumer, not for a time.
+        [self.leases.first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at).min()
+    }
+
+    fn delayed(&self, now: Instant) -> impl Iterator<Item = &(Instant, Offset)> {
+        self.ready.range((now.after_ns(1), Offset(0))..)
+    }
+
+    // ---- dead letters ----
+
+    /// The messages on their way to the dead letters.
+    pub(super) fn dying(&self) -> impl Iterator<Item = (Offset, Dying)> + '_ {
+        let dying_of = |offset: &Offset| match self.pending[offset].state {
+            State::Dying(dying) => (*offset, dying),
+            _ => unreachable!("the set says what the map says"),
+        };
+        self.dying.iter().map(dying_of)
+    }
+
+    /// How many messages have become dead letters since the queue was created.
+    pub(super) fn died(&self) -> u64 {
+        u64::from(self.sequence)
+    }
+
+    /// How often the message was delivered.
+    pub(super) fn deliveries(&self, offset: Offset) -> u32 {
+        self.pending.get(&offset).map_or(0, |pending| pending.deliveries)
+    }
+
+    fn die(&mut self, offset: Offset, pending: Pending) {
+        let dying = Dying { sequence: self.sequence, reason: pending.reason };
+        self.sequence = self.sequence.wrapping_add(1);
+        self.insert(offset, Pending { state: State::Dying(dying), ..pending });
+    }
+
+    // ---- lists ----
+
+    /// The counts of `QUEUES`, if consumers get the messages below `limit`. Damaged messages are neither ready nor delayed.
+    pub(super) fn status(&self, limit: Offset, now: Instant) -> QueueStatus {
+        let due = self.damaged.iter().filter_map(|offset| match self.pending[offset].state {
+            State::Ready { due } => Some(due),
+            _ => None,
+        });
+        let (damaged_delayed, damaged_ready): (Vec<Instant>, Vec<Instant>) = due.partition(|due| *due > now);
+        let delayed = self.delayed(now).count();
+        QueueStatus {
+            confirmed: self.floor().0,
+            next: self.next.0,
+            ready: (self.ready.len() - delayed - damaged_ready.len()) as u64 + limit.above(self.next),
+            reserved: (self.pending.len() - self.ready.len() - self.dying.len()) as u64,
+            pending: self.pending(),
+            consumers: self.owned.len() as u64,
+            delayed: (delayed - damaged_delayed.len()) as u64,
+            dying: self.dying.len() as u64,
+            damaged: self.damaged.len() as u64,
+            ..QueueStatus::default()
+        }
+    }
+
+    /// The states of the pending messages from `from` on that were not delivered for `idle_ms`. `of`: only those that this
+    /// consumer has.
+    pub(super) fn list(
+        &self,
+        from: Offset,
+        (idle_ms, of): (u64, Option<&Consumer>),
+        now: Instant,
+        shown: impl Fn(&Consumer) -> (u64, String),
+    ) -> impl Iterator<Item = PendingStatus> {
+        let is_meant = move |(_, pending): &(&Offset, &Pending)| {
+            now.ms_since(pending.since) >= idle_ms && of.is_none_or(|of| pending.state.consumer() == Some(of))
+        };
+        self.pending.range(from..).filter(is_meant).map(move |(offset, pending)| PendingStatus {
+            offset: offset.0,
+            // To others, a message that a RESERVE is reading looks delivered, with a lease that has no end yet.
+            deliveries: pending.deliveries + u32::from(matches!(pending.state, State::Reading { claim: None, .. })),
+            idle_ms: now.ms_since(pending.since),
+            state: match &pending.state {
+                State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+                    let ((connection, peer), until) = (shown(consumer), pending.state.lease());
+                    PendingState::Reserved { connection, peer, left_ms: now.ms_until(until.unwrap_or(Instant::NEVER)) }
+                }
+                State::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
+                State::Dying(_) => PendingState::Dying,
+            },
+        })
+    }
+
+    /// Who has reserved messages, and how many. The first entry is for those that nobody has.
+    pub(super) fn consumers(&self, now: Instant, shown: impl Fn(&Consumer) -> (u64, String)) -> Vec<ConsumerStatus> {
+        let status = |(connection, name): (u64, String), offsets: &mut dyn Iterator<Item = Offset>| {
+            let mut status = ConsumerStatus { name, connection, idle_ms: u64::MAX, ..ConsumerStatus::default() };
+            for offset in offsets {
+                let idle_ms = now.ms_since(self.pending[&offset].since);
+                status.first = if status.reserved == 0 { offset.0 } else { status.first.min(offset.0) };
+                status.last = status.last.max(offset.0);
+                (status.reserved, status.idle_ms) = (status.reserved + 1, status.idle_ms.min(idle_ms));
+            }
+            status
+        };
+        let mut free = self.ready.iter().map(|(_, offset)| *offset).chain(self.dying.iter().copied());
+        let free = (!self.ready.is_empty() || !self.dying.is_empty()).then(|| status((0, String::new()), &mut free));
+        let owned = self.owned.iter().map(|(owner, offsets)| status(shown(owner), &mut offsets.iter().copied()));
+        free.into_iter().chain(owned).collect()
+    }
+
+    // ---- the indexes ----
+
+    fn insert(&mut self, offset: Offset, pending: Pending) {
+        match &pending.state {
+            State::Reading { consumer, .. } | State::Leased { consumer, .. } => match self.owned.get_mut(consumer) {
+                Some(owned) => owned.insert(offset),
+                None => self.owned.insert(consumer.clone(), BTreeSet::from([offset])).is_none(),
+            },
+            State::Ready { due } => self.ready.insert((*due, offset)),
+            State::Dying(_) => self.dying.insert(offset),
+        };
+        if let Some(until) = pending.state.lease() {
+            self.leases.insert((until, offset));
+        }
+        let before = self.pending.insert(offset, pending);
+        assert!(before.is_none() && offset < self.next, "a message has one state");
+        self.memory.set(self.pending() * PENDING_BYTES);
+    }
+
+    fn remove(&mut self, offset: Offset) -> Option<Pending> {
+        let pending = self.pending.remove(&offset)?;
+        self.memory.set(self.pending() * PENDING_BYTES);
+        match &pending.state {
+            State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+                let owned = self.owned.get_mut(consumer).expect("the sets say what the map says");
+                owned.remove(&offset) && owned.is_empty() && self.owned.remove(consumer).is_some()
+            }
+            State::Ready { due } => self.ready.remove(&(*due, offset)),
+            State::Dying(_) => self.dying.remove(&offset),
+        };
+        if let Some(until) = pending.state.lease() {
+            self.leases.remove(&(until, offset));
+        }
+        Some(pending)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BOUNDS: Bounds = Bounds { pending_max: 10, deliveries_max: None };
+    const NOW: Now = Now { monotonic_ns: 5, wall_ms: 0 };
+
+    fn ticket(connection: u64) -> Ticket {
+        Ticket { connection: ConnectionId(connection), request: 0 }
+    }
+
+    fn consumer(connection: u64) -> Consumer {
+        Consumer::Connection(ConnectionId(connection))
+    }
+
+    /// Connection 1 reads this many messages.
+    fn reading(count: u64) -> Share {
+        let mut share = Share::default();
+        share.take(count, Offset(9), BOUNDS, Reader { consumer: &consumer(1), by: ticket(1) }, Instant(0));
+        share
+    }
+
+    fn claim(share: &mut Share, connection: u64, only: &[u64]) -> Vec<Taken> {
+        let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
+        let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
+        share.claim(&claim, None, reader, Instant(5)..Instant(99))
+    }
+
+    /// Even with the longest possible lease, the message belongs to the consumer and counts as delivered.
+    #[test]
+    fn p15_a_lease_without_an_end_is_a_lease() {
+        let mut share = reading(1);
+        assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (None, 0));
+        share.deliver(Offset(0), Instant(5), u64::MAX);
+        assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (Some(&consumer(1)), 1));
+    }
+
+    /// A gap removes the message that is just being read for the connection, but none that the connection has already.
+    #[test]
+    fn p15_what_a_consumer_has_stays_its_own_when_it_is_gone_from_the_log() {
+        let mut share = reading(3);
+        [1, 2].into_iter().for_each(|offset| share.deliver(Offset(offset), Instant(0), 99));
+        assert_eq!(share.gone(Offset(0)..Offset(5), ticket(1)), [(0, 1), (3, 2)]);
+        let is_held: Vec<bool> = (0..4).map(|offset| share.holder(Offset(offset)).is_some()).collect();
+        assert_eq!(is_held, [false, true, true, false]);
+    }
+
+    #[test]
+    fn p15_a_message_is_read_for_one_operation_at_a_time() {
+        let mut share = reading(2);
+        share.deliver(Offset(1), Instant(0), 99);
+        assert_eq!(claim(&mut share, 2, &[0, 1, 1]), [Taken { offset: Offset(1), deliveries: 2 }]);
+        assert_eq!(claim(&mut share, 3, &[]), []);
+        assert!(share.is_read_by(Offset(0), ticket(1)) && share.is_read_by(Offset(1), ticket(2)));
+    }
+
+    #[test]
+    fn p15_a_claim_that_delivers_nothing_changes_nothing() {
+        let mut share = reading(1);
+        share.deliver(Offset(0), Instant(0), 99);
+        let before = share.pending.clone();
+        claim(&mut share, 2, &[]);
+        assert!(share.is_unconfirmed(Offset(0)), "the first consumer may still finish it");
+        share.put_back(Offset(0), Instant(7), |_| true);
+        assert_eq!((&share.pending, share.leases.len(), share.reserved_by(&consumer(2))), (&before, 1, 0));
+
+        claim(&mut share, 2, &[]);
+        share.put_back(Offset(0), Instant(7), |_| false);
+        assert_eq!((share.holder(Offset(0)), share.is_delayed(Offset(0), Instant(6))), (None, true));
+    }
+}

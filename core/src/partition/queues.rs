@@ -1,0 +1,259 @@
+//! The work queues of a partition: their names, and how they are created and deleted. One queue is in `queue/`.
+
+use super::queue::Queue;
+use super::removal::{self, Removed};
+use super::topic::Topic;
+use crate::context::Context;
+use crate::effect::IoError;
+use crate::error::{Code, RequestError};
+use crate::format::journal::Replayed;
+use crate::format::layout::LogName;
+use crate::format::topic_file::TopicToml;
+use crate::io::{Home, LogKey, TaskId};
+use crate::log::create::{self, new_log_id};
+use crate::log::{Driver, Log, Parts, Progress, SharedLog, Trouble, read};
+use crate::notice::Notice;
+use crate::operation::{Cause, Operation, Outcome};
+use crate::protocol::{Reply, Request, SeekTo, Ticket};
+use crate::settings::Settings;
+use crate::tasks::Tasks;
+use crate::units::Offset;
+use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::RefCell;
+
+/// All work queues of a partition.
+pub(super) struct Queues {
+    /// Also those that are being deleted, until their files are closed.
+    by_key: BTreeMap<LogKey, Queue>,
+    /// Those that requests can find.
+    names: BTreeMap<String, LogKey>,
+    /// The names of those that are being created, each with the address of the client that has asked for it.
+    creating: BTreeMap<String, String>,
+    /// The names of those that are being deleted, each with its key and the operations that have asked for it.
+    deleting: BTreeMap<String, (LogKey, Vec<Ticket>)>,
+    tasks: Tasks<Ended>,
+}
+
+/// The result of a task.
+enum Ended {
+    Creation {
+        name: String,
+        begins: Offset,
+        opener: Option<Ticket>,
+        result: Result<Box<Log>, Trouble>,
+    },
+    /// The search for the time at which an OPEN wants to begin.
+    Search {
+        op: Operation,
+        name: String,
+        found: Result<u64, RequestError>,
+    },
+    Removal(Removed),
+}
+
+impl Queues {
+    pub(super) fn new(topic: &Topic) -> Queues {
+        Queues {
+            by_key: BTreeMap::new(),
+            names: BTreeMap::new(),
+            creating: BTreeMap::new(),
+            deleting: BTreeMap::new(),
+            tasks: Tasks::new(Home::Log(topic.log.key())),
+        }
+    }
+
+    /// How many have a name.
+    pub(super) fn len(&self) -> usize {
+        self.names.len()
+    }
+
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.names.contains_key(name)
+    }
+
+    pub(super) fn named(&mut self, name: &str) -> Option<&mut Queue> {
+        self.by_key.get_mut(self.names.get(name)?)
+    }
+
+    pub(super) fn get(&self, key: LogKey) -> Option<&Queue> {
+        self.by_key.get(&key)
+    }
+
+    pub(super) fn get_mut(&mut self, key: LogKey) -> Option<&mut Queue> {
+        self.by_key.get_mut(&key)
+    }
+
+    /// Those that have a name, sorted by it.
+    pub(super) fn by_name(&self) -> impl Iterator<Item = &Queue> {
+        self.names.values().map(|key| &self.by_key[key])
+    }
+
+    /// All whose journals are open.
+    pub(super) fn all(&self) -> impl Iterator<Item = &Queue> {
+        self.by_key.values()
+    }
+
+    pub(super) fn all_mut(&mut self) -> impl Iterator<Item = &mut Queue> {
+        self.by_key.values_mut()
+    }
+
+    pub(super) fn is_creating(&self) -> bool {
+        !self.creating.is_empty()
+    }
+
+    pub(super) fn is_deleting(&self) -> bool {
+        !self.deleting.is_empty()
+    }
+
+    /// Whether a queue of this name is being created or deleted.
+    pub(super) fn is_changing(&self, name: &str) -> bool {
+        self.creating.contains_key(name) || self.deleting.contains_key(name)
+    }
+
+    /// Adds a queue that was just created, or found at the start.
+    pub(super) fn add(&mut self, cx: &mut Context, topic: &Topic, name: String, log: SharedLog, replayed: &Replayed) {
+        let key = cx.new_log_key(Some(topic.id()));
+        let maker = self.creating.remove(&name).unwrap_or_default();
+        assert!(self.names.insert(name.clone(), key).is_none(), "a name has one queue");
+        let queue = Queue::new(cx, name, maker, Driver::new(cx, key, log), replayed);
+        self.by_key.entry(key).or_insert(queue).changed(cx, topic);
+        cx.recount_soon(topic.id());
+    }
+
+    /// Starts to create a queue that delivers the messages from `begins` on. An OPEN is answered when it is there.
+    pub(super) fn create(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        name: &str,
+        begins: Offset,
+        is_open: bool,
+    ) {
+        assert!(!self.has(name) && !self.is_changing(name), "its directory must be free");
+        // A new queue delivers every message in the log. Cancel a running pack, because it would remove some of them.
+        topic.log.borrow_mut().cancel_packing();
+        self.creating.insert(name.into(), op.caller.address().into());
+        let id = new_log_id(&cx.io, &cx.config, &format!("{}", LogName::queue(&topic.name, name)));
+        let toml = TopicToml { begins: begins.0, ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE) }.render();
+        let parts = Parts::of_journal(cx.io.clone(), &cx.config, &cx.indexes, &topic.name, name, id);
+        let (name, opener) = (String::from(name), is_open.then_some(op.id));
+        self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
+            Ended::Creation { name, begins, opener, result: create::create(io, parts, toml).await.map(Box::new) }
+        });
+    }
+
+    /// Searches the offset for an OPEN at a time. The OPEN continues with that offset.
+    pub(super) fn search(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        name: &str,
+        time_ms: i64,
+    ) -> Outcome {
+        let (log, limit, op, name) = (topic.log.shared(), topic.log.durable(), op.clone(), String::from(name));
+        self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
+            Ended::Search { op, name, found: read::find_time(io, log, time_ms, limit.0).await }
+        });
+        Outcome::BLOCKING
+    }
+
+    /// Adds an operation to a deletion that is already running. Returns false if there is none.
+    pub(super) fn join_deletion(&mut self, name: &str, operation: Ticket) -> bool {
+        self.deleting.get_mut(name).map(|(_, deletes)| deletes.push(operation)).is_some()
+    }
+
+    /// Steps 1 and 2 of a deletion (see `removal.rs`).
+    pub(super) fn delete(&mut self, cx: &mut Context, topic: &mut Topic, name: &str, operation: Ticket) {
+        let key = self.names.remove(name).expect("the partition has found it");
+        self.deleting.insert(name.into(), (key, Vec::from([operation])));
+        cx.recount_soon(topic.id());
+        let gone = no_queue(topic, name);
+        retire(cx, topic, self.by_key.get_mut(&key).expect("it had a name"), &gone);
+    }
+
+    /// Steps 1 and 2 for all queues, because their topic is deleted.
+    pub(super) fn retire_all(&mut self, cx: &mut Context, topic: &mut Topic, gone: &RequestError) {
+        self.by_key.values_mut().for_each(|queue| retire(cx, topic, queue, gone));
+    }
+
+    /// Begins to remove the files of a deleted queue on which nothing works any more. Returns false if there is none.
+    pub(super) fn remove_next(&mut self, cx: &mut Context, topic: &Topic) -> bool {
+        let mut keys = self.deleting.values().map(|(key, _)| *key);
+        let Some(key) = keys.find(|key| self.get(*key).is_some_and(Queue::can_close)) else { return false };
+        let queue = self.by_key.remove(&key).expect("just found");
+        let remove = removal::close(cx, LogName::queue(&topic.name, queue.name()), Vec::from([queue.log().clone()]));
+        self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
+        cx.notify(Notice::SpaceFreed);
+        true
+    }
+
+    /// Continues a task, if it is this one's.
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
+        match self.tasks.resume(task) {
+            None => {}
+            Some(Ended::Creation { name, begins, opener, result: Ok(log) }) => {
+                let replayed = Replayed { next: begins.0, ..Replayed::default() };
+                self.add(cx, topic, name.clone(), Rc::new(RefCell::new(*log)), &replayed);
+                opener
+                    .into_iter()
+                    .for_each(|open| cx.outbox.answer(open, Reply::Opened { next: begins.0, is_new: true }));
+                topic.wake(cx, &Cause::Queue(topic.id(), name));
+            }
+            Some(Ended::Creation { name, opener, result: Err(trouble), .. }) => {
+                self.creating.remove(&name);
+                let place = LogName::queue(&topic.name, &name);
+                let Some(error) = not_created(cx, &place, trouble) else { return };
+                let refusal =
+                    |what| RequestError::new(Code::DiskFull, format!("{what} {place} could not be made: {error}"));
+                opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal("work queue")));
+                topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));
+            }
+            Some(Ended::Search { op, name, found: Ok(offset) }) => {
+                let (topic, at) = (Some(topic.name.as_str().into()), SeekTo::Offset(offset));
+                cx.notify(Notice::Continue(Box::new((
+                    op,
+                    Request::Open { topic, group: name, at, makes_topic: false },
+                ))));
+            }
+            Some(Ended::Search { op, found: Err(error), .. }) => cx.outbox.refuse(op.id, error),
+            Some(Ended::Removal(removed)) => {
+                let name = removed.name.queue.clone().expect("it was a queue");
+                removed.answer(cx, &self.deleting.remove(&name).expect("it was being deleted").1);
+                topic.wake(cx, &Cause::Queue(topic.id(), name));
+            }
+        }
+    }
+}
+
+/// Lets a queue finish its work. The consumers that wait get an error: to run their RESERVE again would create the queue
+/// again.
+fn retire(cx: &mut Context, topic: &mut Topic, queue: &mut Queue, gone: &RequestError) {
+    queue.log().retire(cx);
+    queue.progress(cx, topic, Progress::ROOM);
+    topic.refuse(cx, &Cause::Message(queue.key()), gone);
+}
+
+/// A log could not be created. Returns the error if that is because the disk is full. Otherwise the broker halts.
+pub(crate) fn not_created(cx: &mut Context, name: &LogName, trouble: Trouble) -> Option<IoError> {
+    match trouble {
+        Trouble::Full(error) => {
+            cx.notify(Notice::DiskFull(error.clone(), None));
+            Some(error)
+        }
+        Trouble::Halt(error) => {
+            cx.halt(&format!("making topic {name}"), &error);
+            None
+        }
+    }
+}
+
+pub(super) fn no_queue(topic: &Topic, name: &str) -> RequestError {
+    RequestError::new(Code::NoGroup, format!("topic {} has no work queue {name}; RESERVE makes it", topic.name))
+}

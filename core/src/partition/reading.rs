@@ -1,0 +1,140 @@
+//! Reading without a group: READ, READRAW, FIND, and the first and the last message.
+
+use super::topic::{Topic, report_damage};
+use crate::account::InUse;
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::io::{Home, Io, TaskId};
+use crate::log::LogHandle;
+use crate::log::read::{self, Wanted};
+use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::protocol::{Messages, Reply, Ticket, TopicStatus};
+use crate::tasks::Tasks;
+use crate::units::Offset;
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+
+/// The reads that run in a partition.
+pub(super) struct Reads(Tasks<(Ticket, Ended)>);
+
+enum Ended {
+    /// The result, and the damage that was met.
+    Reply(Reply, Option<RequestError>),
+    /// The first and the last message.
+    Ends(Messages, Messages),
+}
+
+/// A READ that has messages to read.
+pub(crate) struct Read {
+    /// The logs, each with the first offset to read. Never empty.
+    pub(crate) from: Vec<(LogHandle, Offset)>,
+    /// The request has named several topics.
+    pub(crate) names_topics: bool,
+    pub(crate) max: u64,
+    pub(crate) meta: bool,
+}
+
+impl Reads {
+    pub(super) fn new(topic: &Topic) -> Reads {
+        Reads(Tasks::new(Home::Log(topic.log.key())))
+    }
+
+    /// Continues a task, if it is a read. `status` is that of the partition.
+    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId, status: impl FnOnce(&Context) -> TopicStatus) {
+        let Some((operation, ended)) = self.0.resume(task) else { return };
+        let reply = match ended {
+            Ended::Reply(reply, damage) => {
+                damage.iter().for_each(|damage| report_damage(cx, damage));
+                reply
+            }
+            Ended::Ends(first, last) => Reply::Description { status: Box::new(status(cx)), first, last },
+        };
+        cx.outbox.answer(operation, reply);
+    }
+
+    fn spawn<F>(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, read: impl FnOnce(Io) -> F)
+    where
+        F: Future<Output = Result<Ended, RequestError>> + 'static,
+    {
+        let operation = op.id;
+        self.0.spawn(cx, topic.log.in_use(), |io| {
+            let read = read(io);
+            async move { (operation, read.await.unwrap_or_else(|error| Ended::Reply(Reply::Error(error), None))) }
+        });
+    }
+
+    /// Reads one log after the other, until the reply is full.
+    pub(super) fn read(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, request: Read) -> Outcome {
+        let (reply_bytes, caller) = (cx.reply_bytes_max(), op.caller.clone());
+        let in_use: Vec<Option<InUse>> = request.from.iter().map(|(log, _)| log.in_use()).collect();
+        self.spawn(cx, topic, op, |io| async move {
+            let _in_use = in_use;
+            let (mut messages, mut bytes_max, mut damage) = (Messages::default(), reply_bytes, None);
+            for (log, Offset(next)) in request.from {
+                let (messages_max, Offset(limit)) = (request.max - messages.count(), log.visible());
+                // The messages before a damaged one are delivered. The next request gets the error.
+                if messages_max == 0 || bytes_max == 0 || damage.is_some() || !caller.is_connected() {
+                    break;
+                }
+                let wanted = Wanted { next, limit, messages_max, bytes_max, hint: None };
+                let delivered = read::deliver(io.clone(), log.shared(), wanted).await;
+                if request.names_topics && !delivered.messages.is_empty() {
+                    messages.push_topic(log.borrow().name().into());
+                }
+                if delivered.count < messages_max && delivered.next < limit {
+                    messages.cut();
+                }
+                messages.append(delivered.messages);
+                (bytes_max, damage) = (bytes_max.saturating_sub(delivered.bytes), delivered.damage);
+            }
+            let error = damage.clone().filter(|_| messages.is_empty());
+            Ok(Ended::Reply(error.map_or(Reply::Messages { messages, meta: request.meta }, Reply::Error), damage))
+        });
+        Outcome::Blocking { reply_bytes }
+    }
+
+    pub(super) fn raw(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        offset: Offset,
+        bytes_max: u64,
+    ) -> HandlerResult {
+        topic.check_range(offset)?;
+        let nothing = Reply::Frames { first: offset.0, frames: None };
+        let (visible, active) = (topic.visible(cx)?, topic.log.active_base());
+        if offset >= active || visible < active {
+            return Ok(Outcome::Done(nothing));
+        }
+        let log = topic.log.shared();
+        self.spawn(cx, topic, op, |io| async move {
+            let raw = read::raw(io, log, offset.0, bytes_max).await?;
+            let frames = raw.map(|raw| Reply::Frames { first: raw.first, frames: Some((raw.range, raw.salt)) });
+            Ok(Ended::Reply(frames.unwrap_or(nothing), None))
+        });
+        Ok(Outcome::BLOCKING)
+    }
+
+    pub(super) fn find(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, time_ms: i64) -> Outcome {
+        let (log, limit) = (topic.log.shared(), topic.log.durable());
+        self.spawn(cx, topic, op, |io| async move {
+            Ok(Ended::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
+        });
+        Outcome::BLOCKING
+    }
+
+    /// Answers with the state of the partition, its first and its last message.
+    pub(super) fn describe(&mut self, cx: &mut Context, topic: &Topic, op: &Operation) -> HandlerResult {
+        let (log, start, limit) = (topic.log.shared(), topic.log.start(), topic.visible(cx)?);
+        let reply_bytes = cx.reply_bytes_max();
+        let one =
+            move |Offset(next)| Wanted { next, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
+        self.spawn(cx, topic, op, |io| async move {
+            let first = read::deliver(io.clone(), log.clone(), one(start)).await;
+            let last = read::deliver(io, log, one((limit - 1).max(start))).await;
+            first.damage.or(last.damage).map_or(Ok(Ended::Ends(first.messages, last.messages)), Err)
+        });
+        Ok(Outcome::Blocking { reply_bytes })
+    }
+}

@@ -1,0 +1,131 @@
+//! ALTER, PAUSE and RESUME. Each replaces `topic.toml`. They run one at a time, in the order of the requests.
+
+use super::topic::Topic;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::layout;
+use crate::format::topic_file::TopicToml;
+use crate::io::{Home, TaskId};
+use crate::log::{Trouble, clean, files};
+use crate::notice::Notice;
+use crate::operation::Outcome;
+use crate::protocol::{Level, Reply, Ticket};
+use crate::settings::{Change, SETTINGS, Setting, Settings, effective};
+use crate::tasks::Tasks;
+use alloc::collections::VecDeque;
+use alloc::format;
+use alloc::string::String;
+use bytes::Bytes;
+
+/// A change to what `topic.toml` says.
+#[derive(Clone, Debug)]
+pub(super) enum Alteration {
+    Settings(Change),
+    /// A paused group gets no messages, whoever asks, also after a restart. What its consumers have already, they can
+    /// acknowledge.
+    Pause {
+        group: String,
+        pauses: bool,
+    },
+}
+
+/// The changes that are not stored yet.
+pub(super) struct Alterations {
+    /// The first one is being stored.
+    queue: VecDeque<(Alteration, Ticket)>,
+    tasks: Tasks<Result<TopicToml, Trouble>>,
+}
+
+impl Alterations {
+    pub(super) fn new(topic: &Topic) -> Alterations {
+        Alterations { queue: VecDeque::new(), tasks: Tasks::new(Home::Log(topic.log.key())) }
+    }
+
+    pub(super) fn are_settled(&self) -> bool {
+        self.queue.is_empty()
+    }
+
+    /// Blocks, so that the change is in force for the next request of this client.
+    pub(super) fn push(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        operation: Ticket,
+        alteration: Alteration,
+    ) -> Outcome {
+        self.queue.push_back((alteration, operation));
+        self.store_next(cx, topic);
+        Outcome::BLOCKING
+    }
+
+    fn store_next(&mut self, cx: &mut Context, topic: &Topic) {
+        let Some((alteration, _)) = self.queue.front().filter(|_| self.tasks.is_empty()) else { return };
+        let (log, mut toml) = (topic.log.shared(), topic.toml.clone());
+        match alteration {
+            Alteration::Settings(change) => toml.settings = change.apply(toml.settings),
+            Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
+            Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),
+        }
+        self.tasks.spawn(cx, None, |io| async move {
+            clean::clear(&io, &log).await?;
+            let dir = String::from(log.borrow().dir());
+            files::replace(&io, &dir, &layout::log_toml(&dir), Bytes::from(toml.render())).await?;
+            Ok(toml)
+        });
+    }
+
+    /// Continues a task, if it is this one's. Returns the change that is stored now, and that the caller has to apply.
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> Option<Alteration> {
+        let result = self.tasks.resume(task)?;
+        let (alteration, operation) = self.queue.pop_front().expect("it was being stored");
+        let (name, is_stored) = (topic.name.clone(), result.is_ok());
+        let reply = match (result, &alteration) {
+            (Ok(toml), Alteration::Settings(_)) => {
+                topic.toml = toml;
+                Reply::Altered { topic: name }
+            }
+            (Ok(toml), Alteration::Pause { group, pauses }) => {
+                topic.toml = toml;
+                Reply::Paused { group: group.clone(), is_paused: *pauses }
+            }
+            (Err(Trouble::Full(error)), _) => {
+                cx.notify(Notice::DiskFull(error, None));
+                let message =
+                    format!("no room to store the settings of topic {name}; they stay as they are; try again");
+                Reply::Error(RequestError::new(Code::DiskFull, message))
+            }
+            (Err(Trouble::Halt(error)), _) => {
+                cx.halt(&format!("storing the settings of topic {name}"), &error);
+                return None;
+            }
+        };
+        cx.outbox.answer(operation, reply);
+        cx.pump_soon(topic.log.key());
+        self.store_next(cx, topic);
+        is_stored.then_some(alteration)
+    }
+}
+
+/// The reply to SETTINGS.
+pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
+    let shown = SETTINGS.iter().map(|row| {
+        let (value, origin) = effective(&topic.toml.settings, &cx.config.topic_defaults, row);
+        (row, value, origin)
+    });
+    Reply::Settings(shown.collect())
+}
+
+/// Fails if a topic of this name can't have these settings.
+pub(crate) fn check_settings(cx: &Context, topic: &str, settings: &Settings) -> Result<(), RequestError> {
+    if settings.get(Setting::Visible) == Some(1) {
+        cx.can_reach(Level::Replicated)?;
+    }
+    // Its messages would need a topic of dead letters again, so the limit would have no effect.
+    if settings.get(Setting::MaxDeliveries).is_none_or(|max| max == 0) || !layout::is_of_dead_letters(topic) {
+        return Ok(());
+    }
+    let message = format!(
+        "topic {topic} has dead letters, which are delivered until they are confirmed; it can't have max-deliveries; nothing was changed"
+    );
+    Err(RequestError::new(Code::BadRequest, message))
+}

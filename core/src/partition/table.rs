@@ -1,0 +1,157 @@
+//! All partitions, by id and by the name of their topic.
+
+use super::Partition;
+use super::topic::no_topic;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::layout;
+use crate::io::{LogKey, PartitionId};
+use crate::log::LogHandle;
+use crate::operation::{Caller, Consumer};
+use crate::recovery::inspect::Damage;
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Bound;
+
+/// The table of partitions. `broker/catalogue.rs` decides what is in it.
+#[derive(Default)]
+pub(crate) struct Partitions {
+    /// Also those that are being deleted, until their files are closed.
+    by_id: BTreeMap<PartitionId, Box<Partition>>,
+    /// Those that requests can find.
+    names: BTreeMap<String, PartitionId>,
+    /// The topics that are not served, because they are damaged.
+    quarantined: BTreeMap<String, Damage>,
+}
+
+impl Partitions {
+    pub(crate) fn add(&mut self, partition: Partition) {
+        let id = partition.id();
+        assert!(self.names.insert(partition.name().into(), id).is_none(), "a name has one topic");
+        self.by_id.insert(id, Box::new(partition));
+    }
+
+    pub(crate) fn quarantine(&mut self, topic: String, damage: Damage) {
+        self.quarantined.insert(topic, damage);
+    }
+
+    /// Removes the name of a topic, so that no request finds it any more.
+    pub(crate) fn unname(&mut self, name: &str) -> Option<&mut Partition> {
+        let id = self.names.remove(name)?;
+        self.get_mut(id)
+    }
+
+    pub(crate) fn remove(&mut self, id: PartitionId) -> Option<Partition> {
+        self.by_id.remove(&id).map(|partition| *partition)
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.by_id.len()
+    }
+
+    pub(crate) fn get(&self, id: PartitionId) -> Option<&Partition> {
+        self.by_id.get(&id).map(Box::as_ref)
+    }
+
+    pub(crate) fn get_mut(&mut self, id: PartitionId) -> Option<&mut Partition> {
+        self.by_id.get_mut(&id).map(Box::as_mut)
+    }
+
+    pub(crate) fn named(&self, name: &str) -> Option<&Partition> {
+        self.get(*self.names.get(name)?)
+    }
+
+    #[inline]
+    pub(crate) fn named_mut(&mut self, name: &str) -> Option<&mut Partition> {
+        self.by_id.get_mut(self.names.get(name)?).map(Box::as_mut)
+    }
+
+    /// The partition of the topic that a request names.
+    pub(crate) fn find(&mut self, name: &str) -> Result<&mut Partition, RequestError> {
+        match self.names.get(name) {
+            Some(id) => Ok(self.by_id.get_mut(id).expect("it has a name")),
+            None => Err(self.missing(name)),
+        }
+    }
+
+    /// The error for a name that has no partition.
+    pub(crate) fn missing(&self, name: &str) -> RequestError {
+        let Some(Damage { reason, file, position, .. }) = self.quarantined.get(name) else { return no_topic(name) };
+        let message = format!(
+            "topic {name} is not served, because it is damaged ({reason} in {file}, position {position}); to repair it, \
+             stop the broker and run plimsoll repair"
+        );
+        RequestError::new(Code::Corrupt, message)
+    }
+
+    pub(crate) fn quarantined(&self) -> &BTreeMap<String, Damage> {
+        &self.quarantined
+    }
+
+    /// In the order in which they were added.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Partition> {
+        self.by_id.values().map(Box::as_ref)
+    }
+
+    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
+        self.by_id.values_mut().map(Box::as_mut)
+    }
+
+    /// Those that have a name, sorted by it.
+    pub(crate) fn by_name(&self) -> impl Iterator<Item = &Partition> {
+        self.names.values().map(|id| &*self.by_id[id])
+    }
+
+    /// The next names behind this one, sorted, also those of quarantined topics.
+    pub(crate) fn names_behind(&self, last: &str, count: usize) -> Vec<String> {
+        let behind = (Bound::Excluded(last), Bound::Unbounded);
+        let served = self.names.range::<str, _>(behind).take(count).map(|(name, _)| name);
+        let quarantined = self.quarantined.range::<str, _>(behind).take(count).map(|(name, _)| name);
+        let mut names: Vec<String> = served.chain(quarantined).cloned().collect();
+        names.sort();
+        names.truncate(count);
+        names
+    }
+
+    /// All logs, also the journals.
+    pub(crate) fn logs(&self) -> impl Iterator<Item = &LogHandle> {
+        self.iter().flat_map(Partition::logs)
+    }
+
+    /// `None`: it was deleted.
+    pub(crate) fn log(&self, key: LogKey) -> Option<&LogHandle> {
+        self.get(key.partition)?.log_of(key)
+    }
+
+    /// The directories of all logs, served or not, and their small files.
+    pub(crate) fn expected_paths(&self) -> BTreeSet<String> {
+        let mut paths: BTreeSet<String> = self.quarantined.keys().map(|name| layout::topic(name)).collect();
+        for (partition, log) in self.iter().flat_map(|partition| partition.logs().map(move |log| (partition, log))) {
+            let dir = String::from(log.borrow().dir());
+            paths.extend(partition.small_files(log).iter().map(|file| file.path(&dir)));
+            paths.insert(dir);
+        }
+        paths
+    }
+
+    /// How many messages a connection has reserved without a name, in all work queues.
+    pub(crate) fn reserved_by(&self, caller: &Caller) -> u64 {
+        let (consumer, usage) = (Consumer::Connection(caller.connection()), caller.usage());
+        let queues = usage.queues.iter().filter_map(|key| self.get(key.partition)?.queues.get(*key));
+        queues.map(|queue| queue.reserved_by(&consumer)).sum()
+    }
+
+    /// A connection was closed: frees its groups, and gives back the messages that it had reserved.
+    pub(crate) fn disconnect(&mut self, cx: &mut Context, caller: &Caller) {
+        let usage = core::mem::take(&mut *caller.usage());
+        for (id, group) in &usage.groups {
+            self.get_mut(*id).into_iter().for_each(|partition| partition.leave_group(cx, caller.connection(), group));
+        }
+        for key in usage.queues {
+            self.get_mut(key.partition).into_iter().for_each(|partition| partition.leave_queue(cx, caller, key));
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! What the groups and work queues of a partition have in common.
+
+use crate::context::Context;
+use crate::effect::FieldValue;
+use crate::error::{Code, RequestError};
+use crate::format::layout;
+use crate::format::topic_file::TopicToml;
+use crate::io::PartitionId;
+use crate::log::LogHandle;
+use crate::notice::Notice;
+use crate::operation::{Cause, Waiters};
+use crate::settings::{Policy, Setting};
+use crate::units::Offset;
+use alloc::format;
+use alloc::string::String;
+
+/// The messages, the settings and the waiters of a partition.
+pub(super) struct Topic {
+    pub(super) name: String,
+    pub(super) log: LogHandle,
+    pub(super) toml: TopicToml,
+    /// The settings in force: the topic's own, and the broker's defaults for the rest.
+    pub(super) policy: Policy,
+    pub(super) waiters: Waiters,
+    /// How many messages groups and work queues have got.
+    pub(super) delivered: u64,
+}
+
+impl Topic {
+    pub(super) fn id(&self) -> PartitionId {
+        self.log.key().partition
+    }
+
+    /// Whether a group or work queue gets no messages for now.
+    pub(super) fn is_paused(&self, group: &str) -> bool {
+        self.toml.paused.contains(group)
+    }
+
+    /// How often a work queue delivers a message before it becomes a dead letter. `None`: there is no limit. A topic of
+    /// dead letters has none, whatever the default for all topics is.
+    pub(super) fn deliveries_max(&self) -> Option<u64> {
+        self.policy.bound(Setting::MaxDeliveries).filter(|_| !layout::is_of_dead_letters(&self.name))
+    }
+
+    /// Consumers get the messages below this offset. Fails if they would wait for copies that the broker does not have.
+    pub(super) fn visible(&self, cx: &Context) -> Result<Offset, RequestError> {
+        if self.log.visible_level().definition().needs_copies && !cx.has_copies {
+            let message = format!(
+                "topic {0} delivers only messages that copies have (visible=replicated), and this broker has none; start it with --copy, or \
+                 ALTER @{0} visible=durable",
+                self.name
+            );
+            return Err(RequestError::new(Code::NoCopies, message));
+        }
+        Ok(self.log.visible())
+    }
+
+    /// Fails for an offset above the durable watermark.
+    pub(super) fn check_durable(&self, offset: Offset) -> Result<Offset, RequestError> {
+        if offset <= self.log.durable() { Ok(offset) } else { Err(self.out_of_range(offset)) }
+    }
+
+    /// Fails for an offset that is also below the log start.
+    pub(super) fn check_range(&self, offset: Offset) -> Result<Offset, RequestError> {
+        if offset < self.log.start() { Err(self.out_of_range(offset)) } else { self.check_durable(offset) }
+    }
+
+    fn out_of_range(&self, offset: Offset) -> RequestError {
+        let (start, durable) = (self.log.start(), self.log.durable());
+        let message = format!("offset {offset} is outside the log, which goes from {start} to {durable}");
+        RequestError::new(Code::OutOfRange, message)
+    }
+
+    /// Lets all operations that wait for this cause run again, in order of arrival.
+    pub(super) fn wake(&mut self, cx: &mut Context, cause: &Cause) {
+        self.waiters.take(cause).into_iter().for_each(|operation| cx.notify(Notice::Retry(operation)));
+    }
+
+    /// Ends all operations that wait for this cause.
+    pub(super) fn refuse(&mut self, cx: &mut Context, cause: &Cause, error: &RequestError) {
+        self.waiters.take(cause).into_iter().for_each(|operation| cx.notify(Notice::Refuse(operation, error.clone())));
+    }
+}
+
+/// A reader has met a damaged record.
+pub(super) fn report_damage(cx: &mut Context, damage: &RequestError) {
+    cx.notify(Notice::Damaged);
+    cx.report("CORRUPT_RECORD", [("reason", FieldValue::Text(damage.sentence.clone()))]);
+}
+
+pub(crate) fn no_topic(name: &str) -> RequestError {
+    let message = format!("there is no topic {name}; make it with CREATE @{name} (plimsoll topic create {name})");
+    RequestError::new(Code::NoTopic, message)
+}

@@ -1,0 +1,147 @@
+//! Refuses what a client may not do, and tells the operator who has changed or removed something.
+//!
+//! A refusal is the same whether the topic exists or not (P14), because it comes before the topic is looked for.
+
+use super::rights::is_allowed;
+use crate::access::{Users, host};
+use crate::context::{Context, Phase};
+use crate::effect::FieldValue;
+use crate::error::{Code, RequestError};
+use crate::operation::{Caller, Principal};
+use crate::protocol::{Request, SeekTo};
+use crate::timers::Timer;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use core::mem;
+
+/// How many kinds of refusals are counted separately (P13).
+const REFUSALS_MAX: usize = 100;
+/// How often repeated refusals are reported.
+const REFUSALS_MS: u64 = 10_000;
+
+/// A kind of refusal: the user, the address and the verb.
+type Kind = (String, String, &'static str);
+
+/// How many refusals of each kind were not reported. So a client that repeats a refused request can't fill the operator's
+/// log.
+#[derive(Default)]
+pub(super) struct Refusals(BTreeMap<Kind, u64>);
+
+impl Refusals {
+    /// Fails if the caller may not send this request to a broker with users.
+    pub(super) fn authorize(
+        &mut self,
+        cx: &mut Context,
+        caller: &Caller,
+        request: &Request,
+    ) -> Result<(), RequestError> {
+        let principal = caller.principal();
+        let allowed = match &*principal {
+            Principal::Operator => true,
+            Principal::User(user) => is_allowed(request, Some(&user.rights)),
+            Principal::Unknown => is_allowed(request, None),
+        };
+        if allowed {
+            return Ok(());
+        }
+        let (verb, topic) = request.verb_and_topic();
+        let message = match &*principal {
+            Principal::User(user) => {
+                let on = topic.map_or_else(String::new, |topic| format!(" for the topic {topic}"));
+                format!("{} may not send {verb}{on}; the broker's operator can allow it", user.name)
+            }
+            _ => String::from("sign in first, with AUTH <user> <password>"),
+        };
+        self.count(cx, caller, principal.name(), verb);
+        Err(RequestError::new(Code::Denied, message))
+    }
+
+    /// Reports a refusal, or counts it if the same was reported lately. `user` is who the client is or wants to be.
+    pub(super) fn count(&mut self, cx: &mut Context, caller: &Caller, user: &str, verb: &'static str) {
+        let mut kind = (user.into(), host(caller.peer()).into(), verb);
+        if self.0.len() >= REFUSALS_MAX && !self.0.contains_key(&kind) {
+            kind = ("(others)".into(), "(others)".into(), "(others)");
+        }
+        if self.0.is_empty() {
+            cx.timers.set(cx.now().after_ms(REFUSALS_MS), Timer::Refusals);
+        }
+        if let Some(count) = self.0.get_mut(&kind) {
+            *count += 1;
+            return;
+        }
+        report_refusal(cx, &kind, 1);
+        self.0.insert(kind, 0);
+    }
+
+    /// The timer has fired: reports the refusals that were only counted.
+    pub(super) fn report(&mut self, cx: &mut Context) {
+        self.0.retain(|_, count| *count > 0);
+        self.0.iter_mut().for_each(|(kind, count)| report_refusal(cx, kind, mem::take(count)));
+        if !self.0.is_empty() && cx.phase() <= Phase::Serving {
+            cx.timers.set(cx.now().after_ms(REFUSALS_MS), Timer::Refusals);
+        } else {
+            self.0.clear();
+        }
+    }
+}
+
+fn text(text: &str) -> FieldValue {
+    FieldValue::Text(text.into())
+}
+
+fn report_refusal(cx: &Context, (user, host, verb): &Kind, times: u64) {
+    let fields = [
+        ("action", text("REFUSED")),
+        ("verb", text(verb)),
+        ("times", FieldValue::Number(times)),
+        ("user", text(user)),
+        ("peer", text(host)),
+    ];
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator who has sent this request, if it removes or changes something for others.
+pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
+    let details = match request {
+        Request::Purge { before, .. } => Vec::from([("before", FieldValue::Number(*before))]),
+        Request::Delete { group, .. } => group.iter().map(|group| ("group", text(group))).collect(),
+        Request::Alter { change, .. } => Vec::from([("settings", FieldValue::Text(change.show()))]),
+        Request::Pause { group, .. } => Vec::from([("group", text(group))]),
+        Request::Steal { group, offset, .. } => {
+            Vec::from([("group", text(group)), ("offset", FieldValue::Number(*offset))])
+        }
+        Request::Seek { group, to, .. } => {
+            let to = match to {
+                SeekTo::Offset(offset) => offset.to_string(),
+                SeekTo::Start => "start".into(),
+                SeekTo::End => "end".into(),
+                SeekTo::TimeMs(time) => format!("time={time}"),
+            };
+            Vec::from([("group", text(group)), ("to", FieldValue::Text(to))])
+        }
+        _ => return,
+    };
+    let (verb, topic) = request.verb_and_topic();
+    let mut fields = Vec::from([("action", text(verb)), ("topic", text(topic.unwrap_or_default()))]);
+    fields.extend(details);
+    fields.extend([("user", text(caller.principal().name())), ("peer", text(caller.peer()))]);
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator which users were added, removed or changed.
+pub(super) fn report_users(cx: &Context, before: Option<&Users>) {
+    let nobody = Users::default();
+    let (before, after) = (before.unwrap_or(&nobody), cx.config.users.as_ref().unwrap_or(&nobody));
+    let names: BTreeSet<&String> = before.iter().chain(after.iter()).map(|user| &user.name).collect();
+    for name in names {
+        let action = match (before.get(name), after.get(name)) {
+            (was, is) if was == is => continue,
+            (None, _) => "USER_ADDED",
+            (_, None) => "USER_REMOVED",
+            _ => "USER_CHANGED",
+        };
+        cx.report("AUDIT", [("action", text(action)), ("user", text(name))]);
+    }
+}

@@ -1,0 +1,397 @@
+//! Sessions: everything that belongs to a connection. They turn its bytes into operations, and the results into replies
+//! in the order of the requests (P14). They own the codecs, the sign-in, the rights and flow control (P13).
+//!
+//! Architecture invariant: nothing here knows a topic, and nothing else knows a connection's buffers.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `connection.rs` | one session |
+//! | `replies.rs` | the order of its replies, and how the results of one request are joined |
+//! | `turns.rs` | who is served next, and how a turn makes operations of its input |
+//! | `sign_in.rs`, `rights.rs`, `audit.rs` | users |
+
+mod audit;
+mod connection;
+mod replies;
+mod rights;
+mod sign_in;
+mod turns;
+
+pub(crate) use audit::audit_request;
+
+use crate::access::{self, Identity, Users};
+use crate::context::Context;
+use crate::effect::{ConnectionId, Effect, FileId, ReplyPart};
+use crate::error::{Code, RequestError};
+use crate::io::TaskId;
+use crate::memory::Use;
+use crate::notice::Notice;
+use crate::operation::{Block, Caller, CallerControl, Operation, Outcome, Output, Principal};
+use crate::protocol::{CodecFor, Reply, Request, Ticket};
+use crate::units::Instant;
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use audit::Refusals;
+use bytes::Bytes;
+use connection::{SESSION_BYTES, Session};
+use sign_in::{SignIn, SignIns};
+use turns::{Step, Turn, Turns};
+
+/// How many operators can connect when all places are taken.
+const OPERATORS: usize = 8;
+
+/// All sessions.
+///
+/// # How to drive them
+///
+/// 1. Pass the events of connections to them.
+/// 2. For each connection of [`Sessions::next_turns`], call [`Sessions::begin_turn`], and then [`Sessions::next_operation`]
+///    until it returns `None`. Run each operation before you ask for the next one.
+/// 3. Call [`Sessions::deliver`] whenever the outbox has results.
+pub(crate) struct Sessions {
+    by_id: BTreeMap<ConnectionId, Session>,
+    codec_for: CodecFor,
+    turns: Turns,
+    /// Whether requests are answered, if only with an error. Those that arrive earlier wait.
+    takes_requests: bool,
+    sign_ins: SignIns,
+    refusals: Refusals,
+    /// How many clients have connected.
+    connections: u64,
+    /// How many operations were refused, in the order of [`Code::ALL`].
+    refused: [u64; Code::ALL.len()],
+}
+
+impl Sessions {
+    pub(crate) fn new(codec_for: CodecFor) -> Sessions {
+        Sessions {
+            by_id: BTreeMap::new(),
+            codec_for,
+            turns: Turns::default(),
+            takes_requests: false,
+            sign_ins: SignIns::new(),
+            refusals: Refusals::default(),
+            connections: 0,
+            refused: [0; Code::ALL.len()],
+        }
+    }
+
+    pub(crate) fn callers(&self) -> impl ExactSizeIterator<Item = &Caller> {
+        self.by_id.values().map(|session| &*session.caller)
+    }
+
+    pub(crate) fn caller(&self, id: ConnectionId) -> Option<&Caller> {
+        self.by_id.get(&id).map(|session| &*session.caller)
+    }
+
+    /// How many clients have connected, and how many operations were refused with each of [`Code::ALL`].
+    pub(crate) fn counts(&self) -> (u64, &[u64]) {
+        (self.connections, &self.refused)
+    }
+
+    /// Whether any client has sent a request after this time.
+    pub(crate) fn was_active_since(&self, since: Instant) -> bool {
+        self.by_id.values().any(|session| session.last_request() > since)
+    }
+
+    // ---- events of connections ----
+
+    pub(crate) fn connected(&mut self, cx: &mut Context, connection: ConnectionId, peer: String, identity: Identity) {
+        let principal = sign_in::principal(cx, &identity);
+        if let Err(refusal) = self.check_place(cx, &peer, principal == Principal::Operator) {
+            let (mut bytes, limits) = (Vec::new(), connection::limits(&cx.config));
+            (self.codec_for)(b'\n', limits, connection).encode(&mut bytes, &Reply::Error(refusal));
+            cx.io.tell(Effect::Reply { connection, part: ReplyPart::Bytes(Bytes::from(bytes)) });
+            cx.io.tell(Effect::Disconnect { connection, now: false });
+            self.refused[Code::TooManyConnections as usize] += 1;
+            return;
+        }
+        self.connections += 1;
+        let mut session = Session::new(cx, CallerControl::new(connection, peer, principal), identity);
+        session.arm(cx);
+        self.by_id.insert(connection, session);
+    }
+
+    /// Fails if a client can't be served, because there are too many others (P13). The operator always has a place, so
+    /// that somebody can look at a broker whose places are all taken.
+    fn check_place(&self, cx: &Context, peer: &str, is_operator: bool) -> Result<(), RequestError> {
+        let too_many = |message| Err(RequestError::new(Code::TooManyConnections, message));
+        let max = cx.config.connections_max as usize;
+        if self.by_id.len() >= max + if is_operator { OPERATORS } else { 0 } {
+            return too_many(format!(
+                "{max} clients are connected, the most that --max-connections allows; try again later"
+            ));
+        }
+        let (max, host) = (cx.config.connections_per_address_max as usize, access::host(peer));
+        let from_there = self.callers().filter(|other| access::host(other.peer()) == host);
+        if max > 0 && !access::is_local(peer) && from_there.count() >= max {
+            return too_many(format!(
+                "{max} clients are connected from your address, the most that --max-per-address allows; close some of them"
+            ));
+        }
+        if is_operator { Ok(()) } else { cx.memory.check(Use::Clients) }
+    }
+
+    /// A client has proved its name by a certificate.
+    pub(crate) fn identified(&mut self, cx: &Context, id: ConnectionId, name: &str) {
+        if let (Some(user), Some(session)) = (sign_in::user(cx, name), self.by_id.get_mut(&id)) {
+            session.caller.set_principal(Principal::User(user));
+            session.identity = Identity::Named(name.into());
+        }
+    }
+
+    /// Takes in what a client has sent. It is served when it has its turn.
+    pub(crate) fn received(&mut self, cx: &Context, id: ConnectionId, bytes: Bytes) {
+        let must_wait = self.has_turns() || cx.io.has_given_way();
+        let Some(session) = self.by_id.get_mut(&id) else { return };
+        session.received(bytes);
+        self.turns.add(session);
+        // Until it has its turn, the input must not grow without end (P13).
+        if must_wait {
+            session.flow(cx, self.takes_requests);
+        }
+    }
+
+    pub(crate) fn input_ended(&mut self, id: ConnectionId) {
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.caller.end_input();
+            self.turns.add(session);
+        }
+    }
+
+    pub(crate) fn sent(&mut self, cx: &Context, id: ConnectionId, bytes: u64) {
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.sent(bytes, cx.now());
+            // Unsent replies can only have delayed a client that has input left.
+            if session.input_bytes() > 0 {
+                self.turns.add(session);
+            }
+        }
+    }
+
+    pub(crate) fn disconnected(&mut self, cx: &mut Context, id: ConnectionId) {
+        self.by_id.remove(&id).iter_mut().for_each(|session| session.disarm(cx));
+    }
+
+    // ---- turns ----
+
+    pub(crate) fn has_turns(&self) -> bool {
+        !self.turns.is_empty()
+    }
+
+    /// The sessions that have a turn now.
+    pub(crate) fn next_turns(&mut self) -> [Option<ConnectionId>; 2] {
+        let turns = self.turns.take();
+        for id in turns.iter().flatten() {
+            if let Some(session) = self.by_id.get_mut(id) {
+                session.has_turn = false;
+            }
+        }
+        turns
+    }
+
+    /// From now on requests are answered, if only with an error. Every session gets a turn.
+    pub(crate) fn serve_all(&mut self) {
+        self.takes_requests = true;
+        self.by_id.values_mut().for_each(|session| self.turns.add(session));
+    }
+
+    /// `None`: its requests have to wait.
+    pub(crate) fn begin_turn(&mut self, cx: &Context, connection: ConnectionId) -> Option<Turn> {
+        if !self.takes_requests {
+            self.by_id.get_mut(&connection)?.flow(cx, false);
+            return None;
+        }
+        cx.io.begin_turn();
+        Some(self.turns.begin(connection))
+    }
+
+    /// The next operation of the session; [`Turn::request`] says what it asks for. `None`: the turn has ended, and the
+    /// replies that were ready are sent.
+    #[inline]
+    pub(crate) fn next_operation(&mut self, cx: &mut Context, turn: &mut Turn) -> Option<Operation> {
+        while let Some(session) = self.by_id.get_mut(&turn.connection()) {
+            match turn.step(cx, session, self.codec_for) {
+                Step::Run(op) => return Some(op),
+                Step::Answered => self.deliver(cx),
+                Step::End { is_cut_short } => {
+                    session.send_due(cx);
+                    if is_cut_short && session.input_bytes() > 0 {
+                        self.turns.add_again(session);
+                    }
+                    session.flow(cx, true);
+                    session.arm(cx);
+                    break;
+                }
+            }
+        }
+        self.turns.end();
+        None
+    }
+
+    // ---- operations ----
+
+    /// Fails if the caller may not send this request.
+    #[inline]
+    pub(crate) fn authorize(
+        &mut self,
+        cx: &mut Context,
+        caller: &Caller,
+        request: &Request,
+    ) -> Result<(), RequestError> {
+        if cx.config.users.is_none() { Ok(()) } else { self.refusals.authorize(cx, caller, request) }
+    }
+
+    /// Runs an operation that concerns only its session.
+    pub(crate) fn execute(&mut self, cx: &mut Context, op: &Operation, request: &Request) -> Outcome {
+        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return Outcome::Pending };
+        Outcome::Done(match request {
+            // Clients may send passwords before the broker has users. So they can be changed first.
+            Request::Auth { user, .. } if cx.config.users.is_none() => Reply::Authenticated { user: user.clone() },
+            Request::Auth { user, password } => {
+                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, password.clone());
+                return Outcome::BLOCKING;
+            }
+            // A pool of connections can lend it to somebody else after this.
+            Request::Reset => {
+                session.caller.set_principal(sign_in::principal(cx, &session.identity));
+                session.caller.set_name(None);
+                Reply::Reset
+            }
+            Request::Consumer { name } => {
+                session.caller.set_name(Some(name));
+                Reply::Consuming { name: name.clone() }
+            }
+            Request::Quit => {
+                session.close();
+                Reply::Bye
+            }
+            Request::Ping => Reply::Pong,
+            _ => unreachable!("the broker runs {} itself", request.verb_and_topic().0),
+        })
+    }
+
+    /// The next operations of the connection come from the consumer of this name.
+    pub(crate) fn consume_as(&self, id: ConnectionId, name: &str) {
+        self.by_id.get(&id).into_iter().for_each(|session| session.caller.set_name(Some(name)));
+    }
+
+    /// The session runs no further request before this operation has its result. Meanwhile it takes this much memory.
+    pub(crate) fn block(&self, operation: Ticket, block: Block, bytes: u64) {
+        if let Some(session) = self.by_id.get(&operation.connection) {
+            session.caller.block(operation.request, block, bytes);
+        }
+    }
+
+    /// The operation waits no more.
+    pub(crate) fn unblock(&mut self, operation: Ticket) {
+        if let Some(session) = self.by_id.get_mut(&operation.connection) {
+            session.caller.unblock(operation.request);
+            self.turns.add(session);
+        }
+    }
+
+    /// Empties the outbox. A result for a client that is gone is dropped.
+    #[inline]
+    pub(crate) fn deliver(&mut self, cx: &mut Context) {
+        cx.outbox.drain(|operation, output| {
+            if let Output::Reply(Reply::Error(error)) = output {
+                self.refused[error.code as usize] += 1;
+            }
+            if let Some(session) = self.by_id.get_mut(&operation.connection)
+                && session.deliver(operation.request, output)
+            {
+                self.turns.add(session);
+            }
+        });
+    }
+
+    // ---- sign-in ----
+
+    /// Continues the check of a password.
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        let Some((SignIn { op, name }, user)) = self.sign_ins.resume(cx, task) else { return };
+        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return };
+        if let Some(user) = user {
+            session.caller.set_principal(Principal::User(user));
+            // A name belongs to the user who has given it.
+            session.caller.set_name(None);
+            return cx.outbox.answer(op.id, Reply::Authenticated { user: name });
+        }
+        // Another attempt needs another connection.
+        session.close();
+        let message = "the user or the password is wrong; the connection is closed";
+        cx.outbox.refuse(op.id, RequestError::new(Code::Denied, message));
+        self.refusals.count(cx, &op.caller, &name, "AUTH");
+    }
+
+    /// The pause after a wrong password is over, or the broker stops.
+    pub(crate) fn check_next_password(&mut self, cx: &mut Context) {
+        self.sign_ins.check_next(cx);
+    }
+
+    pub(crate) fn report_refusals(&mut self, cx: &mut Context) {
+        self.refusals.report(cx);
+    }
+
+    /// The settings have changed, and these were the users. Open connections get the new rights at once. If a user is gone
+    /// or has another password, its connections are closed after the replies to what they had sent.
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context, users_before: Option<&Users>) {
+        audit::report_users(cx, users_before);
+        let config = cx.config.clone();
+        for session in self.by_id.values_mut() {
+            session.reconfigure(&config);
+            self.turns.add(session);
+            let (Some(users), Principal::User(was)) = (&config.users, session.caller.principal().clone()) else {
+                continue;
+            };
+            let user = users.get(&was.name).filter(|is| is.hash == was.hash).cloned();
+            if user.is_none() {
+                session.close();
+                let refusal = RequestError::new(Code::Denied, "the user was removed or has another password");
+                session
+                    .caller
+                    .waiting()
+                    .into_iter()
+                    .for_each(|waiting| cx.notify(Notice::Refuse(waiting, refusal.clone())));
+            }
+            session.caller.set_principal(user.map_or(Principal::Unknown, Principal::User));
+        }
+    }
+
+    // ---- limits ----
+
+    /// The timer of a session has fired. `has_reserved`: it has messages of a work queue.
+    pub(crate) fn check_deadlines(&mut self, cx: &mut Context, id: ConnectionId, has_reserved: bool) {
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.check_deadlines(cx, has_reserved, self.takes_requests);
+        }
+    }
+
+    /// The client that takes the most memory, and how much that is. `None`: all of them take little.
+    pub(crate) fn greediest(&self) -> Option<(Caller, u64)> {
+        let session = self.by_id.values().max_by_key(|session| session.memory())?;
+        (session.memory() > 2 * SESSION_BYTES).then(|| (session.caller.clone(), session.memory()))
+    }
+
+    /// Disconnects a client because it takes too much memory.
+    pub(crate) fn evict(&mut self, cx: &mut Context, id: ConnectionId) {
+        self.by_id.get_mut(&id).into_iter().for_each(|session| session.evict(cx));
+    }
+
+    /// Call this before files are closed, from which replies may be sent.
+    pub(crate) fn let_go_of(&mut self, cx: &Context, files: &[FileId]) {
+        let message = "what was to be read was removed meanwhile; ask STATUS for the start of the log";
+        let instead = Reply::Error(RequestError::new(Code::OutOfRange, message));
+        self.by_id.values_mut().for_each(|session| session.let_go_of(cx, files, &instead));
+    }
+
+    /// The broker has halted: every reply that was not sent yet becomes its error (P10).
+    pub(crate) fn halted(&mut self, cx: &Context) {
+        let reply = Reply::Error(cx.refusal());
+        self.by_id.values_mut().for_each(|session| session.answer_all(&reply));
+        self.serve_all();
+    }
+}

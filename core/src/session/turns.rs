@@ -1,0 +1,163 @@
+//! Turns: the order in which sessions are served and how much each may do, so that none waits long because of another one (P13).
+
+use super::connection::Session;
+use crate::context::{Context, Phase};
+use crate::effect::ConnectionId;
+use crate::meter;
+use crate::operation::Operation;
+use crate::protocol::{CodecFor, Next, Request, Ticket};
+use alloc::collections::VecDeque;
+use alloc::vec;
+use core::mem;
+
+/// The sessions that wait for a turn.
+#[derive(Default)]
+pub(super) struct Turns {
+    /// Those that may have a request to run or a reply to send.
+    fresh: VecDeque<ConnectionId>,
+    /// Those that had more requests than fit into their last turn. They and the others have turns alternately, so a
+    /// client with one small request does not wait for all of them.
+    continued: VecDeque<ConnectionId>,
+    /// The one that has its turn. It needs no entry in a list.
+    current: Option<ConnectionId>,
+}
+
+impl Turns {
+    pub(super) fn is_empty(&self) -> bool {
+        self.fresh.is_empty() && self.continued.is_empty()
+    }
+
+    /// Gives a turn to a session, unless it has one already.
+    #[inline]
+    pub(super) fn add(&mut self, session: &mut Session) {
+        let id = session.caller.connection();
+        if !session.has_turn && self.current != Some(id) {
+            session.has_turn = true;
+            self.fresh.push_back(id);
+        }
+    }
+
+    /// The same for a session whose turn was too short.
+    pub(super) fn add_again(&mut self, session: &mut Session) {
+        if !mem::replace(&mut session.has_turn, true) {
+            self.continued.push_back(session.caller.connection());
+        }
+    }
+
+    /// One from each list.
+    pub(super) fn take(&mut self) -> [Option<ConnectionId>; 2] {
+        [self.fresh.pop_front(), self.continued.pop_front()]
+    }
+
+    pub(super) fn begin(&mut self, connection: ConnectionId) -> Turn {
+        assert!(self.current.replace(connection).is_none(), "one session is served at a time");
+        Turn { connection, next: Next::NeedMore, work: 0, rest: None }
+    }
+
+    pub(super) fn end(&mut self) {
+        self.current = None;
+    }
+}
+
+/// The turn of one session.
+pub(crate) struct Turn {
+    connection: ConnectionId,
+    /// What was decoded last. It stays here, because to move a request takes as long as to store a small message.
+    next: Next,
+    /// Its work, which counts when it has run.
+    work: u64,
+    /// Its other operations, and the id of the last one that has run.
+    rest: Option<(vec::IntoIter<Request>, Ticket)>,
+}
+
+/// What a session has found in its input.
+pub(super) enum Step {
+    Run(Operation),
+    /// A request that has its reply already, perhaps in the outbox.
+    Answered,
+    /// Nothing more can run now. `is_cut_short`: because others are to have their turns.
+    End {
+        is_cut_short: bool,
+    },
+}
+
+impl Turn {
+    pub(super) fn connection(&self) -> ConnectionId {
+        self.connection
+    }
+
+    /// What the last operation asks for.
+    #[inline]
+    pub(crate) fn request(&self) -> &Request {
+        match &self.next {
+            Next::Request(request) | Next::InForm(request, _) => request,
+            _ => unreachable!("only requests become operations"),
+        }
+    }
+
+    #[inline]
+    pub(super) fn step(&mut self, cx: &mut Context, session: &mut Session, codec_for: CodecFor) -> Step {
+        if let Some(id) = self.next_of_compound(session) {
+            return self.admit(cx, session, id);
+        }
+        if self.work > 0 && cx.io.spend(mem::take(&mut self.work)) {
+            return Step::End { is_cut_short: true };
+        }
+        if !session.may_take(&cx.config) {
+            // That can make room for more replies.
+            session.send_due(cx);
+            if !session.may_take(&cx.config) {
+                return Step::End { is_cut_short: false };
+            }
+        }
+        let before = session.input_bytes();
+        self.next = session.decode(codec_for, cx.now());
+        self.work = meter::REQUEST + meter::bytes(before - session.input_bytes());
+        let id = match &mut self.next {
+            Next::NeedMore => return Step::End { is_cut_short: false },
+            Next::Request(_) => session.open(None),
+            Next::InForm(_, form) => session.open(Some(form.clone())),
+            Next::Answered(reply) => {
+                session.answer_next(mem::take(reply));
+                return Step::Answered;
+            }
+            Next::Refused(error) => {
+                cx.outbox.refuse(session.open(None), error.clone());
+                return Step::Answered;
+            }
+            Next::Broken(error) => {
+                session.close_with(cx, error.clone());
+                return Step::Answered;
+            }
+        };
+        if let Some(rest) = session.open_rest() {
+            self.rest = Some((rest.into_iter(), id));
+        }
+        self.admit(cx, session, id)
+    }
+
+    /// The next operation of the last request. They all run in one turn, whatever flow control says.
+    #[inline]
+    fn next_of_compound(&mut self, session: &mut Session) -> Option<Ticket> {
+        let (rest, id) = self.rest.as_mut()?;
+        id.request += 1;
+        // A halt has answered the rest already, and a client that is cut off gets nothing.
+        let Some(request) = rest.next().filter(|_| session.is_open(id.request)) else {
+            self.rest = None;
+            return None;
+        };
+        (self.next, self.work) = (Next::Request(request), self.work + meter::REQUEST);
+        Some(*id)
+    }
+
+    /// Refuses the operation unless the broker serves. Clients can sign in while it starts.
+    #[inline]
+    fn admit(&self, cx: &mut Context, session: &Session, id: Ticket) -> Step {
+        let is_sign_in = || matches!(self.request(), Request::Auth { .. } | Request::Consumer { .. });
+        if cx.is_serving() || (cx.phase() == Phase::Starting && is_sign_in()) {
+            return Step::Run(session.operation(id));
+        }
+        cx.outbox.refuse(id, cx.refusal());
+        Step::Answered
+    }
+}
