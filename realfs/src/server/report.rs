@@ -2,6 +2,7 @@
 
 use super::output::{self, Counted, Tell};
 use crate::escape;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use plimsoll_core::effect::{FieldValue, Report};
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -145,7 +146,7 @@ fn with_single_words(report: &Report) -> Report {
 
 fn encode_in_word(character: char) -> String {
     match character.is_whitespace() || character == '%' {
-        true => character.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect(),
+        true => utf8_percent_encode(&character.to_string(), NON_ALPHANUMERIC).collect(),
         false => character.to_string(),
     }
 }

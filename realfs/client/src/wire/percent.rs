@@ -1,36 +1,23 @@
 //! Percent-encoding of keys and header values, so that any bytes fit into one word of a line.
 
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_encode};
+
+/// The library escapes every byte that is not ASCII anyway.
+const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'=');
+
 /// Appends `bytes` to `out`. Printable ASCII stays as it is, except `%` and `=`. Every other byte becomes `%` and two hex digits.
 pub(super) fn encode(out: &mut Vec<u8>, bytes: &[u8]) {
-    const HEX: &[u8; 16] = b"0123456789ABCDEF";
-    for &byte in bytes {
-        if byte.is_ascii_graphic() && byte != b'%' && byte != b'=' {
-            out.push(byte);
-        } else {
-            out.extend_from_slice(&[b'%', HEX[usize::from(byte >> 4)], HEX[usize::from(byte & 15)]]);
-        }
+    for part in percent_encode(bytes, ESCAPED) {
+        out.extend_from_slice(part.as_bytes());
     }
 }
 
 /// The bytes that [`encode`] was given. `None` where a `%` is not followed by two hex digits.
 pub(super) fn decode(text: &[u8]) -> Option<Vec<u8>> {
-    let mut out = Vec::with_capacity(text.len());
-    let mut rest = text;
-    while let Some((&byte, behind)) = rest.split_first() {
-        rest = behind;
-        if byte == b'%' {
-            let (digits, behind) = rest.split_first_chunk::<2>()?;
-            rest = behind;
-            out.push(hex(digits[0])? << 4 | hex(digits[1])?);
-        } else {
-            out.push(byte);
-        }
-    }
-    Some(out)
-}
-
-fn hex(digit: u8) -> Option<u8> {
-    char::from(digit).to_digit(16).map(|value| value as u8)
+    let mut bytes = Vec::with_capacity(text.len());
+    bytes.extend(percent_decode(text));
+    // The library copies a `%` that starts no escape. Each real escape is two bytes longer than its byte.
+    (bytes.len() + 2 * text.iter().filter(|byte| **byte == b'%').count() == text.len()).then_some(bytes)
 }
 
 #[cfg(test)]
