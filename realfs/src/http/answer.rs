@@ -1,21 +1,23 @@
 //! Requests and answers over HTTP, as the functions that answer see them.
 
 use super::caller::Caller;
-use http_body_util::channel::Channel;
-use http_body_util::{Either, Full};
-use hyper::body::Bytes;
+use axum::body::{Body, Bytes};
+use axum::response::{IntoResponse, Response};
+use hyper::header::{self, HeaderValue};
 use hyper::{Method, StatusCode};
 use plimsoll_client::{Code, Error};
 use plimsoll_core::effect::FieldValue;
 use serde::Serialize;
 use serde_json::{Value, json};
+use utoipa::ToSchema;
 
 const TEXT: &str = "text/plain; charset=utf-8";
-const JSON: &str = "application/json";
-const PROBLEM: &str = "application/problem+json";
+pub(super) const JSON: &str = "application/json";
+pub(super) const PROBLEM: &str = "application/problem+json";
 pub(super) const EVENTS: &str = "text/event-stream";
 
-/// A request that has arrived completely.
+/// A request that has arrived completely. Handlers find it in the extensions of the request.
+#[derive(Clone)]
 pub(super) struct Asked {
     pub(super) method: Method,
     pub(super) path: String,
@@ -36,67 +38,37 @@ impl Asked {
     }
 }
 
-/// The body of an answer: all of it, or what comes as long as somebody reads it.
-pub(super) type Body = Either<Full<Bytes>, Channel<Bytes>>;
-
-/// An answer.
+/// An answer with status 200.
 pub(super) struct Answer {
-    pub(super) status: StatusCode,
     /// Its content type.
     pub(super) kind: &'static str,
-    /// The methods that the address takes, if it was asked with another one.
-    pub(super) allowed: Option<String>,
     pub(super) body: Body,
 }
 
 impl Answer {
-    pub(super) fn text(text: String) -> Answer {
-        Answer::whole(TEXT, text.into())
+    pub(super) fn new(kind: &'static str, body: impl Into<Body>) -> Answer {
+        Answer { kind, body: body.into() }
+    }
+
+    pub(super) fn text(text: &'static str) -> Answer {
+        Answer::new(TEXT, text)
     }
 
     pub(super) fn json(value: &impl Serialize) -> Answer {
-        Answer::json_bytes(format!("{}\n", json!(value)).into())
+        Answer::new(JSON, format!("{}\n", json!(value)))
     }
+}
 
-    /// JSON that was written already.
-    pub(super) fn json_bytes(bytes: Bytes) -> Answer {
-        Answer::whole(JSON, bytes)
-    }
-
-    /// Server-sent events.
-    pub(super) fn events(body: Channel<Bytes>) -> Answer {
-        Answer { status: StatusCode::OK, kind: EVENTS, allowed: None, body: Either::Right(body) }
-    }
-
-    fn whole(kind: &'static str, bytes: Bytes) -> Answer {
-        Answer { status: StatusCode::OK, kind, allowed: None, body: Either::Left(Full::new(bytes)) }
-    }
-
-    pub(super) fn file(kind: &'static str, text: &'static str) -> Answer {
-        Answer::whole(kind, Bytes::from_static(text.as_bytes()))
-    }
-
-    /// An error, as RFC 9457 has it.
-    pub(super) fn problem(refusal: &Refusal, has_login: bool) -> Answer {
-        // Who has not signed in may be allowed to, after that.
-        let is_unknown = refusal.status == StatusCode::FORBIDDEN && !has_login;
-        let status = if is_unknown { StatusCode::UNAUTHORIZED } else { refusal.status };
-        let mut problem = json!({
-            "type": "about:blank",
-            "title": status.canonical_reason(),
-            "status": status.as_u16(),
-            "code": refusal.code,
-            "detail": refusal.sentence,
-        });
-        if let Some(field) = &refusal.field {
-            problem["field"] = field.as_str().into();
-        }
-        Answer { status, ..Answer::whole(PROBLEM, format!("{problem}\n").into()) }
+impl IntoResponse for Answer {
+    fn into_response(self) -> Response {
+        let mut response = Response::new(self.body);
+        response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(self.kind));
+        response
     }
 }
 
 /// Why a request is not carried out.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Refusal {
     pub(super) status: StatusCode,
     /// The code of the broker, or of the gateway.
@@ -152,6 +124,51 @@ impl Refusal {
             error if error.is_indeterminate() => Refusal::unknown(),
             error => Refusal::new(StatusCode::SERVICE_UNAVAILABLE, &error.to_string()),
         }
+    }
+}
+
+/// An error, as RFC 9457 defines it
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Problem<'a> {
+    r#type: &'a str,
+    title: Option<&'a str>,
+    status: u16,
+    /// Programs decide by it. docs/http.md lists the codes
+    code: &'a str,
+    /// Says what to do
+    detail: &'a str,
+    /// The field or parameter that is wrong, such as `messages[2].key`
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    field: Option<&'a str>,
+}
+
+/// The response keeps the refusal as an extension, for [`ask_to_sign_in`].
+impl IntoResponse for Refusal {
+    fn into_response(self) -> Response {
+        let problem = Problem {
+            r#type: "about:blank",
+            title: self.status.canonical_reason(),
+            status: self.status.as_u16(),
+            code: &self.code,
+            detail: &self.sentence,
+            field: self.field.as_deref(),
+        };
+        let mut response = Answer { kind: PROBLEM, ..Answer::json(&problem) }.into_response();
+        *response.status_mut() = self.status;
+        response.extensions_mut().insert(self);
+        response
+    }
+}
+
+/// Turns a 403 into a 401, for a caller who has not signed in and may be allowed after that.
+pub(super) fn ask_to_sign_in(mut response: Response) -> Response {
+    match response.extensions_mut().remove::<Refusal>() {
+        Some(refusal) if refusal.status == StatusCode::FORBIDDEN => {
+            Refusal { status: StatusCode::UNAUTHORIZED, ..refusal }.into_response()
+        }
+        _ => response,
     }
 }
 

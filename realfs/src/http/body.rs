@@ -10,7 +10,7 @@ use std::fmt;
 use std::marker::PhantomData;
 
 /// The largest integer that programs with only floating-point numbers hold exactly.
-const INTEGER_MAX: i64 = (1 << 53) - 1;
+pub(super) const INTEGER_MAX: i64 = (1 << 53) - 1;
 const NOT_AN_INTEGER: &str = "must be a whole number, at most 2^53 - 1";
 
 /// Reads a body from its source text.

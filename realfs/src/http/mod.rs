@@ -8,7 +8,7 @@
 //! | `server.rs` | connections, and their limits |
 //! | `guard.rs` | keeps scripts of other web sites out |
 //! | `allowed.rs`, `cors.rs` | the hosts and origins that are let in |
-//! | `routes.rs` | which address answers what |
+//! | `routes.rs` | the router of a broker, and the routes of the page and of monitoring |
 //! | `answer.rs` | requests and answers as data |
 //! | `body.rs` | reads the JSON of a request |
 //! | `caller.rs` | who has sent a request |
@@ -47,11 +47,9 @@ use access::Access;
 use measures::Measures;
 use plimsoll_core::effect::{FieldValue, Report};
 use server::Site;
-use standby::StandbySite;
 use std::io;
 use std::net::TcpListener;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::thread::JoinHandle;
 use tokio::sync::oneshot;
 
@@ -60,7 +58,6 @@ struct Gateway {
     access: Access,
     measures: Measures,
     log: LogFormat,
-    allowed: Allowed,
     pool: api::Pool,
     room: api::Room,
     followers: api::Followers,
@@ -99,8 +96,8 @@ pub(crate) fn serve(
     let access = Access::new(connector);
     let measures = Measures::new(access.clone(), data);
     let (pool, room, followers) = Default::default();
-    let site = Site::Broker(Arc::new(Gateway { access, measures, log, allowed, pool, room, followers }));
-    server::start(listener, site, std::future::pending::<()>()).map(drop)
+    let router = routes::router(Gateway { access, measures, log, pool, room, followers });
+    server::start(listener, Site { router, allowed, log: Some(log) }, std::future::pending::<()>()).map(drop)
 }
 
 /// Answers for a standby until it is dropped. The listener stays open, so that no request is refused before the broker has it.
@@ -116,7 +113,7 @@ impl StandbyServer {
         log: LogFormat,
     ) -> io::Result<StandbyServer> {
         announce(listener, log)?;
-        let site = Site::Standby(Arc::new(StandbySite { status, data, allowed: with_own_name(allowed, address) }));
+        let site = Site { router: standby::router(status, data), allowed: with_own_name(allowed, address), log: None };
         let (running, end) = oneshot::channel();
         Ok(StandbyServer(Some((running, server::start(listener.try_clone()?, site, end)?))))
     }

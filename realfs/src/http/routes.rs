@@ -1,81 +1,89 @@
-//! Which address answers what. To add one, add a row to [`ROUTES`].
+//! The router of a broker: the page, its buttons and monitoring, joined with the API.
 
-use super::Gateway;
 use super::answer::{Answer, Asked, Done, Refusal};
 use super::measures::Taken;
-use super::{messages, operations, prometheus, status};
-use hyper::{Method, StatusCode};
+use super::{Gateway, api, messages, operations, prometheus, status};
+use axum::extract::State;
+use axum::routing::{MethodFilter, MethodRouter, any};
+use axum::{Extension, Router};
+use hyper::StatusCode;
 use plimsoll_client::{Code, Error};
 use plimsoll_core::effect::{FieldValue, Report};
 use serde_json::Value;
 use std::sync::Arc;
 
-type Look = fn(&Gateway, &Asked) -> Result<Answer, Refusal>;
-type Ask = fn(&Gateway, &Asked) -> Result<Value, Refusal>;
-type Operate = fn(&Gateway, &Asked) -> Result<Done, Refusal>;
-
-/// What an address does.
-enum Does {
-    /// GET: shows something.
-    Shows(Look),
-    /// POST: answers a question of the page. It changes nothing.
-    Answers(Ask),
-    /// POST: changes something. It is in the log with who asked.
-    Changes(Operate),
+pub(super) fn router(gateway: Gateway) -> Router {
+    api::router()
+        .route("/", shows(page))
+        .route("/page.css", shows(|_, _| Ok(Answer::new("text/css; charset=utf-8", include_str!("page/page.css")))))
+        .route(
+            "/page.js",
+            shows(|_, _| Ok(Answer::new("text/javascript; charset=utf-8", include_str!("page/page.js")))),
+        )
+        .route("/icon.svg", shows(|_, _| Ok(Answer::new("image/svg+xml", include_str!("page/icon.svg")))))
+        .route("/healthz", shows(|_, _| Ok(Answer::text("OK\n"))))
+        .route("/readyz", shows(ready))
+        .route("/metrics", shows(metrics))
+        .route("/status.json", shows(|gateway, asked| Ok(Answer::json(&status::write(&*measured(gateway, asked)?)))))
+        .route("/api/messages", answers(messages::search))
+        .route("/api/pending", answers(operations::pending))
+        .route("/api/letters", answers(operations::letters))
+        .route("/api/publish", changes(operations::publish))
+        .route("/api/seek", changes(operations::seek))
+        .route("/api/steal", changes(operations::steal))
+        .route("/api/pause", changes(|gateway, asked| operations::pause(gateway, asked, true)))
+        .route("/api/resume", changes(|gateway, asked| operations::pause(gateway, asked, false)))
+        .route("/api/redrive", changes(operations::redrive))
+        .route("/api/discard", changes(operations::discard))
+        .fallback(not_found)
+        .with_state(Arc::new(gateway))
 }
 
-use Does::{Answers, Changes, Shows};
+type Handler<T> = fn(&Gateway, &Asked) -> Result<T, Refusal>;
+type Route = MethodRouter<Arc<Gateway>>;
 
-static ROUTES: [(&str, Does); 18] = [
-    ("/", Shows(page)),
-    ("/page.css", Shows(|_, _| Ok(Answer::file("text/css; charset=utf-8", include_str!("page/page.css"))))),
-    ("/page.js", Shows(|_, _| Ok(Answer::file("text/javascript; charset=utf-8", include_str!("page/page.js"))))),
-    ("/icon.svg", Shows(|_, _| Ok(Answer::file("image/svg+xml", include_str!("page/icon.svg"))))),
-    ("/healthz", Shows(|_, _| Ok(Answer::text("OK\n".to_owned())))),
-    ("/readyz", Shows(ready)),
-    (
-        "/metrics",
-        Shows(|gateway, asked| {
-            let body = prometheus::write(&measured(gateway, asked)?.all);
-            Ok(Answer { kind: prometheus::KIND, ..Answer::text(body) })
-        }),
-    ),
-    ("/status.json", Shows(|gateway, asked| Ok(Answer::json(&status::write(&*measured(gateway, asked)?))))),
-    ("/api/messages", Answers(messages::search)),
-    ("/api/pending", Answers(operations::pending)),
-    ("/api/letters", Answers(operations::letters)),
-    ("/api/publish", Changes(operations::publish)),
-    ("/api/seek", Changes(operations::seek)),
-    ("/api/steal", Changes(operations::steal)),
-    ("/api/pause", Changes(|gateway, asked| operations::pause(gateway, asked, true))),
-    ("/api/resume", Changes(|gateway, asked| operations::pause(gateway, asked, false))),
-    ("/api/redrive", Changes(operations::redrive)),
-    ("/api/discard", Changes(operations::discard)),
-];
+/// GET or HEAD: shows something.
+fn shows(look: Handler<Answer>) -> Route {
+    blocking(MethodFilter::GET, look)
+}
 
-/// Answers a request.
-pub(super) fn answer(gateway: &Gateway, asked: &Asked) -> Answer {
-    let Some((path, does)) = ROUTES.iter().find(|(path, _)| *path == asked.path) else {
-        let refusal = Refusal::new(StatusCode::NOT_FOUND, "there is nothing at this address; the page is at /");
-        return Answer::problem(&refusal, true);
-    };
-    let is_get = asked.method == Method::GET || asked.method == Method::HEAD;
-    let answered = match does {
-        Shows(look) if is_get => look(gateway, asked),
-        Answers(ask) if asked.method == Method::POST => {
-            asked.check_kind().and_then(|()| ask(gateway, asked)).map(|value| Answer::json(&value))
-        }
-        Changes(operate) if asked.method == Method::POST => {
-            let done = asked.check_kind().and_then(|()| operate(gateway, asked));
-            log(gateway, asked, path, &done);
-            done.map(|done| Answer::json(&done.answer))
-        }
-        _ => {
-            let sentence = format!("{path} does not take {}", asked.method);
-            Err(Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &sentence))
-        }
-    };
-    answered.unwrap_or_else(|refusal| Answer::problem(&refusal, asked.caller.login.is_some()))
+/// POST: answers a question of the page. It changes nothing.
+fn answers(ask: Handler<Value>) -> Route {
+    blocking(MethodFilter::POST, move |gateway, asked| {
+        asked.check_kind()?;
+        Ok(Answer::json(&ask(gateway, asked)?))
+    })
+}
+
+/// POST: changes something. It is in the log with who asked.
+fn changes(operate: Handler<Done>) -> Route {
+    blocking(MethodFilter::POST, move |gateway, asked| {
+        let done = asked.check_kind().and_then(|()| operate(gateway, asked));
+        log(gateway, asked, &done);
+        Ok(Answer::json(&done?.answer))
+    })
+}
+
+/// Runs a handler in another thread, because the client that it uses waits for its replies.
+fn blocking(
+    method: MethodFilter,
+    handler: impl Fn(&Gateway, &Asked) -> Result<Answer, Refusal> + Copy + Send + Sync + 'static,
+) -> Route {
+    any(wrong_method).on(method, move |State(gateway): State<Arc<Gateway>>, Extension(asked)| async move {
+        let answered = tokio::task::spawn_blocking(move || handler(&gateway, &asked)).await;
+        answered.unwrap_or_else(|_| Err(Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the gateway has failed")))
+    })
+}
+
+async fn wrong_method(Extension(asked): Extension<Asked>) -> Refusal {
+    Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &format!("{} does not take {}", asked.path, asked.method))
+}
+
+async fn not_found(Extension(asked): Extension<Asked>) -> Refusal {
+    match asked.path.starts_with(api::ROOT) {
+        true => api::not_found(),
+        false => Refusal::new(StatusCode::NOT_FOUND, "there is nothing at this address; the page is at /"),
+    }
 }
 
 /// The page itself holds nothing secret. But if the broker has users, the browser must ask for a password now: it sends it
@@ -83,8 +91,12 @@ pub(super) fn answer(gateway: &Gateway, asked: &Asked) -> Answer {
 fn page(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
     match gateway.access.open(&asked.caller).and_then(|mut client| client.hello()) {
         Err(error) if error.is(Code::Denied) => Err(Refusal::at_sign_in(&error)),
-        _ => Ok(Answer::file("text/html; charset=utf-8", include_str!("page/index.html"))),
+        _ => Ok(Answer::new("text/html; charset=utf-8", include_str!("page/index.html"))),
     }
+}
+
+fn metrics(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
+    Ok(Answer::new(prometheus::KIND, prometheus::write(&measured(gateway, asked)?.all)))
 }
 
 /// What is measured, if the caller may see it.
@@ -103,13 +115,13 @@ fn ready(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
         false => Refusal::at_sign_in(&error),
     };
     gateway.access.open(&asked.caller).and_then(|mut client| client.ping()).map_err(unavailable)?;
-    Ok(Answer::text("OK\n".to_owned()))
+    Ok(Answer::text("OK\n"))
 }
 
 /// Prints who has asked for what, and what came of it.
-fn log(gateway: &Gateway, asked: &Asked, path: &str, done: &Result<Done, Refusal>) {
+fn log(gateway: &Gateway, asked: &Asked, done: &Result<Done, Refusal>) {
     let text = |text: &str| FieldValue::Text(text.to_owned());
-    let operation = path.trim_start_matches("/api/");
+    let operation = asked.path.trim_start_matches("/api/");
     let mut fields = vec![("peer", text(&asked.caller.peer.to_string())), ("operation", text(operation))];
     match done {
         Ok(done) => fields.extend(done.told.iter().cloned()),

@@ -1,18 +1,19 @@
 //! Connections of web browsers and monitoring, with limits on their number, their time and the size of what they send.
 
-use super::Gateway;
-use super::answer::{Answer, Asked, Body, EVENTS, Refusal};
-use super::api::{self, Call};
+use super::answer::{Answer, Asked, EVENTS, Refusal, ask_to_sign_in};
 use super::caller::Caller;
-use super::standby::StandbySite;
-use super::{Allowed, cors, guard, routes};
+use super::{Allowed, cors, guard};
+use crate::server::LogFormat;
+use axum::Router;
+use axum::body::Body;
+use axum::response::{IntoResponse, Response};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
-use hyper::header::{self, HeaderValue};
+use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Request, Response, StatusCode};
+use hyper::{Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use rustix::net::sockopt;
 use std::convert::Infallible;
@@ -24,6 +25,7 @@ use std::sync::{Arc, Once};
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
+use tower_service::Service;
 
 /// The most connections at the same time. More of them wait to be accepted.
 const CONNECTIONS_MAX: usize = 256;
@@ -57,19 +59,11 @@ const HEADERS: [(header::HeaderName, &str); 5] = [
 ];
 
 /// Who answers the requests.
-#[derive(Clone)]
-pub(super) enum Site {
-    Broker(Arc<Gateway>),
-    Standby(Arc<StandbySite>),
-}
-
-impl Site {
-    fn allowed(&self) -> &Allowed {
-        match self {
-            Site::Broker(gateway) => &gateway.allowed,
-            Site::Standby(standby) => &standby.allowed,
-        }
-    }
+pub(super) struct Site {
+    pub(super) router: Router,
+    pub(super) allowed: Allowed,
+    /// Where to warn of TLS clients. `None`: nowhere.
+    pub(super) log: Option<LogFormat>,
 }
 
 /// Serves in a thread of its own, until `end`. Then all its connections are closed.
@@ -84,7 +78,7 @@ pub(super) fn start(
     let serve = move || {
         runtime.block_on(async {
             if let Ok(listener) = tokio::net::TcpListener::from_std(listener) {
-                tokio::spawn(accept(listener, site));
+                tokio::spawn(accept(listener, Arc::new(site)));
                 end.await;
             }
         });
@@ -92,7 +86,7 @@ pub(super) fn start(
     std::thread::Builder::new().name("http".into()).spawn(serve)
 }
 
-async fn accept(listener: tokio::net::TcpListener, site: Site) {
+async fn accept(listener: tokio::net::TcpListener, site: Arc<Site>) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let place = places.clone().acquire_owned().await.expect("it is never closed");
@@ -100,7 +94,7 @@ async fn accept(listener: tokio::net::TcpListener, site: Site) {
             Ok((stream, peer)) => {
                 let site = site.clone();
                 tokio::spawn(async move {
-                    talk(stream, peer, site).await;
+                    talk(stream, peer, &site).await;
                     drop(place);
                 });
             }
@@ -110,27 +104,26 @@ async fn accept(listener: tokio::net::TcpListener, site: Site) {
 }
 
 /// Answers the requests of one connection. How it ends matters only to the client.
-async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
+async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: &Site) {
     // An error means that the client has left already.
     let _ = sockopt::set_tcp_user_timeout(&stream, STALL_MS);
     let mut first = [0];
     if timeout(REQUEST_TIME, stream.peek(&mut first)).await.is_err() {
         return;
     }
-    if let ([TLS_HANDSHAKE], Site::Broker(gateway)) = (first, &site) {
-        warn_of_tls(gateway, peer);
+    if let ([TLS_HANDSHAKE], Some(log)) = (first, site.log) {
+        warn_of_tls(log, peer);
     }
-    let follows = Arc::new(AtomicBool::new(false));
-    let service = service_fn(|request: Request<Incoming>| {
-        let (site, follows) = (site.clone(), follows.clone());
-        async move {
-            let (head, body) = request.into_parts();
-            let answer = answer(&head, body, peer, site.clone()).await;
-            follows.fetch_or(answer.kind == EVENTS, Ordering::Relaxed);
-            let mut response = response(answer);
-            cors::add_headers(&head, site.allowed(), response.headers_mut());
-            Ok::<_, Infallible>(response)
-        }
+    let follows = &AtomicBool::new(false);
+    let service = service_fn(|request: Request<Incoming>| async move {
+        let (head, body) = request.into_parts();
+        let mut response = answer(&head, body, peer, site).await.into_response();
+        let status = response.status();
+        let headers = response.headers_mut();
+        follows.fetch_or(has_events(headers), Ordering::Relaxed);
+        add_headers(status, headers);
+        cors::add_headers(&head, &site.allowed, headers);
+        Ok::<_, Infallible>(response)
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -148,72 +141,52 @@ async fn talk(stream: tokio::net::TcpStream, peer: SocketAddr, site: Site) {
 }
 
 /// A TLS client can't show our answer, so the log names the cause. Once is enough, and keeps clients from filling the log.
-fn warn_of_tls(gateway: &Gateway, peer: SocketAddr) {
+fn warn_of_tls(log: LogFormat, peer: SocketAddr) {
     static WARNED: Once = Once::new();
     WARNED.call_once(|| {
-        gateway
-            .log
-            .warn(format!("{peer} tried TLS, but --http is plain HTTP; use http://, or put a TLS proxy in front"));
+        log.warn(format!("{peer} tried TLS, but --http is plain HTTP; use http://, or put a TLS proxy in front"));
     });
 }
 
-async fn answer(head: &Parts, body: Incoming, peer: SocketAddr, site: Site) -> Answer {
-    if let Err(refusal) = guard::check(head, site.allowed()) {
-        return Answer::problem(&refusal, true);
-    }
+/// Applies the guard and the limits of a body, which hold for every address, and then asks the router.
+async fn answer(head: &Parts, body: Incoming, peer: SocketAddr, site: &Site) -> Result<Response, Refusal> {
+    guard::check(head, &site.allowed)?;
     if cors::is_preflight(head) {
-        return Answer { status: StatusCode::NO_CONTENT, ..Answer::text(String::new()) };
+        return Ok((StatusCode::NO_CONTENT, Answer::text("")).into_response());
     }
     let body = match timeout(REQUEST_TIME, Limited::new(body, BODY_BYTES_MAX).collect()).await {
         Ok(Ok(body)) => body.to_bytes(),
         Ok(Err(_)) => {
             let sentence = format!("the request has no end, or more than {BODY_BYTES_MAX} bytes");
-            return Answer::problem(&Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, &sentence), true);
+            return Err(Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, &sentence));
         }
-        Err(_) => {
-            let late = Refusal::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time");
-            return Answer::problem(&late, true);
-        }
+        Err(_) => return Err(Refusal::new(StatusCode::REQUEST_TIMEOUT, "the request did not arrive in time")),
     };
     let caller = Caller::new(peer, &head.headers);
+    let has_login = caller.login.is_some();
     let path = head.uri.path().to_owned();
-    let is_json = guard::is_json(head);
-    let asked = Asked { method: head.method.clone(), path, body, is_json, caller };
-    let gateway = match site {
-        Site::Broker(gateway) => gateway,
-        Site::Standby(standby) => return standby.answer(&asked),
-    };
-    if asked.path.starts_with(api::ROOT) {
-        let query = head.uri.query().unwrap_or_default().to_owned();
-        let last_event =
-            head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
-        return api::answer(Call { gateway, asked, query, last_event, names: Vec::new() }).await;
-    }
-    // The client library waits for its replies, so it can't be used in this thread.
-    let answered = tokio::task::spawn_blocking(move || routes::answer(&gateway, &asked)).await;
-    answered.unwrap_or_else(|_| {
-        Answer::problem(&Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the gateway has failed"), true)
-    })
+    let asked = Asked { method: head.method.clone(), path, body, is_json: guard::is_json(head), caller };
+    let mut request = Request::from_parts(head.clone(), Body::empty());
+    request.extensions_mut().insert(asked);
+    // A router is always ready, so it needs no `poll_ready`.
+    let Ok(response) = site.router.clone().call(request).await;
+    Ok(if has_login { response } else { ask_to_sign_in(response) })
 }
 
-fn response(answer: Answer) -> Response<Body> {
-    let mut response = Response::new(answer.body);
-    *response.status_mut() = answer.status;
-    let headers = response.headers_mut();
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(answer.kind));
-    if answer.status == StatusCode::UNAUTHORIZED {
+fn has_events(headers: &HeaderMap) -> bool {
+    headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == EVENTS)
+}
+
+fn add_headers(status: StatusCode, headers: &mut HeaderMap) {
+    if status == StatusCode::UNAUTHORIZED {
         headers
             .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"Plimsoll\", charset=\"UTF-8\""));
     }
-    if answer.kind == EVENTS {
+    if has_events(headers) {
         // Otherwise nginx holds events back until its buffer is full.
         headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
-    }
-    if let Some(allowed) = answer.allowed.and_then(|methods| HeaderValue::try_from(methods).ok()) {
-        headers.insert(header::ALLOW, allowed);
     }
     for (name, value) in HEADERS {
         headers.insert(name, HeaderValue::from_static(value));
     }
-    response
 }

@@ -1,10 +1,14 @@
 //! The addresses for monitoring while the process is a standby, and has no broker to ask.
 
-use super::answer::{Answer, Asked, Refusal};
+use super::answer::{Answer, Refusal};
 use super::measures::{Taken, role};
-use super::{Allowed, process, prometheus, status};
-use hyper::{Method, StatusCode};
-use std::path::PathBuf;
+use super::{process, prometheus, status};
+use axum::Router;
+use axum::extract::State;
+use axum::routing::any;
+use hyper::StatusCode;
+use plimsoll_client::Measured;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -27,38 +31,74 @@ impl StandbyStatus {
     pub(crate) fn set(&self, state: StandbyState) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
     }
+
+    fn get(&self) -> StandbyState {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
-/// Nobody can sign in here, so no answer names the store or a topic.
-pub(super) struct StandbySite {
-    pub(super) status: StandbyStatus,
-    pub(super) data: PathBuf,
-    pub(super) allowed: Allowed,
+/// Nobody can sign in here, so no answer names the store or a topic. Every other address and method gets a 503.
+pub(super) fn router(status: StandbyStatus, data: PathBuf) -> Router {
+    Router::new()
+        .route("/healthz", any(unavailable).get(async || Answer::text("OK\n")))
+        .route("/metrics", any(unavailable).get(metrics))
+        .route("/status.json", any(unavailable).get(status_json))
+        .fallback(unavailable)
+        .with_state((status, data))
 }
 
-impl StandbySite {
-    pub(super) fn answer(&self, asked: &Asked) -> Answer {
-        let state = *self.status.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let (reason, silence) = match state {
-            StandbyState::NoStore => ("this is a standby, and its store is empty or can't be read", None),
-            StandbyState::Watching(silence) => ("this is a standby: it waits until it is needed", Some(silence)),
-            StandbyState::TakingOver => ("this standby is taking over", None),
-        };
-        let measure = || {
-            let mut all = process::measure(&self.data, false);
-            all.push(role(false, true, matches!(state, StandbyState::NoStore), silence));
-            all
-        };
-        let is_get = asked.method == Method::GET || asked.method == Method::HEAD;
-        match asked.path.as_str() {
-            "/healthz" if is_get => Answer::text("OK\n".to_owned()),
-            "/metrics" if is_get => Answer { kind: prometheus::KIND, ..Answer::text(prometheus::write(&measure())) },
-            "/status.json" if is_get => {
-                let mut json = status::write(&Taken { all: measure(), trouble: None });
-                (json["state"], json["reason"]) = ("standby".into(), reason.into());
-                Answer::json(&json)
+type Standby = State<(StandbyStatus, PathBuf)>;
+
+async fn metrics(State((status, data)): Standby) -> Answer {
+    Answer::new(prometheus::KIND, prometheus::write(&measure(status.get(), &data)))
+}
+
+async fn status_json(State((status, data)): Standby) -> Answer {
+    let state = status.get();
+    let mut json = status::write(&Taken { all: measure(state, &data), trouble: None });
+    (json["state"], json["reason"]) = ("standby".into(), reason(state).into());
+    Answer::json(&json)
+}
+
+async fn unavailable(State((status, _)): Standby) -> Refusal {
+    Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason(status.get()))
+}
+
+fn reason(state: StandbyState) -> &'static str {
+    match state {
+        StandbyState::NoStore => "this is a standby, and its store is empty or can't be read",
+        StandbyState::Watching(_) => "this is a standby: it waits until it is needed",
+        StandbyState::TakingOver => "this standby is taking over",
+    }
+}
+
+fn measure(state: StandbyState, data: &Path) -> Vec<Measured> {
+    let silence = if let StandbyState::Watching(silence) = state { Some(silence) } else { None };
+    let mut all = process::measure(data, false);
+    all.push(role(false, true, matches!(state, StandbyState::NoStore), silence));
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use axum::body::Body;
+    use hyper::{Request, header};
+    use tower_service::Service;
+
+    #[test]
+    fn a_standby_answers_only_monitoring() {
+        let data = tempfile::tempdir().unwrap();
+        let mut router = router(StandbyStatus::default(), data.path().into());
+        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        for method in ["GET", "HEAD", "POST"] {
+            for path in ["/healthz", "/metrics", "/status.json", "/readyz", "/", "/v1/topics"] {
+                let request = Request::builder().method(method).uri(path).body(Body::empty()).unwrap();
+                let Ok(response) = runtime.block_on(router.call(request));
+                let is_served = method != "POST" && ["/healthz", "/metrics", "/status.json"].contains(&path);
+                assert_eq!(response.status(), if is_served { 200 } else { 503 }, "{method} {path}");
+                assert!(!response.headers().contains_key(header::ALLOW), "{method} {path}");
             }
-            _ => Answer::problem(&Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason), true),
         }
     }
 }

@@ -1,22 +1,41 @@
 //! A request to the API.
 
+use super::fields::Consumer;
 use super::pool::Lent;
 use crate::http::answer::{Asked, Refusal};
 use crate::http::{Gateway, body};
+use axum::extract::{FromRequestParts, Query};
+use hyper::StatusCode;
+use hyper::http::request::Parts;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
 /// A request to the API that has arrived completely.
-pub(crate) struct Call {
-    pub(crate) gateway: Arc<Gateway>,
-    pub(crate) asked: Asked,
-    /// What follows the `?` in the address.
-    pub(crate) query: String,
+pub(super) struct Call {
+    pub(super) gateway: Arc<Gateway>,
+    pub(super) asked: Asked,
+    /// The parameters behind the `?`, with duplicates.
+    parameters: Vec<(String, String)>,
     /// `Last-Event-ID`: a browser that follows a topic sends it when it connects again.
-    pub(crate) last_event: Option<String>,
+    pub(super) last_event: Option<String>,
     /// The names in the path.
-    pub(crate) names: Vec<String>,
+    pub(super) names: Vec<String>,
+}
+
+impl FromRequestParts<Arc<Gateway>> for Call {
+    type Rejection = Refusal;
+
+    async fn from_request_parts(head: &mut Parts, gateway: &Arc<Gateway>) -> Result<Call, Refusal> {
+        let asked: Asked = head.extensions.remove().expect("the server adds it to every request");
+        let names = names(&asked.path)?;
+        asked.check_kind()?;
+        let Query(parameters) = Query::try_from_uri(&head.uri)
+            .map_err(|error| Refusal::new(StatusCode::BAD_REQUEST, &error.body_text()))?;
+        let last_event =
+            head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
+        Ok(Call { gateway: gateway.clone(), asked, parameters, last_event, names })
+    }
 }
 
 impl Call {
@@ -38,8 +57,10 @@ impl Call {
     /// The parameters behind the `?`. All of them are numbers.
     pub(super) fn query<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
         let mut parameters = Map::new();
-        for (name, value) in self.parameters() {
-            let value = value.parse::<u64>().map_or_else(|_| Value::from(value), Value::from);
+        for (name, value) in &self.parameters {
+            // The sign of `+5` is decoded as a space.
+            let number = value.strip_prefix(' ').unwrap_or(value).parse::<u64>();
+            let value = number.map_or_else(|_| Value::from(value.as_str()), Value::from);
             if parameters.insert(name.to_owned(), value).is_some() {
                 return Err(Refusal::invalid(name, "duplicate parameter"));
             }
@@ -49,14 +70,10 @@ impl Call {
 
     /// Refuses fields of the body in the address. To ignore `?level=REPLICATED` would report success for something that was not done.
     pub(super) fn refuse_in_query(&self, fields: &[&str]) -> Result<(), Refusal> {
-        match self.parameters().find(|(name, _)| fields.contains(name)) {
+        match self.parameters.iter().find(|(name, _)| fields.contains(&name.as_str())) {
             Some((name, _)) => Err(Refusal::invalid(name, "belongs in the JSON body, not in the address")),
             None => Ok(()),
         }
-    }
-
-    fn parameters(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.query.split('&').filter(|part| !part.is_empty()).map(|part| part.split_once('=').unwrap_or((part, "")))
     }
 
     /// A connection to the broker on behalf of the caller.
@@ -65,9 +82,34 @@ impl Call {
     }
 
     /// The same, for a consumer of this name.
-    pub(super) async fn consumer(&self, name: &str) -> Result<Lent, Refusal> {
+    pub(super) async fn consumer(&self, name: &Consumer) -> Result<Lent, Refusal> {
         let mut client = self.client().await?;
-        client.consume_as(name).await.map_err(|error| Refusal::of(&error).in_field("consumer"))?;
+        client.consume_as(&name.0).await.map_err(|error| Refusal::of(&error).in_field("consumer"))?;
         Ok(client)
+    }
+}
+
+/// The names in a path that the router has matched: `/v1/topics/{name}/…/{name}/…`.
+///
+/// axum's `Path` would percent-decode them. No valid name needs that, and `a%20b` must reach the broker to get `BAD_NAME`.
+pub(super) fn names(path: &str) -> Result<Vec<String>, Refusal> {
+    let names: Vec<String> = path.split('/').skip(3).step_by(2).map(str::to_owned).collect();
+    // The router also matches an empty name.
+    if names.iter().any(String::is_empty) { Err(not_found()) } else { Ok(names) }
+}
+
+pub(in crate::http) fn not_found() -> Refusal {
+    Refusal::new(StatusCode::NOT_FOUND, "there is nothing at this address; /v1/openapi.json lists what there is")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_has_the_names_of_its_pattern() {
+        assert_eq!(names("/v1/topics/a/groups/b/ack").unwrap(), ["a", "b"]);
+        assert_eq!(names("/v1/topics/a/groups").unwrap(), ["a"]);
+        assert!(names("/v1/topics//groups/b").is_err() && names("/v1/topics/a/groups//ack").is_err());
     }
 }

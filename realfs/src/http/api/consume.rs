@@ -1,128 +1,121 @@
 //! Reading, groups and work queues.
 
-use super::Call;
+use super::call::Call;
 use super::deliver::Wanted;
-use super::level::{Reached, durable, level};
-use crate::http::answer::{Answer, Refusal};
-use plimsoll_client::{Level, PendingState, SeekTo};
-use serde::{Deserialize, Deserializer, Serialize, de};
-use serde_json::json;
+use super::fields::{Consumer, LeaseMs, Max, Offset, Place, WaitMs};
+use super::form::Messages;
+use super::level::{Level, Strict, Warning};
+use super::openapi::Json;
+use crate::http::answer::Refusal;
+use plimsoll_client::{PendingState, SeekTo};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
 
-/// How many messages an answer has if the request does not say it.
-const MAX: u64 = 100;
-/// The name of a consumer that gives none.
-const CONSUMER: &str = "http";
-const LEASE_MS: u64 = 60_000;
-
-fn max() -> u64 {
-    MAX
-}
-
-fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
-    match u64::deserialize(deserializer)? {
-        0 => Err(de::Error::custom("must be at least 1")),
-        number => Ok(number),
-    }
-}
-
-fn consumer() -> String {
-    CONSUMER.to_owned()
-}
-
-fn lease_ms() -> u64 {
-    LEASE_MS
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
 struct Read {
+    /// The first offset to read
     #[serde(default)]
-    offset: u64,
-    #[serde(default = "max", deserialize_with = "positive")]
-    max: u64,
+    #[param(default = 0)]
+    offset: Offset,
     #[serde(default)]
-    wait_ms: u64,
+    #[param(default = Max::default)]
+    max: Max,
+    #[serde(default)]
+    #[param(default = 0)]
+    wait_ms: WaitMs,
 }
 
-pub(super) async fn read(call: Call) -> Result<Answer, Refusal> {
+/// Read messages from an offset on
+#[utoipa::path(get, path = "/v1/topics/{topic}/messages", params(Read))]
+pub(super) async fn read(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     let Read { offset, max, wait_ms } = call.query()?;
     let mut client = call.client().await?;
-    call.gateway.room.answer(&mut client, call.topic(), &Wanted::From(offset), (max, wait_ms)).await
+    call.gateway.room.answer(&mut client, call.topic(), &Wanted::From(offset.0), (max.0, wait_ms.0)).await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Fetch {
-    #[serde(default = "consumer")]
-    consumer: String,
-    #[serde(default = "max", deserialize_with = "positive")]
-    max: u64,
     #[serde(default)]
-    wait_ms: u64,
-    /// Acknowledges up to this offset first.
-    ack: Option<u64>,
+    consumer: Consumer,
+    #[serde(default)]
+    #[schema(default = Max::default)]
+    max: Max,
+    #[serde(default)]
+    #[schema(default = 0)]
+    wait_ms: WaitMs,
+    /// Acknowledge all messages up to this offset first
+    ack: Option<Offset>,
 }
 
-pub(super) async fn fetch(call: Call) -> Result<Answer, Refusal> {
+/// Get the messages that the group has not acknowledged
+#[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/fetch", request_body = Fetch)]
+pub(super) async fn fetch(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     call.refuse_in_query(&["ack"])?;
     let Fetch { consumer, max, wait_ms, ack } = call.body()?;
     let mut client = call.consumer(&consumer).await?;
-    if let Some(offset) = ack {
+    if let Some(Offset(offset)) = ack {
         client.ack(call.topic(), call.group(), offset).await?;
     }
-    call.gateway.room.answer(&mut client, call.topic(), &Wanted::OfGroup(call.group()), (max, wait_ms)).await
+    call.gateway.room.answer(&mut client, call.topic(), &Wanted::OfGroup(call.group()), (max.0, wait_ms.0)).await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Ack {
-    #[serde(default = "consumer")]
-    consumer: String,
-    offset: u64,
-    #[serde(default = "durable", deserialize_with = "level")]
+    #[serde(default)]
+    consumer: Consumer,
+    /// The last message that is done
+    offset: Offset,
+    #[serde(default)]
+    #[schema(default = Level::default)]
     level: Level,
     #[serde(default)]
-    strict: bool,
+    strict: Strict,
 }
 
-#[derive(Serialize)]
-struct Acked {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Acked {
+    /// All messages below this offset are acknowledged
     committed: u64,
-    #[serde(flatten)]
-    reached: Reached,
+    level: Level,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    warning: Option<Warning>,
 }
 
-pub(super) async fn ack(call: Call) -> Result<Answer, Refusal> {
+/// Acknowledge all messages up to an offset
+#[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/ack", request_body = Ack)]
+pub(super) async fn ack(call: Call) -> Result<Json<Acked>, Refusal> {
     call.refuse_in_query(&["level", "strict"])?;
     let Ack { consumer, offset, level, strict } = call.body()?;
     let (committed, reached) =
-        call.consumer(&consumer).await?.ack_at(call.topic(), call.group(), offset, level).await?;
-    Ok(Answer::json(&Acked { committed, reached: Reached::check(level, reached, strict, "the acknowledgement")? }))
+        call.consumer(&consumer).await?.ack_at(call.topic(), call.group(), offset.0, level.0).await?;
+    let warning = level.check(reached, strict, "the acknowledgement")?;
+    Ok(Json::new(&Acked { committed, level: Level(reached), warning }))
 }
 
-/// One of the first three.
-#[derive(Deserialize)]
-#[serde(rename_all = "snake_case", deny_unknown_fields)]
-enum Place {
-    /// `"start"`
-    Start,
-    /// `"end"`
-    End,
-    /// `{"offset": 17}`
-    Offset(u64),
-    /// `{"time_ms": 1700000000000}`
-    TimeMs(i64),
-}
-
-#[derive(Deserialize)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Seek {
-    #[serde(default = "consumer")]
-    consumer: String,
+    #[serde(default)]
+    consumer: Consumer,
     to: Place,
 }
 
-pub(super) async fn seek(call: Call) -> Result<Answer, Refusal> {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Committed {
+    /// All messages below this offset are acknowledged
+    committed: u64,
+}
+
+/// Move a group to another place
+#[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/seek", request_body = Seek)]
+pub(super) async fn seek(call: Call) -> Result<Json<Committed>, Refusal> {
     let Seek { consumer, to } = call.body()?;
     let to = match to {
         Place::Start => SeekTo::Start,
@@ -131,114 +124,183 @@ pub(super) async fn seek(call: Call) -> Result<Answer, Refusal> {
         Place::TimeMs(time_ms) => SeekTo::TimeMs(time_ms),
     };
     let committed = call.consumer(&consumer).await?.seek(call.topic(), call.group(), to).await?;
-    Ok(Answer::json(&json!({ "committed": committed })))
+    Ok(Json::new(&Committed { committed }))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Reserve {
-    #[serde(default = "consumer")]
-    consumer: String,
-    #[serde(default = "one", deserialize_with = "positive")]
-    max: u64,
     #[serde(default)]
-    wait_ms: u64,
-    #[serde(default = "lease_ms", deserialize_with = "positive")]
-    lease_ms: u64,
+    consumer: Consumer,
+    #[serde(default = "one")]
+    #[schema(default = one)]
+    max: Max,
+    #[serde(default)]
+    #[schema(default = 0)]
+    wait_ms: WaitMs,
+    #[serde(default)]
+    #[schema(default = LeaseMs::default)]
+    lease_ms: LeaseMs,
 }
 
-fn one() -> u64 {
-    1
+fn one() -> Max {
+    Max(1)
 }
 
-pub(super) async fn reserve(call: Call) -> Result<Answer, Refusal> {
+/// Reserve messages that nobody else has
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/reserve", request_body = Reserve)]
+pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     let Reserve { consumer, max, wait_ms, lease_ms } = call.body()?;
     let mut client = call.consumer(&consumer).await?;
-    call.gateway.room.answer(&mut client, call.topic(), &Wanted::OfQueue(call.group(), lease_ms), (max, wait_ms)).await
+    let wanted = Wanted::OfQueue(call.group(), lease_ms.0);
+    call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0)).await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Confirm {
-    #[serde(default = "consumer")]
-    consumer: String,
+    #[serde(default)]
+    consumer: Consumer,
+    /// Reserved messages
+    #[schema(value_type = Vec<Offset>, min_items = 1)]
     offsets: Vec<u64>,
-    #[serde(default = "durable", deserialize_with = "level")]
+    #[serde(default)]
+    #[schema(default = Level::default)]
     level: Level,
     #[serde(default)]
-    strict: bool,
+    strict: Strict,
 }
 
-#[derive(Serialize)]
-struct Confirmed {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Confirmed {
     confirmed: Vec<u64>,
-    #[serde(flatten)]
-    reached: Reached,
+    level: Level,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    warning: Option<Warning>,
 }
 
-pub(super) async fn confirm(call: Call) -> Result<Answer, Refusal> {
+/// Say that reserved messages are done
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/confirm", request_body = Confirm)]
+pub(super) async fn confirm(call: Call) -> Result<Json<Confirmed>, Refusal> {
     call.refuse_in_query(&["level", "strict"])?;
     let Confirm { consumer, offsets, level, strict } = call.body()?;
     if offsets.is_empty() {
         return Err(Refusal::invalid("offsets", "needs at least one offset"));
     }
-    let reached = call.consumer(&consumer).await?.confirm_at(call.topic(), call.group(), &offsets, level).await?;
-    let reached = Reached::check(level, reached, strict, "the confirmation")?;
-    Ok(Answer::json(&Confirmed { confirmed: offsets, reached }))
+    let reached = call.consumer(&consumer).await?.confirm_at(call.topic(), call.group(), &offsets, level.0).await?;
+    let warning = level.check(reached, strict, "the confirmation")?;
+    Ok(Json::new(&Confirmed { confirmed: offsets, level: Level(reached), warning }))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Abort {
-    #[serde(default = "consumer")]
-    consumer: String,
-    offset: u64,
     #[serde(default)]
+    consumer: Consumer,
+    /// The message
+    offset: Offset,
+    /// How long nobody gets it
+    #[serde(default)]
+    #[schema(default = 0, maximum = 2592000000u64)]
     delay_ms: u64,
 }
 
-pub(super) async fn abort(call: Call) -> Result<Answer, Refusal> {
-    let Abort { consumer, offset, delay_ms } = call.body()?;
-    call.consumer(&consumer).await?.abort(call.topic(), call.group(), offset, delay_ms).await?;
-    Ok(Answer::json(&json!({ "aborted": offset })))
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Aborted {
+    aborted: u64,
 }
 
-#[derive(Deserialize)]
+/// Give a reserved message back
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/abort", request_body = Abort)]
+pub(super) async fn abort(call: Call) -> Result<Json<Aborted>, Refusal> {
+    let Abort { consumer, offset: Offset(offset), delay_ms } = call.body()?;
+    call.consumer(&consumer).await?.abort(call.topic(), call.group(), offset, delay_ms).await?;
+    Ok(Json::new(&Aborted { aborted: offset }))
+}
+
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Extend {
-    #[serde(default = "consumer")]
-    consumer: String,
-    offset: u64,
-    #[serde(default = "lease_ms", deserialize_with = "positive")]
+    #[serde(default)]
+    consumer: Consumer,
+    /// The message
+    offset: Offset,
+    /// How long from now on
+    #[serde(default)]
+    #[schema(default = LeaseMs::default)]
+    lease_ms: LeaseMs,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Extended {
+    extended: u64,
     lease_ms: u64,
 }
 
-pub(super) async fn extend(call: Call) -> Result<Answer, Refusal> {
-    let Extend { consumer, offset, lease_ms } = call.body()?;
+/// Keep a reserved message for longer
+#[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/extend", request_body = Extend)]
+pub(super) async fn extend(call: Call) -> Result<Json<Extended>, Refusal> {
+    let Extend { consumer, offset: Offset(offset), lease_ms: LeaseMs(lease_ms) } = call.body()?;
     call.consumer(&consumer).await?.extend(call.topic(), call.group(), offset, lease_ms).await?;
-    Ok(Answer::json(&json!({ "extended": offset, "lease_ms": lease_ms })))
+    Ok(Json::new(&Extended { extended: offset, lease_ms }))
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
 struct Pending {
+    /// The first offset to list
     #[serde(default)]
-    offset: u64,
-    #[serde(default = "max", deserialize_with = "positive")]
-    max: u64,
+    #[param(default = 0)]
+    offset: Offset,
+    #[serde(default)]
+    #[param(default = Max::default)]
+    max: Max,
 }
 
-pub(super) async fn pending(call: Call) -> Result<Answer, Refusal> {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PendingMessages {
+    pending: Vec<PendingMessage>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct PendingMessage {
+    offset: u64,
+    deliveries: u64,
+    #[schema(inline)]
+    state: State,
+    consumer: Option<String>,
+    left_ms: Option<u64>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum State {
+    Reserved,
+    Ready,
+    Delayed,
+    Dying,
+}
+
+/// List messages that were reserved and are not confirmed
+#[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}/pending", operation_id = "listPending", params(Pending))]
+pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal> {
     let Pending { offset, max } = call.query()?;
-    let found = call.client().await?.pending(call.topic(), call.group(), offset, max).await?;
-    let shown = found.iter().map(|message| {
-        let (state, consumer, ms) = match &message.state {
-            PendingState::Reserved { peer, left_ms, .. } => ("reserved", Some(peer), Some(*left_ms)),
-            PendingState::Ready { due_ms: 0 } => ("ready", None, None),
-            PendingState::Ready { due_ms } => ("delayed", None, Some(*due_ms)),
-            PendingState::Dying => ("dying", None, None),
+    let found = call.client().await?.pending(call.topic(), call.group(), offset.0, max.0).await?;
+    let pending = found.into_iter().map(|message| {
+        let (state, consumer, left_ms) = match message.state {
+            PendingState::Reserved { peer, left_ms, .. } => (State::Reserved, Some(peer), Some(left_ms)),
+            PendingState::Ready { due_ms: 0 } => (State::Ready, None, None),
+            PendingState::Ready { due_ms } => (State::Delayed, None, Some(due_ms)),
+            PendingState::Dying => (State::Dying, None, None),
         };
-        json!({"offset": message.offset, "deliveries": message.deliveries, "state": state, "consumer": consumer, "left_ms": ms})
+        PendingMessage { offset: message.offset, deliveries: message.deliveries.into(), state, consumer, left_ms }
     });
-    Ok(Answer::json(&json!({ "pending": shown.collect::<Vec<_>>() })))
+    Ok(Json::new(&PendingMessages { pending: pending.collect() }))
 }

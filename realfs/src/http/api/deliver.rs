@@ -1,7 +1,8 @@
 //! Answers with messages. They can be large, so those that are in memory at the same time are limited.
 
 use super::form::Messages;
-use crate::http::answer::{Answer, Refusal};
+use super::openapi::Json;
+use crate::http::answer::Refusal;
 use hyper::body::Bytes;
 use plimsoll_client::{AsyncClient, Batch, Delivered, Error};
 use std::sync::Arc;
@@ -93,14 +94,14 @@ impl Room {
         topic: Option<&str>,
         wanted: &Wanted<'_>,
         limits: (u64, u64),
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Json<Messages<'static>>, Refusal> {
         let write = |batch: Batch<'_>| {
             let mut text = serde_json::to_vec(&Messages::from(batch)).expect("it can be written");
             text.push(b'\n');
             text
         };
         let (bytes, _) = self.deliver(client, topic, wanted, limits, write).await?;
-        Ok(Answer::json_bytes(bytes))
+        Ok(Json::serialized(bytes))
     }
 }
 

@@ -3,10 +3,13 @@
 //! The id of an event is the offset of its message. A browser that has lost its connection sends the last id, and goes on behind it. A slow
 //! client gets the next messages when it has taken those before, so it takes no more memory than another one.
 
-use super::Call;
+use super::call::Call;
 use super::deliver::Wanted;
+use super::fields::Offset;
 use super::form::{Gap, JsonMessage};
-use crate::http::answer::{Answer, Refusal};
+use super::openapi::Events;
+use crate::http::answer::Refusal;
+use axum::body::Body;
 use http_body_util::channel::Channel;
 use hyper::StatusCode;
 use hyper::body::Bytes;
@@ -15,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
+use utoipa::IntoParams;
 
 /// How many clients can follow at the same time. The other connections stay free for short requests.
 const FOLLOWERS_MAX: usize = 128;
@@ -36,16 +40,22 @@ impl Default for Followers {
     }
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
 struct Place {
-    /// Default: behind the last durable message.
-    offset: Option<u64>,
+    /// The first offset. Default: behind the last durable message
+    offset: Option<Offset>,
 }
 
-pub(super) async fn follow(call: Call) -> Result<Answer, Refusal> {
+/// Follow a topic: a server-sent event for each message
+#[utoipa::path(get, path = "/v1/topics/{topic}/events", params(Place, (
+    "Last-Event-ID" = Option<i64>, Header, nullable = false, minimum = -1, maximum = 9007199254740991u64,
+    description = "The id of the last event that was received. Browsers send it by themselves"
+)))]
+pub(super) async fn follow(call: Call) -> Result<Events, Refusal> {
     let Place { offset } = call.query()?;
-    let requested = call.last_event.as_deref().map(offset_after).transpose()?.or(offset);
+    let requested = call.last_event.as_deref().map(offset_after).transpose()?.or(offset.map(|offset| offset.0));
     let Ok(place) = call.gateway.followers.0.clone().try_acquire_owned() else {
         let sentence = format!("{FOLLOWERS_MAX} clients follow a topic already; try again later");
         return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, &sentence));
@@ -58,7 +68,7 @@ pub(super) async fn follow(call: Call) -> Result<Answer, Refusal> {
     // If the topic can't be read, the answer is an error, and not a stream that ends.
     let (mut some, mut next) = read_on(&call, &mut client, from, (FIRST, 0)).await?;
     let mut count = next.saturating_sub(from);
-    let (mut sender, body) = Channel::new(1);
+    let (mut sender, body) = Channel::<Bytes>::new(1);
     tokio::spawn(async move {
         let _place = place;
         if requested.is_none() && sender.send_data(start_event(from).into()).await.is_err() {
@@ -79,7 +89,7 @@ pub(super) async fn follow(call: Call) -> Result<Answer, Refusal> {
             }
         }
     });
-    Ok(Answer::events(body))
+    Ok(Events(Body::new(body)))
 }
 
 /// Gives an id to a client that has named no offset. Without one it would reconnect at the new end of the topic, and skip messages.

@@ -3,41 +3,59 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use plimsoll_client::{Batch, Delivered, Message};
-use serde::ser::SerializeMap;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use std::borrow::Cow;
+use utoipa::ToSchema;
 
-/// Bytes that we send.
-struct Shown<'a>(Cow<'a, [u8]>);
+/// Text, or bytes that are no UTF-8 text
+#[derive(Serialize, ToSchema)]
+#[serde(untagged)]
+#[schema(as = Bytes)]
+pub(super) enum Shown<'a> {
+    Text(Cow<'a, str>),
+    Encoded(#[schema(inline)] Encoded),
+}
 
-impl Serialize for Shown<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match std::str::from_utf8(&self.0) {
-            Ok(text) => serializer.serialize_str(text),
-            Err(_) => {
-                let mut map = serializer.serialize_map(Some(1))?;
-                map.serialize_entry("base64", &STANDARD.encode(&self.0))?;
-                map.end()
-            }
-        }
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Encoded {
+    base64: String,
+}
+
+impl<'a> Shown<'a> {
+    fn new(bytes: Cow<'a, [u8]>) -> Shown<'a> {
+        let text = match &bytes {
+            Cow::Borrowed(bytes) => str::from_utf8(bytes).map(Cow::Borrowed),
+            Cow::Owned(bytes) => str::from_utf8(bytes).map(|text| text.to_owned().into()),
+        };
+        text.map_or_else(|_| Shown::Encoded(Encoded { base64: STANDARD.encode(&bytes) }), Shown::Text)
     }
 }
 
-/// A message that the broker has delivered with META.
-#[derive(Serialize)]
+/// A message that the broker has delivered
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = DeliveredMessage)]
 pub(super) struct JsonMessage<'a> {
     offset: u64,
+    /// When the broker accepted it
+    #[schema(required = true, nullable = false)]
     time_ms: Option<i64>,
     value: Shown<'a>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     key: Option<Shown<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     headers: Vec<(Cow<'a, str>, Shown<'a>)>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     sent_ms: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     id: Option<String>,
+    /// How often a work queue has delivered it
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     deliveries: Option<u64>,
 }
 
@@ -46,9 +64,12 @@ impl<'a> From<&Message<'a>> for JsonMessage<'a> {
         JsonMessage {
             offset: message.offset,
             time_ms: message.time_ms(),
-            value: Shown(message.value.into()),
-            key: message.key().map(Shown),
-            headers: message.headers().map(|(name, value)| (String::from_utf8_lossy(name), Shown(value))).collect(),
+            value: Shown::new(message.value.into()),
+            key: message.key().map(Shown::new),
+            headers: message
+                .headers()
+                .map(|(name, value)| (String::from_utf8_lossy(name), Shown::new(value)))
+                .collect(),
             sent_ms: message.sent_ms(),
             id: message.id().map(|(producer, sequence)| format!("{producer}:{sequence}")),
             deliveries: message.deliveries(),
@@ -56,17 +77,18 @@ impl<'a> From<&Message<'a>> for JsonMessage<'a> {
     }
 }
 
-/// Messages that were removed before they were read.
-#[derive(Serialize)]
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Gap {
     pub(super) first: u64,
     pub(super) next: u64,
 }
 
-/// A reply with messages.
-#[derive(Serialize, Default)]
+#[derive(Serialize, ToSchema, Default)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Messages<'a> {
     messages: Vec<JsonMessage<'a>>,
+    /// Messages that were removed before you read them
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gaps: Vec<Gap>,
 }
@@ -92,7 +114,7 @@ mod tests {
     #[test]
     fn any_bytes_come_back() {
         for bytes in [&b"text"[..], "caf\u{e9} \u{0} \"".as_bytes(), b"\xff\x00", b""] {
-            let json = serde_json::to_string(&Shown(bytes.into())).expect("JSON");
+            let json = serde_json::to_string(&Shown::new(bytes.into())).expect("JSON");
             assert_eq!(serde_json::from_str::<Payload>(&json).expect("the same"), Payload(bytes.to_vec()), "{json}");
         }
         for wrong in [r#"{"base64":"?"}"#, r#"{"base64":5}"#, r#""\ud800""#] {

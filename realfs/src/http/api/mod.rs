@@ -1,5 +1,5 @@
 //! The HTTP API under `/v1/`: publish, read, follow, consume, and manage topics, with JSON. docs/http.md explains it to users, and
-//! `openapi.json` to programs. A test compares that file with [`ROUTES`].
+//! `/v1/openapi.json` to programs. The router and that document are both made from the handlers that [`operations`] lists.
 //!
 //! Each request is one or a few requests to the broker, on a connection of the [pool](pool). Nothing is kept between two requests. What a
 //! consumer has reserved belongs to its name, in the broker.
@@ -7,145 +7,126 @@
 mod call;
 mod consume;
 mod deliver;
+mod fields;
 mod follow;
 mod form;
 mod level;
+mod openapi;
 mod pool;
 mod publish;
 mod topics;
 
-pub(super) use call::Call;
+pub(super) use call::not_found;
 pub(super) use deliver::Room;
 pub(super) use follow::Followers;
 pub(super) use pool::Pool;
 
-use super::answer::{Answer, Refusal};
-use hyper::{Method, StatusCode};
-use plimsoll_core::settings::{Definition, SETTINGS};
-use serde_json::{Map, Value, json};
-use std::pin::Pin;
+use super::Gateway;
+use super::answer::{Asked, Problem, Refusal};
+use axum::response::IntoResponse;
+use axum::routing::{MethodRouter, any};
+use axum::{Extension, Router};
+use hyper::{StatusCode, header};
+use openapi::Json;
+use serde::Serialize;
+use std::sync::Arc;
+use utoipa::OpenApi;
+use utoipa::openapi::PathItem;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
 
 /// The address of everything in this folder.
 pub(super) const ROOT: &str = "/v1/";
 
-type Answering = Pin<Box<dyn Future<Output = Result<Answer, Refusal>> + Send>>;
+/// Routes every address of the API.
+pub(super) fn router() -> Router<Arc<Gateway>> {
+    let (router, document) = operations().split_for_parts();
+    document.paths.paths.iter().fold(router, |router, (path, item)| router.route(path, other_methods(item)))
+}
 
-type Run = fn(Call) -> Answering;
+/// The handlers of one `routes!` have the same path.
+fn operations() -> OpenApiRouter<Arc<Gateway>> {
+    OpenApiRouter::with_openapi(Document::openapi())
+        .routes(routes!(describe))
+        .routes(routes!(topics::list))
+        .routes(routes!(topics::show, topics::create, topics::alter, topics::delete))
+        .routes(routes!(topics::groups))
+        .routes(routes!(topics::delete_group))
+        .routes(routes!(publish::publish, consume::read))
+        .routes(routes!(follow::follow))
+        .routes(routes!(consume::fetch))
+        .routes(routes!(consume::ack))
+        .routes(routes!(consume::seek))
+        .routes(routes!(consume::reserve))
+        .routes(routes!(consume::confirm))
+        .routes(routes!(consume::abort))
+        .routes(routes!(consume::extend))
+        .routes(routes!(consume::pending))
+}
 
-/// What answers which request. `{}` stands for a name, which [`Call::name`] returns.
-static ROUTES: [(Method, &str, Run); 19] = [
-    (Method::GET, "/v1/openapi.json", |_| Box::pin(async { Ok(Answer::json(&description())) })),
-    (Method::GET, "/v1/topics", |call| Box::pin(topics::list(call))),
-    (Method::GET, "/v1/topics/{}", |call| Box::pin(topics::show(call))),
-    (Method::PUT, "/v1/topics/{}", |call| Box::pin(topics::create(call))),
-    (Method::PATCH, "/v1/topics/{}", |call| Box::pin(topics::alter(call))),
-    (Method::DELETE, "/v1/topics/{}", |call| Box::pin(topics::delete(call))),
-    (Method::GET, "/v1/topics/{}/groups", |call| Box::pin(topics::groups(call))),
-    (Method::DELETE, "/v1/topics/{}/groups/{}", |call| Box::pin(topics::delete_group(call))),
-    (Method::POST, "/v1/topics/{}/messages", |call| Box::pin(publish::publish(call))),
-    (Method::GET, "/v1/topics/{}/messages", |call| Box::pin(consume::read(call))),
-    (Method::GET, "/v1/topics/{}/events", |call| Box::pin(follow::follow(call))),
-    (Method::POST, "/v1/topics/{}/groups/{}/fetch", |call| Box::pin(consume::fetch(call))),
-    (Method::POST, "/v1/topics/{}/groups/{}/ack", |call| Box::pin(consume::ack(call))),
-    (Method::POST, "/v1/topics/{}/groups/{}/seek", |call| Box::pin(consume::seek(call))),
-    (Method::POST, "/v1/topics/{}/queues/{}/reserve", |call| Box::pin(consume::reserve(call))),
-    (Method::POST, "/v1/topics/{}/queues/{}/confirm", |call| Box::pin(consume::confirm(call))),
-    (Method::POST, "/v1/topics/{}/queues/{}/abort", |call| Box::pin(consume::abort(call))),
-    (Method::POST, "/v1/topics/{}/queues/{}/extend", |call| Box::pin(consume::extend(call))),
-    (Method::GET, "/v1/topics/{}/queues/{}/pending", |call| Box::pin(consume::pending(call))),
-];
+// utoipa finds the schemas of request bodies by itself. Listed here are those of answers, and those that only JSON text refers to.
+#[derive(OpenApi)]
+#[openapi(
+    info(
+        title = "Plimsoll",
+        version = "1",
+        description = "Publish and consume messages, and know how safe each one is. Bytes that are no UTF-8 text are \
+                       {\"base64\": \"…\"}. docs/http.md explains it with examples.",
+    ),
+    security((), ("password" = [])),
+    components(schemas(
+        Description, Problem, fields::OtherJson, form::Messages, publish::Message, publish::Published,
+        topics::Altered, topics::Created, topics::Deleted, topics::Groups, topics::Topic, topics::Topics,
+        consume::Aborted, consume::Acked, consume::Committed, consume::Confirmed, consume::Extended, consume::PendingMessages,
+    ))
+)]
+struct Document;
 
-/// What the API is, for programs. The settings of topics come from their only definition.
-fn description() -> Value {
-    let mut description: Value = serde_json::from_str(include_str!("openapi.json")).expect("a test reads it");
-    let value = |row: &Definition| match row.words {
-        [] => json!({"oneOf": [{"type": "integer", "minimum": 0, "maximum": row.max}, {"const": "default"}]}),
-        words => json!({"enum": words.iter().chain(&["default"]).collect::<Vec<_>>()}),
+#[derive(Serialize)]
+struct Description(utoipa::openapi::OpenApi);
+
+openapi::schema!(Description as "OpenAPI", {"type": "object", "description": "OpenAPI"});
+
+/// This description
+#[utoipa::path(get, path = "/v1/openapi.json")]
+async fn describe() -> Result<Json<Description>, Refusal> {
+    Ok(Json::new(&Description(openapi::complete(operations().into_openapi()))))
+}
+
+/// Answers 405 to the methods that a path lacks. HEAD is one of them: axum would run the GET handler, which may wait or follow a topic.
+fn other_methods(item: &PathItem) -> MethodRouter<Arc<Gateway>> {
+    let methods = [
+        ("POST", &item.post),
+        ("GET", &item.get),
+        ("PUT", &item.put),
+        ("PATCH", &item.patch),
+        ("DELETE", &item.delete),
+    ];
+    let allowed: Vec<&str> = methods.iter().filter_map(|(name, operation)| operation.as_ref().map(|_| *name)).collect();
+    let allowed = allowed.join(", ");
+    let refuse = |Extension(asked): Extension<Asked>| async move {
+        call::names(&asked.path)?;
+        let sentence = format!("{} does not take {}; it takes {allowed}", asked.path, asked.method);
+        let refusal = Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &sentence);
+        Ok::<_, Refusal>(([(header::ALLOW, allowed)], refusal).into_response())
     };
-    let properties: Map<String, Value> = SETTINGS
-        .iter()
-        .map(|row| {
-            let mut schema = value(row);
-            schema["description"] = row.help.into();
-            (row.name.to_owned(), schema)
-        })
-        .collect();
-    description["components"]["schemas"]["Settings"] =
-        json!({"type": "object", "properties": properties, "additionalProperties": false});
-    description
-}
-
-/// Answers a request whose path begins with [`ROOT`].
-pub(super) async fn answer(mut call: Call) -> Answer {
-    let mut methods = Vec::new();
-    for (method, pattern, run) in &ROUTES {
-        let Some(names) = names(pattern, &call.asked.path) else { continue };
-        if call.asked.method == *method {
-            call.names = names;
-            let has_login = call.asked.caller.login.is_some();
-            let answered = match call.asked.check_kind() {
-                Ok(()) => run(call).await,
-                Err(refusal) => Err(refusal),
-            };
-            return answered.unwrap_or_else(|refusal| Answer::problem(&refusal, has_login));
-        }
-        methods.push(method.as_str());
-    }
-    if methods.is_empty() {
-        let refusal = Refusal::new(
-            StatusCode::NOT_FOUND,
-            "there is nothing at this address; /v1/openapi.json lists what there is",
-        );
-        return Answer::problem(&refusal, true);
-    }
-    let allowed = methods.join(", ");
-    let sentence = format!("{} does not take {}; it takes {allowed}", call.asked.path, call.asked.method);
-    Answer { allowed: Some(allowed), ..Answer::problem(&Refusal::new(StatusCode::METHOD_NOT_ALLOWED, &sentence), true) }
-}
-
-/// The names in a path that has this pattern.
-fn names(pattern: &str, path: &str) -> Option<Vec<String>> {
-    let (mut expected, mut found) = (pattern.split('/'), path.split('/'));
-    let mut names = Vec::new();
-    loop {
-        match (expected.next(), found.next()) {
-            (None, None) => return Some(names),
-            (Some("{}"), Some(name)) if !name.is_empty() => names.push(name.to_owned()),
-            (Some(part), Some(other)) if part == other => {}
-            _ => return None,
-        }
-    }
+    any(refuse.clone()).head(refuse)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
-    fn a_path_has_the_names_of_its_pattern() {
-        assert_eq!(
-            names("/v1/topics/{}/groups/{}", "/v1/topics/a/groups/b"),
-            Some(vec!["a".to_owned(), "b".to_owned()])
-        );
-        for other in ["/v1/topics/a/groups", "/v1/topics/a/groups/", "/v1/topics//groups/b", "/v1/topics/a/groups/b/c"]
-        {
-            assert_eq!(names("/v1/topics/{}/groups/{}", other), None, "{other}");
+    fn every_reference_in_the_description_leads_somewhere() {
+        let document = json!(openapi::complete(operations().into_openapi()));
+        let text = document.to_string();
+        let references: Vec<&str> =
+            text.split("\"$ref\":\"#").skip(1).filter_map(|rest| rest.split('"').next()).collect();
+        assert!(references.contains(&"/components/schemas/OtherJson"), "the schemas in JSON text are lost");
+        for reference in references {
+            assert!(document.pointer(reference).is_some(), "add {reference} to the components of `Document`");
         }
-    }
-
-    #[test]
-    fn the_description_has_every_route_and_no_other() {
-        let described = description();
-        let mut expected: Vec<String> = ROUTES.iter().map(|(method, path, _)| format!("{method} {path}")).collect();
-        let mut found = Vec::new();
-        for (path, methods) in described["paths"].as_object().expect("paths") {
-            let path: Vec<&str> = path.split('/').map(|part| if part.starts_with('{') { "{}" } else { part }).collect();
-            for method in methods.as_object().expect("methods").keys().filter(|name| *name != "parameters") {
-                found.push(format!("{} {}", method.to_uppercase(), path.join("/")));
-            }
-        }
-        expected.sort();
-        found.sort();
-        assert_eq!(found, expected);
     }
 }

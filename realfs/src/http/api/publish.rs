@@ -1,21 +1,30 @@
 //! Publishes one message, or several as one batch.
 
-use super::Call;
-use super::level::{Reached, durable, level};
-use crate::http::answer::{Answer, Refusal};
+use super::call::Call;
+use super::fields::{Given, TimeMs};
+use super::level::{Level, Strict, Warning};
+use super::openapi::{Json, schema};
+use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Payload};
-use plimsoll_client::{Code, Error, Level, Outcome, Publication};
+use plimsoll_client::{Code, Error, Outcome, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
+use serde_json::{Value, json};
+use utoipa::{PartialSchema, ToSchema};
 
-#[derive(Deserialize)]
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct Message {
+pub(super) struct Message {
+    #[schema(value_type = Given)]
     value: Payload,
+    /// null: no key
+    #[schema(nullable = false)]
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
+    /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]
+    #[schema(value_type = Option<TimeMs>)]
     sent_ms: Option<i64>,
 }
 
@@ -26,25 +35,57 @@ impl Message {
     }
 }
 
-/// One message, or a list of them.
-#[derive(Deserialize)]
+// One message, or a list of them. One struct reads both shapes, so that an error can name the field that does not belong.
+#[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct ToPublish {
-    #[serde(default = "durable", deserialize_with = "level")]
+    #[serde(default)]
+    #[schema(default = Level::default)]
     level: Level,
     #[serde(default)]
-    strict: bool,
+    strict: Strict,
+    /// `<producer>:<sequence>`. The topic stores a publish with the same id only once
     #[serde(default, deserialize_with = "id")]
+    #[schema(value_type = String, pattern = "^[0-9]{1,19}:[0-9]{1,9}$")]
     id: Option<(u64, u32)>,
+    #[schema(value_type = Vec<Message>, min_items = 1, required = false)]
     messages: Option<Vec<Object<Message>>>,
-    /// `Some(None)` is `null`: a value like any other, but beside `messages` it means that there is none.
+    // `Some(None)` is `null`: a value like any other, but beside `messages` it means that there is none.
     #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Given)]
     value: Option<Option<Payload>>,
+    /// null: no key
+    #[schema(nullable = false)]
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
+    /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]
+    #[schema(value_type = Option<TimeMs>)]
     sent_ms: Option<i64>,
+}
+
+/// The two shapes of [`ToPublish`], for the OpenAPI document.
+#[derive(ToSchema)]
+#[serde(untagged)]
+#[expect(dead_code, reason = "only its schema is used")]
+#[schema(description = "One message, or a list of them")]
+enum Publish {
+    One(PublishOne),
+    Several(PublishSeveral),
+}
+
+struct PublishOne;
+struct PublishSeveral;
+
+schema!(PublishOne as "PublishOne", shape("value", &["messages"]));
+schema!(PublishSeveral as "PublishSeveral", shape("messages", &["value", "key", "headers", "sent_ms"]));
+
+fn shape(required: &str, without: &[&str]) -> Value {
+    let mut schema = json!(ToPublish::schema());
+    schema["required"] = json!([required]);
+    schema["properties"].as_object_mut().expect("a struct has them").retain(|name, _| !without.contains(&&**name));
+    schema
 }
 
 impl ToPublish {
@@ -73,13 +114,20 @@ impl ToPublish {
     }
 }
 
-#[derive(Serialize)]
-struct Published {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Published {
+    /// The offset of the message, or of the first one
     offset: u64,
-    #[serde(flatten)]
-    reached: Reached,
-    duplicate: bool,
+    level: Level,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    warning: Option<Warning>,
+    /// The id was used before, so nothing was stored. The offset is that of the earlier publish
+    duplicate: bool,
+    /// How many messages were published together
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     count: Option<usize>,
 }
 
@@ -96,7 +144,9 @@ fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u64, u32)>, 
     id.map(Some).ok_or_else(|| de::Error::custom(format!("an id is <producer>:<sequence>, not {text:?}")))
 }
 
-pub(super) async fn publish(call: Call) -> Result<Answer, Refusal> {
+/// Publish a message, or several of which all are stored or none
+#[utoipa::path(post, path = "/v1/topics/{topic}/messages", request_body = inline(Publish))]
+pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
     call.refuse_in_query(&["level", "strict", "id", "key"])?;
     let Object::<ToPublish>(request) = body::parse(&call.asked.body)?;
     let ToPublish { level, strict, id, .. } = request;
@@ -105,13 +155,14 @@ pub(super) async fn publish(call: Call) -> Result<Answer, Refusal> {
     let publications: Vec<_> = messages.iter().map(Message::publication).collect();
     let mut client = call.client().await?;
     let outcome = match &publications[..] {
-        [one] if !is_batch => client.publish(call.topic(), level, &Publication { id, ..*one }).await,
-        all => client.publish_batch(call.topic(), level, id, all).await,
+        [one] if !is_batch => client.publish(call.topic(), level.0, &Publication { id, ..*one }).await,
+        all => client.publish_batch(call.topic(), level.0, id, all).await,
     };
     match outcome.map_err(|error| refusal(&error, &messages, is_batch))? {
-        Outcome::Stored { offset, level: reached } => Ok(Answer::json(&Published {
+        Outcome::Stored { offset, level: reached } => Ok(Json::new(&Published {
             offset,
-            reached: Reached::check(level, reached, strict, &format!("the publish at offset {offset}"))?,
+            level: Level(reached),
+            warning: level.check(reached, strict, &format!("the publish at offset {offset}"))?,
             duplicate: client.was_duplicate() == Some(true),
             count: is_batch.then_some(messages.len()),
         })),

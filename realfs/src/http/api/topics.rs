@@ -1,41 +1,66 @@
 //! Topics and groups: list, create, change, delete.
 
-use super::Call;
-use crate::http::answer::{Answer, Refusal};
+use super::call::Call;
+use super::openapi::{Json, raw, reference, schema};
+use crate::http::answer::Refusal;
 use hyper::StatusCode;
-use plimsoll_client::{Code, Error};
-use serde::Deserialize;
+use plimsoll_client::{Code, Error, GroupStatus, QueueStatus, TopicStatus, TopicSummary};
+use plimsoll_core::settings::{Definition, SETTINGS};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
+use utoipa::ToSchema;
+use utoipa::openapi::{RefOr, Schema};
 
-pub(super) async fn list(call: Call) -> Result<Answer, Refusal> {
-    let topics = call.client().await?.topic_list().await?;
-    let shown = topics.into_iter().map(|topic| {
-        json!({
-            "name": topic.name,
-            "start": topic.start,
-            "durable": topic.durable,
-            "next": topic.next,
-            "bytes": topic.bytes,
-            "quarantined": topic.quarantined,
-        })
-    });
-    Ok(Answer::json(&json!({ "topics": shown.collect::<Vec<_>>() })))
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Topics {
+    topics: Vec<ListedTopic>,
 }
 
-pub(super) async fn show(call: Call) -> Result<Answer, Refusal> {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ListedTopic {
+    name: String,
+    start: u64,
+    durable: u64,
+    next: u64,
+    bytes: u64,
+    /// Why the topic is not served
+    quarantined: Option<String>,
+}
+
+/// List all topics
+#[utoipa::path(get, path = "/v1/topics", operation_id = "listTopics")]
+pub(super) async fn list(call: Call) -> Result<Json<Topics>, Refusal> {
+    let topics = call.client().await?.topic_list().await?.into_iter().map(|topic| {
+        let TopicSummary { name, start, durable, next, bytes, quarantined, .. } = topic;
+        ListedTopic { name, start, durable, next, bytes, quarantined }
+    });
+    Ok(Json::new(&Topics { topics: topics.collect() }))
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Topic {
+    name: String,
+    /// The first message that is still there
+    start: u64,
+    /// All messages below this offset are durable
+    durable: u64,
+    written: u64,
+    /// The offset that the next message gets
+    next: u64,
+    bytes: u64,
+    settings: Settings,
+}
+
+/// Show a topic and its settings
+#[utoipa::path(get, path = "/v1/topics/{topic}", operation_id = "showTopic")]
+pub(super) async fn show(call: Call) -> Result<Json<Topic>, Refusal> {
     let mut client = call.client().await?;
-    let status = client.status(call.topic()).await?;
-    let settings: Map<String, Value> =
-        client.settings(call.topic()).await?.into_iter().map(|(name, value, _)| (name, shown(value))).collect();
-    Ok(Answer::json(&json!({
-        "name": status.topic,
-        "start": status.start,
-        "durable": status.durable,
-        "written": status.written,
-        "next": status.next,
-        "bytes": status.bytes,
-        "settings": settings,
-    })))
+    let TopicStatus { topic: name, start, durable, written, next, bytes, .. } = client.status(call.topic()).await?;
+    let settings = client.settings(call.topic()).await?.into_iter().map(|(name, value, _)| (name, shown(value)));
+    Ok(Json::new(&Topic { name, start, durable, written, next, bytes, settings: Settings(settings.collect()) }))
 }
 
 /// The value of a setting: a number, or a word.
@@ -44,17 +69,28 @@ fn shown(value: String) -> Value {
 }
 
 /// Settings by name.
-#[derive(Deserialize, Default)]
-#[serde(deny_unknown_fields)]
-struct Settings {
-    #[serde(default)]
-    settings: Map<String, Value>,
+#[derive(Default, Deserialize, Serialize)]
+struct Settings(Map<String, Value>);
+
+schema!(Settings as "Settings", {
+    "type": "object",
+    "properties": Map::from_iter(SETTINGS.iter().map(|row| (row.name.to_owned(), setting_schema(row)))),
+    "additionalProperties": false,
+});
+
+fn setting_schema(row: &Definition) -> Value {
+    let mut schema = match row.words {
+        [] => json!({"oneOf": [{"type": "integer", "minimum": 0, "maximum": row.max}, {"const": "default"}]}),
+        words => json!({"enum": words.iter().chain(&["default"]).collect::<Vec<_>>()}),
+    };
+    schema["description"] = row.help.into();
+    schema
 }
 
 impl Settings {
     fn pairs(&self) -> Result<Vec<(&str, String)>, Refusal> {
         let mut pairs = Vec::new();
-        for (name, value) in &self.settings {
+        for (name, value) in &self.0 {
             let text = match value {
                 Value::Number(number) => number.to_string(),
                 Value::String(word) if word.parse::<u64>().is_err() => word.clone(),
@@ -69,8 +105,30 @@ impl Settings {
     }
 }
 
-pub(super) async fn create(call: Call) -> Result<Answer, Refusal> {
-    let settings: Settings = if call.asked.body.is_empty() { Settings::default() } else { call.body()? };
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Create {
+    #[serde(default)]
+    settings: Settings,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Created {
+    created: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(schema_with = existed_schema)]
+    existed: Option<bool>,
+}
+
+fn existed_schema() -> RefOr<Schema> {
+    raw(json!({"const": true, "description": "Present if the topic was there before this request"}))
+}
+
+/// Create a topic
+#[utoipa::path(put, path = "/v1/topics/{topic}", operation_id = "createTopic", request_body = Create)]
+pub(super) async fn create(call: Call) -> Result<Json<Created>, Refusal> {
+    let Create { settings } = if call.asked.body.is_empty() { Create::default() } else { call.body()? };
     let mut client = call.client().await?;
     let existed = client.status(call.topic()).await.is_ok();
     if let Err(error) = client.create_with(&call.names[0], &settings.pairs()?).await {
@@ -79,49 +137,101 @@ pub(super) async fn create(call: Call) -> Result<Answer, Refusal> {
         let refusal = settings_refusal(&error);
         return Err(if is_there { Refusal { status: StatusCode::CONFLICT, ..refusal } } else { refusal });
     }
-    let mut answer = json!({ "created": call.names[0] });
-    if existed {
-        answer["existed"] = true.into();
-    }
-    Ok(Answer::json(&answer))
+    Ok(Json::new(&Created { created: call.names[0].clone(), existed: existed.then_some(true) }))
 }
 
 fn settings_refusal(error: &Error) -> Refusal {
     if error.is(Code::BadName) { Refusal::of(error) } else { Refusal::of(error).in_field("settings") }
 }
 
-pub(super) async fn alter(call: Call) -> Result<Answer, Refusal> {
-    let settings: Settings = call.body()?;
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Alter {
+    // The broker refuses a change of nothing.
+    #[serde(default)]
+    #[schema(required = true, schema_with = changes_schema)]
+    settings: Settings,
+}
+
+fn changes_schema() -> RefOr<Schema> {
+    raw(json!({"allOf": [reference::<Settings>(), {"minProperties": 1}]}))
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Altered {
+    altered: String,
+}
+
+/// Change settings of a topic
+#[utoipa::path(patch, path = "/v1/topics/{topic}", operation_id = "alterTopic", request_body = Alter)]
+pub(super) async fn alter(call: Call) -> Result<Json<Altered>, Refusal> {
+    let Alter { settings } = call.body()?;
     call.client().await?.alter(&call.names[0], &settings.pairs()?).await.map_err(|error| settings_refusal(&error))?;
-    Ok(Answer::json(&json!({ "altered": call.names[0] })))
+    Ok(Json::new(&Altered { altered: call.names[0].clone() }))
 }
 
-pub(super) async fn delete(call: Call) -> Result<Answer, Refusal> {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Deleted {
+    deleted: String,
+}
+
+/// Delete a topic with its messages and groups
+#[utoipa::path(delete, path = "/v1/topics/{topic}", operation_id = "deleteTopic")]
+pub(super) async fn delete(call: Call) -> Result<Json<Deleted>, Refusal> {
     call.client().await?.delete(&call.names[0], None).await?;
-    Ok(Answer::json(&json!({ "deleted": call.names[0] })))
+    Ok(Json::new(&Deleted { deleted: call.names[0].clone() }))
 }
 
-pub(super) async fn groups(call: Call) -> Result<Answer, Refusal> {
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Groups {
+    groups: Vec<Group>,
+    queues: Vec<Queue>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Group {
+    name: String,
+    /// All messages below this offset are acknowledged
+    committed: u64,
+    lag: u64,
+    held: bool,
+    paused: bool,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Queue {
+    name: String,
+    ready: u64,
+    reserved: u64,
+    delayed: u64,
+    dying: u64,
+    damaged: u64,
+    paused: bool,
+}
+
+/// List the groups and work queues of a topic
+#[utoipa::path(get, path = "/v1/topics/{topic}/groups", operation_id = "listGroups")]
+pub(super) async fn groups(call: Call) -> Result<Json<Groups>, Refusal> {
     let mut client = call.client().await?;
     let groups = client.groups(call.topic()).await?.into_iter().map(|group| {
-        json!({"name": group.group, "committed": group.committed, "lag": group.lag, "held": group.held, "paused": group.paused})
+        let GroupStatus { group: name, committed, lag, held, paused, .. } = group;
+        Group { name, committed, lag, held, paused }
     });
-    let groups: Vec<Value> = groups.collect();
     let queues = client.queues(call.topic()).await?.into_iter().map(|queue| {
-        json!({
-            "name": queue.group,
-            "ready": queue.ready,
-            "reserved": queue.reserved,
-            "delayed": queue.delayed,
-            "dying": queue.dying,
-            "damaged": queue.damaged,
-            "paused": queue.paused,
-        })
+        let QueueStatus { group: name, ready, reserved, delayed, dying, damaged, paused, .. } = queue;
+        Queue { name, ready, reserved, delayed, dying, damaged, paused }
     });
-    Ok(Answer::json(&json!({ "groups": groups, "queues": queues.collect::<Vec<_>>() })))
+    Ok(Json::new(&Groups { groups: groups.collect(), queues: queues.collect() }))
 }
 
-pub(super) async fn delete_group(call: Call) -> Result<Answer, Refusal> {
+/// Delete a group or a work queue
+#[utoipa::path(delete, path = "/v1/topics/{topic}/groups/{group}", operation_id = "deleteGroup")]
+pub(super) async fn delete_group(call: Call) -> Result<Json<Deleted>, Refusal> {
     call.client().await?.delete(&call.names[0], Some(call.group())).await?;
-    Ok(Answer::json(&json!({ "deleted": call.group() })))
+    Ok(Json::new(&Deleted { deleted: call.group().to_owned() }))
 }
