@@ -13,25 +13,43 @@
 //! | how the checks are tested | [`mutant`] |
 //! | what `plimsoll demo` shows | [`power_loss`] |
 #![forbid(unsafe_code)]
+#![cfg_attr(not(feature = "checks"), allow(dead_code, unused_imports))]
 
-pub mod batch;
-mod checker;
-mod clean_mark;
-pub mod copies;
 pub mod disk;
 mod driver;
-pub mod enumerate;
-pub mod harness;
-mod model;
-pub mod mutant;
 mod notice;
 pub mod passwords;
-mod paths;
 pub mod power_loss;
+
+#[cfg(feature = "checks")]
+pub mod batch;
+#[cfg(feature = "checks")]
+mod checker;
+#[cfg(feature = "checks")]
+mod clean_mark;
+#[cfg(feature = "checks")]
+pub mod copies;
+#[cfg(feature = "checks")]
+pub mod enumerate;
+#[cfg(feature = "checks")]
+pub mod harness;
+#[cfg(feature = "checks")]
+mod model;
+#[cfg(feature = "checks")]
+pub mod mutant;
+#[cfg(feature = "checks")]
+mod paths;
+#[cfg(feature = "checks")]
 pub mod promise;
+#[cfg(feature = "checks")]
 pub mod report;
+#[cfg(feature = "checks")]
 pub mod shrink;
+#[cfg(feature = "checks")]
 mod stored;
+#[cfg(feature = "checks")]
 pub mod tape;
+#[cfg(feature = "checks")]
 pub mod trace;
+#[cfg(feature = "checks")]
 pub mod world;
