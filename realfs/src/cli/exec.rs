@@ -168,7 +168,7 @@ fn check_interpreter(start: &[u8]) -> io::Result<()> {
         _ => &words[..1],
     };
     // Perl and Ruby ignore a CR after their options.
-    let is_strict = words[0].ends_with("sh") || words[0].contains("/python");
+    let is_strict = words.iter().any(|word| word.trim_end().ends_with("sh") || word.contains("python"));
     if (if is_strict { &words[..] } else { needed }).iter().any(|word| word.ends_with('\r')) {
         return Err(io::Error::other("ends with CRLF; save the file with LF"));
     }
@@ -218,13 +218,14 @@ mod tests {
     #[test]
     fn only_an_interpreter_line_that_cannot_work_is_refused() {
         for start in
-            ["", "cat\r\n", "#!\n", "#! /bin/sh -e\nx\r\n", "#!/usr/bin/env sh\n", "#!/usr/bin/env -S sh -e\r\n"]
+            ["", "cat\r\n", "#!\n", "#! /bin/sh -e\nx\r\n", "#!/usr/bin/env sh\n", "#!/usr/bin/env -S perl -w\r\n"]
         {
             assert!(check_interpreter(start.as_bytes()).is_ok(), "{start:?}");
         }
         for (start, cause) in [
             ("#!/bin/sh\r\n", "CRLF"),
             ("#!/bin/sh -e\r\n", "CRLF"),
+            ("#!/usr/bin/env -S bash -e\r\n", "CRLF"),
             ("#!/usr/bin/env cat\r\n", "CRLF"),
             ("#!/absent/sh\n", "names /absent/sh"),
             ("#!/usr/bin/env absent-program\n", "names absent-program"),
