@@ -51,13 +51,16 @@ pub(crate) struct PartitionId(pub(crate) u64);
 
 /// Identifies a log in memory: that of a topic, or the journal of a work queue. A key is never reused while the process
 /// runs. So the result of work for a deleted log can't reach another log.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct LogKey {
     pub(crate) number: u64,
     pub(crate) partition: PartitionId,
 }
 
 impl LogKey {
+    /// For a log that the broker does not serve yet.
+    pub(crate) const NONE: LogKey = LogKey { number: u64::MAX, partition: PartitionId(u64::MAX) };
+
     /// Whether it is the partition's first log, which has the messages, and not a journal.
     pub(crate) fn is_of_topic(self) -> bool {
         self.number == self.partition.0

@@ -29,14 +29,14 @@ pub(crate) enum Notice {
     Wake(Cause),
     /// This will not happen, and no partition has its waiters.
     RefuseWaiters(Cause, RequestError),
-    /// An operation that had begun has to wait after all. The wait has its request.
+    /// An operation that had begun has to wait for messages after all. The wait has its request.
     Park(Box<(Operation, Wait)>),
     /// An operation that had begun continues as this request.
     Continue(Box<(Operation, Request)>),
     /// A work queue may have messages for the consumers that wait.
     Ready(LogKey),
 
-    /// The log of a topic has finished a step, so it may take more.
+    /// A topic may take more than before, or is new. Dead letters wait for that.
     Room,
     /// The durable watermark of a log has moved.
     Durable(LogKey),

@@ -47,6 +47,21 @@ fn two_clients_open_one_queue() {
     assert_eq!((h.replies(a).as_str(), h.replies(b).as_str()), ("OPENED 3 new\n", "OPENED 3 old\n"));
 }
 
+#[test]
+fn p15_a_queue_that_is_deleted_during_a_read_delivers_nothing() {
+    for request in ["RESERVE q 1 0 1000\n", "CLAIM q 1 0 1000\n"] {
+        let (mut h, [a, b]) = with_messages_and(Config { recent_bytes: 0, ..plain() });
+        h.ask(b, b"RESERVE q 1 0 1000\n");
+        h.hold(|effect, _| matches!(effect, Effect::Read { .. }));
+        h.send(a, request.as_bytes());
+        h.send(b, b"DELETE @default q\n");
+        h.release();
+        h.run();
+        assert_eq!(h.replies(a), "ERR NO_GROUP the work queue was deleted meanwhile\n");
+        assert_eq!(h.replies(b), "DELETED default q\n");
+    }
+}
+
 /// The reply to a RESERVE is lost with the connection. The consumer has the messages, and does not know them.
 #[test]
 fn a_named_consumer_gets_again_what_it_has() {

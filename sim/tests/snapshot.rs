@@ -217,6 +217,27 @@ fn p11_a_snapshot_gives_way_when_the_disk_is_full() {
     assert!(h.ask(c, b"SNAPSHOT\n").starts_with("ERR DISK_FULL"));
 }
 
+/// The second delivery is not in the journal yet, because that waits for the space of the snapshot.
+#[test]
+fn p14_a_delivery_that_waits_for_space_is_answered_when_its_queue_is_deleted() {
+    for delete in ["DELETE @jobs q\n", "DELETE @jobs\n"] {
+        let mut h = started(Config { ballast_bytes: 4096, ..config() });
+        let (c, workers) = (h.connect(), [h.connect(), h.connect()]);
+        h.ask(c, b"CREATE @jobs\nPUB @jobs DURABLE a\nPUB @jobs DURABLE b\nOPEN @jobs q start\n");
+        assert_eq!(h.ask(c, b"SNAPSHOT\n"), MADE);
+        h.fail_next(
+            |effect, path| matches!(effect, Effect::Write { .. }) && path.contains("/q/"),
+            IoErrorKind::NoSpace,
+        );
+        h.hold(|effect, path| matches!(effect, Effect::RemoveDir { .. }) && is_in_snapshot(path));
+        workers.into_iter().for_each(|worker| h.send(worker, b"RESERVE @jobs q 1 0 1000\n"));
+        assert!(h.ask(c, delete.as_bytes()).starts_with("DELETED jobs"));
+        for worker in workers {
+            assert!(h.replies(worker).starts_with("ERR NO_"), "{delete}");
+        }
+    }
+}
+
 /// Fails each step, kills the process there, or stops it. Nobody else notices, and nothing of the snapshot is left.
 #[test]
 fn a_snapshot_can_fail_at_each_step() {

@@ -6,7 +6,6 @@ use crate::context::Context;
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
 use crate::io::LogKey;
-use crate::log::admit::{Admission, BROKER};
 use crate::notice::DeadLetter;
 use crate::partition::Partitions;
 use crate::settings::{Setting, Settings};
@@ -20,17 +19,29 @@ const LETTERS_KNOWN: u64 = 1_000;
 /// The time after which a failed publish is tried again.
 const RETRY_MS: u64 = 1_000;
 
+type Place = (LogKey, Offset);
+
 /// The letters that are not durable yet. Each queue has only a few at a time.
 #[derive(Default)]
 pub(super) struct DeadLetters {
     /// In order of arrival, each with its place in the dead-letter topic once it has one.
-    letters: Vec<(DeadLetter, Option<(LogKey, Offset)>)>,
+    letters: Vec<(DeadLetter, Option<Place>)>,
     timer: Option<Instant>,
 }
 
 impl DeadLetters {
-    pub(super) fn push(&mut self, letter: DeadLetter) {
-        self.letters.push((letter, None));
+    /// Begins to move a letter. The others are left alone: nothing that they wait for has happened.
+    pub(super) fn add(
+        &mut self,
+        cx: &mut Context,
+        catalogue: &mut Catalogue,
+        partitions: &mut Partitions,
+        letter: DeadLetter,
+    ) {
+        let mut place = None;
+        if cx.is_serving() && advance(cx, catalogue, partitions, (&letter, &mut place), &mut self.timer) {
+            self.letters.push((letter, place));
+        }
     }
 
     pub(super) fn timer_fired(&mut self) {
@@ -40,62 +51,60 @@ impl DeadLetters {
     /// Moves every letter as far as possible now. Call this when something has happened that they may wait for.
     #[inline]
     pub(super) fn advance(&mut self, cx: &mut Context, catalogue: &mut Catalogue, partitions: &mut Partitions) {
-        if self.letters.is_empty() || !cx.is_serving() {
-            return;
+        if !self.letters.is_empty() && cx.is_serving() {
+            self.letters
+                .retain_mut(|(letter, place)| advance(cx, catalogue, partitions, (letter, place), &mut self.timer));
         }
-        self.letters.retain_mut(|(letter, place)| {
-            if partitions.log(letter.queue).is_none() {
-                return false;
-            }
-            // If the dead-letter topic was deleted before the message was durable there, it is published again.
-            if place.is_none_or(|(key, _)| partitions.log(key).is_none()) {
-                *place = publish(cx, catalogue, partitions, letter);
-            }
-            let Some((key, offset)) = *place else {
-                cx.timers.advance(&mut self.timer, cx.now().after_ms(RETRY_MS), Timer::DeadLetters);
-                return true;
-            };
-            let is_durable = partitions.log(key).is_some_and(|log| offset < log.durable());
-            if let Some(source) = partitions.get_mut(letter.queue.partition).filter(|_| is_durable) {
-                source.dead_lettered(cx, letter.queue, letter.offset);
-            }
-            !is_durable
-        });
     }
 }
 
-/// Gives a letter its place. `None`: that is not possible now.
+/// Moves one letter as far as possible now. Returns whether it is still on its way.
+fn advance(
+    cx: &mut Context,
+    catalogue: &mut Catalogue,
+    partitions: &mut Partitions,
+    (letter, place): (&DeadLetter, &mut Option<Place>),
+    timer: &mut Option<Instant>,
+) -> bool {
+    if partitions.log(letter.queue).is_none() {
+        return false;
+    }
+    // If the dead-letter topic was deleted before the message was durable there, it is published again.
+    if place.is_none_or(|(key, _)| partitions.log(key).is_none()) {
+        let name = letter.publish.topic.as_deref().expect("dead letters have a topic of their own");
+        *place = publish(cx, catalogue, partitions, name, letter).unwrap_or_else(|error| {
+            report_stuck(cx, name, error);
+            None
+        });
+    }
+    let Some((key, offset)) = *place else {
+        cx.timers.advance(timer, cx.now().after_ms(RETRY_MS), Timer::DeadLetters);
+        return true;
+    };
+    let is_durable = partitions.log(key).is_some_and(|log| offset < log.durable());
+    if let Some(source) = partitions.get_mut(letter.queue.partition).filter(|_| is_durable) {
+        source.dead_lettered(cx, letter.queue, letter.offset);
+    }
+    !is_durable
+}
+
+/// Gives a letter its place in the topic of this name. `None`: it has to wait.
 fn publish(
     cx: &mut Context,
     catalogue: &mut Catalogue,
-    partitions: &Partitions,
+    partitions: &mut Partitions,
+    name: &str,
     letter: &DeadLetter,
-) -> Option<(LogKey, Offset)> {
-    let name = letter.publish.topic.as_deref().expect("dead letters have a topic of their own");
-    let Some(log) = partitions.named(name).map(|partition| partition.log()) else {
-        // The deduplication window must cover every publish that a crash can repeat, even if the default for other
-        // topics is shorter.
-        let mut settings = Settings::NONE;
-        settings.set(Setting::DedupSequences, Some(LETTERS_KNOWN));
-        settings.set(Setting::DedupMs, Some(0));
-        if let Err(error) = catalogue.begin_creation(cx, partitions, name, settings, "") {
-            report_stuck(cx, name, error);
-        }
-        return None;
-    };
-    let admission = log.borrow_mut().admit(BROKER, &mut None, &letter.publish);
-    cx.pump_soon(log.key());
-    let offset = match admission {
-        Admission::Admitted(offset) => Offset(offset),
-        Admission::Known(first) => Offset(first.offset),
-        Admission::Wait | Admission::OverTotal(_) => return None,
-        Admission::Refused(error) => {
-            report_stuck(cx, name, error);
-            return None;
-        }
-    };
-    log.want_durable(cx, offset);
-    Some((log.key(), offset))
+) -> Result<Option<Place>, RequestError> {
+    if let Some(partition) = partitions.named_mut(name) {
+        return Ok(partition.publish_dead_letter(cx, &letter.publish)?.map(|offset| (partition.log().key(), offset)));
+    }
+    // The deduplication window must cover every publish that a crash can repeat, even if the default for other topics is
+    // shorter.
+    let mut settings = Settings::NONE;
+    settings.set(Setting::DedupSequences, Some(LETTERS_KNOWN));
+    settings.set(Setting::DedupMs, Some(0));
+    catalogue.begin_creation(cx, partitions, name, settings, "").map(|_| None)
 }
 
 /// Reports why dead letters can't be published. This is repeated with each attempt.

@@ -8,10 +8,11 @@ use crate::log::Progress;
 use crate::notice::Notice;
 use crate::operation::Cause;
 use crate::partition::Partition;
+use crate::protocol::Reply;
 use crate::timers::Timer;
 
 impl Broker {
-    /// Delivers all results and handles all notices. Call this after every call of an owner.
+    /// Delivers all results and handles all notices. Call this before the next operation, completion or timer.
     #[inline]
     pub(super) fn dispatch(&mut self) {
         loop {
@@ -38,6 +39,8 @@ impl Broker {
             Notice::RefuseWaiters(cause, error) => {
                 waits.take(&cause).into_iter().for_each(|id| cx.notify(Notice::Refuse(id, error.clone())));
             }
+            // A stop has ended all waits before this one.
+            Notice::Park(parked) if !cx.is_serving() => cx.outbox.answer(parked.0.id, Reply::nothing()),
             Notice::Park(parked) => self.park(parked.0, parked.1),
             Notice::Continue(next) => self.run(&next.0, &next.1),
             Notice::Ready(queue) => self.wake_consumer(queue),
@@ -50,10 +53,7 @@ impl Broker {
             }
             Notice::Rolled => maintenance.rolled(cx, partitions),
             Notice::Confirmed(partition) => maintenance.confirmed(cx, partitions, partition),
-            Notice::DeadLetter(letter) => {
-                dead_letters.push(*letter);
-                dead_letters.advance(cx, catalogue, partitions);
-            }
+            Notice::DeadLetter(letter) => dead_letters.add(cx, catalogue, partitions, *letter),
             Notice::Damaged => maintenance.heal_for_readers(cx, partitions),
             Notice::CloseFiles(files) => {
                 sessions.let_go_of(cx, &files);

@@ -8,7 +8,7 @@ use super::{Broker, Ended, capacity};
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
-use crate::operation::{Block, Cause, HandlerResult, Operation, Outcome, ReplyAt, Wait};
+use crate::operation::{Block, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
 use crate::partition::{NotPublished, Read, no_topic};
 use crate::protocol::{Hello, Level, Publish, ReadFrom, Reply, Request, Ticket, TopicRef};
 use crate::session::audit_request;
@@ -81,7 +81,8 @@ impl Broker {
 
             _ => {
                 let reserves = matches!(request, Request::Reserve { .. } | Request::Claim { .. });
-                let reserved = if reserves { partitions.reserved_by(&op.caller) } else { 0 };
+                let has_no_name = || matches!(op.caller.consumer(), Consumer::Connection(_));
+                let reserved = if reserves && has_no_name() { partitions.reserved_by(&op.caller) } else { 0 };
                 let topic = request.verb_and_topic().1.expect("every other request names a topic");
                 partitions.find(topic)?.execute(cx, op, request, reserved)
             }

@@ -282,7 +282,7 @@ impl Log {
         let Parts { io, config, indexes, name, dir, id, rules } = parts;
         Log {
             // The real key is set when the log gets its handle.
-            key: LogKey::default(),
+            key: LogKey::NONE,
             name,
             dir,
             id,

@@ -5,7 +5,7 @@ use crate::protocol::{Level, Reply, Ticket};
 use crate::units::Offset;
 use alloc::vec::Vec;
 
-/// The results that the sessions have not taken yet, in order. The broker empties it after every call of an owner.
+/// The results that the sessions have not taken yet, in order. The broker empties it before each notice.
 #[derive(Default)]
 pub(crate) struct Outbox(Vec<(Ticket, Output)>);
 

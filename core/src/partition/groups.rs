@@ -61,7 +61,7 @@ struct Commit {
 /// The result of a task.
 enum Ended {
     Fetch { op: Operation, group: String, meta: bool, delivered: Delivered },
-    Search { op: Operation, group: String, found: Result<u64, RequestError> },
+    Search { op: Operation, group: String, found: Result<Offset, RequestError> },
     Commit(Commit, Result<(), Trouble>),
 }
 
@@ -310,7 +310,7 @@ impl Groups {
             SeekTo::TimeMs(time_ms) => {
                 let (log, limit, op, group) = (topic.log.shared(), topic.log.durable(), op.clone(), name.into());
                 self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-                    Ended::Search { op, group, found: read::find_time(io, log, time_ms, limit.0).await }
+                    Ended::Search { op, group, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
                 });
                 return Ok(Outcome::BLOCKING);
             }
@@ -326,11 +326,11 @@ impl Groups {
         topic: &Topic,
         op: &Operation,
         name: &str,
-        found: Result<u64, RequestError>,
+        found: Result<Offset, RequestError>,
     ) {
         if op.caller.is_connected() {
             // Another connection may have become the holder during the search.
-            match found.and_then(|offset| self.take_from_other(cx, topic, &op.caller, name).map(|()| Offset(offset))) {
+            match found.and_then(|offset| self.take_from_other(cx, topic, &op.caller, name).map(|()| offset)) {
                 Ok(to) => self.wish(cx, topic, name, Purpose::Seek, to, Requester { operation: op.id, level: None }),
                 Err(error) => cx.outbox.refuse(op.id, error),
             }

@@ -1,8 +1,8 @@
 //! A partition: one log of messages, with its ordered groups, its work queues and their journals, and the operations that
 //! wait for any of them. Today a topic has exactly one.
 //!
-//! Architecture invariant: nothing here knows a session, another partition, maintenance or the broker. Results go to the
-//! outbox, and everything else that concerns others is a [`Notice`].
+//! Architecture invariant: nothing here knows a session, maintenance or the broker, and no partition changes another one.
+//! Results go to the outbox, and everything else that concerns others is a [`Notice`].
 //!
 //! | file | what it does |
 //! |---|---|
@@ -171,6 +171,15 @@ impl Partition {
         publish: &Publish,
     ) -> Result<Outcome, NotPublished> {
         publish::publish(cx, &self.topic.log, op, publish)
+    }
+
+    /// Publishes a dead letter, for which no client waits. `None`: it has to be tried again.
+    pub(crate) fn publish_dead_letter(
+        &mut self,
+        cx: &mut Context,
+        letter: &Publish,
+    ) -> Result<Option<Offset>, RequestError> {
+        publish::dead_letter(cx, &self.topic.log, letter)
     }
 
     /// Where a READ begins, and whether there are messages for it.
@@ -402,7 +411,8 @@ impl Partition {
 
     /// Closes its logs, and returns the task that removes their files.
     pub(crate) fn close(mut self, cx: &mut Context) -> impl AsyncFnOnce(Io) -> Removed + use<> {
-        let remove = removal::close(cx, LogName::topic(&self.topic.name), self.logs().cloned().collect());
+        let remove =
+            removal::close(cx, LogName::topic(&self.topic.name), Some(self.log()), self.queues.all().collect());
         self.topic.wake(cx, &Cause::Durable(self.topic.id()));
         remove
     }
@@ -420,7 +430,9 @@ impl Partition {
 
 fn status(cx: &Context, topic: &Topic, groups: &Groups, queues: &Queues) -> TopicStatus {
     let own = topic.log.status();
-    let in_journals: u64 = queues.all().map(|queue| queue.log().borrow().unhealed_files().count() as u64).sum();
+    // Only healing, which needs copies, notes damage in a journal.
+    let journals = cx.has_copies.then(|| queues.all()).into_iter().flatten();
+    let in_journals: u64 = journals.map(|queue| queue.log().borrow().unhealed_files().count() as u64).sum();
     TopicStatus {
         has_copies: cx.has_copies,
         groups: groups.by_name().len() as u64,

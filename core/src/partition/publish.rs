@@ -4,7 +4,7 @@
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::log::LogHandle;
-use crate::log::admit::Admission;
+use crate::log::admit::{Admission, BROKER};
 use crate::log::capacity::OverTotal;
 use crate::log::commit::Answer;
 use crate::notice::Notice;
@@ -55,4 +55,17 @@ pub(super) fn publish(
         log.wait(level, offset, op.id, Answer::Published { batch, since: op.received });
     }
     Ok(Outcome::Pending)
+}
+
+pub(super) fn dead_letter(cx: &mut Context, log: &LogHandle, letter: &Publish) -> Result<Option<Offset>, RequestError> {
+    let admission = log.borrow_mut().admit(BROKER, &mut None, letter);
+    cx.pump_soon(log.key());
+    let offset = match admission {
+        Admission::Admitted(offset) => Offset(offset),
+        Admission::Known(first) => Offset(first.offset),
+        Admission::Wait | Admission::OverTotal(_) => return Ok(None),
+        Admission::Refused(error) => return Err(error),
+    };
+    log.want_durable(cx, offset);
+    Ok(Some(offset))
 }

@@ -51,7 +51,7 @@ enum Ended {
     Search {
         op: Operation,
         name: String,
-        found: Result<u64, RequestError>,
+        found: Result<Offset, RequestError>,
     },
     Removal(Removed),
 }
@@ -159,7 +159,7 @@ impl Queues {
     ) -> Outcome {
         let (log, limit, op, name) = (topic.log.shared(), topic.log.durable(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            Ended::Search { op, name, found: read::find_time(io, log, time_ms, limit.0).await }
+            Ended::Search { op, name, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
         });
         Outcome::BLOCKING
     }
@@ -188,7 +188,7 @@ impl Queues {
         let mut keys = self.deleting.values().map(|(key, _)| *key);
         let Some(key) = keys.find(|key| self.get(*key).is_some_and(Queue::can_close)) else { return false };
         let queue = self.by_key.remove(&key).expect("just found");
-        let remove = removal::close(cx, LogName::queue(&topic.name, queue.name()), Vec::from([queue.log().clone()]));
+        let remove = removal::close(cx, LogName::queue(&topic.name, queue.name()), None, Vec::from([&queue]));
         self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
         cx.notify(Notice::SpaceFreed);
         true
@@ -215,7 +215,7 @@ impl Queues {
                 opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal("work queue")));
                 topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));
             }
-            Some(Ended::Search { op, name, found: Ok(offset) }) => {
+            Some(Ended::Search { op, name, found: Ok(Offset(offset)) }) => {
                 let (topic, at) = (Some(topic.name.as_str().into()), SeekTo::Offset(offset));
                 cx.notify(Notice::Continue(Box::new((
                     op,

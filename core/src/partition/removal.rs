@@ -9,6 +9,7 @@
 //! So a crash leaves either all of it, or a leftover that the next start removes. A new one of the same name is created
 //! only after the last step, and gets another log id.
 
+use super::queue::Queue;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::history;
@@ -25,16 +26,22 @@ use alloc::vec::Vec;
 /// The end of steps 3 and 4.
 pub(crate) struct Removed {
     pub(crate) name: LogName,
-    /// Publishes and PURGEs that were not finished before the deletion.
+    /// The operations that were not finished before the deletion.
     orphans: Vec<Ticket>,
     result: Result<(), Trouble>,
 }
 
-/// Closes logs, and returns the task for steps 3 and 4. The directory of the first log contains the others. Start the task
+/// Closes a topic with all its queues, or one queue, and returns the task for steps 3 and 4. Start the task
 /// with [`spawn_later`](crate::tasks::Tasks::spawn_later), because its files must be closed before.
-pub(super) fn close(cx: &mut Context, name: LogName, logs: Vec<LogHandle>) -> impl AsyncFnOnce(Io) -> Removed + use<> {
-    let (mut dir, mut removals, mut orphans) = (None, Vec::new(), Vec::new());
-    for log in logs {
+pub(super) fn close(
+    cx: &mut Context,
+    name: LogName,
+    topic: Option<&LogHandle>,
+    queues: Vec<&Queue>,
+) -> impl AsyncFnOnce(Io) -> Removed + use<> {
+    let (mut dir, mut removals) = (None, Vec::new());
+    let mut orphans: Vec<Ticket> = queues.iter().flat_map(|queue| queue.unrecorded()).collect();
+    for log in topic.into_iter().chain(queues.into_iter().map(Queue::log)) {
         dir.get_or_insert_with(|| String::from(log.borrow().dir()));
         removals.push(history::Removal::of_log(log.borrow().id()));
         let (files, waiting) = log.close();

@@ -3,10 +3,13 @@
 use super::connection::Session;
 use crate::context::{Context, Phase};
 use crate::effect::ConnectionId;
+use crate::error::{Code, RequestError};
 use crate::meter;
 use crate::operation::Operation;
 use crate::protocol::{CodecFor, Next, Request, Ticket};
-use alloc::collections::VecDeque;
+use alloc::boxed::Box;
+use alloc::collections::{BTreeSet, VecDeque};
+use alloc::string::String;
 use alloc::vec;
 use core::mem;
 
@@ -66,8 +69,25 @@ pub(crate) struct Turn {
     next: Next,
     /// Its work, which counts when it has run.
     work: u64,
-    /// Its other operations, and the id of the last one that has run.
-    rest: Option<(vec::IntoIter<Request>, Ticket)>,
+    /// If it has several operations.
+    rest: Option<Box<Rest>>,
+}
+
+/// A compound request whose operations are being started.
+struct Rest {
+    requests: vec::IntoIter<Request>,
+    /// The id of the last one.
+    last: Ticket,
+    /// The topics of those before.
+    topics: BTreeSet<String>,
+}
+
+impl Rest {
+    /// Whether an operation can run beside those before it. They are not ordered once one of them waits.
+    fn is_independent(&mut self, request: &Request) -> bool {
+        let topic = request.verb_and_topic().1.filter(|_| !matches!(request, Request::As { .. }));
+        topic.is_some_and(|topic| self.topics.insert(topic.into()))
+    }
 }
 
 /// What a session has found in its input.
@@ -131,7 +151,7 @@ impl Turn {
             }
         };
         if let Some(rest) = session.open_rest() {
-            self.rest = Some((rest.into_iter(), id));
+            self.rest = Some(Box::new(Rest { requests: rest.into_iter(), last: id, topics: BTreeSet::new() }));
         }
         self.admit(cx, session, id)
     }
@@ -139,10 +159,10 @@ impl Turn {
     /// The next operation of the last request. They all run in one turn, whatever flow control says.
     #[inline]
     fn next_of_compound(&mut self, session: &mut Session) -> Option<Ticket> {
-        let (rest, id) = self.rest.as_mut()?;
+        let Rest { requests, last: id, .. } = &mut **self.rest.as_mut()?;
         id.request += 1;
         // A halt has answered the rest already, and a client that is cut off gets nothing.
-        let Some(request) = rest.next().filter(|_| session.is_open(id.request)) else {
+        let Some(request) = requests.next().filter(|_| session.is_open(id.request)) else {
             self.rest = None;
             return None;
         };
@@ -150,14 +170,19 @@ impl Turn {
         Some(*id)
     }
 
-    /// Refuses the operation unless the broker serves. Clients can sign in while it starts.
+    /// Refuses an operation that can't run now. Clients can sign in while the broker starts.
     #[inline]
-    fn admit(&self, cx: &mut Context, session: &Session, id: Ticket) -> Step {
-        let is_sign_in = || matches!(self.request(), Request::Auth { .. } | Request::Consumer { .. });
-        if cx.is_serving() || (cx.phase() == Phase::Starting && is_sign_in()) {
+    fn admit(&mut self, cx: &mut Context, session: &Session, id: Ticket) -> Step {
+        let (Next::Request(request) | Next::InForm(request, _)) = &self.next else { unreachable!("it has an id") };
+        let is_sign_in = || matches!(request, Request::Auth { .. } | Request::Consumer { .. });
+        let error = if !(cx.is_serving() || (cx.phase() == Phase::Starting && is_sign_in())) {
+            cx.refusal()
+        } else if self.rest.as_mut().is_some_and(|rest| !rest.is_independent(request)) {
+            RequestError::new(Code::BadRequest, "each part of a request needs a topic of its own; send this part alone")
+        } else {
             return Step::Run(session.operation(id));
-        }
-        cx.outbox.refuse(id, cx.refusal());
+        };
+        cx.outbox.refuse(id, error);
         Step::Answered
     }
 }

@@ -188,6 +188,11 @@ impl Queue {
     ) {
         match purpose {
             _ if !op.caller.is_connected() => self.put_back(cx, &op, &taken, &[], cx.now()),
+            // Nobody could confirm the messages.
+            _ if self.log().is_retired() && !topic.log.is_retired() => {
+                self.put_back(cx, &op, &taken, &[], cx.now());
+                cx.outbox.refuse(op.id, RequestError::new(Code::NoGroup, "the work queue was deleted meanwhile"));
+            }
             Purpose::Reserve { request, deadline, gap } => {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
                     // Nothing could be read. If there are other messages, they are delivered now.

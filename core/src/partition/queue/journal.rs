@@ -75,6 +75,11 @@ impl Journal {
         self.records.push_back(Record { bytes, awaited_by });
     }
 
+    /// The operations whose held replies wait for a record that is not in the log yet.
+    pub(super) fn awaited_by(&self) -> impl Iterator<Item = Ticket> {
+        self.records.iter().filter_map(|record| record.awaited_by)
+    }
+
     /// Notes that all messages below `floor` are confirmed as soon as the journal is forced up to and including `at`.
     pub(super) fn confirmed_below(&mut self, floor: Offset, at: Offset) {
         self.confirmations.push_back((at, floor));
@@ -188,8 +193,7 @@ impl Journal {
     /// not contain later records without these. So the next thing to write is a checkpoint, which includes all of them.
     fn leave_out(&mut self, cx: &mut Context) {
         self.checkpoint = Checkpoint::Due;
-        for operation in mem::take(&mut self.records).into_iter().filter_map(|record| record.awaited_by) {
-            cx.outbox.push(operation, Output::Release);
-        }
+        self.awaited_by().for_each(|operation| cx.outbox.push(operation, Output::Release));
+        self.records.clear();
     }
 }

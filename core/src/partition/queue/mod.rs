@@ -114,6 +114,11 @@ impl Queue {
         self.log().can_close() && self.deliveries.is_empty() && !self.dead_letters.is_reading()
     }
 
+    /// The operations that wait for space in the journal with their replies ready.
+    pub(super) fn unrecorded(&self) -> impl Iterator<Item = Ticket> {
+        self.journal.awaited_by()
+    }
+
     pub(super) fn reconfigure(&self, cx: &Context) {
         self.journal.apply_rules(cx);
     }

@@ -426,11 +426,10 @@ impl Share {
         now: Instant,
         deliveries_max: Option<u64>,
     ) {
-        for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
-            if matches!(self.pending[&offset].state, State::Reading { by, claim: None, .. } if by.connection == connection)
-            {
-                self.put_back(offset, Instant::ZERO, |_| true);
-            }
+        let is_being_read = |offset: &Offset| matches!(self.pending[offset].state, State::Reading { by, claim: None, .. } if by.connection == connection);
+        for offset in self.owned.get(consumer).into_iter().flatten().copied().filter(is_being_read).collect::<Vec<_>>()
+        {
+            self.put_back(offset, Instant::ZERO, |_| true);
         }
         for offset in self.owned.get(&Consumer::Connection(connection)).cloned().unwrap_or_default() {
             self.give_back(offset, now, Reason::Disconnected, deliveries_max);

@@ -142,6 +142,12 @@ fn a_publish_to_three_topics_has_one_reply_with_an_error_for_each() {
     assert_eq!(rig.send(1, "put x y z\n"), "x=NoTopic y=NoTopic z=NoTopic\n");
 }
 
+/// If the first one had to wait, the second one would overtake it.
+#[test]
+fn a_second_operation_on_one_topic_is_refused() {
+    assert_eq!(Rig::new(Config::default()).send(1, "put a b a\nput a\n"), "a=@0 b=@0 a=BadRequest\na=@1\n");
+}
+
 #[test]
 fn p14_replies_keep_the_order_of_their_requests() {
     // One request has more operations than may be unanswered, and the first one waits for its topic.
