@@ -47,6 +47,7 @@ impl Salt {
     }
 
     /// The checksum of a frame with this header and payload.
+    #[inline]
     pub fn checksum(self, length: u32, offset: u64, payload: &[u8]) -> u32 {
         let mut head = [0; 12];
         head[..4].copy_from_slice(&length.to_be_bytes());
@@ -203,6 +204,7 @@ pub(crate) fn decoded_before(bytes: &[u8]) -> Option<Frame<'_>> {
 ///
 /// If the bytes end too early, the result is `NeedBytes`. At the end of a file the caller turns it into `ShortHeader`
 /// or `ShortPayload`.
+#[inline]
 pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
     let Some(header) = bytes.first_chunk::<HEADER_BYTES>() else {
         return Decoded::NeedBytes(HEADER_BYTES);

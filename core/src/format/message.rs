@@ -27,22 +27,26 @@ pub struct Message<'a> {
 impl<'a> Message<'a> {
     /// Parses the payload of a `Message` frame. `None` if its parts contradict each other. If the checksum is correct,
     /// only another writer can have caused that. Never panics.
+    #[inline]
     pub fn parse(payload: &'a [u8]) -> Option<Message<'a>> {
         let kind_byte = *payload.get(4)?;
         let timestamp_ms = i64::from_be_bytes(payload.get(5..PREFIX_BYTES)?.try_into().ok()?);
         Message::parse_body(kind_byte, timestamp_ms, payload.get(PREFIX_BYTES..)?)
     }
 
+    #[inline]
     fn parse_body(kind_byte: u8, timestamp_ms: i64, body: &'a [u8]) -> Option<Message<'a>> {
-        let mut message = Message { timestamp_ms, producer: None, sent_ms: None, key: None, headers: &[], value: body };
+        let message = Message { timestamp_ms, producer: None, sent_ms: None, key: None, headers: &[], value: body };
         // Most messages have only a value.
-        if kind_byte == Kind::Message as u8 {
-            return Some(message);
-        }
+        if kind_byte == Kind::Message as u8 { Some(message) } else { Message::parse_fields(kind_byte, message) }
+    }
+
+    /// Takes the fields that `kind_byte` announces off the front of the value.
+    fn parse_fields(kind_byte: u8, mut message: Message<'a>) -> Option<Message<'a>> {
         if Kind::from_byte(kind_byte)? != Kind::Message {
             return None;
         }
-        let mut rest = Cursor(body);
+        let mut rest = Cursor(message.value);
         if kind_byte & HAS_PRODUCER != 0 {
             message.producer = Some((rest.u64()?, rest.u32()?));
         }

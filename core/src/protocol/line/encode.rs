@@ -255,6 +255,7 @@ pub(in crate::protocol) fn one_line(text: &str) -> impl Iterator<Item = u8> {
 
 /// Appends a delivered message: as `MSG`, or as `MSGN` if a line can't hold the payload. With `meta` it is always
 /// `MSGX`; for a work queue this includes the number of deliveries.
+#[inline]
 pub fn encode_message(out: &mut Vec<u8>, offset: u64, message: &Message<'_>, meta: bool, deliveries: Option<u32>) {
     let value = message.value;
     // The payload, two numbers of 20 digits and the words around them. So the buffer grows at most once for a message.
