@@ -145,6 +145,9 @@ settings! {
         /// Write and force messages in groups. `off` writes and forces each message alone, for comparison.
         group_commit: bool = true, "group-commit", Words(&["off", "on"]), 0..=1,
             NeedsRestart("messages may be on their way to the disk in the old mode");
+        /// Maximum size of the commit log, through which topics and groups share one force. It is at most a quarter of
+        /// --memory, because a start reads all of it. `off`: each forces its own file, and only transactions use it.
+        commit_log_bytes: u64 = 64 << 20, "commit-log", Or("off", &Bytes), 0..=1 << 32, Applied;
         /// Maximum time that a force waits for producers that are about to send again. It never waits for longer than half
         /// the duration of a recent force.
         gather_ns_max: u64 = 100_000, "gather", Or("off", &Nanoseconds), 0..=60_000_000_000, Applied;
@@ -199,7 +202,8 @@ settings! {
         /// Maximum size of a message: of its key, headers and value together.
         payload_bytes_max: u32 = 64 << 10, "max-payload", Bytes, 1..=frame::PAYLOAD_BYTES_CEILING as u64,
             NeedsRestart("open connections have the old limit");
-        /// Maximum size of a batch that is published as one. --queue-messages is also its maximum number of messages.
+        /// Maximum size of a batch that is published as one, and of a transaction. --queue-messages is also the maximum number
+        /// of messages of a batch.
         publish_batch_bytes_max: u32 = 1 << 20, "max-publish-batch", Bytes, 1..=frame::BATCH_BYTES_CEILING as u64,
             NeedsRestart("open connections have the old limit");
         /// Maximum number of messages of a topic that wait to be written.
@@ -292,6 +296,13 @@ impl Config {
             reload.changed.push("users");
         }
         reload
+    }
+
+    /// How many bytes of records the commit log may have.
+    pub(crate) fn commit_log_limit(&self) -> u64 {
+        const FOR_TRANSACTIONS: u64 = 4 << 20;
+        let wanted = if self.commit_log_bytes == 0 { FOR_TRANSACTIONS } else { self.commit_log_bytes };
+        if self.memory_bytes == 0 { wanted } else { wanted.min(self.memory_bytes / 4) }
     }
 
     /// Checks every value against its range, and those that depend on each other.

@@ -15,6 +15,7 @@ use crate::memory::{Memory, Use};
 use crate::notice::Notice;
 use crate::operation::{Outbox, ReplyAt};
 use crate::protocol::Level;
+use crate::sharing::Sharing;
 use crate::statistics::Statistics;
 use crate::timers::Timers;
 use crate::units::Instant;
@@ -48,6 +49,7 @@ pub(crate) struct Context {
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
     pub(crate) disk: Disk,
+    pub(crate) sharing: Sharing,
     pub(crate) statistics: Statistics,
     pub(crate) timers: Timers,
     pub(crate) outbox: Outbox,
@@ -98,6 +100,7 @@ impl Context {
             recorder: None,
             has_copies: false,
             disk: Disk::default(),
+            sharing: Sharing::default(),
             statistics: Statistics::default(),
             timers: Timers::default(),
             outbox: Outbox::default(),
@@ -145,6 +148,11 @@ impl Context {
             self.notices.push(notice);
         }
         self.notices.pop()
+    }
+
+    /// Whether anything was left for later in this event.
+    pub(crate) fn has_work(&self) -> bool {
+        self.has_notices() || !self.outbox.is_empty() || !self.to_pump.is_empty()
     }
 
     pub(crate) fn pump_soon(&mut self, log: LogKey) {

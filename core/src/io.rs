@@ -38,6 +38,7 @@ impl TaskId {
 pub(crate) enum Home {
     Broker,
     Catalogue,
+    CommitLog,
     Sessions,
     /// The partition, or its work queue with this journal.
     Log(LogKey),

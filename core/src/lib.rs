@@ -17,6 +17,7 @@ pub mod access;
 mod account;
 mod ballast;
 pub mod broker;
+mod commit_log;
 pub mod config;
 mod context;
 pub mod copies;
@@ -43,6 +44,7 @@ mod replication;
 pub mod secret;
 mod session;
 pub mod settings;
+mod sharing;
 mod statistics;
 mod tasks;
 #[cfg(test)]

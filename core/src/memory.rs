@@ -85,6 +85,11 @@ impl Memory {
         self.left(of) == 0
     }
 
+    /// Whether more than half of what this use may take is taken.
+    pub(crate) fn is_tight(&self, of: Use) -> bool {
+        self.account(of).bytes() > self.limit(of) / 2
+    }
+
     /// How many bytes of the budget all uses but the caches leave.
     pub(crate) fn left_for_caches(&self) -> u64 {
         let others = [Use::State, Use::Clients, Use::Messages].map(|of| self.account(of).bytes());

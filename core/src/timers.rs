@@ -11,6 +11,10 @@ use alloc::collections::BTreeSet;
 pub(crate) enum Timer {
     /// Start a force that was delayed.
     Pump(LogKey),
+    /// Begin a round of the commit log that was delayed.
+    Round,
+    /// Begin a checkpoint of the commit log.
+    Checkpoint,
     /// Anchor a log that has been quiet for a while.
     Idle(LogKey),
     /// End the wait of an operation.

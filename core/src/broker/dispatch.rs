@@ -46,6 +46,7 @@ impl Broker {
             Notice::Ready(queue) => self.wake_consumer(queue),
 
             Notice::Room => dead_letters.advance(cx, catalogue, partitions),
+            Notice::Durable(key) if cx.sharing.log == Some(key) => self.commit_log.durable_moved(cx, partitions),
             Notice::Durable(key) => {
                 if let Some(replication) = replication {
                     partitions.log(key).into_iter().for_each(|log| replication.durable_moved(log));
@@ -130,6 +131,7 @@ impl Broker {
         match task.home {
             _ if cx.has_ended() => {}
             Home::Log(key) => self.in_partition(key.partition, |partition, cx| partition.resume(cx, task)),
+            Home::CommitLog => self.commit_log.resume(cx, partitions, task),
             Home::Sessions => sessions.resume(cx, task),
             Home::Catalogue => catalogue.resume(cx, partitions, task),
             Home::Maintenance => maintenance.resume(cx, partitions, task, &|since| sessions.was_active_since(since)),
@@ -146,6 +148,8 @@ impl Broker {
         let Broker { cx, sessions, partitions, catalogue, dead_letters, maintenance, replication, .. } = self;
         match timer {
             Timer::Pump(key) => cx.pump_soon(key),
+            // The commit log looks at the time after every event.
+            Timer::Round | Timer::Checkpoint => {}
             Timer::Idle(key) => self.in_partition(key.partition, |partition, cx| partition.idle_timer(cx, key)),
             Timer::Queue(key) => self.in_partition(key.partition, |partition, cx| partition.queue_timer(cx, key)),
             Timer::Holds(id) => self.in_partition(id, Partition::holds_timer),

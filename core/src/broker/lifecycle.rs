@@ -113,7 +113,8 @@ impl Broker {
                 }
             }
         }
-        partitions.iter_mut().for_each(|partition| partition.started(cx));
+        partitions.all_mut().for_each(|partition| partition.started(cx));
+        self.commit_log.open(cx, partitions, started.kept);
         cx.notify(Notice::TopicsChanged);
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
@@ -145,7 +146,7 @@ impl Broker {
         cx.memory.set_budget(cx.config.memory_bytes);
         cx.io.set_memory(cx.config.memory_bytes);
         sessions.reconfigure(cx, before.users.as_ref());
-        partitions.iter_mut().for_each(|partition| partition.reconfigure(cx));
+        partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
         maintenance.reconfigure(cx, partitions);
         cx.notify(Notice::TopicsChanged);
         cx.notify(Notice::SpaceFreed);
@@ -203,7 +204,7 @@ impl Broker {
             Phase::Stopping if self.is_settled() => {
                 self.cx.enter(Phase::Anchoring);
                 // All at once: a thousand logs one after the other would take too long.
-                self.partitions.iter_mut().for_each(|partition| partition.seal(&mut self.cx));
+                self.partitions.all_mut().for_each(|partition| partition.seal(&mut self.cx));
             }
             Phase::Anchoring if !self.cx.has_tasks() && self.are_copies_up_to_date() => {
                 if !self.replication.as_mut().is_some_and(|replication| replication.end_run(&mut self.cx)) {
@@ -217,7 +218,10 @@ impl Broker {
 
     /// Whether all accepted work is finished and answered.
     fn is_settled(&self) -> bool {
-        !self.cx.has_tasks() && self.catalogue.is_settled() && self.partitions.iter().all(Partition::is_settled)
+        !self.cx.has_tasks()
+            && self.catalogue.is_settled()
+            && self.commit_log.is_settled()
+            && self.partitions.all().all(Partition::is_settled)
     }
 
     fn stopped(&mut self) {

@@ -37,6 +37,7 @@ pub(super) struct OfBroker<'a> {
     pub(super) refused: &'a [u64],
     pub(super) topics: usize,
     pub(super) quarantined: usize,
+    pub(super) commit_log: crate::commit_log::Status,
     pub(super) healed: u64,
     pub(super) start: StartResult,
     pub(super) copies: Vec<(String, CopyStatus)>,
@@ -84,7 +85,7 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 15] {
+fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 19] {
     [
         row("connections", Gauge, "Clients that are connected", |of| number(of.connections)),
         row("connections_total", Counter, "Clients that have connected", |of| number(of.connections_total)),
@@ -102,6 +103,14 @@ fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 15] {
         row("force_messages", Buckets, "Messages that each force has made durable", |of| {
             histogram(&of.cx.statistics.forced_messages)
         }),
+        row("commit_log_bytes", Gauge, "Records of the commit log that wait for a checkpoint", |of| {
+            number(of.commit_log.bytes)
+        }),
+        row("commit_log_forces_total", Counter, "Forces that topics and groups have shared", |of| {
+            number(of.commit_log.forces)
+        }),
+        row("checkpoints_total", Counter, "Checkpoints of the commit log", |of| number(of.commit_log.checkpoints)),
+        row("transactions_total", Counter, "Transactions that were committed", |of| number(of.commit_log.transactions)),
         row("disk_full", Gauge, "1 while publishing is refused because the disk is full, else 0", |of| {
             number(of.cx.disk.is_full)
         }),

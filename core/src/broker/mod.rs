@@ -2,7 +2,7 @@
 //! loop.
 //!
 //! The broker itself keeps only the catalogue, the life cycle, the budgets and the routing. Connections belong to
-//! `session/`, messages and consumers to `partition/`, and background work to `maintenance/` and `replication.rs`. None of
+//! `session/`, messages and consumers to `partition/`, shared forces to `commit_log/`, and background work to `maintenance/` and `replication.rs`. None of
 //! them calls back: they leave results and notices, which `dispatch.rs` passes on. To find the code that runs a request,
 //! begin in `routing.rs`.
 
@@ -17,6 +17,7 @@ pub mod metrics;
 mod routing;
 mod waits;
 
+use crate::commit_log::CommitLog;
 use crate::config::Config;
 use crate::context::Context;
 use crate::copies::{Choice, Location};
@@ -57,6 +58,7 @@ pub struct Broker {
     cx: Context,
     sessions: Sessions,
     partitions: Partitions,
+    commit_log: CommitLog,
     maintenance: Maintenance,
     /// `None`: the broker has only one directory.
     replication: Option<Replication>,
@@ -91,6 +93,7 @@ impl Broker {
             cx: Context::new(config),
             sessions: Sessions::new(codec_for),
             partitions: Partitions::default(),
+            commit_log: CommitLog::new(),
             maintenance: Maintenance::new(),
             replication: None,
             catalogue: Catalogue::new(),
@@ -200,6 +203,7 @@ impl Broker {
         // Logs write after the turns, so that one force is enough for what all of them have published.
         while (!self.cx.io.is_event_over() && self.run_turns())
             || self.pump_next()
+            || self.commit_log.advance(&mut self.cx, &mut self.partitions)
             || (!self.maintenance.needs_files() && self.catalogue.remove_next(&mut self.cx, &mut self.partitions))
             || self.maintenance.begin_next(&mut self.cx, &self.partitions)
             || self.budget.enforce(&mut self.cx, &mut self.sessions, &self.partitions)
@@ -241,7 +245,7 @@ impl Broker {
     /// Lets the next log emit its effects. Returns false if none has any.
     fn pump_next(&mut self) -> bool {
         let Some(key) = self.cx.next_to_pump() else { return false };
-        self.in_partition(key.partition, |partition, cx| partition.pump(cx, key));
+        self.partitions.pump(&mut self.cx, key);
         true
     }
 }

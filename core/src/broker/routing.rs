@@ -5,12 +5,13 @@ use super::listing::{Content, Listing};
 use super::metrics::{List, OfBroker};
 use super::waits::Parked;
 use super::{Broker, Ended, capacity};
+use crate::commit_log::NotBegun;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::operation::{Block, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
 use crate::partition::{NotPublished, Read, no_topic};
-use crate::protocol::{Hello, Level, Publish, ReadFrom, Reply, Request, Ticket, TopicRef};
+use crate::protocol::{Hello, Level, Publish, ReadFrom, Reply, Request, Ticket, TopicRef, Transaction};
 use crate::session::audit_request;
 use crate::settings::Settings;
 use alloc::boxed::Box;
@@ -66,6 +67,7 @@ impl Broker {
                 catalogue.begin_creation(cx, partitions, topic, Settings::NONE, op.caller.address())
             }
 
+            Request::Transaction(transaction) => self.transact(op, transaction),
             Request::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
             Request::Force { level } => Ok(self.force(op, *level)),
             Request::Topics => Ok(self.list(Listing::new(op, Content::Topics(0)))),
@@ -93,7 +95,7 @@ impl Broker {
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
         let Broker { cx, partitions, catalogue, .. } = self;
         cx.can_reach(publish.level)?;
-        let name = name_of(&publish.topic);
+        let name = publish.topic_name();
         let Some(partition) = partitions.named_mut(name) else {
             if publish.topic.is_none() || !cx.config.auto_create {
                 return Err(partitions.missing(name));
@@ -111,6 +113,21 @@ impl Broker {
     }
 
     // ---- operations on several partitions ----
+
+    fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
+        let Broker { cx, partitions, catalogue, commit_log, .. } = self;
+        cx.can_reach(transaction.level)?;
+        let mut names = transaction.publishes().filter_map(|publish| publish.topic.as_deref());
+        if let Some(name) = cx.config.auto_create.then(|| names.find(|name| partitions.named(name).is_none())).flatten()
+        {
+            return catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address());
+        }
+        commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
+            NotBegun::Refused(error) => Err(error),
+            NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
+            NotBegun::OverTotal(log, over) => capacity::make_room_for_publish(cx, partitions, &log, &over),
+        })
+    }
 
     /// FORCE: answers when everything that the connection has published has reached a level. So a client can publish
     /// quickly at a lower level, and wait once.
@@ -175,6 +192,7 @@ impl Broker {
             refused,
             topics: self.partitions.len(),
             quarantined: self.partitions.quarantined().len(),
+            commit_log: self.commit_log.status(),
             healed: self.maintenance.healed(),
             start: self.lifecycle.start_result(),
             copies: self.replication.iter().flat_map(|replication| replication.status(&self.cx)).collect(),

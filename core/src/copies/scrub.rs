@@ -78,7 +78,7 @@ impl Scrub<'_> {
         let (dir, id) = (String::from(log.borrow().dir()), log.borrow().id());
         let segments: Vec<_> = {
             let log = log.borrow();
-            let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.durable()]);
+            let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.own_durable()]);
             log.segments().iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
         };
         let active = log.borrow().active().base;

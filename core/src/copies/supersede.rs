@@ -144,6 +144,11 @@ impl Comparison<'_> {
         let mut own = Records::open(&self.primary, dir, id).await;
         let mut old = Records::of_segment(&self.copy, dir, id, base, next);
         let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);
+        if dir == layout::topic(layout::COMMIT_LOG) && shared_end < start {
+            // The primary has freed other records at these offsets. The old ones may be all there is of some messages (P18).
+            let mut unshared = Records::of_segment(&self.copy, dir, id, base, next);
+            differs = unshared.seek(shared_end.max(base).max(marks(&self.copy).await.0)).await.is_some();
+        }
         while next.is_none_or(|next| offset < next) {
             old.seek(offset).await;
             let record = old.current().filter(|record| record.offsets.start <= offset);

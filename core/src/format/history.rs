@@ -130,6 +130,13 @@ impl History {
         }
     }
 
+    /// Lists a log that was created in this epoch, so that the next start misses it if it is gone.
+    pub(crate) fn add_log(&mut self, id: LogId, dir: &str) {
+        let starts = Vec::from([(self.epoch().number, 0)]);
+        self.logs.retain(|_, log| log.dir != dir);
+        self.logs.insert(id, LogEpochs { dir: dir.into(), starts, groups: BTreeSet::new() });
+    }
+
     /// The first offset of a log that was used after this epoch. `None`: the log was not served since.
     pub(crate) fn first_offset_after(&self, log: &LogId, epoch: u64) -> Option<u64> {
         self.logs.get(log)?.starts.iter().find(|(number, _)| *number > epoch).map(|(_, first)| *first)

@@ -35,6 +35,8 @@ pub const COPIES: &str = "copies.toml";
 pub(crate) const COPIES_SPARE: &str = "copies.spare";
 /// The epochs of the directory, and its recorded removals. No topic can have this name.
 pub const HISTORY: &str = "topics/.history";
+/// The commit log has the files of a topic of this name, which no topic can have.
+pub const COMMIT_LOG: &str = ".commit";
 /// The directory with a file for each copy that does not count until the operator accepts it.
 pub(crate) const HELD: &str = "held";
 /// In an object store: the sign of life of the broker that uses it.
@@ -168,7 +170,7 @@ pub fn topic(name: &str) -> String {
 pub fn left_behind(path: &str) -> Option<&str> {
     let dir = path.strip_suffix(TMP)?;
     let mut names = dir.strip_prefix(TOPICS)?.strip_prefix('/')?.split('/');
-    let is_topic = is_topic_name(names.next()?);
+    let is_topic = is_log_name(names.next()?);
     let is_whole = match (names.next(), names.next()) {
         (None, _) => true,
         (Some("queues"), Some(queue)) => is_group_name(queue) && names.next().is_none(),
@@ -297,6 +299,11 @@ pub fn parse_group_offset(file_name: &str) -> Option<&str> {
 pub fn is_topic_name(name: &str) -> bool {
     let counted = name.strip_suffix(DEAD_SUFFIX).filter(|counted| !counted.is_empty()).unwrap_or(name);
     is_safe(counted) && is_safe_beside_length(name)
+}
+
+/// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, or the commit log.
+pub fn is_log_name(name: &str) -> bool {
+    name == COMMIT_LOG || is_topic_name(name)
 }
 
 /// Whether a name can be a group's: as a topic's, and not ending in `.offset`.

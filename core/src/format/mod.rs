@@ -4,6 +4,7 @@
 //! This code only encodes and decodes. [`log`](crate::log) writes the files, and [`recovery`](crate::recovery) reads
 //! them at the start.
 
+pub mod commit_record;
 pub mod copies_file;
 pub mod frame;
 pub(crate) mod history;

@@ -16,10 +16,15 @@ use toml::de::{DeTable, DeValue};
 pub const FORMAT: i64 = 1;
 /// The format of a data directory that lists the features it needs.
 const FORMAT_WITH_FEATURES: i64 = 2;
-/// The key of that list.
+const DATA_NOTE: &str = "# A Plimsoll data directory. Do not edit.\n";
+/// The key of the list of features.
 const FEATURES: &str = "features";
 /// The feature: every start records an epoch in `topics/.history`, and every deletion a removal.
 const HISTORY: &str = "history";
+/// The feature: durable messages and acknowledgements can be in the commit log alone.
+const COMMIT_LOG: &str = "commit-log";
+/// All features of this version.
+const KNOWN: [&str; 2] = [HISTORY, COMMIT_LOG];
 
 /// Why one of these files can't be used: one line for the person who has to repair it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -121,31 +126,56 @@ fn render_with_checksum(note: &str, lines: &str) -> String {
 
 /// The text of `plimsoll.toml`, which says which format a data directory has.
 pub fn render_data_format() -> String {
-    format!("# A Plimsoll data directory. Do not edit.\nformat = {FORMAT}\n")
+    format!("{DATA_NOTE}format = {FORMAT}\n")
 }
 
-/// The text of `plimsoll.toml` for a data directory that keeps a history of its epochs.
+/// The text of `plimsoll.toml` for a data directory that keeps a history of its epochs. It may be a copy, which gets a commit
+/// log without being asked. So it names that feature too, and the history says whether there is one.
 pub fn render_format_with_history() -> String {
-    render_with_features("# A Plimsoll data directory. Do not edit.\n", "")
+    render_with_features(DATA_NOTE, "")
+}
+
+/// The text of `plimsoll.toml` for a data directory that needs these features.
+pub(crate) fn render_format(has_history: bool, has_commit_log: bool) -> String {
+    match (has_history, has_commit_log) {
+        (true, _) => render_format_with_history(),
+        (false, true) => render_listing(DATA_NOTE, "", &[COMMIT_LOG]),
+        (false, false) => render_data_format(),
+    }
 }
 
 /// A file of format 2. The format comes last, so that a file that was cut off does not look like one of a newer version.
 pub(super) fn render_with_features(note: &str, lines: &str) -> String {
-    let lines = format!("{lines}{FEATURES} = [\"{HISTORY}\"]\nformat = {FORMAT_WITH_FEATURES}\n");
+    render_listing(note, lines, &KNOWN)
+}
+
+fn render_listing(note: &str, lines: &str, features: &[&str]) -> String {
+    let lines = format!("{lines}{FEATURES} = {features:?}\nformat = {FORMAT_WITH_FEATURES}\n");
     format!("{note}{CHECKSUM} = \"{:08x}\"\n{lines}", crc32c::crc32c(lines.as_bytes()))
 }
 
 /// Whether a directory with this `plimsoll.toml` keeps a history.
 pub(crate) fn has_history(file: &[u8]) -> bool {
-    Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).is_ok_and(|features| features.contains(HISTORY))
+    names(file, HISTORY)
+}
+
+/// Whether this `plimsoll.toml` keeps away the versions that know no commit log.
+pub(crate) fn names_commit_log(file: &[u8]) -> bool {
+    names(file, COMMIT_LOG)
+}
+
+fn names(file: &[u8], feature: &str) -> bool {
+    Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).is_ok_and(|features| features.contains(feature))
 }
 
 /// Says what this version lacks for a `plimsoll.toml` or `copies.toml` of an unknown format.
 pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
     let features = Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();
-    match features.iter().find(|feature| *feature != HISTORY) {
+    match features.iter().find(|feature| !KNOWN.contains(&feature.as_str())) {
         Some(feature) => format!("needs the feature {feature}, which this version does not have"),
-        None => format!("has format {format}, this version knows format 1, and format 2 with the feature {HISTORY}"),
+        None => format!(
+            "has format {format}, this version knows format 1, and format 2 with the features {HISTORY} and {COMMIT_LOG}"
+        ),
     }
 }
 
@@ -177,7 +207,8 @@ impl<'a> Keys<'a> {
         }
         let (features, checked) = (keys.groups(FEATURES)?, keys.check_sum(file));
         // Damage can garble the name of a feature, but does not add one.
-        if features.iter().any(|feature| feature != HISTORY) && (checked.is_ok() || features.contains(HISTORY)) {
+        let known_features = KNOWN.iter().filter(|feature| features.contains(**feature)).count();
+        if known_features < features.len() && (checked.is_ok() || known_features == KNOWN.len()) {
             return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
         }
         checked?;
@@ -340,9 +371,9 @@ mod tests {
     fn an_unknown_feature_is_refused_by_name_and_a_garbled_one_is_damage() {
         let text = render_format_with_history();
         assert!(check_data_format(text.as_bytes()).is_ok() && has_history(text.as_bytes()));
-        let newer = text.replace("\"history\"", "\"history\", \"commit-log\"");
+        let newer = text.replace("\"history\"", "\"history\", \"partitions\"");
         assert_eq!(check_data_format(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
-        assert!(what_is_unknown(newer.as_bytes(), 2).starts_with("needs the feature commit-log,"));
+        assert!(what_is_unknown(newer.as_bytes(), 2).starts_with("needs the feature partitions,"));
         let garbled = text.replace("history", "histora");
         for file in (0..text.len()).map(|cut| &text[..cut]).chain([&garbled[..]]) {
             assert!(matches!(check_data_format(file.as_bytes()), Err(FileError::Damaged(_))), "{file}");

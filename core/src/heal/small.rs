@@ -101,9 +101,9 @@ pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
     slots_of(&file, id).anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
 }
 
-/// The directories of all topics.
+/// The directories of all topics, and that of the commit log.
 pub(crate) async fn topic_dirs(io: &Io) -> IoResult<Vec<String>> {
-    dirs_in(io, layout::TOPICS, layout::is_topic_name).await
+    dirs_in(io, layout::TOPICS, layout::is_log_name).await
 }
 
 /// The directories of the work queues of a topic.

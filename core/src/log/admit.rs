@@ -49,35 +49,52 @@ impl Log {
     /// Admits a message or a batch, or says why that is not possible. The offset is that of the first message. `mark`
     /// is the last batch of this connection (see [`Gather`](super::gather::Gather)).
     pub(crate) fn admit(&mut self, connection: ConnectionId, mark: &mut Option<Mark>, publish: &Publish) -> Admission {
-        let now = self.io.now();
-        if let Some(first) = publish.id.and_then(|id| self.dedup.known(id, now.wall_ms, self.rules.dedup)) {
+        if let Some(first) = self.known(publish) {
             return Admission::Known(first);
         }
-        if let Some(id) = publish.id
-            && let Err(refusal) = self.weight.memory.check(Use::State)
-            && connection != BROKER
-            && self.dedup.grows(id, self.rules.dedup)
-        {
+        if let Some(refusal) = self.refuse_id(publish).filter(|_| connection != BROKER) {
             return Admission::Refused(refusal);
         }
-        let (count, body) = match &publish.content {
-            Content::Message { attributes, value } => (1, attributes.head(publish.id).bytes() + value.len()),
-            Content::Batch(batch) => (batch.count(), batch.size()),
-        };
-        let size = (frame::OVERHEAD_BYTES + body) as u64;
+        let size = frame_bytes(publish);
+        let admission = self.queue_is_full(connection, publish.count(), size).or_else(|| self.keep_capacity(size));
+        if let Some(admission) = admission.or_else(|| self.make_room(size)) {
+            return admission;
+        }
+        let offset = self.put_publish(connection, publish, size);
+        if !self.is_sharing() {
+            self.commit.gather.count(self.key, mark);
+        }
+        Admission::Admitted(offset)
+    }
 
-        self.emit_before(count);
-        if let Some(admission) = self.queue_is_full(connection, count, size) {
-            return admission;
-        }
-        if let Some(admission) = self.keep_capacity(size) {
-            return admission;
-        }
-        if let Some(admission) = self.make_room(size) {
-            return admission;
-        }
+    /// Where this publish was stored before (P16).
+    #[inline]
+    pub(crate) fn known(&self, publish: &Publish) -> Option<First> {
+        publish.id.and_then(|id| self.dedup.known(id, self.io.now().wall_ms, self.rules.dedup))
+    }
 
-        let durable = self.durable();
+    /// The error if there is no memory to remember this publish.
+    #[inline]
+    pub(crate) fn refuse_id(&self, publish: &Publish) -> Option<RequestError> {
+        let id = publish.id?;
+        self.weight.memory.check(Use::State).err().filter(|_| self.dedup.grows(id, self.rules.dedup))
+    }
+
+    /// Finds room behind a barrier for the frames of a transaction, which take `count` offsets and `size` bytes. The
+    /// capacity of all topics together is left to the caller. `None`: there is room.
+    pub(crate) fn make_room_for_parts(&mut self, connection: ConnectionId, count: u32, size: u64) -> Option<Admission> {
+        let padded = size + self.padding_bytes_max();
+        if !self.has_publishers() {
+            return self.make_room_for_operation(padded);
+        }
+        let admission = self.queue_is_full(connection, count, size).or_else(|| self.keep_own_capacity(size));
+        admission.or_else(|| self.make_room(padded))
+    }
+
+    /// Stores a publish for which there is room. `size`: its [`frame_bytes`].
+    #[inline]
+    pub(crate) fn put_publish(&mut self, connection: ConnectionId, publish: &Publish, size: u64) -> u64 {
+        let (now, durable, count) = (self.io.now(), self.own_durable(), publish.count());
         let offset = self.put(count, size, |bytes, salt, offset| match &publish.content {
             Content::Message { attributes, value } => {
                 let head = attributes.head(publish.id);
@@ -95,33 +112,55 @@ impl Log {
         if let Some(id) = publish.id {
             self.dedup.note(id, First { offset, count, time_ms: now.wall_ms }, self.rules.dedup);
         }
-        self.commit.gather.count(self.key, mark);
         self.commit.share_queue(connection);
-        self.reserve_ahead();
-        Admission::Admitted(offset)
+        offset
     }
 
     /// Appends an operation to a journal.
     pub(crate) fn append(&mut self, operation: &[u8]) -> Appended {
-        let size = (frame::OVERHEAD_BYTES + operation.len()) as u64;
+        match self.make_room_for_operation((frame::OVERHEAD_BYTES + operation.len()) as u64) {
+            None => Appended::At(self.put_value(Kind::QueueOperation, operation)),
+            Some(Admission::Refused(_)) => Appended::Full,
+            Some(_) => Appended::Later,
+        }
+    }
+
+    /// Finds room for a frame in a journal or in the commit log. `None`: there is room.
+    fn make_room_for_operation(&mut self, size: u64) -> Option<Admission> {
         self.emit_before(1);
         // If the disk is slow, operations must not fill the memory (P13).
-        let queued = self.next() - self.commit.emitted();
-        if queued >= u64::from(self.config.queue_messages) || self.commit.queued_bytes() >= self.config.queue_bytes {
-            return if self.commit.write_blocked() { Appended::Full } else { Appended::Later };
+        let (queued, bytes) = self.backlog();
+        if queued >= u64::from(self.config.queue_messages) || bytes >= self.config.queue_bytes {
+            return Some(if self.commit.write_blocked() {
+                Admission::Refused(disk_full(&self.name))
+            } else {
+                Admission::Wait
+            });
         }
-        match self.make_room(size) {
-            None => {}
-            Some(Admission::Refused(_)) => return Appended::Full,
-            Some(_) => return Appended::Later,
+        self.make_room(size)
+    }
+
+    /// Stores a frame with nothing but this value. There must be room for it.
+    pub(crate) fn put_value(&mut self, kind: Kind, value: &[u8]) -> u64 {
+        let (durable, wall_ms) = (self.own_durable(), self.io.now().wall_ms);
+        self.put(1, (frame::OVERHEAD_BYTES + value.len()) as u64, |bytes, salt, offset| {
+            frame::encode(bytes, salt, offset, durable, kind as u8, wall_ms, |out| out.extend_from_slice(value));
+        })
+    }
+
+    /// How many messages and bytes wait for the disk. Those that are durable don't: the commit log limits them.
+    #[inline]
+    fn backlog(&self) -> (u64, u64) {
+        let messages = self.next() - self.commit.emitted().max(self.durable());
+        (messages, self.active().end - self.commit.written_position.max(self.commit.share.committed_position))
+    }
+
+    /// The most bytes that one padding takes.
+    pub(crate) fn padding_bytes_max(&self) -> u64 {
+        match self.config.pad_forces {
+            0 => 0,
+            unit => u64::from(unit) + frame::PADDING_BYTES_MIN,
         }
-        let (durable, wall_ms) = (self.durable(), self.io.now().wall_ms);
-        let offset = self.put(1, size, |bytes, salt, offset| {
-            let kind = Kind::QueueOperation as u8;
-            frame::encode(bytes, salt, offset, durable, kind, wall_ms, |out| out.extend_from_slice(operation));
-        });
-        self.reserve_ahead();
-        Appended::At(offset)
     }
 
     /// Gives the next offsets to a frame for which there is room, and puts it into the open batch.
@@ -142,18 +181,19 @@ impl Log {
         self.retention.active_since_ns.get_or_insert(now.monotonic_ns);
         // A log that is being deleted does not wait for its flush policy.
         self.commit.flush_now = self.deleting;
+        self.reserve_ahead();
         offset
     }
 
     /// The limits for messages that have an offset but are not written yet (P13). A client that fills the queue alone
     /// has to wait. If several clients share the queue, the publish that does not fit is refused.
     fn queue_is_full(&mut self, connection: ConnectionId, count: u32, size: u64) -> Option<Admission> {
-        let messages = self.next() - self.commit.emitted();
+        self.emit_before(count);
         if self.next() == self.written() {
             self.commit.queue_is_empty();
             return None;
         }
-        let bytes = self.commit.queued_bytes();
+        let (messages, bytes) = self.backlog();
         let (messages_max, bytes_max) = (self.config.queue_messages, self.config.queue_bytes);
         let has_room = messages + u64::from(count) <= u64::from(messages_max) && bytes + size <= bytes_max;
         // A topic without a queue takes a message in any case, so that no other topic can stop it.
@@ -212,10 +252,7 @@ impl Log {
             return Some(self.no_space());
         }
         // A force may need padding after this message.
-        let padded = match self.config.pad_forces {
-            0 => size,
-            unit => size + u64::from(unit) + frame::PADDING_BYTES_MIN,
-        };
+        let padded = size + self.padding_bytes_max();
         let segment = self.active();
         // An empty segment is never rolled: the next one would have the same name.
         let has_frames = self.next() - segment.base >= self.rules.segment_frames_min;
@@ -285,6 +322,16 @@ impl Log {
             }
         }
     }
+}
+
+/// The size of the frame of a publish.
+#[inline]
+pub(crate) fn frame_bytes(publish: &Publish) -> u64 {
+    let body = match &publish.content {
+        Content::Message { attributes, value } => attributes.head(publish.id).bytes() + value.len(),
+        Content::Batch(batch) => batch.size(),
+    };
+    (frame::OVERHEAD_BYTES + body) as u64
 }
 
 /// The reply while the disk is full (P11).

@@ -41,7 +41,7 @@ async fn write_both(io: &Io, log: &SharedLog, first: SlotRole) -> Result<(), Tro
         SlotRole::Running => [SlotRole::Running, SlotRole::Anchored],
         SlotRole::Anchored => [SlotRole::Anchored, SlotRole::Running],
     };
-    let (start, durable) = (log.borrow().retention.recorded, log.borrow().durable());
+    let (start, durable) = (log.borrow().retention.recorded, log.borrow().own_durable());
     for place in order {
         let file = log.borrow().watermark;
         let slot = log.borrow_mut().next_slot(false);
@@ -115,6 +115,6 @@ pub(crate) async fn renew_watermark(io: &Io, log: &SharedLog) -> Result<(), Trou
     io.force_dir(&dir).await.map_err(Trouble::Halt)?;
     let mut log = log.borrow_mut();
     io.close(core::mem::replace(&mut log.watermark, file));
-    log.anchored = log.durable();
+    log.anchored = log.own_durable();
     Ok(())
 }

@@ -174,10 +174,17 @@ impl Log {
     /// `Some` if a frame of this size would exceed the capacity of all topics together. A capacity of 0 means that there
     /// is no limit.
     pub(super) fn over_total(&self, size: u64) -> Option<OverTotal> {
-        let capacity = self.config.total_capacity_bytes;
-        if capacity == 0 {
-            return None;
-        }
+        if self.config.total_capacity_bytes == 0 { None } else { self.over_total_by(self.growth(size)) }
+    }
+
+    /// The same for frames that add this much to the files of all topics.
+    pub(crate) fn over_total_by(&self, size: u64) -> Option<OverTotal> {
+        let (bytes, capacity) = (self.size.disk.account_bytes(), self.config.total_capacity_bytes);
+        (capacity > 0 && size > 0 && bytes + size > capacity).then_some(OverTotal { bytes, capacity, size })
+    }
+
+    /// What frames of this size add to its files.
+    pub(crate) fn growth(&self, size: u64) -> u64 {
         let before = file_on_disk(&self.config, self.size.active);
         let end = self.active().end + size;
         let after = match end > self.rules.segment_bytes && self.next() > self.active().base {
@@ -185,8 +192,7 @@ impl Log {
             true => self.closed_on_disk(self.active().end) + file_on_disk(&self.config, size),
             false => file_on_disk(&self.config, end.max(self.size.active)),
         };
-        let (bytes, size) = (self.size.disk.account_bytes(), after.saturating_sub(before));
-        (size > 0 && bytes + size > capacity).then_some(OverTotal { bytes, capacity, size })
+        after.saturating_sub(before)
     }
 
     /// How much space is reserved ahead of the writes. Near the capacity of all topics it is less, so that a few topics

@@ -14,26 +14,27 @@
 //!   messages before it.
 //! - **Gathering.** A force can wait for producers that are expected to send again ([`gather`](super::gather)). It
 //!   waits no longer than the configured limit and half the time of a recent force, and never for a lone producer.
+//! - **Sharing.** While other logs need forces too, the commit log takes the place of the force ([`share`](super::share)).
 
+use crate::account::InUse;
 use crate::config::Config;
 use crate::effect::{ConnectionId, Effect, EffectId, IoError, IoErrorKind};
 use crate::format::frame;
 use crate::format::watermark::{self, Slot};
 use crate::io::{Owner, Work};
 use crate::log::anchor::SlotRole;
-use crate::log::gather::Gather;
+use crate::log::coverage::{Boundary, Share};
+use crate::log::gather::{self, Gather};
 use crate::log::recent::{Recent, RecentBatches};
 use crate::log::rules::Flush;
 use crate::log::{CleanMark, Log, Roll, Trouble};
 use crate::protocol::{ByLevel, Level, Ticket};
+use crate::sharing::Sharing;
 use crate::units::Instant;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
-
-/// If there was no force for this long, the producers of the last batches say nothing about the next one.
-const GATHER_STALE_NS: u64 = 5_000_000;
 
 /// How many writes of full batches can be in flight. More of them would only wait in front of a slow disk.
 const WRITES_MAX: u64 = 16;
@@ -45,6 +46,13 @@ pub(crate) struct Batch {
     position: u64,
     first: u64,
     pub(crate) end: u64,
+}
+
+/// Frames that the file may not have yet.
+pub(super) struct Unwritten<'a> {
+    pub(super) bytes: &'a [u8],
+    pub(super) position: u64,
+    pub(super) offsets: Range<u64>,
 }
 
 /// A write that has been emitted.
@@ -68,10 +76,12 @@ enum WriteState {
 }
 
 /// A force in flight. What it covers was fixed when it was emitted.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 struct Force {
     id: EffectId,
-    end: u64,
+    end: Boundary,
+    /// Tells other logs that their forces would run beside this one.
+    _counted: Option<InUse>,
     begun_ns: u64,
     /// When the first message that it covers was given to the disk.
     since_ns: u64,
@@ -118,14 +128,19 @@ pub(crate) struct Commit {
     writes: VecDeque<Write>,
     /// Writes were emitted for everything below this offset.
     emitted: u64,
+    /// Everything below this offset is written to the log's own file.
+    pub(super) written: u64,
     /// Where the frames of the completed writes end.
     pub(crate) written_position: u64,
     planned_position: u64,
     force: Option<Force>,
     /// The last force that was refused because of a failed write. The error of that write may not have arrived yet.
     failed_force: Option<EffectId>,
-    /// Everything below this offset is covered by a force that has succeeded.
-    forced: u64,
+    /// Everything below this offset is covered by a force of the log's own file that has succeeded.
+    pub(super) forced: u64,
+    /// The same, as far as the running slot says so.
+    pub(super) own_durable: u64,
+    pub(super) share: Share,
     slot: Option<u64>,
     slot_wanted: Option<u64>,
     slot_failed: bool,
@@ -150,7 +165,7 @@ pub(crate) struct Commit {
     pub(crate) unforced_max: u64,
     /// The longest time that a message was written but not forced.
     pub(crate) unforced_ns_max: u64,
-    last_force_end_ns: u64,
+    pub(super) last_force_end_ns: u64,
 }
 
 /// What the broker has to do after it has pumped a log.
@@ -169,7 +184,10 @@ impl Commit {
     pub(crate) fn recovered(next: u64, position: u64) -> Commit {
         Commit {
             emitted: next,
+            written: next,
             forced: next,
+            own_durable: next,
+            share: Share { covered: Boundary { position, offset: next }, ..Share::default() },
             written_position: position,
             planned_position: position,
             ..Commit::default()
@@ -188,7 +206,9 @@ impl Commit {
         let (messages, bytes) =
             if config.group_commit { (u64::from(config.batch_messages), config.batch_bytes) } else { (1, 0) };
         let fits = self.queue.back().is_some_and(|batch| {
-            batch.end - batch.first + u64::from(count) <= messages && batch.bytes.len() as u64 + size <= bytes
+            batch.end - batch.first + u64::from(count) <= messages
+                && batch.bytes.len() as u64 + size <= bytes
+                && self.share.barriers.back().is_none_or(|barrier| barrier.position <= batch.position)
         });
         if !fits {
             let capacity = size.max(512) as usize;
@@ -206,6 +226,34 @@ impl Commit {
     /// How many bytes have an offset but are not written.
     pub(crate) fn queued_bytes(&self) -> u64 {
         self.planned_position.saturating_sub(self.written_position)
+    }
+
+    /// Where the frames begin for which no write was emitted.
+    pub(super) fn queued_from(&self) -> u64 {
+        self.queue.front().map_or(self.planned_position, |batch| batch.position)
+    }
+
+    /// These frames, with their positions.
+    pub(super) fn queued(&self) -> impl Iterator<Item = (u64, &[u8])> {
+        self.queue.iter().map(|batch| (batch.position, &batch.bytes[..]))
+    }
+
+    /// All frames behind the completed writes, in order.
+    pub(super) fn unwritten(&self) -> impl Iterator<Item = Unwritten<'_>> {
+        let writes = self.writes.iter().map(|it| (&it.bytes[..], it.position, it.first..it.end));
+        let queued = self.queue.iter().map(|it| (&it.bytes[..], it.position, it.first..it.end));
+        writes.chain(queued).map(|(bytes, position, offsets)| Unwritten { bytes, position, offsets })
+    }
+
+    pub(super) fn is_forcing(&self) -> bool {
+        self.force.is_some()
+    }
+
+    /// A record of the commit log takes this many messages.
+    pub(super) fn note_covered(&mut self, now_ns: u64, messages: u64) {
+        let since_ns = self.unforced_since_ns.take().unwrap_or(now_ns);
+        self.unforced_max = self.unforced_max.max(messages);
+        self.unforced_ns_max = self.unforced_ns_max.max(now_ns.saturating_sub(since_ns));
     }
 
     /// Whether a write failed because the disk was full, and must be repeated.
@@ -232,12 +280,12 @@ impl Commit {
         self.wanted_durable = Some(self.wanted_durable.map_or(offset, |before| before.max(offset)));
     }
 
-    /// Whether a request waits for a force of messages that were given to the disk.
-    fn is_force_waited_for(&self) -> bool {
+    /// Whether a request waits for a force of messages below `end` that nothing covers.
+    fn is_force_waited_for(&self, end: u64) -> bool {
         Level::ALL.into_iter().filter(|level| level.definition().needs_force).any(|level| {
             let waiting = &self.waiting[level];
-            let covered = waiting.partition_point(|waiter| waiter.offset < self.emitted);
-            waiting.range(..covered).next_back().is_some_and(|waiter| waiter.offset >= self.forced)
+            let covered = waiting.partition_point(|waiter| waiter.offset < end);
+            waiting.range(..covered).next_back().is_some_and(|waiter| waiter.offset >= self.share.covered.offset)
         })
     }
 
@@ -262,7 +310,8 @@ impl Commit {
 
     /// The next frame is the first one in a new segment.
     pub(super) fn begin_segment(&mut self) {
-        (self.written_position, self.planned_position) = (0, 0);
+        (self.written_position, self.planned_position, self.share.covered.position) = (0, 0, 0);
+        self.share.committed_position = 0;
     }
 
     fn has_in_flight_before(&self, force: EffectId) -> bool {
@@ -291,19 +340,46 @@ impl Commit {
 
 impl Log {
     /// Emits all writes and forces that can begin now.
-    pub(crate) fn pump(&mut self) -> Pumped {
-        self.emit_batches(true);
-        let wake_ns = self.emit_force();
+    pub(crate) fn pump(&mut self, sharing: &mut Sharing) -> Pumped {
+        let wake_ns = if self.shares(sharing) {
+            self.pump_shared(sharing)
+        } else {
+            self.emit_batches(true);
+            self.emit_force(sharing)
+        };
         let repair = self.begin_repair();
         self.emit_slot();
         let roll = self.roll == Roll::Wanted
-            && self.durable() == self.next()
+            && self.own_durable() == self.next()
             && self.commit.is_idle()
             && self.space.coming.is_none()
             && !self.anchoring
             && (!self.space.full || self.retention.rolls);
         self.weigh();
         Pumped { wake_ns, roll, repair }
+    }
+
+    /// Whether the commit log takes the place of the next force.
+    #[inline]
+    fn shares(&mut self, sharing: &Sharing) -> bool {
+        if !sharing.is_open || sharing.log == Some(self.key) {
+            return false;
+        }
+        self.commit.share.is_on |= self.commit.force.is_none() && sharing.is_contended();
+        self.commit.share.is_on && !self.commit.flush_now && self.roll == Roll::No && self.uncovered_bytes().is_some()
+    }
+
+    /// Asks for a round of the commit log if a force is due. Returns when to look again.
+    fn pump_shared(&mut self, sharing: &mut Sharing) -> Option<u64> {
+        let due = self.has_uncovered().then(|| self.flush_due(self.io.now().monotonic_ns, self.next()));
+        if due == Some(FlushDue::Now) {
+            self.list(sharing);
+        }
+        self.emit_batches(!(matches!(due, None | Some(FlushDue::Now)) && self.may_hold()));
+        if self.needs_own_force() && self.can_force() {
+            self.begin_force(None);
+        }
+        if let Some(FlushDue::At(at_ns)) = due { Some(at_ns) } else { None }
     }
 
     /// Whether to write the anchored slot again, for which the disk was too full before. If so, the anchoring counts as
@@ -336,18 +412,25 @@ impl Log {
                 true => {
                     may_be_last || (commit.queue.len() > 1 && commit.writes.len() < self.io.scaled(WRITES_MAX) as usize)
                 }
-                false => may_be_last && commit.force.is_none() && commit.emitted == commit.forced,
+                false => may_be_last && commit.force.is_none() && commit.emitted <= commit.share.covered.offset,
             };
             if !ready || self.commit.write_blocked() {
                 return;
             }
-            let Some(batch) = self.commit.queue.pop_front() else { return };
+            let Some(batch) = self.next_batch() else { return };
             self.emit_batch(batch);
         }
     }
 
+    fn next_batch(&mut self) -> Option<Batch> {
+        let Commit { queue, share, .. } = &mut self.commit;
+        queue.pop_front_if(|batch| !share.bars(batch.position))
+    }
+
     fn emit_batch(&mut self, batch: Batch) {
-        self.commit.unforced_since_ns.get_or_insert(self.io.now().monotonic_ns);
+        if batch.end > batch.first.max(self.commit.share.covered.offset) {
+            self.commit.unforced_since_ns.get_or_insert(self.io.now().monotonic_ns);
+        }
         self.commit.emitted = batch.end;
         self.emit_write(batch.bytes, batch.position, batch.first..batch.end);
     }
@@ -360,21 +443,31 @@ impl Log {
         let effect = Effect::Write { file: self.active().file, position, bytes: bytes.clone() };
         let state = WriteState::InFlight(self.io.owned_by(Owner::Log(self.key, Work::Write)).start(effect));
         let Range { start: first, end } = offsets;
+        self.keep_for_record(position, &bytes, memory);
         self.commit.writes.push_back(Write { bytes, position, first, end, memory, state });
     }
 
-    fn emit_force(&mut self) -> Option<u64> {
-        let now_ns = self.io.now().monotonic_ns;
-        let commit = &mut self.commit;
+    fn can_force(&self) -> bool {
+        let commit = &self.commit;
         if commit.force.is_some() || commit.emitted == commit.forced || commit.write_blocked() {
-            return None;
+            return false;
         }
         // The last force was refused because of a failed write whose error has not arrived yet. Another force would
         // succeed without covering that write, so wait for the error (P3).
         if commit.failed_force.is_some_and(|force| commit.has_in_flight_before(force)) {
+            return false;
+        }
+        true
+    }
+
+    fn emit_force(&mut self, sharing: &mut Sharing) -> Option<u64> {
+        if !self.can_force() {
             return None;
         }
-        match self.flush_due(now_ns) {
+        let now_ns = self.io.now().monotonic_ns;
+        let has_uncovered = self.commit.emitted > self.commit.share.covered.offset;
+        match if has_uncovered { self.flush_due(now_ns, self.commit.emitted) } else { FlushDue::Later } {
+            _ if self.needs_own_force() => {}
             FlushDue::Now => {}
             FlushDue::At(at_ns) => return Some(at_ns),
             FlushDue::Later => return None,
@@ -382,27 +475,32 @@ impl Log {
         if let Some(until) = self.hold_until(now_ns) {
             return Some(until);
         }
-        self.emit_padding();
-        let file = self.active().file;
-        let commit = &mut self.commit;
-        let id = self.io.owned_by(Owner::Log(self.key, Work::Force)).start(Effect::Force { file });
-        let since_ns = commit.unforced_since_ns.take().unwrap_or(now_ns);
-        commit.force = Some(Force { id, end: commit.emitted, begun_ns: now_ns, since_ns });
-        commit.gather.close_batch();
+        let is_for_clients = has_uncovered && !self.commit.flush_now && sharing.log != Some(self.key);
+        sharing.missed += u64::from(is_for_clients && sharing.is_contended());
+        self.begin_force(is_for_clients.then(|| sharing.own_forces.clone()));
         None
     }
 
-    /// When the flush policy of the log wants a force of the messages that were given to the disk.
-    fn flush_due(&self, now_ns: u64) -> FlushDue {
-        let commit = &self.commit;
+    fn begin_force(&mut self, counted: Option<InUse>) {
+        self.emit_padding();
+        let (file, now_ns) = (self.active().file, self.io.now().monotonic_ns);
+        let commit = &mut self.commit;
+        let id = self.io.owned_by(Owner::Log(self.key, Work::Force)).start(Effect::Force { file });
+        let since_ns = commit.unforced_since_ns.take().unwrap_or(now_ns);
+        let end = Boundary { position: commit.queued_from(), offset: commit.emitted };
+        commit.force = Some(Force { id, end, _counted: counted, begun_ns: now_ns, since_ns });
+        commit.gather.close_batch();
+    }
+
+    /// When the flush policy of the log wants a force of the messages below `end` that nothing covers.
+    fn flush_due(&self, now_ns: u64, end: u64) -> FlushDue {
+        let (commit, covered) = (&self.commit, self.commit.share.covered.offset);
         let Some(Flush { interval_ns, messages }) = self.rules.flush_later.filter(|_| self.config.group_commit) else {
             return FlushDue::Now;
         };
-        let at_once = commit.flush_now
-            || self.roll != Roll::No
-            || commit.wanted_durable.is_some_and(|wanted| wanted >= commit.forced)
-            || commit.is_force_waited_for()
-            || messages.is_some_and(|messages| commit.emitted - commit.forced >= messages);
+        let at_once = commit.wanted_durable.is_some_and(|wanted| wanted >= covered)
+            || commit.is_force_waited_for(end)
+            || messages.is_some_and(|messages| end - covered >= messages);
         if at_once {
             return FlushDue::Now;
         }
@@ -417,7 +515,7 @@ impl Log {
     /// A force could begin now. Returns until when it waits for producers that have not sent again. `None`: it begins.
     fn hold_until(&mut self, now_ns: u64) -> Option<u64> {
         let commit = &mut self.commit;
-        let stale = now_ns.saturating_sub(commit.last_force_end_ns) > GATHER_STALE_NS;
+        let stale = now_ns.saturating_sub(commit.last_force_end_ns) > gather::STALE_NS;
         if !self.config.group_commit || self.roll != Roll::No || stale {
             return None;
         }
@@ -430,10 +528,18 @@ impl Log {
         if self.config.pad_forces == 0 {
             return;
         }
-        while let Some(batch) = self.commit.queue.pop_front() {
+        // A barrier has its padding before it.
+        if self.commit.share.barriers.is_empty() {
+            self.queue_padding();
+        }
+        while let Some(batch) = self.next_batch() {
             self.emit_batch(batch);
         }
-        let (offset, durable, wall_ms) = (self.next(), self.durable(), self.io.now().wall_ms);
+    }
+
+    /// Fills the last sector of the frames.
+    pub(super) fn queue_padding(&mut self) {
+        let (offset, durable, wall_ms) = (self.next(), self.own_durable(), self.io.now().wall_ms);
         let pad_forces = self.config.pad_forces;
         let segment = self.active_mut();
         let size = frame::padding_bytes(segment.end, pad_forces);
@@ -446,7 +552,7 @@ impl Log {
         segment.end += size;
         self.resize(size, 0);
         self.commit.planned_position = position + size;
-        self.emit_write(bytes, position, offset..offset);
+        self.commit.queue.push_back(Batch { bytes, position, first: offset, end: offset });
     }
 
     /// Writes the running slot, but never during an anchoring: a power loss could then tear both slots.
@@ -476,7 +582,7 @@ impl Log {
     /// The next slot to write. The watermark of a slot in flight counts already, because everything below it is forced.
     pub(crate) fn next_slot(&mut self, clean: bool) -> Slot {
         self.sequence += 1;
-        let durable = self.durable().max(self.commit.slot.unwrap_or(0));
+        let durable = self.own_durable().max(self.commit.slot.unwrap_or(0));
         Slot { log_id: self.id, sequence: self.sequence, start: self.retention.recorded, durable, clean }
     }
 
@@ -505,7 +611,8 @@ impl Log {
         while commit.writes.front().is_some_and(|write| write.state == WriteState::Done) {
             let write = commit.writes.pop_front().expect("just seen");
             commit.written_position = write.position + write.bytes.len() as u64;
-            self.marks[Level::Written] = write.end;
+            commit.written = write.end;
+            self.marks[Level::Written] = self.marks[Level::Written].max(write.end);
             if write.end > write.first {
                 let segment = self.segments.back().expect("a log has an active segment");
                 let Write { bytes, position, first, end, memory, .. } = write;
@@ -535,7 +642,7 @@ impl Log {
     /// has succeeded has done.
     pub(crate) fn force_ended(&mut self, result: Result<(), IoError>) -> Result<Option<Forced>, Trouble> {
         let now_ns = self.io.now().monotonic_ns;
-        let (next, durable) = (self.next(), self.durable());
+        let (next, durable) = (self.next(), self.own_durable());
         let commit = &mut self.commit;
         let force = commit.force.take().expect("a force was in flight");
         match result {
@@ -547,12 +654,13 @@ impl Log {
                 };
                 commit.forces += 1;
                 commit.force_total_ns += took;
-                commit.unforced_max = commit.unforced_max.max(next - commit.forced);
+                commit.unforced_max = commit.unforced_max.max(next - commit.share.covered.offset);
                 commit.unforced_ns_max = commit.unforced_ns_max.max(now_ns.saturating_sub(force.since_ns));
                 commit.last_force_end_ns = now_ns;
-                let end = force.end;
-                let messages = end - commit.forced;
+                let end = force.end.offset;
+                let messages = end.saturating_sub(commit.share.covered.offset);
                 commit.forced = end;
+                commit.share.cover(force.end);
                 // If the force covered only padding, the watermark does not move.
                 if end > durable {
                     commit.slot_wanted = Some(end);
@@ -582,6 +690,7 @@ impl Log {
         let durable = self.commit.slot.take().expect("a slot write was in flight");
         match result {
             Ok(()) => {
+                self.commit.own_durable = self.commit.own_durable.max(durable);
                 self.marks[Level::Durable] = self.durable().max(durable);
                 Ok(())
             }

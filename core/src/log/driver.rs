@@ -68,7 +68,7 @@ impl Driver {
 
     /// Starts everything that can begin now.
     pub(crate) fn pump(&mut self, cx: &mut Context) {
-        let pumped = self.log.borrow_mut().pump();
+        let pumped = self.log.borrow_mut().pump(&mut cx.sharing);
         if let Some(wake_ns) = pumped.wake_ns {
             cx.timers.set(Instant(wake_ns), Timer::Pump(self.log.key()));
         }
@@ -92,7 +92,9 @@ impl Driver {
             Work::Force => {
                 let ended = log.force_ended(result);
                 if let Ok(Some(forced)) = &ended {
-                    cx.statistics.forced(forced.took_ns, forced.messages);
+                    let is_shared = cx.sharing.log == Some(log.key);
+                    let messages = if is_shared { mem::take(&mut cx.sharing.messages) } else { forced.messages };
+                    cx.statistics.forced(forced.took_ns, messages);
                 }
                 ("forcing", ended.map(|_| ()), None)
             }
@@ -193,7 +195,7 @@ impl Driver {
             log.space.full = true;
         }
         // Journals have no index files, because nothing searches them.
-        let closed = log.segments.iter().rev().nth(1).filter(|_| log.key.is_of_topic()).map(|closed| closed.base);
+        let closed = log.segments.iter().rev().nth(1).filter(|_| log.has_publishers()).map(|closed| closed.base);
         drop(log);
         if let (Ok(places), Some(base)) = (&result, closed) {
             let (log, places) = (self.log.shared(), places.clone());

@@ -6,6 +6,9 @@
 
 use crate::io::LogKey;
 
+/// If there was no force for this long, the producers of the last batches say nothing about the next one.
+pub(crate) const STALE_NS: u64 = 5_000_000;
+
 /// The last batch that a connection has put a message into.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Mark {
@@ -42,7 +45,7 @@ impl Gather {
         *mark = Some(now);
     }
 
-    pub(super) fn close_batch(&mut self) {
+    pub(crate) fn close_batch(&mut self) {
         self.expected = self.current + self.last - self.returned.min(self.last);
         self.last = self.current;
         self.current = 0;
@@ -53,7 +56,7 @@ impl Gather {
 
     /// A force could begin now. Returns until when it must wait, which is at most `bound_ns` after the first such call
     /// for this batch. `None`: it begins.
-    pub(super) fn hold_until(&mut self, now_ns: u64, bound_ns: u64) -> Option<u64> {
+    pub(crate) fn hold_until(&mut self, now_ns: u64, bound_ns: u64) -> Option<u64> {
         if self.current >= self.expected {
             return None;
         }

@@ -2,11 +2,11 @@
 
 use super::commit::{Answer, Waiter};
 use super::rules::Rules;
-use super::{Roll, SharedLog};
+use super::{Boundary, Roll, SharedLog};
 use crate::account::InUse;
 use crate::context::Context;
 use crate::effect::FileId;
-use crate::format::frame;
+use crate::format::{frame, layout};
 use crate::io::LogKey;
 use crate::protocol::{Level, Ticket, TopicStatus};
 use crate::units::{Instant, Offset};
@@ -35,7 +35,9 @@ impl LogHandle {
         let mut log = shared.borrow_mut();
         log.key = key;
         log.join_memory(&cx.memory);
-        log.size.join(&cx.disk.used);
+        if log.name != layout::COMMIT_LOG {
+            log.size.join(&cx.disk.used);
+        }
         log.counted.join(&cx.disk.logs);
         log.counted.set(1);
         if key.is_of_topic() {
@@ -129,13 +131,57 @@ impl LogHandle {
     }
 
     /// Counts a connection that waits for the next force (see `gather.rs`).
-    pub(crate) fn gather(&self, batch: &mut Option<super::Mark>) {
-        self.borrow_mut().commit.gather.count(self.key, batch);
+    pub(crate) fn gather(&self, cx: &mut Context, batch: &mut Option<super::Mark>) {
+        let mut log = self.borrow_mut();
+        if log.is_sharing() { cx.sharing.expect(batch) } else { log.commit.gather.count(self.key, batch) }
     }
 
     /// Forces what is there at once, whatever the flush policy says.
     pub(crate) fn flush(&self) {
         self.borrow_mut().commit.flush_now = true;
+    }
+
+    // ---- the commit log (see `share.rs`) ----
+
+    /// Puts it on the list for the next round.
+    pub(crate) fn list(&self, cx: &mut Context) {
+        self.borrow_mut().list(&mut cx.sharing);
+    }
+
+    /// Takes it off the list for the next round.
+    pub(crate) fn unlist(&self) {
+        self.borrow_mut().commit.share.is_listed = false;
+    }
+
+    /// It forces its own file again, until it meets the force of another log.
+    pub(crate) fn stop_sharing(&self, cx: &mut Context) {
+        self.borrow_mut().commit.share.is_on = false;
+        cx.pump_soon(self.key);
+    }
+
+    /// The commit log has made everything before `end` durable. The partition has to be told of the progress.
+    pub(crate) fn committed(&self, cx: &mut Context, end: Boundary) {
+        if self.borrow_mut().committed(end) {
+            cx.pump_soon(self.key);
+        }
+    }
+
+    /// Everything below this offset is forced in its own file.
+    pub(crate) fn forced(&self) -> Offset {
+        Offset(self.borrow().commit.forced)
+    }
+
+    /// Asks for a force of its own file that covers everything below `end`.
+    pub(crate) fn want_own_force(&self, cx: &mut Context, end: Offset) {
+        let wanted = &mut self.borrow_mut().commit.share.own_wanted;
+        *wanted = end.0.max(*wanted);
+        cx.pump_soon(self.key);
+    }
+
+    /// How long its forces take, and when the last one has ended.
+    pub(crate) fn force_times(&self) -> (u64, Instant) {
+        let commit = &self.borrow().commit;
+        (commit.force_mean_ns, Instant(commit.last_force_end_ns))
     }
 
     // ---- retention and settings ----

@@ -6,7 +6,7 @@
 //! offset.
 //!
 //! Each file in this folder does one task of a log: `admit.rs` lets messages in, `commit.rs` writes and forces them,
-//! `read.rs` reads them, and `retention.rs` removes them. `driver.rs` starts that work, and `handle.rs` is what others see.
+//! `share.rs` gives them to the commit log instead, `read.rs` reads them, and `retention.rs` removes them. `driver.rs` starts that work, and `handle.rs` is what others see.
 //! The fields of a log are private to this folder.
 
 pub(crate) mod admit;
@@ -15,11 +15,12 @@ pub(crate) mod capacity;
 pub(crate) mod check;
 pub(crate) mod clean;
 pub(crate) mod commit;
+mod coverage;
 pub(crate) mod create;
 pub(crate) mod dedup;
 mod driver;
 pub(crate) mod files;
-mod gather;
+pub(crate) mod gather;
 mod handle;
 pub mod index;
 pub(crate) mod mending;
@@ -30,12 +31,14 @@ pub(crate) mod recovered;
 pub(crate) mod retention;
 pub(crate) mod roll;
 pub(crate) mod rules;
+mod share;
 #[doc(hidden)]
 pub mod sidecar;
 pub(crate) mod snapshot;
 pub(crate) mod walk;
 pub(crate) mod weight;
 
+pub(crate) use coverage::Boundary;
 pub(crate) use driver::{Driver, Progress};
 pub(crate) use gather::Mark;
 pub(crate) use handle::LogHandle;
@@ -241,7 +244,7 @@ pub(crate) struct Parts {
 }
 
 impl Parts {
-    /// For a topic.
+    /// For a topic, or for the commit log.
     pub(crate) fn of_topic(io: Io, config: &Rc<Config>, indexes: &Indexes, name: &str, toml: &TopicToml) -> Parts {
         let policy = Policy::new(&toml.settings, &config.topic_defaults);
         Parts {
@@ -251,7 +254,7 @@ impl Parts {
             name: name.into(),
             dir: layout::topic(name),
             id: toml.log_id,
-            rules: Rules::of_topic(&policy, config),
+            rules: Rules::of_named(name, &policy, config),
         }
     }
 
@@ -391,6 +394,17 @@ impl Log {
         self.marks[Level::Durable]
     }
 
+    /// Everything below this offset is forced in the log's own file, and the watermark file says so. The rest of what is
+    /// durable is in the commit log.
+    pub(crate) fn own_durable(&self) -> u64 {
+        self.commit.own_durable
+    }
+
+    /// Whether clients publish to it: it is neither a journal nor the commit log.
+    fn has_publishers(&self) -> bool {
+        !layout::is_queue(&self.dir) && self.name != layout::COMMIT_LOG
+    }
+
     /// Consumers get the messages below this offset. With `visible=replicated` it can be below what they have acknowledged: after a
     /// start the broker does not know what its copies have, until they are complete.
     pub(crate) fn visible(&self) -> u64 {
@@ -443,7 +457,7 @@ impl Log {
 
     /// Whether no disk work is in progress and every message is forced.
     pub(crate) fn is_settled(&self) -> bool {
-        self.durable() == self.next()
+        self.own_durable() == self.next()
             && self.commit.is_idle()
             && self.space.coming.is_none()
             && self.roll == Roll::No

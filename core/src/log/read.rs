@@ -92,7 +92,7 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
             continue;
         }
         let recent = log.borrow_mut().commit.recent.find(sink.delivered.next);
-        if let Some(batch) = recent {
+        if let Some(batch) = recent.or_else(|| log.borrow().unwritten_from(sink.delivered.next)) {
             let origin = Origin { base: batch.base, removed: 0, heals: 0 };
             if let Walked::Damaged(position) = sink.take_frames(&io, origin, &batch.bytes, batch.salt, batch.position) {
                 sink.damage(batch.base, position, "a damaged record in memory");
@@ -117,11 +117,11 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
         // Read until this segment ends.
         while !sink.is_full() && place.position < place.end && place.is_there(&log) {
             let mut asked = length.min(place.end - place.position);
-            let mut read = io.read(place.file, place.position, asked as u32).await;
+            let mut read = walk::read(&io, &log, place, asked).await;
             if read.is_err() && asked > least {
                 // Perhaps only one sector can't be read. Get the messages before it.
                 asked = least;
-                read = io.read(place.file, place.position, asked as u32).await;
+                read = walk::read(&io, &log, place, asked).await;
             }
             let damaged = match read {
                 Err(IoError { detail, .. }) => Some((place.position, detail)),
@@ -207,7 +207,7 @@ async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expecte
     let (mut position, mut length) = (place.position, 16 * least);
     while position < place.end && search.found().first.is_none() && place.is_there(log) {
         let asked = length.min(place.end - position);
-        let bytes = match io.read(place.file, position, asked as u32).await {
+        let bytes = match walk::read(io, log, SegmentPosition { position, ..place }, asked).await {
             Ok(bytes) if bytes.is_empty() => break,
             Ok(bytes) => bytes,
             // Perhaps only one sector can't be read.

@@ -76,14 +76,21 @@ impl RecentBatches {
         if first != batch.first || sought > offset {
             skipped = 0;
         }
-        while let Some((size, _)) = frame::own(&batch.bytes[skipped..])
-            && frame::own(&batch.bytes[skipped + size..]).is_some_and(|(_, next)| next <= offset)
-        {
-            skipped += size;
-        }
+        skipped = frame_of(&batch.bytes, skipped, offset);
         self.sought = (batch.first, offset, skipped);
         Some(Recent { position: batch.position + skipped as u64, bytes: batch.bytes.slice(skipped..), ..batch.clone() })
     }
+}
+
+/// Where in a batch the frame with this offset begins. The search begins with the frame at `position`.
+#[inline]
+pub(super) fn frame_of(batch: &[u8], mut position: usize, offset: u64) -> usize {
+    while let Some((size, _)) = frame::own(&batch[position..])
+        && frame::own(&batch[position + size..]).is_some_and(|(_, next)| next <= offset)
+    {
+        position += size;
+    }
+    position
 }
 
 #[cfg(test)]

@@ -224,8 +224,9 @@ impl Log {
             self.retention.removing = true;
             return Some(Step::Remove);
         }
-        let retention = &mut self.retention;
-        if retention.blocked {
+        let (own_durable, retention) = (self.own_durable(), &mut self.retention);
+        // The watermark file can't have a start above its own line. The force is under way.
+        if retention.blocked || retention.goal() > own_durable {
             return None;
         }
         let to_store = retention.goal().max(retention.closed);
@@ -255,7 +256,7 @@ impl Log {
         let new = closed.take_while(|segment| segment.base >= self.retention.prepared);
         let bytes: u64 = new.map(|segment| segment.end).sum();
         let stored = producers::file_bytes(self.dedup.len(), self.segments.len() as u64);
-        if !layout::is_queue(&self.dir) && bytes >= self.io.scaled(BYTES_PER_STORED_BYTE) * stored {
+        if self.has_publishers() && bytes >= self.io.scaled(BYTES_PER_STORED_BYTE) * stored {
             self.retention.closed = self.active().base;
         }
     }
@@ -263,7 +264,7 @@ impl Log {
     /// The closed segments below `end`, as the `producers` file has them. A journal has no such file.
     pub(crate) fn closed_below(&self, end: u64) -> Vec<Closed> {
         let closed = self.segments.iter().zip(self.segments.iter().skip(1)).filter(|(_, next)| next.base <= end);
-        let closed = closed.filter(|_| !layout::is_queue(&self.dir));
+        let closed = closed.filter(|_| self.has_publishers());
         closed
             .map(|(segment, next)| Closed {
                 base: segment.base,

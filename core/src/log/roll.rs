@@ -23,7 +23,7 @@ use alloc::rc::Rc;
 pub(crate) async fn roll(io: Io, log: SharedLog) -> Result<Rc<Places>, Trouble> {
     let (file, end, base, dir) = {
         let log = log.borrow();
-        debug_assert!(log.durable() == log.next());
+        debug_assert!(log.own_durable() == log.next());
         (log.active().file, log.active().end, log.next(), log.dir.clone())
     };
     clean::clear(&io, &log).await?;

@@ -2,6 +2,7 @@
 //! the settings.
 
 use crate::config::Config;
+use crate::format::layout;
 use crate::log::dedup::Window;
 use crate::protocol::Level;
 use crate::settings::{Policy, Setting};
@@ -44,8 +45,12 @@ pub(crate) struct Flush {
 }
 
 impl Rules {
-    /// For a topic.
-    pub(crate) fn of_topic(policy: &Policy, config: &Config) -> Rules {
+    /// For the topic of this name, or for the commit log, which has no settings.
+    pub(crate) fn of_named(name: &str, policy: &Policy, config: &Config) -> Rules {
+        if name == layout::COMMIT_LOG { Rules::of_commit_log(config) } else { Rules::of_topic(policy, config) }
+    }
+
+    fn of_topic(policy: &Policy, config: &Config) -> Rules {
         let interval_ns = policy.bound(Setting::FlushIntervalMs).map(|ms| ms * 1_000_000);
         let messages = policy.bound(Setting::FlushMessages);
         Rules {
@@ -80,5 +85,11 @@ impl Rules {
             dedup: Window::NONE,
             visible: Level::Durable,
         }
+    }
+
+    /// For the commit log. Only whole segments are removed, so they are small beside its limit.
+    fn of_commit_log(config: &Config) -> Rules {
+        let segment_bytes = (config.commit_log_limit() / 4).max(512);
+        Rules { segment_bytes, segment_frames_min: 1, ..Rules::of_journal(config, 0) }
     }
 }

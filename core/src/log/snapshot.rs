@@ -36,6 +36,8 @@ pub(crate) struct Picture {
     closed: Vec<u64>,
     active: u64,
     salt: Salt,
+    /// The frames that the active segment does not have yet, and their position.
+    unwritten: Option<(u64, Vec<u8>)>,
 }
 
 impl Picture {
@@ -77,6 +79,7 @@ impl Log {
             closed: closed.filter(|(_, next)| next.base > self.start).map(|(segment, _)| segment.base).collect(),
             active: self.active().base,
             salt: self.active().salt,
+            unwritten: self.unwritten(0..self.commit.share.committed_position),
         }
     }
 }
@@ -103,7 +106,7 @@ pub(crate) async fn link(io: &Io, picture: &Picture, given_up: &Cell<bool>) -> R
 }
 
 /// Gives a file of the data directory another name.
-pub(crate) async fn link_file(io: &Io, path: &str, to: String) -> IoResult<()> {
+async fn link_file(io: &Io, path: &str, to: String) -> IoResult<()> {
     let linked = io.call(Effect::Link { from: path.into(), to }).await;
     linked.map(|_| ()).map_err(|error| IoError {
         detail: match error.kind {
@@ -178,7 +181,13 @@ async fn copy(io: &Io, picture: &Picture, from: FileId, to: FileId, given_up: &C
                     position += length;
                 }
                 check(given_up)?;
-                piece = io.read(from, position, io.scaled(COPY_BYTES) as u32).await?;
+                piece = match &picture.unwritten {
+                    Some((at, frames)) if *at == position => Bytes::copy_from_slice(frames),
+                    unwritten => {
+                        let written = unwritten.as_ref().map_or(u64::MAX, |(at, _)| at.saturating_sub(position));
+                        io.read(from, position, io.scaled(COPY_BYTES).min(written) as u32).await?
+                    }
+                };
                 scan.push(&piece);
                 if !piece.is_empty() {
                     continue;

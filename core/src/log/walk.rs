@@ -3,8 +3,9 @@
 use super::{Segment, SharedLog};
 use crate::effect::FileId;
 use crate::format::frame::{self, Decoded, Frame, Salt};
-use crate::io::Io;
+use crate::io::{Io, IoResult};
 use crate::meter;
+use bytes::Bytes;
 
 pub(super) const READ_BYTES_MIN: u64 = 4 << 10;
 pub(super) const READ_BYTES_MAX: u64 = 1 << 20;
@@ -87,6 +88,21 @@ pub(super) fn frames(
     walked
 }
 
+/// Reads from a segment. Durable frames that its file does not have yet come from memory.
+pub(super) async fn read(io: &Io, log: &SharedLog, place: SegmentPosition, length: u64) -> IoResult<Bytes> {
+    let SegmentPosition { file, position, .. } = place;
+    let is_active = log.borrow().active().file == file;
+    let unwritten = is_active.then(|| log.borrow().unwritten(position..position + length)).flatten();
+    match unwritten {
+        None => io.read(file, position, length as u32).await,
+        Some((from, rest)) if from == position => Ok(rest.into()),
+        Some((from, rest)) => {
+            let written = io.read(file, position, (from - position) as u32).await?;
+            Ok(if position + written.len() as u64 == from { [&written[..], &rest].concat().into() } else { written })
+        }
+    }
+}
+
 /// Walks over the frames from `place` on, until the segment ends or its file is replaced or removed. The error is the
 /// position of damage.
 pub(super) async fn from(
@@ -98,7 +114,7 @@ pub(super) async fn from(
     let (end, mut length) = (place.end, io.scaled(READ_BYTES_MIN * 16));
     while place.position < end && place.is_there(log) {
         let asked = length.min(end - place.position) as u32;
-        let bytes = io.read(place.file, place.position, asked).await.map_err(|_| place.position)?;
+        let bytes = read(io, log, place, asked.into()).await.map_err(|_| place.position)?;
         let is_short = (bytes.len() as u32) < asked;
         match frames(io, &bytes, place.salt, place.position, &mut *visit) {
             Walked::Stopped => return Ok(()),

@@ -42,7 +42,7 @@ impl Log {
         let state =
             LOG_BYTES + self.segments.len() as u64 * SEGMENT_BYTES + self.active().index.memory() + self.dedup.memory();
         // A buffer that grows can have twice the size of its content.
-        let messages = 2 * self.commit.queued_bytes();
+        let messages = 2 * self.commit.queued_bytes() + self.commit.share.kept_memory;
         let weight = &mut self.weight;
         weight.state.set(state);
         weight.messages.set(messages);

@@ -68,7 +68,7 @@ impl DiskFull {
         // Stop publishing in all topics, because they share the disk. The space of the ballast is only for messages
         // that already have an offset, and for ACKs. Journals go on, because confirmations are ACKs.
         if lacks_space && !mem::replace(&mut self.lacks_space, true) {
-            for partition in partitions.iter_mut() {
+            for partition in partitions.all_mut() {
                 partition.log().set_full(true);
                 partition.progress(cx, partition.log().key(), Progress::ROOM);
             }
@@ -153,7 +153,7 @@ impl DiskFull {
         if was_probe {
             cx.disk.probes += 1;
             retry_writes(cx, partitions);
-            partitions.iter_mut().for_each(|partition| partition.probe_ended(cx));
+            partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
         }
     }
 }

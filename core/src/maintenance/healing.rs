@@ -242,7 +242,7 @@ impl Healing {
 
     pub(super) fn scrub_copies(&mut self, cx: &mut Context, partitions: &Partitions) {
         let Some(copies) = self.copies.clone() else { return };
-        let logs = partitions.iter().flat_map(|it| it.logs().map(move |log| (Rc::downgrade(log), it.small_files(log))));
+        let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (Rc::downgrade(log), it.small_files(log))));
         let (logs, config, pace) = (logs.collect(), cx.config.clone(), self.pace.clone());
         let scrub = |io| async move { Ended::Scrub(scrub_copies(io, copies, config, logs, pace).await) };
         self.scrubbing = Some(self.tasks.spawn(cx, None, scrub));

@@ -20,6 +20,7 @@ use crate::context::Context;
 use crate::effect::{ConnectionId, Effect, FieldValue, IoError};
 use crate::error::{Code, RequestError};
 use crate::format::layout;
+use crate::format::topic_file::render_format;
 use crate::io::{Home, Io, TaskId};
 use crate::log::files;
 use crate::log::snapshot::{self, Picture, Unmade};
@@ -94,6 +95,8 @@ impl Snapshot {
         self.tasks.spawn(cx, None, |io| async move {
             let linking = async {
                 link_all(&io, &pictures, &given_up).await?;
+                // Its logs have everything in their own files, so it needs no commit log.
+                snapshot::put(&io, layout::FORMAT, render_format(history.is_some(), false).into()).await?;
                 if let Some(history) = history {
                     snapshot::put(&io, layout::HISTORY, history.render().into()).await?;
                 }
@@ -182,7 +185,7 @@ impl Snapshot {
                 log.set_freeing(false);
             }
             retry_writes(cx, partitions);
-            partitions.iter_mut().for_each(|partition| partition.retry_waiters(cx));
+            partitions.all_mut().for_each(|partition| partition.retry_waiters(cx));
         }
         cx.notify(Notice::Wake(Cause::Snapshot));
     }
@@ -221,7 +224,6 @@ async fn link_all(io: &Io, pictures: &[Picture], given_up: &Cell<bool>) -> Resul
     for path in [layout::SNAPSHOT.into(), layout::in_snapshot(layout::TOPICS)] {
         io.call(Effect::MakeDir { path }).await?;
     }
-    snapshot::link_file(io, layout::FORMAT, layout::in_snapshot(layout::FORMAT)).await?;
     for picture in pictures {
         snapshot::link(io, picture, given_up).await?;
     }

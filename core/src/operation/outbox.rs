@@ -61,29 +61,47 @@ impl Outbox {
 }
 
 /// A result that lacks only the level that was reached.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct ReplyAt {
     operation: Ticket,
-    /// With `number` and the level it makes the reply.
-    make: fn(u64, Option<Level>) -> Reply,
-    number: u64,
+    result: Unleveled,
+}
+
+#[derive(Debug)]
+enum Unleveled {
+    Acked(Offset),
+    Confirmed(u64),
+    Forced,
+    Committed(Option<Vec<u64>>),
 }
 
 impl ReplyAt {
     pub(crate) fn acked(operation: Ticket, committed: Offset) -> ReplyAt {
-        ReplyAt { operation, make: |committed, level| Reply::Acked { committed, level }, number: committed.0 }
+        ReplyAt { operation, result: Unleveled::Acked(committed) }
     }
 
     pub(crate) fn confirmed(operation: Ticket, count: u64) -> ReplyAt {
-        ReplyAt { operation, make: |count, level| Reply::Confirmed { count, level }, number: count }
+        ReplyAt { operation, result: Unleveled::Confirmed(count) }
     }
 
     pub(crate) fn forced(operation: Ticket) -> ReplyAt {
-        ReplyAt { operation, make: |_, level| Reply::Forced { level: level.unwrap_or(Level::Durable) }, number: 0 }
+        ReplyAt { operation, result: Unleveled::Forced }
+    }
+
+    /// `results`: see [`Reply::Committed`].
+    pub(crate) fn committed(operation: Ticket, results: Option<Vec<u64>>) -> ReplyAt {
+        ReplyAt { operation, result: Unleveled::Committed(results) }
     }
 
     /// `level`: `None` if the request has named none.
     pub(crate) fn answer(self, outbox: &mut Outbox, level: Option<Level>) {
-        outbox.answer(self.operation, (self.make)(self.number, level));
+        let reached = level.unwrap_or(Level::Durable);
+        let reply = match self.result {
+            Unleveled::Acked(Offset(committed)) => Reply::Acked { committed, level },
+            Unleveled::Confirmed(count) => Reply::Confirmed { count, level },
+            Unleveled::Forced => Reply::Forced { level: reached },
+            Unleveled::Committed(results) => Reply::Committed { level: reached, results },
+        };
+        outbox.answer(self.operation, reply);
     }
 }

@@ -16,12 +16,16 @@ pub(crate) enum Cause {
     Durable(PartitionId),
     /// The work queue with this journal has a message. The operation that has waited longest gets it.
     Message(LogKey),
+    /// The file of an ordered group was replaced, or that has failed.
+    Group(PartitionId),
     /// A work queue of this name was created or deleted.
     Queue(PartitionId, String),
     /// A topic of this name was created or deleted.
     Topic(String),
     /// Space in the total capacity.
     Capacity,
+    /// The commit log was created, or a checkpoint has ended.
+    CommitLog,
     /// The snapshot was removed.
     Snapshot,
 }
@@ -31,8 +35,8 @@ impl Cause {
     pub(crate) fn partition(&self) -> Option<PartitionId> {
         match self {
             Cause::Room(log) | Cause::Message(log) => Some(log.partition),
-            Cause::Visible(id) | Cause::Durable(id) | Cause::Queue(id, _) => Some(*id),
-            Cause::Topic(_) | Cause::Capacity | Cause::Snapshot => None,
+            Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
+            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot => None,
         }
     }
 

@@ -9,11 +9,16 @@
 //!
 //! A commit is answered only after the group's file was replaced and the directory forced (P5; crash story: *ACKED from
 //! the cache*). ACKs that arrive during a replacement share the next one.
+//!
+//! If the group has a file, an ACK can be a record of the commit log instead, and the file follows at a checkpoint. A start
+//! takes the higher of the two offsets. So a SEEK or DELETE waits until the commit log has no record of the group (crash
+//! story: *the record that was stale*).
 
 use crate::effect::ConnectionId;
 use crate::log::read::Hint;
 use crate::operation::{Block, Caller, Consumer};
-use crate::protocol::{Level, Ticket};
+use crate::protocol::Ticket;
+use crate::sharing::{Requester, Sharing};
 use crate::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::string::String;
@@ -54,23 +59,23 @@ impl Holder {
     }
 }
 
-/// An operation that waits until a commit is on the disk.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Requester {
-    pub(super) operation: Ticket,
-    /// The level at which an ACK wants its reply, if it has named one.
-    pub(super) level: Option<Level>,
-}
-
 /// Why a group's offset is replaced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Purpose {
     /// An ACK: the offset only moves forward.
     Ack,
+    /// The file gets the offset that is committed already: for a checkpoint, or so that there is a file.
+    CatchUp,
     /// A SEEK: the offset moves anywhere. No other connection may hold the group meanwhile.
     Seek,
     /// A DELETE: the offset moves to 0, and then the file is removed. No connection may hold the group meanwhile.
     Delete,
+}
+
+impl Purpose {
+    fn moves_back(self) -> bool {
+        matches!(self, Purpose::Seek | Purpose::Delete)
+    }
 }
 
 /// A replacement of the offset file, waiting or in progress.
@@ -88,7 +93,14 @@ pub(super) struct Group {
     maker: String,
     /// Everything below this offset is acknowledged. This is stored on the disk.
     committed: Offset,
-    has_file: bool,
+    /// What its file says. `None`: it has none.
+    in_file: Option<Offset>,
+    /// The file has to catch up with this offset.
+    due: Option<Offset>,
+    /// How many ACKs wait for the commit log, and the highest offset among them.
+    promised: (u32, Offset),
+    /// Its records in the commit log are below this offset.
+    records_end: Offset,
     holder: Option<Holder>,
     running: Option<Replacement>,
     wished: VecDeque<Replacement>,
@@ -102,7 +114,7 @@ impl Group {
 
     /// A group whose committed offset came from its file.
     pub(super) fn recovered(committed: Offset) -> Group {
-        Group { committed, has_file: true, ..Group::default() }
+        Group { committed, in_file: Some(committed), ..Group::default() }
     }
 
     pub(super) fn maker(&self) -> &str {
@@ -114,12 +126,76 @@ impl Group {
     }
 
     pub(super) fn has_file(&self) -> bool {
-        self.has_file
+        self.in_file.is_some()
+    }
+
+    /// Whether only the commit log has its offset.
+    pub(super) fn is_unwritten(&self) -> bool {
+        self.in_file.is_some_and(|in_file| in_file < self.committed)
+    }
+
+    /// Asks for a file with the offset that is committed now.
+    pub(super) fn catch_up(&mut self) {
+        self.due = Some(self.committed);
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.due.is_some()
+    }
+
+    /// Whether a SEEK or DELETE is not stored yet.
+    pub(super) fn is_moving_back(&self) -> bool {
+        self.running.iter().chain(&self.wished).any(|replacement| replacement.purpose.moves_back())
+    }
+
+    /// Everything below this offset is acknowledged, or is about to be.
+    pub(super) fn acknowledged(&self) -> Offset {
+        let acks = self.running.iter().chain(&self.wished).filter(|replacement| replacement.purpose == Purpose::Ack);
+        acks.map(|ack| ack.offset).fold(self.committed.max(self.promised.1), Offset::max)
+    }
+
+    /// An ACK begins to wait for the commit log.
+    pub(super) fn promise(&mut self, offset: Offset) {
+        self.promised = (self.promised.0 + 1, self.promised.1.max(offset));
+    }
+
+    fn end_promise(&mut self) {
+        self.promised = if self.promised.0 == 1 { (0, Offset(0)) } else { (self.promised.0 - 1, self.promised.1) };
+    }
+
+    /// The record with this offset has made such an ACK durable.
+    pub(super) fn recorded(&mut self, offset: Offset, record: Offset) {
+        self.end_promise();
+        self.records_end = record + 1;
+        self.advance(offset);
+    }
+
+    /// Such an ACK needs a replacement after all. It came before any SEEK that waits.
+    pub(super) fn wish_instead(&mut self, offset: Offset, waiters: Vec<Requester>) {
+        self.end_promise();
+        match self.wished.front_mut().filter(|first| first.purpose == Purpose::Ack) {
+            Some(first) => {
+                first.offset = first.offset.max(offset);
+                first.waiters.extend(waiters);
+            }
+            None => self.wished.push_front(Replacement { offset, purpose: Purpose::Ack, waiters }),
+        }
+    }
+
+    /// Whether the next replacement is a SEEK or DELETE that only a checkpoint can let begin.
+    pub(super) fn needs_checkpoint(&self, sharing: &Sharing) -> bool {
+        let has_records = sharing.freed < self.records_end.max(sharing.inherited);
+        has_records && self.wished.front().is_some_and(|next| next.purpose.moves_back())
+    }
+
+    /// Takes that one out, because the checkpoint has failed.
+    pub(super) fn give_up_next(&mut self) -> Replacement {
+        self.wished.pop_front().expect("it needs a checkpoint")
     }
 
     /// Whether no replacement is waiting or in progress.
     pub(super) fn is_settled(&self) -> bool {
-        self.running.is_none() && self.wished.is_empty()
+        self.running.is_none() && self.wished.is_empty() && self.promised.0 == 0 && self.due.is_none()
     }
 
     /// The lowest offset that the group may need: the committed one, or the target of a SEEK that is not answered yet.
@@ -131,7 +207,7 @@ impl Group {
 
     /// Whether the group can be forgotten without losing anything.
     pub(super) fn is_empty(&self) -> bool {
-        !self.has_file && self.holder.is_none() && self.is_settled()
+        !self.has_file() && self.holder.is_none() && self.is_settled()
     }
 
     pub(super) fn holder(&self) -> Option<&Holder> {
@@ -173,7 +249,7 @@ impl Group {
     /// Whether a SEEK or DELETE of another connection is being stored. If this connection got the group now, it would
     /// continue at the old offset, and its next ACK would undo the SEEK.
     pub(super) fn is_sought_by_other(&self, connection: ConnectionId) -> bool {
-        let seeks = self.running.iter().chain(&self.wished).filter(|replacement| replacement.purpose != Purpose::Ack);
+        let seeks = self.running.iter().chain(&self.wished).filter(|replacement| replacement.purpose.moves_back());
         seeks.flat_map(|replacement| &replacement.waiters).any(|waiter| waiter.operation.connection != connection)
     }
 
@@ -189,11 +265,15 @@ impl Group {
     }
 
     /// Begins the next replacement, if none is in progress. An ACK never moves the offset backwards (P5).
-    pub(super) fn begin(&mut self) -> Option<(Offset, Purpose)> {
+    pub(super) fn begin(&mut self, sharing: &Sharing) -> Option<(Offset, Purpose)> {
         if self.running.is_some() {
             return None;
         }
-        let mut next = self.wished.pop_front()?;
+        let may_move_back = self.promised.0 == 0 && !self.needs_checkpoint(sharing);
+        let mut next = match self.due {
+            Some(_) => Replacement { offset: self.committed, purpose: Purpose::CatchUp, waiters: Vec::new() },
+            None => self.wished.pop_front_if(|next| may_move_back || !next.purpose.moves_back())?,
+        };
         if next.purpose == Purpose::Ack {
             next.offset = next.offset.max(self.committed);
         }
@@ -205,26 +285,33 @@ impl Group {
     /// The replacement is on the disk, and its directory is forced.
     pub(super) fn stored(&mut self) -> Replacement {
         let done = self.running.take().expect("a replacement was under way");
+        self.in_file = (done.purpose != Purpose::Delete).then_some(done.offset);
+        self.due.take_if(|due| *due <= done.offset);
+        if !done.purpose.moves_back() {
+            self.advance(done.offset);
+            return done;
+        }
         self.committed = done.offset;
-        self.has_file = done.purpose != Purpose::Delete;
-        if let Some(holder) = &mut self.holder {
-            let moves = match done.purpose {
-                // The ACK may be from an earlier connection. What it acknowledged is not sent to this one.
-                Purpose::Ack => holder.next < done.offset,
-                // The holder has sent this SEEK itself: a SEEK takes the group from other connections, and keeps them
-                // away until it is stored.
-                Purpose::Seek => true,
-                Purpose::Delete => false,
-            };
-            if moves {
-                (holder.next, holder.hint) = (done.offset, None);
-            }
+        // The holder has sent this SEEK itself: a SEEK takes the group from other connections, and keeps them away until
+        // it is stored.
+        if let Some(holder) = self.holder.as_mut().filter(|_| done.purpose == Purpose::Seek) {
+            (holder.next, holder.hint) = (done.offset, None);
         }
         done
     }
 
+    fn advance(&mut self, offset: Offset) {
+        self.committed = self.committed.max(offset);
+        // The ACK may be from an earlier connection. What it acknowledged is not sent to this one.
+        if let Some(holder) = self.holder.as_mut().filter(|holder| holder.next < offset) {
+            (holder.next, holder.hint) = (offset, None);
+        }
+    }
+
     /// The replacement has failed because the disk is full. The old offset stays.
     pub(super) fn refused(&mut self) -> Replacement {
-        self.running.take().expect("a replacement was under way")
+        let failed = self.running.take().expect("a replacement was under way");
+        self.due.take_if(|_| failed.purpose == Purpose::CatchUp);
+        failed
     }
 }

@@ -4,7 +4,7 @@
 //! A client that gives its name keeps the groups that it holds when its connection ends. A group would stay with a name
 //! for ever, so it is freed when the name has not used it for a while.
 
-use super::cursor::{Group, Holder, Purpose, Requester};
+use super::cursor::{Group, Holder, Purpose};
 use super::topic::{Topic, report_damage};
 use crate::context::Context;
 use crate::effect::ConnectionId;
@@ -19,6 +19,7 @@ use crate::log::{SharedLog, Trouble, clean, files};
 use crate::notice::Notice;
 use crate::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
 use crate::protocol::{GroupStatus, Level, Reply, SeekTo};
+use crate::sharing::{Ack, Requester};
 use crate::tasks::Tasks;
 use crate::timers::Timer;
 use crate::units::Offset;
@@ -37,6 +38,8 @@ pub(super) struct Groups {
     held_by_name: BTreeSet<String>,
     /// Commits that have found no room during the probe for free space that is running.
     after_probe: Vec<Commit>,
+    /// Those whose files have to catch up with the commit log.
+    due: BTreeSet<String>,
     tasks: Tasks<Ended>,
 }
 
@@ -72,6 +75,7 @@ impl Groups {
             by_name: committed.into_iter().map(|(name, offset)| (name, Group::recovered(Offset(offset)))).collect(),
             held_by_name: BTreeSet::new(),
             after_probe: Vec::new(),
+            due: BTreeSet::new(),
             tasks: Tasks::new(Home::Log(topic.log.key())),
         }
     }
@@ -281,13 +285,18 @@ impl Groups {
         }
         let consumer = op.caller.consumer();
         if offset >= delivered {
-            let message = format!(
-                "offset {offset} was not delivered to {} in group {name}; FETCH it first (committed is {committed})",
-                consumer.as_sender()
-            );
-            return Err(RequestError::new(Code::NotDelivered, message));
+            return Err(not_delivered(op, name, offset, committed));
         }
-        self.wish(cx, topic, name, Purpose::Ack, offset + 1, Requester { operation: op.id, level });
+        let (group, requester) = (&self.by_name[name], Requester { operation: op.id, level });
+        if cx.sharing.is_open && group.has_file() && !group.is_moving_back() {
+            let ack = Ack { partition: topic.id(), group: name.into(), offset: offset + 1, requester: Some(requester) };
+            self.promise(&ack);
+            cx.sharing.acks.push(ack);
+            cx.sharing.expect(&mut op.caller.usage().batch);
+        } else {
+            cx.sharing.missed += 1;
+            self.wish(cx, topic, name, Purpose::Ack, offset + 1, requester);
+        }
         // The next FETCH of a named consumer starts at the committed offset, so that must be stored first.
         Ok(if matches!(consumer, Consumer::Named(_)) { Outcome::BLOCKING } else { Outcome::Pending })
     }
@@ -350,6 +359,97 @@ impl Groups {
         Ok(Outcome::BLOCKING)
     }
 
+    // ---- the commit log ----
+
+    /// Checks an ACK in a transaction. One that acknowledges nothing new is refused: its work was done before. The inner
+    /// error is what it has to wait for.
+    pub(super) fn check_part(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        name: &str,
+        offset: Offset,
+    ) -> Result<Result<Ack, Cause>, RequestError> {
+        let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
+        let acknowledged = self.by_name.get(name).map_or(Offset(0), Group::acknowledged);
+        if offset < acknowledged {
+            let message = format!("offset {offset} is acknowledged in group {name} already; FETCH what comes next");
+            return Err(RequestError::new(Code::NotDelivered, message));
+        }
+        if offset >= delivered {
+            return Err(not_delivered(op, name, offset, acknowledged));
+        }
+        let group = &self.by_name[name];
+        if group.has_file() && !group.is_moving_back() {
+            return Ok(Ok(Ack { partition: topic.id(), group: name.into(), offset: offset + 1, requester: None }));
+        }
+        if group.is_settled() {
+            self.catch_up(cx, topic, name.into());
+        }
+        Ok(Err(Cause::Group(topic.id())))
+    }
+
+    pub(super) fn promise(&mut self, ack: &Ack) {
+        self.by_name.get_mut(&ack.group).expect("it was just checked").promise(ack.offset);
+    }
+
+    /// The record with this offset has made an ACK durable.
+    pub(super) fn acknowledged(&mut self, cx: &mut Context, topic: &Topic, ack: Ack, record: Offset) {
+        let group = self.by_name.get_mut(&ack.group).expect("a group with a file is kept");
+        group.recorded(ack.offset, record);
+        if let Some(Requester { operation, level }) = ack.requester {
+            cx.answer_at(level, ReplyAt::acked(operation, group.committed()));
+        }
+        if !group.is_settled() {
+            self.begin_commit(cx, topic, &ack.group);
+        }
+        cx.recount_soon(topic.id());
+        topic.log.check_retention(cx);
+    }
+
+    pub(super) fn acknowledge_in_file(&mut self, cx: &mut Context, topic: &Topic, ack: Ack) {
+        let group = self.by_name.get_mut(&ack.group).expect("a group with a file is kept");
+        group.wish_instead(ack.offset, ack.requester.into_iter().collect());
+        self.begin_commit(cx, topic, &ack.group);
+    }
+
+    /// Begins to replace the files that lack what the commit log has.
+    pub(super) fn write_all(&mut self, cx: &mut Context, topic: &Topic) {
+        for name in self.names_if(Group::is_unwritten) {
+            self.catch_up(cx, topic, name);
+        }
+    }
+
+    fn catch_up(&mut self, cx: &mut Context, topic: &Topic, name: String) {
+        self.by_name.get_mut(&name).expect("it was just seen").catch_up();
+        self.begin_commit(cx, topic, &name);
+        self.due.insert(name);
+    }
+
+    pub(super) fn are_due(&self) -> bool {
+        !self.due.is_empty()
+    }
+
+    /// Begins the SEEKs and DELETEs that have waited for a checkpoint. Unless it `has_freed`, the disk is full.
+    pub(super) fn checkpoint_ended(&mut self, cx: &mut Context, topic: &Topic, has_freed: bool) {
+        for name in self.names_if(Group::is_moving_back) {
+            let group = self.by_name.get_mut(&name).expect("it was just seen");
+            while !has_freed && group.needs_checkpoint(&cx.sharing) {
+                for waiter in group.give_up_next().waiters {
+                    cx.outbox.refuse(waiter.operation, no_room(&name, group.committed()));
+                }
+            }
+            self.begin_commit(cx, topic, &name);
+            self.forget_if_empty(cx, topic, &name);
+        }
+        cx.recount_soon(topic.id());
+    }
+
+    fn names_if(&self, is_wanted: fn(&Group) -> bool) -> Vec<String> {
+        self.by_name.iter().filter(|(_, group)| is_wanted(group)).map(|(name, _)| name.clone()).collect()
+    }
+
     // ---- the offset files ----
 
     fn wish(
@@ -369,7 +469,11 @@ impl Groups {
 
     /// Starts to replace the offset file of a group, unless a replacement is running or none is wanted.
     fn begin_commit(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
-        if let Some((offset, purpose)) = self.by_name.get_mut(name).and_then(Group::begin) {
+        let Some(group) = self.by_name.get_mut(name) else { return };
+        if group.needs_checkpoint(&cx.sharing) {
+            cx.sharing.waiting.insert(topic.id());
+        }
+        if let Some((offset, purpose)) = group.begin(&cx.sharing) {
             self.write(cx, topic, Commit { group: name.into(), offset, purpose, probes: Some(cx.disk.probes) });
         }
     }
@@ -391,7 +495,7 @@ impl Groups {
         });
     }
 
-    fn committed(&mut self, cx: &mut Context, topic: &Topic, name: &str, result: Result<(), Trouble>) {
+    fn committed(&mut self, cx: &mut Context, topic: &mut Topic, name: &str, result: Result<(), Trouble>) {
         let full = match result {
             Ok(()) => None,
             Err(Trouble::Full(error)) => Some(error),
@@ -403,16 +507,16 @@ impl Groups {
             release(topic, name, group);
         }
         let committed = group.committed();
+        cx.sharing.lacks_room |= full.is_some() && done.purpose == Purpose::CatchUp;
+        if !group.is_due() {
+            self.due.remove(name);
+        }
         cx.recount_soon(topic.id());
         topic.log.check_retention(cx);
         for Requester { operation, level } in done.waiters {
             match done.purpose {
-                _ if full.is_some() => {
-                    let message =
-                        format!("no room to store the offset of group {name}; it stays at {committed}; try again");
-                    cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, message));
-                }
-                Purpose::Ack => cx.answer_at(level, ReplyAt::acked(operation, committed)),
+                _ if full.is_some() => cx.outbox.refuse(operation, no_room(name, committed)),
+                Purpose::Ack | Purpose::CatchUp => cx.answer_at(level, ReplyAt::acked(operation, committed)),
                 Purpose::Seek => cx.outbox.answer(operation, Reply::Sought { offset: committed.0 }),
                 Purpose::Delete => {
                     cx.outbox.answer(operation, Reply::Deleted { topic: topic.name.clone(), group: Some(name.into()) });
@@ -424,7 +528,21 @@ impl Groups {
         }
         self.begin_commit(cx, topic, name);
         self.forget_if_empty(cx, topic, name);
+        topic.wake(cx, &Cause::Group(topic.id()));
     }
+}
+
+fn not_delivered(op: &Operation, name: &str, offset: Offset, committed: Offset) -> RequestError {
+    let message = format!(
+        "offset {offset} was not delivered to {} in group {name}; FETCH it first (committed is {committed})",
+        op.caller.consumer().as_sender()
+    );
+    RequestError::new(Code::NotDelivered, message)
+}
+
+fn no_room(name: &str, committed: Offset) -> RequestError {
+    let message = format!("no room to store the offset of group {name}; it stays at {committed}; try again");
+    RequestError::new(Code::DiskFull, message)
 }
 
 /// Takes a group from a holder that is still connected.

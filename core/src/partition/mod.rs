@@ -13,8 +13,10 @@
 //! | `queues.rs`, `queue/` | work queues |
 //! | `removal.rs` | deletion |
 //! | `upkeep.rs` | what maintenance and replication need |
+//! | `committing.rs` | what the commit log needs |
 //! | `table.rs` | all partitions |
 
+mod committing;
 mod cursor;
 mod groups;
 mod publish;
@@ -31,6 +33,7 @@ mod topic;
 mod upkeep;
 
 pub(crate) use publish::NotPublished;
+pub(crate) use queue::Confirmation;
 pub(crate) use queues::not_created;
 pub(crate) use reading::Read;
 pub(crate) use removal::Removed;
@@ -347,7 +350,7 @@ impl Partition {
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
         let visible = self.log().visible_level();
         self.topic.policy = Policy::new(&self.topic.toml.settings, &cx.config.topic_defaults);
-        self.log().set_rules(cx, Rules::of_topic(&self.topic.policy, &cx.config));
+        self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
         for queue in self.queues.all() {
             queue.reconfigure(cx);

@@ -29,6 +29,9 @@ pub(super) fn publish(
     let (level, mut usage) = (publish.level, op.caller.usage());
     let admission = log.borrow_mut().admit(op.id.connection, &mut usage.batch, publish);
     cx.pump_soon(log.key());
+    if log.borrow().is_sharing() {
+        cx.sharing.expect(&mut usage.batch);
+    }
     let (offset, batch) = match admission {
         Admission::Admitted(offset) => (Offset(offset), publish.batch()),
         // A repeated publish (P16). The stored message may not have reached the requested level yet.

@@ -50,9 +50,11 @@ pub(super) fn close(
         cx.notify(Notice::LogClosed(log.key()));
     }
     let (dir, recorder) = (dir.expect("there is a log"), cx.recorder.clone());
+    let deletion = cx.sharing.deletions.clone();
     async move |io: Io| {
         let removing = async {
             let nameless = create::unname(&io, &dir).await?;
+            drop(deletion);
             files::remove_tree(&io, &nameless).await.map_err(Trouble::Halt)
         };
         Removed { name, orphans, result: remove(&io, recorder.as_deref(), removals, removing).await }

@@ -106,12 +106,12 @@ impl Partition {
         self.queues.has(name) || self.groups.by_name().contains_key(name)
     }
 
-    fn check_not_queue(&self, name: &str) -> Result<(), RequestError> {
+    pub(super) fn check_not_queue(&self, name: &str) -> Result<(), RequestError> {
         if self.queues.has(name) { Err(wrong_kind(name, "a work queue", "RESERVE and CONFIRM")) } else { Ok(()) }
     }
 
     /// The work queue of this name, and what it needs of the partition.
-    fn queue(&mut self, name: &str) -> Result<(&mut Queue, &Topic), RequestError> {
+    pub(super) fn queue(&mut self, name: &str) -> Result<(&mut Queue, &Topic), RequestError> {
         match self.queues.named(name) {
             Some(queue) => Ok((queue, &self.topic)),
             None if self.groups.by_name().contains_key(name) => {

@@ -23,6 +23,8 @@ pub(crate) struct Partitions {
     by_id: BTreeMap<PartitionId, Box<Partition>>,
     /// Those that requests can find.
     names: BTreeMap<String, PartitionId>,
+    /// The partition of the commit log. No request finds it, and it is no topic for lists and limits.
+    commit_log: Option<PartitionId>,
     /// The topics that are not served, because they are damaged.
     quarantined: BTreeMap<String, Damage>,
 }
@@ -30,7 +32,11 @@ pub(crate) struct Partitions {
 impl Partitions {
     pub(crate) fn add(&mut self, partition: Partition) {
         let id = partition.id();
-        assert!(self.names.insert(partition.name().into(), id).is_none(), "a name has one topic");
+        let before = match partition.name() {
+            layout::COMMIT_LOG => self.commit_log.replace(id),
+            name => self.names.insert(name.into(), id),
+        };
+        assert!(before.is_none(), "a name has one topic");
         self.by_id.insert(id, Box::new(partition));
     }
 
@@ -48,8 +54,19 @@ impl Partitions {
         self.by_id.remove(&id).map(|partition| *partition)
     }
 
+    /// The number of topics.
     pub(crate) fn len(&self) -> usize {
-        self.by_id.len()
+        self.by_id.len() - usize::from(self.commit_log.is_some())
+    }
+
+    pub(crate) fn commit_log(&self) -> Option<&Partition> {
+        self.get(self.commit_log?)
+    }
+
+    /// Lets a log start everything that can begin now, unless it was deleted.
+    #[inline]
+    pub(crate) fn pump(&mut self, cx: &mut Context, key: LogKey) {
+        self.get_mut(key.partition).into_iter().for_each(|partition| partition.pump(cx, key));
     }
 
     pub(crate) fn get(&self, id: PartitionId) -> Option<&Partition> {
@@ -91,12 +108,17 @@ impl Partitions {
         &self.quarantined
     }
 
-    /// In the order in which they were added.
+    /// Those of topics, in the order in which they were added.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Partition> {
+        self.all().filter(|partition| Some(partition.id()) != self.commit_log)
+    }
+
+    /// That of the commit log too.
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Partition> {
         self.by_id.values().map(Box::as_ref)
     }
 
-    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
+    pub(crate) fn all_mut(&mut self) -> impl Iterator<Item = &mut Partition> {
         self.by_id.values_mut().map(Box::as_mut)
     }
 
@@ -116,9 +138,9 @@ impl Partitions {
         names
     }
 
-    /// All logs, also the journals.
+    /// All logs, also the journals and the commit log.
     pub(crate) fn logs(&self) -> impl Iterator<Item = &LogHandle> {
-        self.iter().flat_map(Partition::logs)
+        self.all().flat_map(Partition::logs)
     }
 
     /// `None`: it was deleted.
@@ -129,7 +151,7 @@ impl Partitions {
     /// The directories of all logs, served or not, and their small files.
     pub(crate) fn expected_paths(&self) -> BTreeSet<String> {
         let mut paths: BTreeSet<String> = self.quarantined.keys().map(|name| layout::topic(name)).collect();
-        for (partition, log) in self.iter().flat_map(|partition| partition.logs().map(move |log| (partition, log))) {
+        for (partition, log) in self.all().flat_map(|partition| partition.logs().map(move |log| (partition, log))) {
             let dir = String::from(log.borrow().dir());
             paths.extend(partition.small_files(log).iter().map(|file| file.path(&dir)));
             paths.insert(dir);

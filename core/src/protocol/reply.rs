@@ -217,6 +217,14 @@ pub enum Reply {
         /// Everything that the connection has published has reached this level.
         level: Level,
     },
+    /// `COMMITTED <level> <result>…`, or `COMMITTED <level> duplicate=yes`.
+    Committed {
+        /// All parts of the transaction have reached this level.
+        level: Level,
+        /// For each part: the first offset of a publish, the committed offset after an `ACK`, the number of messages of a
+        /// `CONFIRM`. `None`: the id of the transaction was known, so nothing was done again.
+        results: Option<Vec<u64>>,
+    },
     /// `CONSUMER …` lines and `END <count>`.
     Consumers(Vec<ConsumerStatus>),
     /// `QUEUE …` lines and `END <count>`.

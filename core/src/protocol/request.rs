@@ -2,6 +2,7 @@
 //! connection, and `broker/routing.rs` runs them.
 
 use crate::effect::ConnectionId;
+use crate::error::{Code, RequestError};
 use crate::event::RECEIVED_BYTES_MAX;
 use crate::format::layout;
 use crate::format::message::{Batch, Head};
@@ -9,6 +10,7 @@ use crate::protocol::{Body, Level};
 use crate::secret::Secret;
 use crate::settings::{Change, Settings};
 use alloc::boxed::Box;
+use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -84,12 +86,92 @@ impl Publish {
         self.batch().unwrap_or(1)
     }
 
+    /// The name of its topic.
+    #[inline]
+    pub(crate) fn topic_name(&self) -> &str {
+        self.topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC)
+    }
+
     /// For a batch: its number of messages.
     pub fn batch(&self) -> Option<u32> {
         match &self.content {
             Content::Message { .. } => None,
             Content::Batch(batch) => Some(batch.count()),
         }
+    }
+}
+
+/// Publishes, acknowledgements and confirmations of which all are done, or none (P21).
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Transaction {
+    pub(crate) level: Level,
+    pub(crate) parts: Vec<Request>,
+}
+
+impl Transaction {
+    /// The most parts of a transaction.
+    pub const PARTS_MAX: usize = 1000;
+    pub(crate) const VERBS: &str = "a transaction can only publish, acknowledge and confirm";
+    pub(crate) const UNDONE: &str = "nothing of the transaction was done";
+
+    /// A transaction that is answered at the highest level that it or a part names. At most one publish has an id, which
+    /// stands for the whole transaction.
+    ///
+    /// # Errors
+    /// It has no parts or too many, a part is of another kind, two have an id, or `level` needs no force.
+    pub fn new(level: Level, parts: Vec<Request>) -> Result<Transaction, RequestError> {
+        let wrong = |code, what: &str| Err(RequestError::new(code, format!("{what}; {}", Transaction::UNDONE)));
+        if !level.definition().needs_force {
+            return wrong(
+                Code::BadRequest,
+                &format!("a transaction is always forced, so its level can't be {}", level.as_str()),
+            );
+        }
+        if parts.is_empty() {
+            return wrong(Code::Empty, "a transaction has at least one part");
+        }
+        if parts.len() > Transaction::PARTS_MAX {
+            return wrong(Code::TooLarge, &format!("a transaction has at most {} parts", Transaction::PARTS_MAX));
+        }
+        let (mut transaction, mut has_id) = (Transaction { level, parts }, false);
+        for (index, part) in transaction.parts.iter().enumerate() {
+            let refusal = |what| Err(transaction.refusal(index, RequestError::new(Code::BadRequest, what)));
+            let named = match part {
+                Request::Publish(publish) if publish.id.is_some() && core::mem::replace(&mut has_id, true) => {
+                    return refusal("an earlier part has an id, which stands for all parts");
+                }
+                Request::Publish(publish) => Some(publish.level),
+                Request::Ack { level, .. } | Request::Confirm { level, .. } => *level,
+                _ => return refusal(Transaction::VERBS),
+            };
+            transaction.level = transaction.level.max(named.unwrap_or(level));
+        }
+        Ok(transaction)
+    }
+
+    /// Fails if a transaction takes more bytes in its request than it may.
+    pub(crate) fn check_size(bytes: usize, max: u32) -> Result<(), RequestError> {
+        if bytes <= max as usize {
+            return Ok(());
+        }
+        let sentence = format!(
+            "a transaction of {bytes} bytes is over the limit of {max}; {}; send less, or start the broker with a larger \
+             --max-publish-batch",
+            Transaction::UNDONE
+        );
+        Err(RequestError::new(Code::TooLarge, sentence))
+    }
+
+    pub(crate) fn publishes(&self) -> impl Iterator<Item = &Publish> {
+        self.parts.iter().filter_map(|part| if let Request::Publish(publish) = part { Some(publish) } else { None })
+    }
+
+    /// The error of one part as that of the transaction.
+    pub(crate) fn refusal(&self, index: usize, error: RequestError) -> RequestError {
+        let (verb, topic) = self.parts[index].verb_and_topic();
+        let topic = topic.map_or_else(String::new, |topic| format!(" @{topic}"));
+        let sentence = format!("part {} ({verb}{topic}): {}; {}", index + 1, error.sentence, Transaction::UNDONE);
+        RequestError::new(error.code, sentence)
     }
 }
 
@@ -101,6 +183,13 @@ impl Request {
                 value.len() as u64 + u64::from(RECEIVED_BYTES_MAX)
             }
             Request::Publish(Publish { content: Content::Batch(batch), .. }) => batch.size() as u64,
+            Request::Transaction(transaction) => {
+                let values = transaction.parts.iter().map(|part| match part {
+                    Request::Publish(Publish { content: Content::Message { value, .. }, .. }) => value.len() as u64,
+                    _ => part.memory(),
+                });
+                values.map(|bytes| bytes + size_of::<Request>() as u64).sum::<u64>() + u64::from(RECEIVED_BYTES_MAX)
+            }
             Request::Confirm { offsets, .. } => 8 * offsets.len() as u64,
             Request::Claim { claim, .. } => 8 * claim.only.len() as u64,
             _ => 0,
@@ -150,6 +239,8 @@ pub struct Claim {
 pub enum Request {
     /// `PUB`, `PUBN`, `PUBB`.
     Publish(Publish),
+    /// `TX`.
+    Transaction(Box<Transaction>),
     /// `FETCH`.
     Fetch {
         /// The topic.
@@ -437,6 +528,7 @@ impl Request {
     pub fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
         match self {
             Request::Publish(publish) => on("PUB", &publish.topic),
+            Request::Transaction(_) => ("TX", None),
             Request::Fetch { topic, .. } => on("FETCH", topic),
             Request::Ack { topic, .. } => on("ACK", topic),
             Request::Open { topic, .. } => on("OPEN", topic),

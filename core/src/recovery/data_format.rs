@@ -3,6 +3,7 @@
 use crate::effect::IoError;
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
+use crate::history;
 use crate::io::Io;
 use crate::recovery::reading::read_small;
 use crate::recovery::repair::Marker;
@@ -26,6 +27,19 @@ pub(crate) struct DataDirectory {
     /// The snapshot of a backup that was interrupted is in it.
     pub(crate) has_snapshot: bool,
     pub(crate) has_history: bool,
+    /// No version without a commit log starts in it.
+    pub(crate) names_commit_log: bool,
+}
+
+impl DataDirectory {
+    /// Whether it had a commit log. With a history, the format names the feature in any case.
+    pub(crate) async fn had_commit_log(self, io: &Io) -> bool {
+        if !self.names_commit_log || !self.has_history {
+            return self.names_commit_log;
+        }
+        let (history, dir) = (history::read(io).await.unwrap_or_default(), layout::topic(layout::COMMIT_LOG));
+        history.is_some_and(|history| history.logs.values().any(|log| log.dir == dir))
+    }
 }
 
 /// Checks whether the directory belongs to Plimsoll. `None`: no broker has finished a first start in it.
@@ -40,7 +54,9 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
             Ok(()) => {
                 if entries.iter().any(|entry| entry.is_dir && entry.name == layout::TOPICS) {
                     let has_snapshot = entries.iter().any(|entry| entry.name == layout::SNAPSHOT);
-                    return Ok(Some(DataDirectory { has_snapshot, has_history: topic_file::has_history(&bytes) }));
+                    let (has_history, names_commit_log) =
+                        (topic_file::has_history(&bytes), topic_file::names_commit_log(&bytes));
+                    return Ok(Some(DataDirectory { has_snapshot, has_history, names_commit_log }));
                 }
                 Err(Refusal(format!(
                     "{} is there but the directory {} is missing; restore it from a backup",

@@ -33,7 +33,7 @@ pub(super) fn may_copy(io: &Io, config: &Config, bytes: u64) -> bool {
 /// Whether the tail of this log stays in its segment. If space is tight, that of every large segment does: to divide one takes
 /// a block and an inode for good.
 pub(super) fn is_needed(io: &Io, config: &Config, found: &TopicFindings, is_tight: bool) -> bool {
-    let end = found.segments.last().expect("a log has a segment").end;
+    let end = found.segments.last().expect("a log has a segment").end + found.bytes_in_commit_log();
     !may_copy(io, config, end) && (is_tight || !may_copy(io, config, end - found.line_position))
 }
 
@@ -51,6 +51,7 @@ pub(super) async fn keep_tail(io: &Io, config: &Config, found: &mut TopicFinding
             return Err(Trouble::Halt(IoError { kind: IoErrorKind::Other, detail }));
         }
     }
+    append_from_commit_log(io, found).await?;
     let last = found.segments.last_mut().expect("a log has a segment");
     io.call(Effect::Truncate { file: last.file, length: last.end }).await.map_err(Trouble::Halt)?;
     let padding = frame::padding_bytes(last.end, config.pad_forces);
@@ -62,6 +63,30 @@ pub(super) async fn keep_tail(io: &Io, config: &Config, found: &mut TopicFinding
     }
     last.length = last.end;
     io.force(last.file).await.map_err(Trouble::Halt)
+}
+
+/// Writes the frames that only the commit log has, into the space that was reserved for them.
+async fn append_from_commit_log(io: &Io, found: &mut TopicFindings) -> Result<(), Trouble> {
+    if found.own_end == found.end {
+        return Ok(());
+    }
+    let last = found.segments.last().expect("a log has a segment");
+    let (file, position, salt) = (last.file, last.end, Salt::new(&found.toml.log_id, last.base));
+    if found.tail.is_some() {
+        // Otherwise these frames could connect those behind the tear, and a second recovery would find more (P9).
+        io.call(Effect::Truncate { file, length: position }).await.map_err(Trouble::Halt)?;
+        io.force(file).await.map_err(Trouble::Halt)?;
+    }
+    let (mut bytes, mut index) = (Vec::new(), last.index.clone());
+    for frame in found.in_commit_log() {
+        index.note_frame(position + bytes.len() as u64, &frame);
+        frame::seal(&mut bytes, salt, frame.offset, frame.payload);
+    }
+    let end = position + bytes.len() as u64;
+    io.write(file, position, Bytes::from(bytes)).await.map_err(Trouble::full_or_halt)?;
+    let last = found.segments.last_mut().expect("a log has a segment");
+    (last.end, last.index, found.own_end) = (end, index, found.end);
+    Ok(())
 }
 
 async fn write_again(io: &Io, found: &TopicFindings) -> Result<(), IoError> {

@@ -28,6 +28,10 @@
 //! looks like a torn tail.
 //!
 //! An earlier segment is never torn, because a roll forces the old segment before it creates the new one.
+//!
+//! The commit log is read first. Its frames continue a log at b, and its offsets move groups ([`redo`](super::redo)). The
+//! watermark and the lag speak of the log's own files, so they are compared with b. All other evidence is compared with
+//! the end behind these frames.
 
 use crate::config::Config;
 use crate::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
@@ -43,12 +47,15 @@ use crate::io::{Io, side_by_side};
 use crate::log::dedup::{Dedup, Window};
 use crate::log::index::Index;
 use crate::recovery::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
+use crate::recovery::redo::{Pending, Redo};
 use crate::recovery::search::{Found, Search};
 use crate::settings::Policy;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
+use core::cell::RefCell;
+use core::mem;
 
 /// Where the first invalid place is: the first position without a valid frame with the expected offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -169,7 +176,7 @@ pub struct TopicFindings {
     pub line: u64,
     /// The log start offset.
     pub start: u64,
-    /// The end of the log: the first offset without a valid frame.
+    /// The end of the log: the first offset without a valid frame, in its segments or in the commit log.
     pub end: u64,
     /// The damage, if there is any.
     pub damage: Option<Damage>,
@@ -187,6 +194,12 @@ pub struct TopicFindings {
     pub unread_bytes: u64,
     /// How long reading it took.
     pub elapsed_ms: u64,
+    /// Where its segments end.
+    pub(crate) own_end: u64,
+    /// What the commit log has for it.
+    pub(crate) pending: Pending,
+    /// That has moved a group.
+    pub(crate) has_moved_group: bool,
     pub(crate) toml: TopicToml,
     pub(crate) slots: Watermark,
     pub(crate) watermark: Option<FileId>,
@@ -228,6 +241,9 @@ impl TopicFindings {
             unknown: Vec::new(),
             unread_bytes: 0,
             elapsed_ms: 0,
+            own_end: 0,
+            pending: Pending::default(),
+            has_moved_group: false,
             toml: TopicToml::default(),
             slots: Watermark { running: None, anchored: None },
             watermark: None,
@@ -248,6 +264,53 @@ impl TopicFindings {
         let shown =
             |segment: &FoundSegment| SegmentFindings { base: segment.base, length: segment.length, end: segment.end };
         self.segments.iter().map(shown).collect()
+    }
+
+    /// The frames behind its segments that only the commit log has. The next start appends them.
+    pub fn in_commit_log(&self) -> impl Iterator<Item = Frame<'_>> {
+        self.pending.behind(self.own_end)
+    }
+
+    /// The size of these frames.
+    pub(crate) fn bytes_in_commit_log(&self) -> u64 {
+        self.in_commit_log().map(|frame| frame.size() as u64).sum()
+    }
+
+    /// Returns what the commit log has for it and its work queues, because it will not be served.
+    pub(crate) fn give_back(&mut self, redo: &mut Redo) {
+        redo.keep(self.toml.log_id, mem::take(&mut self.pending));
+        self.queues.iter_mut().for_each(|queue| queue.give_back(redo));
+    }
+
+    /// Takes note of a frame. Returns false if it is one of a journal and no operation.
+    fn note(&mut self, frame: &Frame<'_>, window: Window) -> bool {
+        match self.group {
+            None if frame.offset < self.stored_below => {}
+            None => self.dedup.note_frame(frame, window),
+            Some(_) if frame.kind == Kind::Padding => {}
+            Some(_) => {
+                let operation = (frame.kind == Kind::QueueOperation).then(|| &frame.payload[PREFIX_BYTES..]);
+                return operation.and_then(|operation| self.replayed.apply(operation, frame.stamped_ms())).is_some();
+            }
+        }
+        true
+    }
+
+    /// Adds what the commit log has. Its frames end before one that can't be read, so that counts as damage.
+    fn redo(&mut self, window: Window) {
+        let pending = mem::take(&mut self.pending);
+        for frame in pending.behind(self.own_end) {
+            if !self.note(&frame, window) {
+                break;
+            }
+            self.end += frame.count;
+            self.bytes += frame.size() as u64;
+        }
+        for (group, committed) in &mut self.groups {
+            let recorded = pending.groups.get(group).filter(|recorded| **recorded > *committed);
+            (*committed, self.has_moved_group) = recorded.map_or((*committed, self.has_moved_group), |it| (*it, true));
+        }
+        (self.records, self.pending) = (self.end.saturating_sub(self.start), pending);
     }
 
     /// The two slots of the watermark file. A power loss may have torn one of them, which does no harm.
@@ -329,7 +392,7 @@ impl TopicFindings {
         ]);
         if let Some(tail) = &self.tail {
             fields.push(("truncatedBytes", Number(tail.bytes)));
-            fields.push(("truncatedAtOffset", Number(self.end)));
+            fields.push(("truncatedAtOffset", Number(self.own_end)));
             fields.push(("droppedUnforced", Number(tail.dropped)));
         }
         if let Some(damage) = &self.damage {
@@ -348,6 +411,9 @@ impl TopicFindings {
             fields.push(("pending", Number(self.replayed.pending.len() as u64)));
             fields.push(("bytes", Number(self.bytes)));
         }
+        if self.end > self.own_end {
+            fields.push(("fromCommitLog", Number(self.end - self.own_end)));
+        }
         if self.unread_bytes > 0 {
             fields.push(("uncheckedBytes", Number(self.unread_bytes)));
         }
@@ -359,7 +425,7 @@ impl TopicFindings {
 /// A whole data directory as it was found.
 #[derive(Debug, Default)]
 pub struct DirectoryFindings {
-    /// Its topics, by name.
+    /// Its topics, by name. The commit log is among them, as [`layout::COMMIT_LOG`].
     pub topics: Vec<TopicFindings>,
     /// Topics that were not finished. They are removed.
     pub leftovers: Vec<String>,
@@ -369,9 +435,21 @@ pub struct DirectoryFindings {
     /// No broker has finished a first start here, so there are no topics. Set only by an
     /// [`Inspector`](super::Inspector).
     pub never_started: bool,
+    /// What the commit log has for logs that were not found.
+    pub(crate) redo: Redo,
 }
 
 impl DirectoryFindings {
+    /// `None`: the directory has none.
+    pub fn commit_log(&self) -> Option<&TopicFindings> {
+        self.topics.iter().find(|topic| topic.name == layout::COMMIT_LOG && !topic.is_unfinished())
+    }
+
+    /// The directory had a commit log, and has none now.
+    pub(crate) fn miss_commit_log(&mut self) {
+        self.condemn(&layout::topic(layout::COMMIT_LOG), MISSING_LOG, 0);
+    }
+
     /// The topics and journals in which something durable is damaged.
     pub fn corrupt(&self) -> impl Iterator<Item = &TopicFindings> {
         let all = self.topics.iter().flat_map(TopicFindings::with_queues);
@@ -411,7 +489,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
         let path = layout::topic(&entry.name);
         if entry.name.ends_with(layout::TMP) {
             findings.leftovers.push(path);
-        } else if entry.is_dir && layout::is_topic_name(&entry.name) {
+        } else if entry.is_dir && layout::is_log_name(&entry.name) {
             names.push(entry.name);
         } else if path != layout::HISTORY {
             findings.unknown.push(path);
@@ -421,12 +499,18 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
     let small = side_by_side(io, at_once, names, |io, name| async move { read_small_files(&io, config, &name).await });
     let mut topics = small.await?;
     choose_what_to_read(&mut topics, config.check_before_ready_bytes);
+    let (redo, mut commit_log) = (&RefCell::default(), None);
+    if let Some(at) = topics.iter().position(|topic| topic.log.name == layout::COMMIT_LOG) {
+        commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
+    }
     let read = side_by_side(io, at_once, topics, |io, topic| async move {
-        let findings = read_segments(&io, config, topic).await?;
+        let findings = read_segments(&io, config, topic, redo).await?;
         io.has_read_topic();
         Ok(findings)
     });
     findings.topics = read.await?;
+    commit_log.into_iter().for_each(|(at, log)| findings.topics.insert(at, log));
+    findings.redo = redo.take();
     Ok(findings)
 }
 
@@ -435,9 +519,11 @@ pub(super) async fn again(io: &Io, config: &Config, found: &mut TopicFindings) -
     let log = TopicFindings::new(&found.name, found.group.as_deref(), config.index_stride_bytes);
     let mut unread = read_small_files_of(io, log).await?;
     choose_what_to_read(core::slice::from_mut(&mut unread), config.check_before_ready_bytes);
-    let mut log = read_segments(io, config, unread).await?;
-    log.leftovers = core::mem::take(&mut found.leftovers);
-    core::mem::replace(found, log).close(io);
+    let mut redo = Redo::default();
+    redo.keep(found.toml.log_id, mem::take(&mut found.pending));
+    let mut log = read_segments(io, config, unread, &redo.into()).await?;
+    log.leftovers = mem::take(&mut found.leftovers);
+    mem::replace(found, log).close(io);
     Ok(())
 }
 
@@ -631,21 +717,29 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
 
 /// Reads the segments of a topic and of its queues. The queues come first: their operations are evidence of which
 /// messages the topic had.
-async fn read_segments(io: &Io, config: &Config, topic: Unread) -> Result<TopicFindings, IoError> {
+async fn read_segments(
+    io: &Io,
+    config: &Config,
+    topic: Unread,
+    redo: &RefCell<Redo>,
+) -> Result<TopicFindings, IoError> {
     let Unread { mut log, segments, queues } = topic;
     for queue in queues {
-        log.queues.push(read_segments_of(io, config, queue.log, queue.segments).await?);
+        log.queues.push(read_segments_of(io, config, queue.log, queue.segments, redo).await?);
     }
-    read_segments_of(io, config, log, segments).await
+    read_segments_of(io, config, log, segments, redo).await
 }
 
-/// The same for one log.
+/// The same for one log. The commit log fills `redo`, and every other log takes its part.
 async fn read_segments_of(
     io: &Io,
     config: &Config,
     mut topic: TopicFindings,
     segments: Option<Segments>,
+    redo: &RefCell<Redo>,
 ) -> Result<TopicFindings, IoError> {
+    topic.pending = redo.borrow_mut().take(&topic.toml.log_id);
+    let is_commit_log = topic.name == layout::COMMIT_LOG;
     let Some(Segments { listed, read_from, producers }) = segments else { return Ok(topic) };
     let (begun, before_ms) = (io.now().monotonic_ns, topic.elapsed_ms);
     let (stride, dir) = (config.index_stride_bytes, topic.dir());
@@ -656,7 +750,7 @@ async fn read_segments_of(
     }
     let first = listed[0].base;
     let mut expected = first;
-    // The offset of the first frame of a journal that is no operation, although its checksum is correct.
+    // The offset of the first frame of a journal or the commit log that can't be read, although its checksum is correct.
     let mut unreadable = None;
     let next_bases: Vec<u64> = listed[1..].iter().map(|segment| segment.base).collect();
     for (at, ListedSegment { base, file, length, newest_ms }) in listed.into_iter().enumerate() {
@@ -673,30 +767,29 @@ async fn read_segments_of(
         let path = layout::segment(&dir, base);
         let salt = Salt::new(&topic.toml.log_id, base);
         let mut removed = 0;
-        let mut scanned =
-            scan_segment(io, stride, file, length, salt, base, next_base, topic.line, &mut |frame| match topic.group {
-                None if matches!(frame.kind, Kind::RemovedRun | Kind::LostRun) => removed += frame.count,
-                None if frame.offset < producers.below => {}
-                None => topic.dedup.note_frame(frame, window),
-                Some(_) if frame.kind == Kind::Padding => {}
-                Some(_) => {
-                    let operation = (frame.kind == Kind::QueueOperation).then(|| &frame.payload[PREFIX_BYTES..]);
-                    let applied = operation.and_then(|operation| topic.replayed.apply(operation, frame.stamped_ms()));
-                    if applied.is_none() {
-                        unreadable.get_or_insert(frame.offset);
-                    }
-                }
-            })
-            .await?;
+        let mut scanned = scan_segment(io, stride, file, length, salt, base, next_base, topic.line, &mut |frame| {
+            if topic.group.is_none() && matches!(frame.kind, Kind::RemovedRun | Kind::LostRun) {
+                return removed += frame.count;
+            }
+            let is_read = match is_commit_log {
+                // A checkpoint has freed the records below the start. A SEEK may have followed.
+                true => frame.offset < topic.start || redo.borrow_mut().add(frame).is_some(),
+                false => topic.note(frame, window),
+            };
+            if !is_read {
+                unreadable.get_or_insert(frame.offset);
+            }
+        })
+        .await?;
         if let Some(offset) = unreadable {
             return Ok(topic.damaged("operation-unreadable", path, 0, offset));
         }
         expected = scanned.expected;
         topic.bytes += scanned.end;
-        topic.end = expected;
+        (topic.end, topic.own_end) = (expected, expected);
         topic.records = expected.saturating_sub(first.max(topic.start));
         (topic.line_position, topic.index_below_line) = scanned.line.take().unwrap_or((0, Index::new(stride)));
-        let mut index = core::mem::replace(&mut scanned.index, Index::new(stride));
+        let mut index = mem::replace(&mut scanned.index, Index::new(stride));
         if next_base.is_some() {
             index.close();
         }
@@ -708,7 +801,10 @@ async fn read_segments_of(
                 let reason = scanned.invalid.map_or("missing-segment", Invalid::as_str);
                 return Ok(topic.damaged(reason, path, scanned.end, expected));
             }
-            None => return Ok(judge(topic, path, scanned)),
+            None => {
+                topic.redo(window);
+                return Ok(judge(topic, path, scanned));
+            }
         }
     }
     // Not reached: the loop returns at the last segment, and there is one.
@@ -728,18 +824,21 @@ fn judge(mut topic: TopicFindings, path: String, scanned: Scanned) -> TopicFindi
     let highest = topic.groups.iter().cloned().chain(queues).max_by_key(|(_, offset)| *offset);
     let groups = highest.as_ref().map_or(0, |(_, offset)| *offset);
     let found = scanned.found.as_ref().and_then(|found| found.evidence).map_or(0, |evidence| evidence.durable);
-    let evidence = topic.line.max(groups).max(found);
+    // What the commit log adds makes up for missing frames, unless the log's own file was known to have them.
+    let beyond = Some(groups.max(topic.pending.end)).filter(|evidence| *evidence > topic.end);
+    let evidence = topic.line.max(beyond.unwrap_or(0)).max(found);
     let first_invalid = if scanned.invalid.is_some() { FirstInvalid::InLast } else { FirstInvalid::None };
-    topic.conclusion = conclude(first_invalid, evidence, topic.end);
+    topic.conclusion = conclude(first_invalid, evidence, topic.own_end);
     let reason = match scanned.invalid {
         Some(invalid) => invalid.as_str(),
         None if topic.conclusion == Conclusion::Ok => return topic,
-        None if topic.line > topic.end => "below-watermark",
+        None if topic.line > topic.own_end => "below-watermark",
+        None if topic.pending.end > topic.end => "below-commit-log",
         None => "below-group",
     };
     let valid_record_at = scanned.found.as_ref().and_then(|found| found.first).map(|first| first.position);
     let group = highest.filter(|(_, offset)| *offset > topic.end);
-    let (position, expected) = (scanned.end, topic.end);
+    let (position, expected) = (scanned.end, topic.own_end);
     topic.damage = Some(Damage { reason, file: path, position, expected, valid_record_at, group });
     if topic.conclusion == Conclusion::TruncatedTail {
         let found = scanned.found.as_ref().expect("an invalid place was searched");

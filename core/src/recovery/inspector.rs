@@ -37,10 +37,13 @@ impl Inspector {
 
 async fn look(io: Io, config: Config) -> Result<DirectoryFindings, String> {
     io.set_threshold_divisor(config.threshold_divisor);
-    if check_format(&io).await.map_err(|refusal| refusal.to_string())?.is_none() {
+    let Some(directory) = check_format(&io).await.map_err(|refusal| refusal.to_string())? else {
         return Ok(DirectoryFindings { never_started: true, ..DirectoryFindings::default() });
-    }
+    };
     let mut findings = inspect(&io, &config).await.map_err(|error| error.to_string())?;
+    if findings.commit_log().is_none() && directory.had_commit_log(&io).await {
+        findings.miss_commit_log();
+    }
     if let Ok(Some(history)) = history::read(&io).await
         && !history.addresses.is_empty()
     {

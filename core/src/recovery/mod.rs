@@ -8,6 +8,7 @@ mod in_place;
 pub mod inspect;
 mod inspector;
 pub(crate) mod reading;
+pub(crate) mod redo;
 pub mod repair;
 pub(crate) mod restore;
 mod room;

@@ -9,6 +9,7 @@
 //!    twice*). After a crash at any point there are the old frames or the new ones. If they overlap, a segment ends
 //!    where the next one begins. If the last segment is small, it is copied completely and keeps its name, so that
 //!    repeated crashes don't create many small files. A tail for whose copy a full disk has no room stays [`in_place`].
+//!    The frames that only the commit log has are appended to the tail.
 //! 2. Every group file, `producers` and `topic.toml` are written again (crash story: *ACKED from the cache*).
 //! 3. Every file that was read, and every directory, is forced (crash story: *the topic that was a tmp*).
 //! 4. The watermark and the log start are anchored, and the slot that may be torn is written first (crash story: *both
@@ -227,7 +228,12 @@ pub(crate) fn is_clean(config: &Config, found: &TopicFindings) -> bool {
     let padded = found.segments.last().is_some_and(|segment| frame::padding_bytes(segment.end, config.pad_forces) == 0);
     let has_leftovers = found.tail.is_some() || !found.leftovers.is_empty() || !found.below_start.is_empty();
     let ends_there = found.slots.current().is_some_and(|slot| slot.durable == found.end);
-    found.slots.is_marked_clean() && ends_there && padded && !has_leftovers && !found.lacks_directory
+    found.slots.is_marked_clean()
+        && ends_there
+        && !found.has_moved_group
+        && padded
+        && !has_leftovers
+        && !found.lacks_directory
 }
 
 /// The slot that a power loss may have torn or made old: the invalid one, otherwise the newer one.
@@ -249,7 +255,8 @@ async fn copy_tail(
     is_tight: bool,
 ) -> Result<(), Trouble> {
     let last = found.segments.last().expect("a log has a segment");
-    let is_small = last.end <= config.copy_whole_bytes_max && in_place::may_copy(io, config, last.end);
+    let end = last.end + found.bytes_in_commit_log();
+    let is_small = end <= config.copy_whole_bytes_max && in_place::may_copy(io, config, end);
     let whole = is_small || is_tight || found.line_position == 0;
     let (base, from) = if whole { (last.base, 0) } else { (found.line, found.line_position) };
     if !whole && found.line <= found.start {
@@ -283,6 +290,7 @@ async fn copy_tail(
         found.line_position = 0;
     }
     found.segments.push(new);
+    found.own_end = found.end;
     Ok(())
 }
 
@@ -352,6 +360,11 @@ async fn copy_frames(
             return Err(Trouble::Halt(crate::effect::IoError { kind: crate::effect::IoErrorKind::Other, detail }));
         }
         scan.push(&bytes);
+    }
+    for frame in found.in_commit_log() {
+        index.note_frame(end, &frame);
+        frame::seal(&mut out, salt, frame.offset, frame.payload);
+        end += frame.size() as u64;
     }
     let padding = frame::padding_bytes(end, config.pad_forces);
     if padding > 0 {

@@ -31,6 +31,8 @@ pub(crate) struct Started {
     pub(crate) logs: Vec<StartedLog>,
     /// The topics that are not served, because they are damaged. Nothing in them was changed.
     pub(crate) quarantined: Vec<Quarantined>,
+    /// The records of the commit log for these topics. They are kept for the start after their repair.
+    pub(crate) kept: Vec<Vec<u8>>,
     /// Whether there was room for the ballast and the reserve.
     pub(crate) ballast: bool,
     /// The size that the reserve should have.
@@ -82,13 +84,28 @@ pub(crate) async fn start(
     }
     let findings = inspecting.await;
     let mut findings = findings.map_err(|error| halt(Trouble::Halt(error), "recovery"))?;
-    report(&io, &findings, config.serve_healthy);
-    if let Some(kind) = findings.refusal().filter(|_| !config.serve_healthy) {
-        let damaged = findings.corrupt().next().expect("a refusal has a damaged topic");
+    if let Some(found) = found.filter(|_| findings.commit_log().is_none())
+        && found.had_commit_log(&io).await
+    {
+        findings.miss_commit_log();
+    }
+    // Without the commit log nobody knows which topics are healthy.
+    let damaged_commit_log = findings.commit_log().filter(|log| log.conclusion == Conclusion::Corrupt);
+    let serve_healthy = config.serve_healthy && damaged_commit_log.is_none();
+    report(&io, &findings, serve_healthy);
+    if let Some(kind) = findings.refusal().filter(|_| !serve_healthy) {
+        let damaged = damaged_commit_log.or(findings.corrupt().next()).expect("a refusal has a damaged topic");
         let reason = format!("topic {}: {}", damaged.full_name(), damaged.reason());
         return Err(Halt { kind, reason });
     }
     let quarantined = quarantine(&io, &mut findings);
+    // What is left otherwise belongs to deleted logs.
+    let kept = if quarantined.is_empty() { Vec::new() } else { core::mem::take(&mut findings.redo).records() };
+    let has_commit_log = findings.commit_log().is_some();
+    let format = Format {
+        text: topic_file::render_format(has_history, has_commit_log),
+        is_outdated: has_commit_log && !found.is_some_and(|found| found.names_commit_log),
+    };
     let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
     let torn_tails = logs.filter(|log| log.conclusion == Conclusion::TruncatedTail).count() as u64;
     // Nothing was changed before this line.
@@ -97,7 +114,7 @@ pub(crate) async fn start(
         remove_leftover(&io, layout::SNAPSHOT).await.map_err(|trouble| halt(trouble, "recovery"))?;
     }
     let room = Room::new(&io, &config, &findings);
-    let mut logs = restore_all(&io, &config, &indexes, &room, findings, has_history)
+    let mut logs = restore_all(&io, &config, &indexes, &room, findings, format)
         .await
         .map_err(|trouble| halt(trouble, "recovery"))?;
     let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;
@@ -106,7 +123,7 @@ pub(crate) async fn start(
         logs.push(made.map_err(|trouble| halt(trouble, "making topic default"))?);
     }
     let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
-    Ok(Started { logs, quarantined, ballast, reserve_bytes, has_history, torn_tails })
+    Ok(Started { logs, quarantined, kept, ballast, reserve_bytes, has_history, torn_tails })
 }
 
 /// Takes the damaged topics out. A topic whose work queue is damaged goes as a whole: only the journal knows which of its
@@ -115,7 +132,8 @@ fn quarantine(io: &Io, findings: &mut DirectoryFindings) -> Vec<Quarantined> {
     let is_whole = |topic: &TopicFindings| topic.with_queues().all(|log| log.conclusion != Conclusion::Corrupt);
     let (whole, damaged): (Vec<_>, Vec<_>) = core::mem::take(&mut findings.topics).into_iter().partition(is_whole);
     findings.topics = whole;
-    let take_out = |topic: TopicFindings| {
+    let take_out = |mut topic: TopicFindings| {
+        topic.give_back(&mut findings.redo);
         let damage =
             topic.with_queues().filter(|log| log.conclusion == Conclusion::Corrupt).find_map(|log| log.damage.clone());
         let damage = damage.expect("what is corrupt has damage");
@@ -126,6 +144,13 @@ fn quarantine(io: &Io, findings: &mut DirectoryFindings) -> Vec<Quarantined> {
     damaged.into_iter().map(take_out).collect()
 }
 
+/// What `plimsoll.toml` has to say.
+struct Format {
+    text: String,
+    /// It says something else.
+    is_outdated: bool,
+}
+
 /// Makes every log ready to be served: cuts torn tails, and forces what a crash may have left only in the page cache.
 async fn restore_all(
     io: &Io,
@@ -133,16 +158,16 @@ async fn restore_all(
     indexes: &Indexes,
     room: &Room,
     findings: DirectoryFindings,
-    has_history: bool,
+    format: Format,
 ) -> Result<Vec<StartedLog>, Trouble> {
     let all = findings.topics.into_iter().flat_map(|mut topic| {
         let queues = core::mem::take(&mut topic.queues);
         [topic].into_iter().chain(queues)
     });
     let (unfinished, found): (Vec<_>, Vec<_>) = all.partition(TopicFindings::is_unfinished);
-    if found.is_empty() || found.iter().any(|topic| !restore::is_clean(config, topic)) {
+    if format.is_outdated || found.is_empty() || found.iter().any(|topic| !restore::is_clean(config, topic)) {
         room.begin(io).await?;
-        room.retry(io, async || write_format(io, has_history).await).await?;
+        room.retry(io, async || write_format(io, format.text.clone()).await).await?;
     }
     // A topic comes before its queues, because it forces the directory that contains them.
     let mut topics: Vec<(Vec<TopicFindings>, Vec<SharedLog>)> = Vec::new();
@@ -152,13 +177,19 @@ async fn restore_all(
             _ => topics.push((Vec::from([log]), Vec::new())),
         }
     }
-    let restored = room.retry_each(io, &mut topics, async |io, (logs, restored)| {
-        for found in &mut logs[restored.len()..] {
-            restored.push(restore::restore(io, config, indexes, found, room.is_tight()).await?);
-        }
-        Ok(())
-    });
-    restored.await?;
+    // The last records may be only in the page cache. If a topic got its part of one before that is forced, a power loss
+    // could leave this part alone (crash story: *the part that came first*).
+    topics.sort_by_key(|(logs, _)| logs[0].name != layout::COMMIT_LOG);
+    let first = topics.partition_point(|(logs, _)| logs[0].name == layout::COMMIT_LOG);
+    for topics in <[_; 2]>::from(topics.split_at_mut(first)) {
+        let restored = room.retry_each(io, topics, async |io, (logs, restored)| {
+            for found in &mut logs[restored.len()..] {
+                restored.push(restore::restore(io, config, indexes, found, room.is_tight()).await?);
+            }
+            Ok(())
+        });
+        restored.await?;
+    }
     let mut found: Vec<_> = topics.into_iter().flat_map(|(logs, restored)| logs.into_iter().zip(restored)).collect();
     files::force(io, layout::FORMAT.into()).await?;
     io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
@@ -218,13 +249,12 @@ async fn first_start(io: &Io) -> Result<(), Trouble> {
     io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
     // Do this before there is a format: if there is one, the next start does not come here.
     io.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
-    write_format(io, false).await
+    write_format(io, topic_file::render_data_format()).await
 }
 
 /// Writes `plimsoll.toml`. Also needed after an unclean stop, because its name may be only in the page cache (crash
 /// story: *the soft directory force*).
-async fn write_format(io: &Io, has_history: bool) -> Result<(), Trouble> {
-    let text = if has_history { topic_file::render_format_with_history() } else { topic_file::render_data_format() };
+async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
     files::replace(io, layout::DATA, layout::FORMAT, Bytes::from(text)).await
 }
 

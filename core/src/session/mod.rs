@@ -241,7 +241,13 @@ impl Sessions {
         caller: &Caller,
         request: &Request,
     ) -> Result<(), RequestError> {
-        if cx.config.users.is_none() { Ok(()) } else { self.refusals.authorize(cx, caller, request) }
+        match request {
+            _ if cx.config.users.is_none() => Ok(()),
+            Request::Transaction(transaction) => transaction.parts.iter().enumerate().try_for_each(|(index, part)| {
+                self.refusals.authorize(cx, caller, part).map_err(|denial| transaction.refusal(index, denial))
+            }),
+            _ => self.refusals.authorize(cx, caller, request),
+        }
     }
 
     /// Runs an operation that concerns only its session.

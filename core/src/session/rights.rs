@@ -15,6 +15,7 @@ pub(super) fn is_allowed(request: &Request, rights: Option<&Rights>) -> bool {
         Request::Auth { .. } | Request::Ping | Request::Hello | Request::Quit | Request::Reset => true,
         Request::Topics | Request::Consumer { .. } | Request::Force { .. } => true,
         Request::As { request, .. } => is_allowed(request, Some(rights)),
+        Request::Transaction(transaction) => transaction.parts.iter().all(|part| is_allowed(part, Some(rights))),
         Request::Publish(publish) => may(Right::Publish, &publish.topic),
         Request::Fetch { topic, .. }
         | Request::Ack { topic, .. }

@@ -159,7 +159,8 @@ impl Journal {
         self.confirmations.len() < waiting
     }
 
-    fn is_behind(&self) -> bool {
+    /// Whether something has to be written before the next record.
+    pub(super) fn is_behind(&self) -> bool {
         !self.records.is_empty() || self.checkpoint == Checkpoint::Due
     }
 

@@ -5,16 +5,27 @@
 use super::Queue;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
+use crate::format::frame::Kind;
 use crate::format::journal::{self, Reason};
+use crate::io::LogKey;
+use crate::log::LogHandle;
 use crate::log::admit::Appended;
 use crate::log::commit::Answer;
-use crate::operation::{HandlerResult, Operation, Outcome, Output};
+use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::partition::topic::Topic;
 use crate::protocol::{Level, Reply};
 use crate::units::Offset;
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
+
+/// A CONFIRM in a transaction that was checked.
+pub(crate) struct Confirmation {
+    pub(crate) journal: LogHandle,
+    pub(crate) record: Vec<u8>,
+    offsets: Vec<Offset>,
+}
 
 impl Queue {
     /// `any`: whoever has the messages; those that are not pending are left out.
@@ -43,13 +54,7 @@ impl Queue {
         let at = match self.journal.append(cx, &record) {
             Appended::At(at) => Offset(at),
             Appended::Later => return Ok(self.journal.wait_for_room(cx)),
-            Appended::Full => {
-                let message = format!(
-                    "no room to record the confirmation in work queue {}; nothing was confirmed; try again",
-                    self.name
-                );
-                return Err(RequestError::new(Code::DiskFull, message));
-            }
+            Appended::Full => return Err(self.no_room()),
         };
         let count = offsets.len() as u64;
         let answer = if level.is_some_and(|level| level.definition().needs_copies) {
@@ -58,12 +63,62 @@ impl Queue {
             cx.outbox.push(op.id, Output::Held(confirmed(count)));
             Answer::Held
         };
-        self.log().gather(&mut op.caller.usage().batch);
+        self.log().gather(cx, &mut op.caller.usage().batch);
         self.log().wait(Level::Durable, at, op.id, answer);
+        self.finish(cx, topic, &offsets, at);
+        Ok(Outcome::Pending)
+    }
+
+    /// The record at the offset `at` of the journal confirms these messages.
+    fn finish(&mut self, cx: &mut Context, topic: &Topic, offsets: &[Offset], at: Offset) {
         offsets.iter().for_each(|offset| self.share.finish(*offset));
         self.journal.confirmed_below(self.share.floor(), at);
         self.wake(cx, topic);
-        Ok(Outcome::Pending)
+    }
+
+    fn no_room(&self) -> RequestError {
+        let message =
+            format!("no room to record the confirmation in work queue {}; nothing was confirmed; try again", self.name);
+        RequestError::new(Code::DiskFull, message)
+    }
+
+    /// Checks a CONFIRM in a transaction. One that confirms nothing is refused: its work was done before. `confirmed` has
+    /// what the earlier parts confirm, and gets these messages. The inner error is what it has to wait for.
+    pub(in crate::partition) fn check_part(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        (named, any): (&[u64], bool),
+        confirmed: &mut BTreeSet<(LogKey, Offset)>,
+    ) -> Result<Result<Confirmation, Cause>, RequestError> {
+        let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
+        offsets.sort_unstable();
+        if !any {
+            self.check_reserved(op, &offsets, "it was not confirmed")?;
+        }
+        offsets.retain(|offset| self.share.is_unconfirmed(*offset) && confirmed.insert((self.key(), *offset)));
+        if offsets.is_empty() {
+            let message = format!(
+                "none of these messages is pending in work queue {}; they are confirmed already, or were never delivered",
+                self.name
+            );
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        if self.journal.flush_or_wait(cx, &self.share).is_some() {
+            return Ok(Err(Cause::Room(self.key())));
+        }
+        if self.journal.is_behind() {
+            return Err(self.no_room());
+        }
+        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        Ok(Ok(Confirmation { journal: self.log().clone(), record, offsets }))
+    }
+
+    /// Carries it out, and returns the number of its messages. There must be room in the journal.
+    pub(in crate::partition) fn put_part(&mut self, cx: &mut Context, topic: &Topic, part: &Confirmation) -> u64 {
+        let at = self.log().borrow_mut().put_value(Kind::QueueOperation, &part.record);
+        self.finish(cx, topic, &part.offsets, Offset(at));
+        part.offsets.len() as u64
     }
 
     pub(in crate::partition) fn abort(

@@ -37,6 +37,8 @@ use dead_letters::DeadLetters;
 use journal::Journal;
 use share::{Bounds, Share};
 
+pub(crate) use leases::Confirmation;
+
 /// So many messages can be delivered whatever the memory for state is used for.
 const PENDING_ALWAYS: u64 = 16;
 

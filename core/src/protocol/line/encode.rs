@@ -124,6 +124,13 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             number(out, "OPENED ", *next);
             text(out, " ", if *is_new { "new" } else { "old" });
         }
+        Reply::Committed { level, results } => {
+            text(out, "COMMITTED ", level.as_str());
+            match results {
+                Some(results) => results.iter().for_each(|result| number(out, " ", *result)),
+                None => text(out, " duplicate=", "yes"),
+            }
+        }
         Reply::Forced { level } => text(out, "FORCED ", level.as_str()),
         Reply::Consumers(consumers) => {
             for consumer in consumers {

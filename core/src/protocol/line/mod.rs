@@ -14,6 +14,7 @@ mod encode;
 mod publish;
 #[cfg(test)]
 mod tests;
+mod transaction;
 mod verbs;
 mod words;
 
@@ -27,7 +28,9 @@ pub(super) use words::{LastTopic, Verb, consumer_name, group_name, parse_number,
 
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
-use crate::protocol::{Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request};
+use crate::protocol::{
+    Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request, Transaction,
+};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -89,6 +92,8 @@ pub struct LineCodec {
     state: State,
     /// The current publish gets no reply.
     quiet: bool,
+    /// It reads the body of a transaction.
+    is_inner: bool,
     last_topic: LastTopic,
     features: Features,
 }
@@ -103,6 +108,8 @@ enum State {
     OverlongLine { body: Option<(&'static Verb, usize)> },
     /// The body of this publish: `length` bytes and a newline.
     Body { awaited: Box<Awaited>, length: usize },
+    /// The body of a transaction: `length` bytes and a newline.
+    Parts { level: Level, length: usize },
     /// The rest of the body of a refused request: `left` bytes and a newline.
     RefusedBody { verb: &'static Verb, left: usize },
     /// Bytes that can't be read, because the beginning of the next request is unknown.
@@ -154,6 +161,7 @@ impl LineCodec {
             limits,
             state: LINE_BEGINS,
             quiet: false,
+            is_inner: false,
             last_topic: LastTopic::default(),
             features: Features::default(),
         }
@@ -197,7 +205,16 @@ impl LineCodec {
                         return Next::NeedMore;
                     }
                 },
-                State::Body { length, .. } if input.len() <= *length => return Next::NeedMore,
+                State::Body { length, .. } | State::Parts { length, .. } if input.len() <= *length => {
+                    return Next::NeedMore;
+                }
+                &mut State::Parts { level, length } => {
+                    let body = input.take(length);
+                    if let Err(error) = self.newline_behind_body(input, &transaction::VERB) {
+                        return Next::Broken(error);
+                    }
+                    return self.parts(level, &body).map_or_else(Next::Refused, Next::Request);
+                }
                 State::Body { .. } => {
                     let State::Body { awaited, length } = mem::replace(&mut self.state, LINE_BEGINS) else {
                         unreachable!("just seen")
@@ -277,8 +294,7 @@ impl LineCodec {
             return self.line_with_body(words);
         }
         if mem::take(&mut self.quiet) {
-            let sentence = "QUIET can stand before PUB, PUBN and PUBB; nothing was done";
-            return Some(Next::Refused(RequestError::new(Code::BadRequest, sentence)));
+            return Some(Next::Refused(no_quiet()));
         }
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
             let enabled = self.features.enable(rest.split(|byte| *byte == b' '));
@@ -298,9 +314,19 @@ impl LineCodec {
             self.state = State::Broken;
             return Some(Next::Broken(verb.no_length()));
         };
-        match Awaited::read(words, length, &self.limits, &mut self.last_topic) {
-            Ok(awaited) => {
-                self.state = State::Body { awaited: Box::new(awaited), length };
+        let awaited = if verb.name != transaction::VERB.name {
+            let awaited = Awaited::read(words, length, &self.limits, &mut self.last_topic);
+            awaited.map(|awaited| State::Body { awaited: Box::new(awaited), length })
+        } else if mem::take(&mut self.quiet) {
+            Err(no_quiet())
+        } else if self.is_inner {
+            Err(RequestError::new(Code::BadRequest, Transaction::VERBS))
+        } else {
+            transaction::line(words, length, &self.limits).map(|level| State::Parts { level, length })
+        };
+        match awaited {
+            Ok(state) => {
+                self.state = state;
                 None
             }
             Err(error) => {
@@ -308,6 +334,20 @@ impl LineCodec {
                 Some(Next::Refused(error))
             }
         }
+    }
+
+    /// Reads the body of a transaction.
+    fn parts(&self, level: Level, body: &Body) -> Result<Request, RequestError> {
+        let (mut inner, mut input) = (LineCodec { is_inner: true, ..LineCodec::new(self.limits) }, Input::default());
+        body.pieces().iter().for_each(|piece| input.push(piece.clone()));
+        transaction::body(level, || {
+            let next = (!input.is_empty()).then(|| inner.next_with_reply(&mut input));
+            if inner.quiet {
+                Some(Next::Refused(RequestError::new(Code::BadRequest, "a part can't be QUIET")))
+            } else {
+                next
+            }
+        })
     }
 
     /// Takes the newline after a body. If there is another byte, the beginning of the next request is unknown.
@@ -360,6 +400,10 @@ impl LineCodec {
             format!("a line may have at most {} bytes before its newline", self.line_bytes_max()),
         ))
     }
+}
+
+fn no_quiet() -> RequestError {
+    RequestError::new(Code::BadRequest, "QUIET can stand before PUB, PUBN and PUBB; nothing was done")
 }
 
 fn begins_with_quiet(input: &Input) -> bool {

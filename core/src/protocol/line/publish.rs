@@ -1,5 +1,6 @@
 //! Reads the verbs that publish: PUB, PUBN and PUBB.
 
+use super::transaction;
 use super::words::{LastTopic, SKIPPED_BYTES_MAX, Verb, Words, level, parse_number, split_word};
 use crate::error::{Code, RequestError};
 use crate::format::message::Batch;
@@ -65,7 +66,7 @@ pub(super) fn head<'a>(rest: &'a [u8], last: &mut LastTopic) -> Result<(TopicRef
 /// The words of a line, if its verb has a body.
 pub(super) fn with_body(line: &[u8]) -> Option<Words<'_>> {
     let (name, rest) = split_word(line);
-    let verb = VERBS[1..].iter().find(|verb| verb.is(name))?;
+    let verb = VERBS[1..].iter().chain([&transaction::VERB]).find(|verb| verb.is(name))?;
     Some(Words { verb, rest })
 }
 

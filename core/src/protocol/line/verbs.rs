@@ -1,8 +1,8 @@
 //! Reads the verbs whose requests are one line of words. To add one, add a row to [`VERBS`]. The verbs that publish are
 //! in [`publish`].
 
-use super::publish;
 use super::words::{Verb, Words, quoted};
+use super::{publish, transaction};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::ENABLE;
 use crate::protocol::{Claim, Level, Request};
@@ -212,7 +212,7 @@ pub(in crate::protocol) fn request(name: &[u8], rest: &[u8]) -> Result<Request, 
 
 /// All verbs. Those that publish come first.
 pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
-    publish::VERBS.iter().chain(VERBS.iter().map(|(verb, _)| verb))
+    publish::VERBS.iter().chain([&transaction::VERB]).chain(VERBS.iter().map(|(verb, _)| verb))
 }
 
 fn unknown_verb(verb: &[u8]) -> RequestError {

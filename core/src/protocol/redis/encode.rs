@@ -90,7 +90,7 @@ impl Dialect {
                 out.integer(*next);
                 out.simple(if *is_new { "new" } else { "old" });
             }
-            Reply::Forced { level } => out.simple(level.as_str()),
+            Reply::Forced { level } | Reply::Committed { level, .. } => out.simple(level.as_str()),
             Reply::Messages { messages, meta } => {
                 // A buffer that grows step by step is copied at each step.
                 out.reserve(messages.count().saturating_mul(96).min(256 << 10) as usize);

@@ -1,0 +1,42 @@
+//! Reads `TX`. Its body has the parts, each written as it is outside a transaction. So nothing is ever left open: a
+//! transaction is complete in the connection's input, or the broker knows nothing of it.
+
+use super::words::{Verb, Words};
+use crate::error::{Code, RequestError};
+use crate::protocol::{Level, Limits, Next, Request, Transaction};
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::vec::Vec;
+
+pub(super) static VERB: Verb = Verb {
+    name: "TX",
+    usage: "TX DURABLE|REPLICATED <number of bytes> and then the bytes (requests PUB, PUBN, PUBB, ACK and CONFIRM) and a newline",
+};
+
+/// Reads the line of a transaction whose body has `bytes` bytes, and returns its level.
+pub(super) fn line(mut words: Words<'_>, bytes: usize, limits: &Limits) -> Result<Level, RequestError> {
+    let level = words.level()?;
+    words.next();
+    words.end()?;
+    Transaction::check_size(bytes, limits.batch_bytes_max)?;
+    Ok(level)
+}
+
+/// Makes a transaction of what `next` finds in its body. `None`: the body has ended behind a whole request.
+pub(super) fn body(level: Level, mut next: impl FnMut() -> Option<Next>) -> Result<Request, RequestError> {
+    let mut parts = Vec::new();
+    while let Some(found) = next().filter(|_| parts.len() <= Transaction::PARTS_MAX) {
+        let error = match found {
+            Next::Request(request) => {
+                parts.push(request);
+                continue;
+            }
+            Next::Refused(error) | Next::Broken(error) => error,
+            Next::NeedMore => RequestError::new(Code::BadRequest, "it does not end within the number of bytes of TX"),
+            Next::InForm(..) | Next::Answered(_) => RequestError::new(Code::BadRequest, Transaction::VERBS),
+        };
+        let sentence = format!("part {}: {}; {}", parts.len() + 1, error.sentence, Transaction::UNDONE);
+        return Err(RequestError::new(error.code, sentence));
+    }
+    Ok(Request::Transaction(Box::new(Transaction::new(level, parts)?)))
+}
