@@ -132,7 +132,7 @@ struct Found {
     name: String,
     /// `None`: there is nothing in it.
     membership: Option<Membership>,
-    /// It was repaired after a clean stop. The others may still have the damage.
+    /// It was repaired after a clean stop. The others may still have the damage, or expect a log that it has given up.
     is_repaired: bool,
 }
 

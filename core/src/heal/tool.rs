@@ -11,6 +11,7 @@ use crate::format::layout;
 use crate::history::Recorder;
 use crate::io::Io;
 use crate::log::Trouble;
+use crate::log::create::new_log_id;
 use crate::recovery::Tool;
 use crate::recovery::data_format::may_heal;
 use alloc::format;
@@ -78,8 +79,9 @@ async fn heal(
     let mut healing = Healing::begin(io, mode, own, sources, entropy).await?;
     healed.unrelated.extend(healing.strangers().cloned());
     healing.only = topic.as_deref().map(layout::topic);
+    let config = Config { entropy, check_before_ready_bytes: 0, ..Config::default() };
     // What the device can't read is left to the repair.
-    let findings = healing.inspect(&Config { check_before_ready_bytes: 0, ..Config::default() }).await?;
+    let findings = healing.inspect(&config).await?;
     findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(io));
     for (dir, unhealed) in core::mem::take(&mut healing.unhealed) {
         match unhealed {
@@ -93,8 +95,19 @@ async fn heal(
         }
     }
     healed.files = healing.healed;
-    if mode == Mode::Repair && !healed.missing.is_empty() {
-        Recorder::new(healing.history).save(io).await?;
+    if mode == Mode::Preview {
+        return Ok(healed);
+    }
+    let mut history = healing.history;
+    if let Some(dir) = healed.missing.first() {
+        // The other directories still expect these logs, and only the epoch of a repair makes a start prefer this one (P20).
+        // It is in the same write: if the power failed between two, the next repair would find nothing missing, and begin none.
+        history.begin_epoch(new_log_id(io, &config, dir), io.now().wall_ms, Vec::new());
+        history.epoch_mut().is_repair = true;
+        Recorder::new(history).save(io).await?;
+    } else if history.epoch().is_repair {
+        // A repair that was killed may have renamed the history, and not forced its name.
+        io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
     }
     Ok(healed)
 }

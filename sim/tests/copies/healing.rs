@@ -10,6 +10,7 @@ use plimsoll_sim::world::Verdict;
 const FIRST: &str = "topics/t/log/00000000000000000000.log";
 const LAST: &str = "topics/t/log/00000000000000000007.log";
 const GROUP: &str = "topics/t/groups/g.offset";
+const QUEUE: &str = "topics/t/queues/q";
 /// The size of a frame of [`fill`].
 const FRAME: u64 = 69;
 
@@ -36,6 +37,17 @@ fn serving() -> (Machine, ConnectionId) {
 
 fn killed() -> Machine {
     let (mut machine, _) = serving();
+    machine.kill(&mut Replay::default());
+    machine
+}
+
+/// Two directories whose histories list everything of [`fill`]. After a clean stop a start can choose either.
+fn stopped() -> Machine {
+    let mut machine = killed();
+    started(&mut machine);
+    machine.stop();
+    machine.run_until(|machine| !machine.is_running());
+    assert_eq!(machine.ended, Some(Ended::Stopped));
     machine.kill(&mut Replay::default());
     machine
 }
@@ -177,6 +189,49 @@ fn p20_a_group_that_has_vanished_does_not_begin_again_unasked() {
     assert_eq!(machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap().hurts[0].file, GROUP);
     machine.kill(&mut Replay::default());
     started(&mut machine);
+}
+
+#[test]
+fn p20_a_repair_that_gives_up_a_missing_log_is_served_wherever_it_was_interrupted() {
+    for (gone, loses_power) in [(QUEUE, true), (QUEUE, false), ("topics/t", true)] {
+        for (repaired, other) in [(CopyId(0), CopyId(1)), (CopyId(1), CopyId(0))] {
+            for effects in 0.. {
+                println!("{gone} {loses_power} {repaired:?} {effects}");
+                let mut machine = stopped();
+                machine.places().into_iter().for_each(|place| machine.remove_tree(place, gone));
+                let is_over = machine.repair(repaired, &[other], effects).map(Result::unwrap).is_some();
+                if loses_power {
+                    machine.lose_power(&mut Seeded::new(effects, 0));
+                }
+                if !is_over {
+                    machine.repair(repaired, &[other], u64::MAX).unwrap().unwrap();
+                }
+                machine.lose_power(&mut Seeded::new(effects, 1));
+                started(&mut machine);
+                assert_eq!(machine.first(), Some(repaired));
+                if is_over {
+                    // The other directory has learned it too.
+                    machine.kill(&mut Replay::default());
+                    machine.replace_disk(repaired);
+                    started(&mut machine);
+                    break;
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn p20_a_missing_log_that_a_repair_has_given_up_comes_back_from_a_copy_that_it_could_not_read() {
+    let mut machine = stopped();
+    machine.remove_tree(CopyId(1), QUEUE);
+    let unmounted = machine.content_of(CopyId(0));
+    machine.replace_disk(CopyId(0));
+    machine.repair(CopyId(1), &[CopyId(0)], u64::MAX).unwrap().unwrap();
+    machine.kill(&mut Replay::default());
+    machine.directories[0].disk = unmounted;
+    let client = started(&mut machine);
+    has_everything(&mut machine, client);
 }
 
 #[test]
