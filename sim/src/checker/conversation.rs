@@ -16,6 +16,8 @@ pub(super) struct Asked {
     pub(super) id: u64,
     pub(super) topic: String,
     pub(super) ask: Ask,
+    /// For the first part of a transaction: how many parts that has. Otherwise 0.
+    pub(super) parts: usize,
     /// The generation of the topic's log.
     pub(super) generation: u32,
     /// The topic existed.
@@ -103,8 +105,10 @@ impl Checker {
             Ask::Create => log.may_exist = true,
             Ask::Publish(_) => log.may_exist |= self.limits.auto_create,
             Ask::Delete => drop(log.deletions.insert(id)),
+            Ask::Seek { group, .. } => drop(self.moved_back.insert((topic.into(), group.clone()))),
             _ => {}
         }
+        self.has_deletions |= matches!(ask, Ask::Delete | Ask::DeleteGroup { .. } | Ask::DeleteQueue { .. });
         if let Ask::Publish(number) = ask {
             self.model.asked(number);
             if let Some(repeats) = &self.model.attempts[number].repeats {
@@ -131,7 +135,8 @@ impl Checker {
         };
         let topic = topic.to_owned();
         if let Some(conversation) = self.conversations.get_mut(&connection) {
-            let asked = Asked { id, topic, ask, generation, existed, firm_end, start, moment, moments, topics };
+            let asked =
+                Asked { id, topic, ask, parts: 0, generation, existed, firm_end, start, moment, moments, topics };
             conversation.asked.push_back(asked);
         }
     }
@@ -225,6 +230,13 @@ impl Checker {
             };
             if own.fatal {
                 return broken("P14", "another reply after the framing was lost");
+            }
+            if asked.parts > 0 {
+                let line = own.buffer[at..].split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default().to_vec();
+                let Some((parts, length)) = self.judge_transaction(connection, own, &line, disk)? else { break };
+                at += length;
+                own.seen.extend(parts.into_iter().map(|seen| (begun + at as u64, seen)));
+                continue;
             }
             let Some((seen, length)) = reply::take(asked.ask.shape(), &own.buffer[at..])? else { break };
             at += length;

@@ -6,9 +6,8 @@ use super::conversation::{Asked, Conversation, Cursor};
 use super::reply::{Delivery, field};
 use crate::disk::SimDisk;
 use crate::promise::{Check, broken};
-use crate::stored::Layer;
+use crate::stored::{self, Layer};
 use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::format::layout;
 
 impl Checker {
     /// A request of this connection was answered, or never will be. If it can take a group from its holder, it has done so by now.
@@ -96,11 +95,8 @@ impl Checker {
         if self.damaged {
             return Ok(());
         }
-        // ACKED must come only after the file would survive a power loss (crash story: ACKED from the cache).
-        let path = layout::group_offset(&layout::topic(topic), group);
-        let file = disk.forced_file(&path, 0, 100).unwrap_or_default();
-        let digits = file.split(|byte| *byte == b' ').next().unwrap_or_default();
-        let stored: Option<u64> = std::str::from_utf8(digits).ok().and_then(|digits| digits.parse().ok());
+        // ACKED must come only after the offset would survive a power loss (crash story: ACKED from the cache).
+        let stored = stored::committed(Layer::Platter, topic, group, disk);
         let legal = match stored {
             // A later change may be on the platter already.
             Some(stored) => stored == value || state.committed.may_be(stored, asked.moment),

@@ -23,7 +23,7 @@ impl Checker {
     ) -> Check {
         let topic = &asked.topic;
         if let Seen::Error(code) = seen {
-            return self.judge_error(asked, *code);
+            return self.judge_error(asked, *code, false);
         }
         let acknowledges = matches!(seen, Seen::Published { .. } | Seen::Acked(_) | Seen::Sought(_) | Seen::Purged(_))
             || matches!(asked.ask, Ask::Create | Ask::Alter(_) | Ask::Delete | Ask::DeleteGroup { .. })
@@ -134,9 +134,9 @@ impl Checker {
         }
     }
 
-    /// Judges an error.
-    fn judge_error(&mut self, asked: &Asked, code: Code) -> Check {
-        if let Some(result) = self.judge_queue_error(asked, code) {
+    /// Judges an error. `is_of_other`: it is about another part of the same transaction.
+    pub(super) fn judge_error(&mut self, asked: &Asked, code: Code, is_of_other: bool) -> Check {
+        if let Some(result) = self.judge_queue_error(asked, code, is_of_other) {
             return result;
         }
         let topic = &asked.topic;
@@ -196,7 +196,7 @@ impl Checker {
                 _ => false,
             },
         };
-        if !legal {
+        if !legal && !is_of_other {
             let promise = match code {
                 Code::DiskFull => "P11",
                 Code::OverCapacity => "P12",

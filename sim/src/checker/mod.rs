@@ -15,6 +15,7 @@
 //! | topics and groups that are deleted | `deletion.rs` |
 //! | repeated publishes | `producers.rs` |
 //! | work queues, dead letters | `queues.rs`, `dead_letters.rs` |
+//! | transactions | `transactions.rs` |
 //! | packed segments | `packing.rs` |
 //! | starts, failures and halts | `process.rs` |
 
@@ -31,6 +32,7 @@ mod producers;
 mod queues;
 mod reply;
 mod topics;
+mod transactions;
 
 pub(crate) use ask::{Ask, SETTING};
 pub(crate) use reply::Seen;
@@ -38,14 +40,14 @@ pub(crate) use reply::Seen;
 use crate::model::Model;
 use crate::promise::{Check, broken};
 use crate::stored::{Layer, StoredLog};
-use conversation::Conversation;
+use conversation::{Asked, Conversation};
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::ConnectionId;
 use plimsoll_core::settings::Setting;
 use process::Life;
 use producers::Producers;
 use queues::Queues;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The checker of one run.
 pub(crate) struct Checker {
@@ -62,6 +64,12 @@ pub(crate) struct Checker {
     last_request: u64,
     producers: Producers,
     queues: Queues,
+    /// The transactions since the last start, each with its parts.
+    transactions: Vec<Vec<Asked>>,
+    /// The groups that a client has asked to SEEK, by topic and name.
+    moved_back: BTreeSet<(String, String)>,
+    /// A client has asked to delete something.
+    has_deletions: bool,
     /// The most messages that one request published.
     largest_batch: u64,
     /// How many replies were checked.
@@ -91,6 +99,9 @@ impl Checker {
             last_request: 0,
             producers: Producers::default(),
             queues: Queues::default(),
+            transactions: Vec::new(),
+            moved_back: BTreeSet::new(),
+            has_deletions: false,
             largest_batch: 0,
             replies: 0,
             damaged: false,

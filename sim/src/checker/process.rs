@@ -98,6 +98,7 @@ impl Checker {
             self.model.ready();
             self.everything_survived(disk)?;
             self.deletions_are_done(disk)?;
+            self.transactions_are_whole(disk)?;
         }
         if notice.is_refusal() && !self.damaged && !self.life.any_failed {
             return broken("P8", format!("the start was refused, though there were only crashes before it: {report}"));

@@ -232,7 +232,7 @@ impl Checker {
     }
 
     /// Judges an error. `None`: the request is not about work queues.
-    pub(super) fn judge_queue_error(&mut self, asked: &Asked, code: Code) -> Option<Check> {
+    pub(super) fn judge_queue_error(&mut self, asked: &Asked, code: Code, is_of_other: bool) -> Option<Check> {
         if let Ask::DeadLetters { .. } = asked.ask {
             return Some(self.judge_dead_letter_error(&asked.topic, code));
         }
@@ -253,6 +253,7 @@ impl Checker {
                 Request::Confirm(_) | Request::ConfirmAny(_) | Request::Open | Request::Delete | Request::Abort { .. }
             );
         let (legal, promise) = match code {
+            _ if is_of_other => (true, "P21"),
             Code::Halted => (life.halted, "P10"),
             Code::Stopping => (life.stopping, "P14"),
             Code::Starting => (!life.ready, "P14"),

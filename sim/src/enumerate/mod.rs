@@ -23,6 +23,7 @@
 //!   stored (P11, P12).
 //! - A work queue does not deliver confirmed messages again. Every other message is delivered or is a dead letter, once. Counts of deliveries
 //!   are never too high. A queue is deleted completely or not at all. Packing removes only what all queues are done with (P12, P15).
+//! - Of a transaction all parts are done, or none (P21).
 //! - The broker accepts a new message, and it answers a repeated ACK with an offset that survives (P3, P5).
 //!
 //! | question | file |

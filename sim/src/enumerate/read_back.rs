@@ -78,6 +78,8 @@ impl Search<'_> {
         ask(machine, ledger, &reserve)?;
         ask(machine, ledger, &look)?;
         ledger.check_queues()?;
+        ledger.check_transactions()?;
+        ledger.forget_confirmations();
         if self.config.index_stride_bytes < self.config.segment_bytes {
             // Single messages from the middle of the log, so that the sidecars are used.
             for offset in ledger.contents().start + 1..ledger.contents().end {

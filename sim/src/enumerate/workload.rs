@@ -14,7 +14,7 @@ pub(super) type ClientId = usize;
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step {
     /// A client sends requests, one a line. `name*100` is a payload of 100 bytes. `PUBB DURABLE a b` is a batch of two messages,
-    /// and `ID 7:1 DURABLE a` a publish with the id 7:1.
+    /// and `ID 7:1 DURABLE a` a publish with the id 7:1. `ledger/transactions.rs` explains `TX`.
     Send(ClientId, &'static str),
     /// This many effects are executed.
     Effects(usize),
@@ -93,9 +93,10 @@ pub(super) const BESIDE: ClientId = 1;
 /// The requests with their whole payloads: `name*100` becomes a payload of 100 bytes.
 pub(super) fn written_out(requests: &str) -> String {
     let word = |word: &str| match word.split_once('*') {
-        Some((name, size)) => {
+        Some((name, rest)) => {
+            let (size, end) = rest.split_at(rest.trim_end_matches(';').len());
             let size: usize = size.parse().expect("a size behind the star");
-            format!("{name}{}", "-".repeat(size.saturating_sub(name.len())))
+            format!("{name}{}{end}", "-".repeat(size.saturating_sub(name.len())))
         }
         None => word.to_owned(),
     };
@@ -107,7 +108,10 @@ pub(super) fn written_out(requests: &str) -> String {
 pub(super) fn on_the_wire(requests: &str) -> Vec<u8> {
     let mut out = Vec::new();
     for line in requests.lines() {
-        if let Some(batch) = line.strip_prefix("PUBB ") {
+        if let Some(parts) = line.strip_prefix("TX ") {
+            let body: Vec<u8> = parts.split("; ").flat_map(|part| on_the_wire(part.trim_start_matches('+'))).collect();
+            out.extend_from_slice(&[format!("TX DURABLE {}\n", body.len()).as_bytes(), &body].concat());
+        } else if let Some(batch) = line.strip_prefix("PUBB ") {
             let (level, messages) = batch.split_once(' ').expect("a level and messages");
             let mut body = Vec::new();
             for message in messages.split(' ') {

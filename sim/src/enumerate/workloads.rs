@@ -140,8 +140,46 @@ const STUCK: &[Step] = &[
 /// The second message is confirmed only later.
 const PACKED: &[Step] = &[Send(1, "CONFIRM q 0 2\n"), Quiet, Ms(1_500), Quiet, Send(1, "CONFIRM q 1\n"), Quiet];
 
+/// Nothing but a checkpoint or a stop brings records into the topics' files.
+fn sharing() -> Config {
+    Config { idle_anchor_ms: 1_000_000, ..roomy() }
+}
+
+/// A checkpoint begins after two rounds.
+fn checkpointing() -> Config {
+    Config { commit_log_bytes: 400, ..sharing() }
+}
+
+/// A record carries only 64 bytes that are no part of its transaction.
+fn carrying_little() -> Config {
+    Config { threshold_divisor: 1024, ..sharing() }
+}
+
+fn sharing_padded() -> Config {
+    Config { pad_forces: 512, ..sharing() }
+}
+
+/// Two topics, a group with a file, and a commit log without records.
+const SHARING: &[Step] = &[
+    Send(BESIDE, "CREATE @b\n"),
+    Send(0, "TX PUB DURABLE m0\n"),
+    Quiet,
+    Send(0, "PUB DURABLE m1\nPUB DURABLE m2\n"),
+    Quiet,
+    Send(2, "FETCH g 1 0\nACK g 0\n"),
+    Quiet,
+    Stop,
+    Quiet,
+    Restart,
+    Quiet,
+];
+
+/// A workload on that directory.
+const SHARED: Workload =
+    Workload { config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
+
 /// All workloads, in the order in which they run.
-pub static WORKLOADS: [Workload; 34] = [
+pub static WORKLOADS: [Workload; 42] = [
     Workload {
         name: "levels",
         about: "publishes at all levels with group commit, and readers at the durable watermark",
@@ -664,6 +702,112 @@ pub static WORKLOADS: [Workload; 34] = [
         groups: &["g"],
         fails: Fails::Forces,
         ..PLAIN
+    },
+    Workload {
+        name: "shared-force",
+        about: "two topics and a group share forces, and a record also covers what was only written",
+        steps: &[
+            Send(2, "FETCH g 9 0\n"),
+            Quiet,
+            Send(2, "ACK g 1\n"),
+            Send(BESIDE, "PUB @b WRITTEN w1\n"),
+            Send(0, "PUB DURABLE d1\n"),
+            Effects(2),
+            Send(BESIDE, "PUB @b DURABLE d2\n"),
+            Send(3, "READ 0 100\n"),
+            Quiet,
+            Send(3, "READ 0 100\n"),
+            Quiet,
+        ],
+        ..SHARED
+    },
+    Workload {
+        name: "checkpoint",
+        about: "a checkpoint frees the commit log while more comes, and a SEEK waits for it",
+        config: checkpointing,
+        steps: &[
+            Send(2, "FETCH g 9 0\nACK g 2\n"),
+            Send(0, "PUB DURABLE d1*150\n"),
+            Effects(4),
+            Send(BESIDE, "PUB @b DURABLE d2\n"),
+            Send(2, "SEEK g 1\n"),
+            Quiet,
+        ],
+        ..SHARED
+    },
+    Workload {
+        name: "shared-force-fails",
+        about: "each force of a round and of the checkpoint of a stop fails",
+        depth: 1,
+        steps: &[
+            Send(2, "FETCH g 9 0\nACK g 2\n"),
+            Send(0, "TX PUB DURABLE t1; +PUB @b DURABLE t2\n"),
+            Quiet,
+            Stop,
+            Quiet,
+            Restart,
+            Quiet,
+            Send(0, "PUB DURABLE d1\n"),
+            Quiet,
+        ],
+        fails: Fails::Forces,
+        ..SHARED
+    },
+    Workload {
+        name: "first-transaction",
+        about: "the first transaction creates the commit log and the file of its group",
+        before: Some(&[Send(0, "PUB DURABLE m0\n"), Quiet]),
+        steps: &[Send(2, "FETCH g 9 0\n"), Quiet, Send(2, "TX PUB DURABLE t1; ACK g 0\n"), Quiet],
+        beside: None,
+        depth: 1,
+        ..SHARED
+    },
+    Workload {
+        name: "transaction",
+        about: "a transaction publishes to two topics, acknowledges and confirms: all or nothing",
+        before: Some(&[
+            Send(BESIDE, "CREATE @b\n"),
+            Send(0, "TX PUB DURABLE m0\nPUB DURABLE m1\n"),
+            Quiet,
+            Send(2, "FETCH g 9 0\nACK g 0\nRESERVE q 1 0 1000000\n"),
+            Quiet,
+        ]),
+        steps: &[
+            Send(2, "TX PUB DURABLE t1; +PUB @b DURABLE t2; CONFIRM q 0; ACK g 1\n"),
+            Send(0, "PUB WRITTEN w1\n"),
+            Quiet,
+        ],
+        queues: &["q"],
+        depth: 1,
+        ..SHARED
+    },
+    Workload {
+        name: "transaction-recovery",
+        about: "a transaction in two topics, with the crashes of its recovery",
+        steps: &[Send(0, "TX PUB DURABLE t1; +PUB @b DURABLE t2\n"), Quiet],
+        ..SHARED
+    },
+    Workload {
+        name: "transaction-behind-much",
+        about: "a transaction waits until a topic has forced what is too large for its record",
+        config: carrying_little,
+        steps: &[Send(0, "PUB ACCEPTED a1*200\nTX PUB DURABLE t1; +PUB @b DURABLE t2\nPUB DURABLE d1*100\n"), Quiet],
+        depth: 1,
+        ..SHARED
+    },
+    Workload {
+        name: "transaction-padded",
+        about: "transactions and shared forces on a device that tears the sector that it writes",
+        profile: &POSIX_TORN,
+        config: sharing_padded,
+        steps: &[
+            Send(0, "PUB DURABLE d1\nTX PUB DURABLE t1; +PUB @b DURABLE t2\n"),
+            Quiet,
+            Send(0, "PUB DURABLE d2\n"),
+            Quiet,
+        ],
+        depth: 1,
+        ..SHARED
     },
     Workload {
         name: "rot",

@@ -163,6 +163,8 @@ pub(super) struct Plan {
     pub(super) rates: Rates,
     /// Whether clients purge.
     pub(super) purges: bool,
+    /// Whether clients send transactions.
+    pub(super) transacts: bool,
     /// Whether clients make snapshots.
     pub(super) snapshots: bool,
     /// Whether clients delete topics and groups.
@@ -225,6 +227,7 @@ impl Plan {
             pause_ns: number(d, "pause between actions, µs", &[50, 1, 500, 20_000]) * 1000,
             rates: draw_rates(d),
             purges: one_of(d, "purges", &[NO, NO, YES]),
+            transacts: false,
             snapshots: false,
             deletes: one_of(d, "deletes", &[NO, NO, NO, YES]),
             packs: false,
@@ -278,6 +281,8 @@ impl Plan {
                 plan.free_sectors = Some((48 << 10) / u64::from(sector_bytes));
             }
         }
+        plan.transacts = one_of(d, "transactions", &[NO, NO, YES]);
+        plan.config.commit_log_bytes = number(d, "commit log bytes", &[64 << 20, 0, 2000, 2000, 16 << 10]);
         plan
     }
 

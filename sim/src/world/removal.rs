@@ -3,10 +3,9 @@
 use super::{Flow, SECONDS, World};
 use crate::paths;
 use crate::promise::broken;
-use crate::stored::{Layer, StoredLog};
+use crate::stored::{self, Layer, StoredLog};
 use plimsoll_core::effect::Effect;
 use plimsoll_core::format::layout;
-use plimsoll_core::format::offset_file::parse_offset;
 use plimsoll_core::format::watermark::{self, Watermark};
 use plimsoll_core::settings::{Policy, Setting, Settings};
 
@@ -42,7 +41,10 @@ impl World {
     pub(super) fn check_removal(&mut self, effect: &Effect, is_done: bool) -> Flow {
         match effect {
             Effect::Remove { path } if is_done => self.segment_removed(path),
-            Effect::Create { path, .. } if is_done => self.journal_is_bounded(path),
+            Effect::Create { path, .. } if is_done => {
+                self.journal_is_bounded(path)?;
+                self.commit_log_is_bounded(path)
+            }
             // A rename that reports a failure may have happened.
             Effect::Rename { from, to } => {
                 self.name_changed(from)?;
@@ -98,6 +100,24 @@ impl World {
         if bytes > bound && !self.checker.damaged {
             let words = format!("the journal in {dir} has {bytes} bytes, over {bound}: {names:?}");
             return Ok(broken("P13", words)?);
+        }
+        Ok(())
+    }
+
+    /// P13: the commit log takes no more than its limit, a segment on either side of that, and the record that has passed it.
+    fn commit_log_is_bounded(&self, path: &str) -> Flow {
+        let (dir, config) = (layout::topic(layout::COMMIT_LOG), &self.plan.config);
+        if paths::segment(path).is_none_or(|(of, _)| of != dir) || config.commit_log_bytes == 0 || self.checker.damaged
+        {
+            return Ok(());
+        }
+        let (first, bases) = (StoredLog::new(Layer::Cache, layout::COMMIT_LOG).first(&self.disk), self.segments(&dir));
+        let live = bases.into_iter().filter(|base| Some(*base) >= first);
+        let sizes: Vec<u64> = live.map(|base| self.file_bytes(&layout::segment(&dir, base))).collect();
+        let (bytes, largest) = (sizes.iter().sum::<u64>(), sizes.iter().copied().max().unwrap_or(0));
+        // Each record can be followed by padding, which the limit does not count.
+        if config.pad_forces == 0 && bytes > config.commit_log_bytes + 3 * largest {
+            return Ok(broken("P13", format!("the commit log has segments of {sizes:?} bytes"))?);
         }
         Ok(())
     }
@@ -178,9 +198,8 @@ impl World {
     /// Everything below this offset was consumed by all groups and work queues of a topic, by their files. `None`: it has none.
     fn consumed(&self, dir: &str) -> Option<u64> {
         let groups = self.disk.cached_names(&layout::groups(dir)).unwrap_or_default();
-        let committed = groups.iter().filter(|name| layout::parse_group_offset(name).is_some()).map(|name| {
-            let text = self.disk.cached_file(&format!("{}/{name}", layout::groups(dir)), 0, 100).unwrap_or_default();
-            parse_offset(&text).unwrap_or(0)
+        let committed = groups.iter().filter_map(|name| layout::parse_group_offset(name)).map(|group| {
+            stored::committed(Layer::Cache, dir.trim_start_matches("topics/"), group, &self.disk).unwrap_or(0)
         });
         let there = self.disk.cached_names(&layout::queues(dir)).unwrap_or_default();
         let done = self.checker.queues_are_done_up_to(dir.trim_start_matches("topics/"), &there);

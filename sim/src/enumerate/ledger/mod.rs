@@ -5,6 +5,7 @@
 
 mod replies;
 mod requests;
+mod transactions;
 
 use super::contents::{Contents, Payload, hash_messages};
 use super::queue::Queue;
@@ -39,6 +40,9 @@ enum Awaited {
     DeleteQueue(&'static str),
     /// `READ` of all dead letters.
     Letters,
+    /// The parts follow, each in the list of one of these clients.
+    Transaction(Vec<ClientId>),
+    Seek(&'static str, u64),
 }
 
 /// The setting that workloads change. Each ALTER makes it larger. So it can be checked like the committed offset of a group, under this
@@ -63,6 +67,8 @@ pub(super) struct Ledger {
     sent: BTreeSet<Payload>,
     /// The batches among them.
     batches: Vec<Vec<Payload>>,
+    /// The parts of each transaction, and whether they are for the second topic.
+    transactions: Vec<Vec<(bool, Awaited)>>,
     /// The messages that were sent with an id.
     ids: BTreeMap<Arc<str>, Payload>,
     /// Messages that were answered DURABLE. They survive every crash (P1).
@@ -218,6 +224,7 @@ impl Ledger {
         self.sent.iter().for_each(|payload| hash.bytes(payload.as_bytes()));
         hash.number(self.batches.len() as u64);
         hash.number(self.ids.len() as u64);
+        self.transactions.iter().for_each(|parts| hash.number(parts.len() as u64));
         hash_messages(hash, &self.durable);
         hash_messages(hash, &self.written);
         hash_messages(hash, &self.seen);

@@ -18,6 +18,9 @@ impl Ledger {
         }
         let request = self.waiting.get(&client).and_then(|waiting| waiting.front()).cloned();
         let Some(request) = request else { return broken("P14", format!("a reply without a request: {line}")) };
+        if let Awaited::Transaction(owners) = &request {
+            return self.transaction_ended(client, owners, line);
+        }
         let words: Vec<&str> = line.splitn(3, ' ').collect();
         let is_complete = match &request {
             Awaited::Read | Awaited::ReadOne(_) | Awaited::Fetch(_) => self.delivery(client, &request, line, &words)?,
@@ -199,6 +202,10 @@ impl Ledger {
                     return broken("P12", format!("PURGE {before} was answered {line}"));
                 }
                 self.purged = self.purged.max(start);
+            }
+            (Awaited::Seek(group, offset), ["SOUGHT", told]) if told.parse() == Ok(*offset) => {
+                self.nothing_failed(line)?;
+                self.asked.insert(group, *offset);
             }
             (Awaited::Create, ["CREATED", ..]) => self.may_be_gone = false,
             (Awaited::Delete, ["DELETED", ..]) => {

@@ -11,6 +11,10 @@ impl Ledger {
             return beside.note(client, requests, groups);
         }
         for request in requests.lines() {
+            if let Some(parts) = request.strip_prefix("TX ") {
+                self.note_transaction(client, parts, groups);
+                continue;
+            }
             let words: Vec<&str> = request.split(' ').filter(|word| !word.starts_with('@')).collect();
             let awaited = if request == LETTERS {
                 Awaited::Letters
@@ -76,6 +80,11 @@ impl Ledger {
                 let (name, offset) = (group(name), number(offset));
                 self.asks_for(name, offset + 1);
                 Awaited::Ack(name, offset)
+            }
+            // Workloads only move back.
+            ["SEEK", name, offset] => {
+                self.acked.insert(group(name), number(offset));
+                Awaited::Seek(group(name), number(offset))
             }
             ["ALTER", change] => {
                 let value = change.strip_prefix(SETTING).and_then(|value| value.strip_prefix('='));

@@ -56,11 +56,12 @@ enum Action {
     DeleteGroup,
     /// SNAPSHOT, or its end.
     Snapshot,
+    Transact,
     Queue(QueueAction),
 }
 
 /// Every action with its name in tapes, and how likely it is for a producer, a consumer, a reader and a rude client.
-const ACTIONS: [(Action, &str, [u32; 4]); 53] = [
+const ACTIONS: [(Action, &str, [u32; 4]); 54] = [
     (Action::Rest, "rests", [2, 2, 2, 2]),
     (Action::Publish(Level::Durable), "publishes DURABLE", [30, 3, 3, 4]),
     (Action::Publish(Level::Written), "publishes WRITTEN", [10, 1, 1, 2]),
@@ -114,6 +115,7 @@ const ACTIONS: [(Action, &str, [u32; 4]); 53] = [
     (Action::Queue(QueueAction::Open), "opens a work queue", [1, 2, 1, 1]),
     (Action::Force, "forces", [6, 1, 1, 1]),
     (Action::Snapshot, "makes or ends a snapshot", [6, 6, 12, 6]),
+    (Action::Transact, "sends a transaction", [25, 30, 3, 3]),
 ];
 
 impl World {
@@ -208,6 +210,7 @@ impl World {
                 let line = if self.one_from(turn, "end", &NO_OR_YES) { "SNAPSHOT END\n" } else { "SNAPSHOT\n" };
                 self.ask(turn, "default", Ask::Word("SNAPSHOT"), line);
             }
+            Action::Transact => self.transact(turn),
             Action::Force => self.ask(turn, "default", Ask::Force, "FORCE\n"),
             Action::Hello => {
                 self.ask(turn, "default", Ask::Word("HELLO"), "HELLO\n");
@@ -284,6 +287,7 @@ impl World {
         match action {
             Action::PublishBatch => plan.batches,
             Action::PublishWithId | Action::RepeatPublish => !plan.producers.is_empty(),
+            Action::Transact => plan.transacts,
             Action::Purge => plan.purges,
             Action::Snapshot => plan.snapshots,
             Action::DeleteTopic | Action::RecreateTopic => plan.deletes,

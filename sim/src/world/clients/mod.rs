@@ -4,6 +4,7 @@
 mod actions;
 mod choices;
 mod publishes;
+mod transactions;
 mod work_queues;
 
 use super::network::Owner;

@@ -100,6 +100,13 @@ impl World {
         self.request(turn, &topic, Ask::Publish(first), request, InFlight::Publish(publish));
     }
 
+    /// Makes up a message of the usual size, and returns its number.
+    pub(super) fn new_message(&mut self, topic: &str) -> usize {
+        let number = self.checker.model.attempts.len();
+        self.checker.model.attempts.push(Attempt::new(topic, payload(number, self.plan.payload_bytes as usize, false)));
+        number
+    }
+
     /// Makes up the messages of a publish. Returns the number of the first.
     fn new_attempts(&mut self, publish: &Publish) -> usize {
         let Publish { topic, bytes, binary, .. } = publish;

@@ -1,11 +1,16 @@
-//! What is stored on the simulated disk: logs, journals of work queues, dead letters.
+//! What is stored on the simulated disk: logs, journals of work queues, groups, dead letters. What the commit log has for
+//! them counts as stored.
 //!
 //! The checker compares replies with the files themselves, and not with what the broker believes. Of core this uses only the
 //! decoders of the file formats.
 
+mod commit_log;
+
 use crate::disk::SimDisk;
+use commit_log::Recorded;
 use plimsoll_core::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
 use plimsoll_core::format::layout;
+use plimsoll_core::format::offset_file::parse_offset;
 use plimsoll_core::format::topic_file::TopicToml;
 use plimsoll_core::format::watermark::{self, Watermark};
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,18 +57,27 @@ pub(crate) struct StoredLog {
     base: Option<u64>,
     position: u64,
     end: u64,
+    /// What the commit log has for it, and how far that reaches.
+    recorded: Option<Box<Recorded>>,
+    recorded_end: u64,
 }
 
 impl StoredLog {
     pub(crate) fn new(layer: Layer, topic: &str) -> StoredLog {
         let dir = layout::topic(topic);
-        StoredLog { layer, dir, log_id: None, base: None, position: 0, end: 0 }
+        StoredLog { layer, dir, log_id: None, base: None, position: 0, end: 0, recorded: None, recorded_end: 0 }
     }
 
     /// The offset after the last valid frame without a hole before it. Reads on only if that is below `wanted` so far.
     pub(crate) fn end(&mut self, disk: &SimDisk, wanted: u64) -> u64 {
-        while self.end < wanted && self.advance(disk) {}
-        self.end
+        while self.end.max(self.recorded_end) < wanted && self.advance(disk, &mut |_| {}) {}
+        self.recorded_end = self.recorded_end.max(self.end);
+        if let Some(log_id) = self.log_id.filter(|_| self.recorded_end < wanted) {
+            let recorded = self.recorded.get_or_insert_with(|| Box::new(Recorded::new(self.layer)));
+            recorded.read_on(&log_id, disk);
+            self.recorded_end += recorded.behind(self.recorded_end).map(|frame| frame.count).sum::<u64>();
+        }
+        self.recorded_end
     }
 
     /// The salt of the newest segment, which no client may know.
@@ -100,6 +114,9 @@ impl StoredLog {
                 expected += frame.count;
             }
         }
+        for frame in Recorded::read(self.layer, &log_id, disk).behind(expected) {
+            messages.extend(frame.messages().into_iter().flatten().map(|(at, message)| (at, message.value.to_vec())));
+        }
         messages
     }
 
@@ -131,7 +148,7 @@ impl StoredLog {
     }
 
     /// Reads one piece. Returns whether there was anything new.
-    fn advance(&mut self, disk: &SimDisk) -> bool {
+    fn advance(&mut self, disk: &SimDisk, visit: &mut dyn FnMut(&Frame<'_>)) -> bool {
         let Some(log_id) = self.log_id(disk) else { return false };
         let base = match self.base {
             Some(base) => base,
@@ -154,6 +171,7 @@ impl StoredLog {
             loop {
                 match frame::decode(&bytes[at..], salt) {
                     Decoded::Frame(frame) if frame.offset == self.end => {
+                        visit(&frame);
                         self.end += frame.count;
                         at += frame.size();
                     }
@@ -201,11 +219,13 @@ impl StoredLog {
 
     /// The base offset of the segment that contains the start of the log. Older segments do not belong to the log any more.
     pub(crate) fn first(&self, disk: &SimDisk) -> Option<u64> {
-        let path = layout::watermark(&self.dir);
-        let slots = self.layer.file(disk, &path, 0, watermark::FILE_BYTES as u64);
-        let start = Watermark::read(&slots.unwrap_or_default()).current().map_or(0, |slot| slot.start);
-        let bases = self.bases(disk);
+        let (start, bases) = (self.start_in(self.layer, disk), self.bases(disk));
         bases.iter().copied().filter(|base| *base <= start).max().or(bases.into_iter().min())
+    }
+
+    fn start_in(&self, layer: Layer, disk: &SimDisk) -> u64 {
+        let slots = layer.file(disk, &layout::watermark(&self.dir), 0, watermark::FILE_BYTES as u64);
+        Watermark::read(&slots.unwrap_or_default()).current().map_or(0, |slot| slot.start)
     }
 
     /// The bytes of a segment; none if there is no such file.
@@ -270,6 +290,9 @@ impl Journal {
                 expected += frame.count;
             }
         }
+        for frame in Recorded::read(layer, &log_id, disk).behind(expected) {
+            journal.apply(&frame.payload[frame::PREFIX_BYTES..])?;
+        }
         Some(journal)
     }
 
@@ -318,6 +341,13 @@ impl Journal {
     }
 }
 
+/// The committed offset of an ordered group. `None`: it has no file that can be read.
+pub(crate) fn committed(layer: Layer, topic: &str, group: &str, disk: &SimDisk) -> Option<u64> {
+    let in_file = parse_offset(&layer.file(disk, &layout::group_offset(&layout::topic(topic), group), 0, 100)?)?;
+    let log_id = StoredLog::new(layer, topic).log_id(disk)?;
+    Some(in_file.max(Recorded::read(layer, &log_id, disk).group(group)))
+}
+
 /// The dead letters of a topic.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct DeadLetters {
@@ -332,18 +362,25 @@ pub(crate) fn dead_letters(layer: Layer, topic: &str, disk: &SimDisk) -> DeadLet
     let mut log = StoredLog::new(layer, &layout::dead_letters(topic));
     let Some(log_id) = log.log_id(disk) else { return DeadLetters::default() };
     let mut letters = DeadLetters { start: log.first(disk).unwrap_or(0), all: BTreeSet::new() };
+    let mut end = letters.start;
+    let mut note = |frame: Frame<'_>| {
+        for (_, message) in frame.messages().into_iter().flatten() {
+            let header = |name: &str| {
+                let (_, value) = message.headers().find(|(header, _)| *header == name.as_bytes())?;
+                String::from_utf8(value.to_vec()).ok()
+            };
+            let offset = header("dead-offset").and_then(|offset| offset.parse().ok());
+            letters.all.extend(header("dead-group").zip(offset));
+        }
+    };
     for base in log.bases(disk) {
+        end = end.max(base);
         for (_, frame) in frames(&log.segment(disk, base), Salt::new(&log_id, base)) {
-            for (_, message) in frame.messages().into_iter().flatten() {
-                let header = |name: &str| {
-                    let (_, value) = message.headers().find(|(header, _)| *header == name.as_bytes())?;
-                    String::from_utf8(value.to_vec()).ok()
-                };
-                let offset = header("dead-offset").and_then(|offset| offset.parse().ok());
-                letters.all.extend(header("dead-group").zip(offset));
-            }
+            end = end.max(frame.offset + frame.count);
+            note(frame);
         }
     }
+    Recorded::read(layer, &log_id, disk).behind(end).for_each(note);
     letters
 }
 
