@@ -286,6 +286,78 @@ fn a_bench_verifies_and_leaves_nothing_behind() {
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "the directory was left behind");
 }
 
+/// Runs a short bench that must succeed and leave nothing behind. Returns what it has printed.
+fn bench(flags: &str) -> String {
+    let dir = tempfile::tempdir().unwrap();
+    let mut command = Command::new(PLIMSOLL);
+    command.args(["bench", "--rounds", "2", "--messages", "30", "--data"]).arg(dir.path()).args(flags.split(' '));
+    let (code, out, error) = told(command.output().unwrap());
+    assert_eq!(code, 0, "{flags}: {error}");
+    assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "the directory was left behind");
+    out
+}
+
+#[test]
+fn a_bench_on_several_topics_verifies_at_every_level() {
+    let out = bench("--json --topics 1,3 --level accepted,written,durable,replicated");
+    let cases: Vec<serde_json::Value> = serde_json::from_str(&out).unwrap();
+    assert_eq!(cases.iter().map(|case| case["topics"].as_u64().unwrap()).collect::<Vec<_>>(), [1, 3].repeat(4));
+    assert!(cases.iter().all(|case| case["messages"] == 60 && case["verified"] == true), "{out}");
+    // One producer that waits for each reply can't share a force. So the forces for all topics were counted.
+    assert!(cases[4..].iter().all(|case| case["forces"].as_u64().unwrap() >= 60), "{out}");
+}
+
+#[test]
+fn a_bench_gives_each_topic_its_share() {
+    let broker = Broker::start(&[]);
+    // The second run finds the topics of the first.
+    for _ in 0..2 {
+        let out = bench(&format!("--address {} --topics 3 --producers 2 --protocol redis", broker.address));
+        assert!(out.contains("DURABLE 2×1 128 B, 3 topics, redis"), "{out}");
+    }
+    let mut client = plimsoll_client::Client::connect(&broker.address, Default::default()).unwrap();
+    for topic in ["bench-0", "bench-1", "bench-2"] {
+        // One message comes before the first round, and one ends each of the four.
+        assert_eq!(client.status(Some(topic)).unwrap().next, 1 + 4 * (10 + 1), "{topic}");
+    }
+}
+
+#[test]
+fn a_mixed_bench_delivers_each_message_to_both_kinds_of_groups() {
+    for flags in ["--topics 3", "--topics 1 --level accepted --in-flight 8", "--topics 2 --level replicated --size 1"] {
+        let out = bench(&format!("--json --mixed --producers 2 --consumers 3 {flags}"));
+        let cases: Vec<serde_json::Value> = serde_json::from_str(&out).unwrap();
+        assert!(cases.len() == 1 && cases[0]["messages"] == 60 && cases[0]["consumers"] == 3, "{out}");
+        for to in ["reply", "ordered_groups", "work_queues"] {
+            let [p50, p99, p999] = ["p50_us", "p99_us", "p999_us"].map(|name| cases[0][to][name].as_f64().unwrap());
+            assert!(cases[0][to]["messages"] == 60 && 0.0 < p50 && p50 <= p99 && p99 <= p999, "{to} in {out}");
+        }
+    }
+    let out = bench("--mixed");
+    assert!(
+        ["an ordered group", "a work queue", "16×1 128 B, 8 topics"].iter().all(|text| out.contains(text)),
+        "{out}"
+    );
+}
+
+#[test]
+fn a_bench_says_in_one_line_what_to_change() {
+    for (flags, advice) in [
+        ("--topics 0", "from 1 to 5000"),
+        ("--topics 8,5001", "from 1 to 5000"),
+        ("--topics 8 --queue", "leave --topics out"),
+        ("--mixed --flush", "leave one out"),
+        ("--mixed --address 127.0.0.1:0", "leave --address out"),
+        ("--mixed --topics 1,8", "give --topics one value"),
+        ("--mixed --topics 1000", "lower --topics"),
+        ("--consumers 2", "add --queue or --mixed"),
+    ] {
+        let (code, out, error) = told(Command::new(PLIMSOLL).arg("bench").args(flags.split(' ')).output().unwrap());
+        assert_eq!((code, out.as_str(), error.lines().count()), (2, "", 1), "{flags}: {error}");
+        assert!(error.contains(advice), "{flags}: {error}");
+    }
+}
+
 #[test]
 fn completions_and_manual_pages_are_made() {
     for args in [&["completions", "bash"][..], &["manual"], &["manual", "serve"]] {

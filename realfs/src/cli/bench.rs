@@ -7,10 +7,12 @@ mod args;
 mod beside;
 pub(super) mod broker;
 pub(super) mod case;
+mod delivery;
 mod disturb;
 mod flush;
 pub(super) mod interrupt;
 pub(super) mod load;
+mod mixed;
 mod publishing;
 mod queue;
 pub(super) mod raw;
@@ -20,6 +22,7 @@ pub(super) mod socket;
 pub(super) mod speech;
 mod start;
 mod store;
+mod topics;
 
 pub(crate) use args::Args;
 
@@ -29,6 +32,9 @@ use interrupt::Interrupt;
 
 /// Measures.
 pub(crate) fn run(args: Args) -> i32 {
+    if let Err(failure) = args.check() {
+        return exit_code("bench", Err(failure));
+    }
     let interrupt = match Interrupt::listen() {
         Ok(interrupt) => interrupt,
         Err(error) => return exit_code("bench", Err(Failure::Bench(format!("cannot listen for signals: {error}")))),
@@ -43,6 +49,7 @@ pub(crate) fn run(args: Args) -> i32 {
         Args { store: Some(address), .. } => store::run(address, &args, &interrupt),
         Args { queue: true, .. } => queue::run(&args, &interrupt),
         Args { start: true, .. } => start::run(&args, &interrupt),
+        Args { mixed: true, .. } => mixed::run(&args, &interrupt),
         _ => publishing::run(&args, &interrupt),
     };
     match result {

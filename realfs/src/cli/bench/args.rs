@@ -13,6 +13,9 @@ use plimsoll_core::config::Config;
 use std::path::PathBuf;
 use std::time::Duration;
 
+/// One client may create this many topics, by default (`--max-topics-per-client`).
+const TOPICS_MAX: usize = 5_000;
+
 /// Measure how fast a broker is
 #[derive(Parser, Debug)]
 #[command(after_help = "\
@@ -22,19 +25,21 @@ Examples:
   plimsoll bench --producers 1,4,64 --in-flight 1,256 --size 128,4096 --level durable
   plimsoll bench --producers 4 --in-flight 256 --protocol line,redis
   plimsoll bench --producers 4 --in-flight 256 --level durable,replicated
+  plimsoll bench --producers 64 --topics 1,8,64,1000
   plimsoll bench --producers 1,4,64 --disturb
   plimsoll bench --address 127.0.0.1:7717 --level written
   plimsoll bench --address broker:7717 --tls --ca ca.pem --user bench --producers 4 --in-flight 256
   plimsoll bench --flush
   plimsoll bench --retention
   plimsoll bench --queue
+  plimsoll bench --mixed --producers 64 --topics 64
   plimsoll bench --packing
   plimsoll bench --start
   plimsoll bench --backup
   plimsoll bench --scrape
 
 Starts a broker with this same program in a temporary directory, and removes everything at the end. With --address it publishes \
-to the topic `bench` of a running broker instead. The cases take turns, round by round; the printed values are medians. `raw append` \
+to the topic `bench` of a running broker instead, or with --topics to `bench-0`, `bench-1` and so on; these topics stay. The cases take turns, round by round; the printed values are medians. `raw append` \
 measures the disk without a broker: it writes the bytes of a stored message and forces them, again and again, in the same directory. `raw zeroed` \
 does the same in space that was written before. For `replicated` both do it in three files at the same time, and go on when two have it. All acknowledged messages are read back and compared by a checksum.
 
@@ -60,6 +65,9 @@ pub(crate) struct Args {
     /// How many messages each has in flight
     #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub(super) in_flight: Vec<u32>,
+    /// Over how many topics the messages are spread, in turn
+    #[arg(long, value_name = "LIST", value_delimiter = ',')]
+    pub(super) topics: Vec<usize>,
     /// Bytes of a message
     #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = values::bytes_u32)]
     pub(super) size: Vec<u32>,
@@ -96,9 +104,12 @@ pub(crate) struct Args {
     /// Measure how long a start takes instead, with large logs and with many topics. Needs 5 GiB of disk
     #[arg(long, conflicts_with_all = ["queue", "scrape", "packing", "retention", "flush", "address", "producers", "in_flight", "size", "level", "seconds", "messages"])]
     pub(super) start: bool,
-    /// With --queue: how many connections consume [default: 16; --in-flight 64 and 1]
-    #[arg(long, value_name = "LIST", value_delimiter = ',', requires = "queue", value_parser = clap::value_parser!(u16).range(1..=10_000))]
-    consumers: Vec<u16>,
+    /// Measure the time from publish to delivery instead: each topic has an ordered group and a work queue [default: --producers 16 --topics 8]
+    #[arg(long)]
+    pub(super) mixed: bool,
+    /// With --queue: how many connections consume [default: 16; --in-flight 64 and 1]. With --mixed: how many for each queue [default: 2]
+    #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = clap::value_parser!(u16).range(1..=10_000))]
+    pub(super) consumers: Vec<u16>,
     /// How long each case publishes in each round. Without a unit: seconds
     #[arg(long, value_name = "TIME", value_parser = values::seconds)]
     seconds: Option<Duration>,
@@ -111,6 +122,34 @@ pub(crate) struct Args {
 }
 
 impl Args {
+    /// Refuses flags that would have no effect together, and numbers of topics that can't be measured.
+    pub(super) fn check(&self) -> Result<(), Failure> {
+        let others = [
+            ("--flush", self.flush),
+            ("--retention", self.retention),
+            ("--packing", self.packing),
+            ("--backup", self.backup),
+            ("--scrape", self.scrape),
+            ("--store", self.store.is_some()),
+            ("--queue", self.queue),
+            ("--start", self.start),
+        ];
+        let other = others.into_iter().find_map(|(flag, is_given)| is_given.then_some(flag));
+        let sentence = match other {
+            Some(other) if self.mixed => format!("--mixed and {other} are different measurements; leave one out"),
+            Some(other) if !self.topics.is_empty() => format!("{other} chooses its own topics; leave --topics out"),
+            _ if self.mixed && self.address.is_some() => "--mixed starts its own broker; leave --address out".into(),
+            _ if !(self.consumers.is_empty() || self.queue || self.mixed) => {
+                "--consumers is for work queues; add --queue or --mixed".into()
+            }
+            _ => match self.topics.iter().find(|topics| !(1..=TOPICS_MAX).contains(topics)) {
+                Some(topics) => format!("cannot measure {topics} topics; give --topics numbers from 1 to {TOPICS_MAX}"),
+                None => return Ok(()),
+            },
+        };
+        Err(Failure::Usage(sentence))
+    }
+
     /// The largest message that a broker must accept.
     pub(super) fn size_max(&self) -> u32 {
         self.size.iter().copied().fold(Config::default().payload_bytes_max, u32::max)
@@ -140,6 +179,7 @@ impl Args {
     pub(super) fn is_custom(&self) -> bool {
         !(self.producers.is_empty()
             && self.in_flight.is_empty()
+            && self.topics.is_empty()
             && self.size.is_empty()
             && self.level.is_empty()
             && self.protocol.is_empty())

@@ -110,6 +110,11 @@ impl Broker {
         if self.child.is_some() { DEFAULT_TOPIC } else { FOREIGN_TOPIC }
     }
 
+    /// Whether it was running already.
+    pub(super) fn is_foreign(&self) -> bool {
+        self.child.is_none()
+    }
+
     /// A new connection.
     pub(crate) fn client(&self) -> Result<Client, Failure> {
         Ok(Client::connect(&self.address, self.options.clone())?)

@@ -7,6 +7,8 @@ use super::speech::Protocol;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Case {
     pub(super) load: Load,
+    /// Over how many topics the messages are spread.
+    pub(super) topics: usize,
     pub(super) variant: Variant,
 }
 
@@ -14,7 +16,8 @@ impl std::fmt::Display for Case {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Load { producers, in_flight, size, level, protocol } = self.load;
         let protocol = if protocol == Protocol::Redis { ", redis" } else { "" };
-        write!(f, "{} {producers}×{in_flight} {size} B{protocol}{}", level.as_str(), self.variant.suffix())
+        let topics = if self.topics > 1 { format!(", {} topics", self.topics) } else { String::new() };
+        write!(f, "{} {producers}×{in_flight} {size} B{topics}{protocol}{}", level.as_str(), self.variant.suffix())
     }
 }
 

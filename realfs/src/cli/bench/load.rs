@@ -25,6 +25,13 @@ pub(crate) struct Load {
     pub(crate) protocol: Protocol,
 }
 
+/// A topic to publish to.
+pub(super) struct Target {
+    pub(super) topic: String,
+    /// Its next offset when the round begins.
+    pub(super) base: u64,
+}
+
 /// When to stop.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Limit {
@@ -56,8 +63,8 @@ pub(crate) struct Slice {
     pub(crate) elapsed: Duration,
     /// The time from sending a message to its reply, nanoseconds.
     pub(crate) latency: Histogram<u64>,
-    /// The checksum of the message at each offset, beginning with the first offset of the round.
-    pub(crate) acknowledged: Vec<Option<u32>>,
+    /// For each topic: the checksum of the message at each offset, beginning with the first offset of the round.
+    pub(crate) acknowledged: Vec<Vec<Option<u32>>>,
     /// How often the broker answered QUEUE_FULL.
     pub(crate) queue_full: u64,
 }
@@ -76,23 +83,38 @@ pub(crate) fn run(
     base: u64,
     interrupt: &Interrupt,
 ) -> Result<Slice, Failure> {
+    spread(connect, &[Target { topic: topic.to_owned(), base }], load, limit, interrupt, |_, _, _| {})
+}
+
+/// The same on several topics. The messages go to them in turn, so that all are used, however few producers there are.
+///
+/// `stored` is told of each acknowledged message: the index of its target, its offset less the base, and when it was sent.
+pub(super) fn spread(
+    connect: impl Fn() -> Result<Socket, Failure>,
+    targets: &[Target],
+    load: &Load,
+    limit: Limit,
+    interrupt: &Interrupt,
+    mut stored: impl FnMut(usize, usize, Instant),
+) -> Result<Slice, Failure> {
     let mut poll = Poll::new().map_err(io_failure)?;
     let mut producers = Vec::new();
     for id in 0..load.producers {
-        let producer = Producer::new(connect()?, topic, load, id);
+        let producer = Producer::new(connect()?, load, id);
         producer.socket.register(&poll, id)?;
         producers.push(producer);
     }
     let mut run = Run {
         load: *load,
-        base,
+        targets,
+        turn: 0,
         to_send: if let Limit::Messages(messages) = limit { messages } else { u64::MAX },
         in_flight: 0,
         slice: Slice {
             messages: 0,
             elapsed: Duration::ZERO,
             latency: histogram(),
-            acknowledged: Vec::new(),
+            acknowledged: vec![Vec::new(); targets.len()],
             queue_full: 0,
         },
     };
@@ -119,7 +141,7 @@ pub(crate) fn run(
             if event.is_readable() {
                 while let Some(drained) = producer.socket.read()? {
                     last_reply = Instant::now();
-                    run.take_replies(producer, last_reply)?;
+                    run.take_replies(producer, last_reply, &mut stored)?;
                     if drained {
                         break;
                     }
@@ -133,26 +155,35 @@ pub(crate) fn run(
     Ok(run.slice)
 }
 
-struct Run {
+struct Run<'a> {
     load: Load,
-    base: u64,
+    targets: &'a [Target],
+    /// The target of the next message.
+    turn: usize,
     to_send: u64,
     in_flight: u64,
     slice: Slice,
 }
 
-impl Run {
+impl Run<'_> {
     fn publish(&mut self, producer: &mut Producer, now: Instant) {
         if self.to_send > 0 {
             self.to_send -= 1;
             self.in_flight += 1;
-            producer.publish(&self.load, now);
+            let checksum = producer.publish(&self.load, &self.targets[self.turn].topic);
+            producer.in_flight.push_back(InFlight { target: self.turn, sent: now, checksum });
+            self.turn = (self.turn + 1) % self.targets.len();
         }
     }
 
-    fn take_replies(&mut self, producer: &mut Producer, now: Instant) -> Result<(), Failure> {
+    fn take_replies(
+        &mut self,
+        producer: &mut Producer,
+        now: Instant,
+        stored: &mut impl FnMut(usize, usize, Instant),
+    ) -> Result<(), Failure> {
         while let Some(reply) = self.load.protocol.next_reply(&mut producer.socket.inbox, self.load.level) {
-            let (sent, checksum) = producer
+            let InFlight { target, sent, checksum } = producer
                 .in_flight
                 .pop_front()
                 .ok_or_else(|| Failure::Bench("a reply came to a message that was never sent".into()))?;
@@ -162,7 +193,7 @@ impl Run {
                     if level < self.load.level {
                         return Err(Failure::Bench(format!("offset {offset} is only {}", level.as_str())));
                     }
-                    self.acknowledge(offset, checksum)?;
+                    stored(target, self.acknowledge(target, offset, checksum)?, sent);
                     let waited = (now - sent).as_nanos() as u64;
                     self.slice.latency.saturating_record(waited);
                     self.slice.messages += 1;
@@ -179,19 +210,20 @@ impl Run {
         Ok(())
     }
 
-    /// Notes which message has this offset. Checks that each offset is given only once (P2).
-    fn acknowledge(&mut self, offset: u64, checksum: u32) -> Result<(), Failure> {
-        let index = offset.checked_sub(self.base).and_then(|index| usize::try_from(index).ok());
+    /// Notes which message has this offset. Checks that each offset is given only once (P2). Returns the offset less the base.
+    fn acknowledge(&mut self, target: usize, offset: u64, checksum: u32) -> Result<usize, Failure> {
+        let (Target { topic, base }, acknowledged) = (&self.targets[target], &mut self.slice.acknowledged[target]);
+        let index = offset.checked_sub(*base).and_then(|index| usize::try_from(index).ok());
         // The number of messages in flight limits how far ahead an offset can be, unless another program publishes to this topic too.
-        let Some(index) = index.filter(|index| *index < self.slice.acknowledged.len() + (1 << 24)) else {
-            return Err(Failure::Bench(format!("offset {offset} was acknowledged, far from {}", self.base)));
+        let Some(index) = index.filter(|index| *index < acknowledged.len() + (1 << 24)) else {
+            return Err(Failure::Bench(format!("offset {offset} of {topic} was acknowledged, far from {base}")));
         };
-        if index >= self.slice.acknowledged.len() {
-            self.slice.acknowledged.resize(index + 1, None);
+        if index >= acknowledged.len() {
+            acknowledged.resize(index + 1, None);
         }
-        match self.slice.acknowledged[index].replace(checksum) {
-            None => Ok(()),
-            Some(_) => Err(Failure::Bench(format!("offset {offset} was acknowledged twice"))),
+        match acknowledged[index].replace(checksum) {
+            None => Ok(index),
+            Some(_) => Err(Failure::Bench(format!("offset {offset} of {topic} was acknowledged twice"))),
         }
     }
 }
@@ -201,23 +233,27 @@ const MARK_BYTES: usize = 16;
 
 struct Producer {
     socket: Socket,
-    topic: String,
     id: usize,
     sequence: u64,
     /// The message. Only its end changes.
     value: Vec<u8>,
     /// The checksum of the part that doesn't change. It is computed only once, to save time.
     same: u32,
-    /// When each message was sent, and its checksum.
-    in_flight: VecDeque<(Instant, u32)>,
+    in_flight: VecDeque<InFlight>,
+}
+
+/// A message whose reply has not come.
+struct InFlight {
+    target: usize,
+    sent: Instant,
+    checksum: u32,
 }
 
 impl Producer {
-    fn new(socket: Socket, topic: &str, load: &Load, id: usize) -> Producer {
+    fn new(socket: Socket, load: &Load, id: usize) -> Producer {
         let value: Vec<u8> = (0..load.size).map(|i| b'a' + (i % 26) as u8).collect();
         Producer {
             socket,
-            topic: topic.to_owned(),
             id,
             sequence: 0,
             same: crc32c::crc32c(&value[..value.len().saturating_sub(MARK_BYTES)]),
@@ -226,14 +262,15 @@ impl Producer {
         }
     }
 
-    fn publish(&mut self, load: &Load, now: Instant) {
+    /// Returns the checksum of the message.
+    fn publish(&mut self, load: &Load, topic: &str) -> u32 {
         self.sequence += 1;
         let mark = (self.id as u64) << 48 | self.sequence;
         let same = self.value.len().saturating_sub(MARK_BYTES);
         for (nibble, byte) in self.value[same..].iter_mut().rev().enumerate() {
             *byte = b"0123456789abcdef"[(mark >> (4 * nibble) & 15) as usize];
         }
-        load.protocol.publish(&mut self.socket.outbox, &self.topic, load.level, &self.value);
-        self.in_flight.push_back((now, crc32c::crc32c_append(self.same, &self.value[same..])));
+        load.protocol.publish(&mut self.socket.outbox, topic, load.level, &self.value);
+        crc32c::crc32c_append(self.same, &self.value[same..])
     }
 }

@@ -12,6 +12,7 @@ use super::raw::Raw;
 use super::reading::{self, Reading};
 use super::report::{Published, ReadCase, Report};
 use super::speech::Protocol;
+use super::topics::Topics;
 use plimsoll_client::{Level, Options};
 use std::io::Write;
 use std::path::Path;
@@ -32,6 +33,13 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
             brokers.push(Broker::start(foreign, dir.path(), case.variant, args.size_max())?);
         }
     }
+    let broker_of =
+        |case: &Case| brokers.iter().position(|broker| broker.variant == case.variant).expect("started above");
+    let mut prepared = Vec::new();
+    for case in &cases {
+        let broker = broker_of(case);
+        prepared.push((broker, Topics::prepare(&brokers[broker], case.topics, interrupt)?));
+    }
     let rounds = args.rounds();
     let progress = progress(u64::from(rounds) * (cases.len() as u64 + 2 * u64::from(reads)));
     let mut report =
@@ -49,10 +57,9 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
     let limit = args.limit();
     let _disturbance = args.disturb.then(|| Disturbance::begin(dir.path())).transpose()?;
     for _ in 0..rounds {
-        for (case, published) in cases.iter().zip(&mut report.published) {
+        for ((case, (broker, topics)), published) in cases.iter().zip(&prepared).zip(&mut report.published) {
             progress.set_message(case.to_string());
-            let broker = brokers.iter_mut().find(|broker| broker.variant == case.variant).expect("started above");
-            measure(case, broker, limit, dir.path(), interrupt, published)?;
+            measure(case, &brokers[*broker], topics, limit, dir.path(), interrupt, published)?;
             progress.inc(1);
         }
         if let (Some(reading), [fetch, read_raw]) = (&mut reading, &mut report.read[..]) {
@@ -81,7 +88,8 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
 /// Measures one case in one round. One raw loop runs before it and one after it, so that a change in the machine's speed affects both.
 fn measure(
     case: &Case,
-    broker: &mut Broker,
+    broker: &Broker,
+    topics: &Topics,
     limit: Limit,
     dir: &Path,
     interrupt: &Interrupt,
@@ -91,20 +99,24 @@ fn measure(
     let raw_append = raw.append()?.rate();
 
     let mut client = broker.client()?;
-    let topic = broker.topic();
-    let before = client.status(Some(topic))?;
-    let slice = load::run(|| broker.socket(), topic, &case.load, limit, before.next, interrupt)?;
-    let after = client.status(Some(topic))?;
+    let targets = topics.targets(&mut client)?;
+    let before = topics.forces(&mut client)?;
+    let slice = load::spread(|| broker.socket(), &targets, &case.load, limit, interrupt, |_, _, _| {})?;
+    let forces = topics.forces(&mut client)? - before;
 
     let raw_zeroed = raw.zeroed()?.rate();
-    let verified = reading::verify(&mut client, topic, before.next, &slice.acknowledged, interrupt)?;
-    published.add(slice, after.forces - before.forces, raw_append, raw_zeroed, verified, broker.memory());
+    let mut verified = true;
+    for (target, acknowledged) in targets.iter().zip(&slice.acknowledged) {
+        verified &= reading::verify(&mut client, &target.topic, target.base, acknowledged, interrupt)?;
+    }
+    published.add(slice, forces, raw_append, raw_zeroed, verified, broker.memory());
     Ok(())
 }
 
 fn cases(args: &Args) -> Vec<Case> {
     let case = |variant, level, producers, in_flight, size| Case {
         load: Load { producers, in_flight, size: size as usize, level, protocol: Protocol::Line },
+        topics: 1,
         variant,
     };
     if !args.is_custom() {
@@ -133,7 +145,9 @@ fn cases(args: &Args) -> Vec<Case> {
                 for producers in or(&args.producers, 1) {
                     let case = case(variant, level.level(), producers.into(), in_flight as usize, size);
                     for protocol in or(&args.protocol, Protocol::Line) {
-                        cases.push(Case { load: Load { protocol, ..case.load }, ..case });
+                        for topics in or(&args.topics, 1) {
+                            cases.push(Case { load: Load { protocol, ..case.load }, topics, variant });
+                        }
                     }
                 }
             }

@@ -121,13 +121,14 @@ impl Reading {
         let load = Load { producers: 4, in_flight: 256, size: 128, level: Level::Written, protocol: Protocol::Line };
         let slice = load::run(|| broker.socket(), topic, &load, Limit::Messages(messages), base, interrupt)?;
         barrier(&mut client, topic)?;
-        let chain = Chain::of_acknowledged(base, &slice.acknowledged)
+        let acknowledged = &slice.acknowledged[0];
+        let chain = Chain::of_acknowledged(base, acknowledged)
             .ok_or_else(|| Failure::Bench("somebody else publishes to the topic; it can't be measured".into()))?;
         let mut reading = Reading {
             client,
             topic,
             base,
-            end: base + slice.acknowledged.len() as u64,
+            end: base + acknowledged.len() as u64,
             chain,
             round: 0,
             raw_requests: Vec::new(),
@@ -135,7 +136,7 @@ impl Reading {
             raw_messages: 0,
             raw_file: dir.join("frames"),
         };
-        reading.check_raw(&slice.acknowledged, interrupt)?;
+        reading.check_raw(acknowledged, interrupt)?;
         Ok(reading)
     }
 

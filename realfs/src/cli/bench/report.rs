@@ -143,6 +143,7 @@ impl Report {
                 "producers": load.producers,
                 "in_flight": load.in_flight,
                 "size": load.size,
+                "topics": published.case.topics,
                 "protocol": format!("{:?}", load.protocol).to_lowercase(),
                 "broker": published.case.variant.name(),
                 "messages": published.messages,
