@@ -116,7 +116,7 @@ impl Checker {
             log.is_gone = true;
         }
         for name in disk.cached_names(layout::TOPICS).unwrap_or_default() {
-            if !self.model.log(&name).may_exist {
+            if name != layout::COMMIT_LOG && !self.model.log(&name).may_exist {
                 return broken("P12", format!("after the start there is topics/{name}, which nobody has created"));
             }
         }

@@ -16,6 +16,7 @@ pub mod mutant;
 mod operator;
 mod store;
 pub mod takeover;
+mod transactions;
 
 pub use machine::{Condition, Directory, Ended, Machine, Reach};
 pub use store::Store;
@@ -31,6 +32,7 @@ use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_core::protocol::Level;
 use plimsoll_core::settings::Settings;
 use std::collections::{BTreeMap, BTreeSet};
+use transactions::{IN_BOTH, are_whole, as_publish, commit_log_bytes, transaction, transacts};
 
 /// The topics whose messages are checked. Nothing is ever removed from them.
 const TOPICS: [&str; 2] = ["a", "b"];
@@ -169,6 +171,7 @@ impl World {
             ..Config::default()
         };
         let trouble = of(&[2, 5, 10, 20]);
+        config.commit_log_bytes = commit_log_bytes(seed);
         mutant.map_or_else(Mutation::none, Mutation::of).plant(&mut config);
         let options = Options { root_is_new: true, ..Options::new(profile) };
         let mut world = World {
@@ -384,11 +387,15 @@ impl World {
         let producer = &mut self.producers[at];
         producer.sent += 1;
         let payload = format!("{at}-{}{}", producer.sent, ".".repeat(self.seeded.below(60) as usize));
+        if level >= Level::Durable && transacts(&self.config) && self.seeded.chance(1, 4) {
+            return (transaction(topic, level, &payload), (topic.to_owned(), format!("{IN_BOTH}{payload}")));
+        }
         (format!("PUB @{topic} {} {payload}\n", level.as_str()), (topic.to_owned(), payload))
     }
 
     fn was_answered(&mut self, topic: String, payload: String, reply: &str) {
         self.trace.bytes(reply.as_bytes());
+        let reply = as_publish(reply);
         let Some((offset, level)) = reply.strip_prefix("OK ").and_then(|reply| reply.split_once(' ')) else { return };
         let (Ok(offset), Some(level)) = (offset.parse(), Level::parse(level.as_bytes())) else { return };
         if topic.is_empty() || level < Level::Durable {
@@ -423,6 +430,7 @@ impl World {
             Ok(content) => content,
             Err(why) => return broken("P18", format!("disk {} was chosen, and can't be served: {why}", first.0)),
         };
+        are_whole(&content)?;
         let missing = self.answered.iter().filter(|(place, answered)| content.get(*place) != Some(&answered.payload));
         let missing: Vec<(Place, Answered)> =
             missing.map(|(place, answered)| (place.clone(), answered.clone())).collect();

@@ -5,6 +5,7 @@
 //! the worlds consumers get only replicated messages; then it must also have each message that a consumer has got. At the end both machines are lost,
 //! and a third one takes over: everything must be there.
 
+use super::transactions::{IN_BOTH, are_whole, as_publish, commit_log_bytes, transaction, transacts};
 use super::{Condition, Ended, Finished, Machine, Place, Reach, Stats, Store, TOPICS, messages, read_all, start_on};
 use crate::disk::{Options, Profile, Seeded, SimDisk};
 use crate::mutant::{Mutant, Mutation};
@@ -14,6 +15,7 @@ use crate::world::Verdict;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_core::protocol::Level;
 use plimsoll_core::settings::Setting;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -113,6 +115,7 @@ impl World {
         };
         config.topic_defaults.set(Setting::Visible, Some(of(&[0, 1])));
         let trouble = of(&[1, 3, 8]);
+        config.commit_log_bytes = commit_log_bytes(seed);
         mutant.map_or_else(Mutation::none, Mutation::of).plant(&mut config);
         let options = Options { root_is_new: true, ..Options::new(profile) };
         let store = Store::new(&options);
@@ -385,6 +388,10 @@ impl World {
         let payload = format!("{site}-{}{}", self.sent, ".".repeat(self.seeded.below(60) as usize));
         let request = match self.seeded.below(20) {
             0 => format!("CREATE @{topic}\n"),
+            kind @ (1 | 6..10) if transacts(&self.config) => {
+                let request = transaction(topic, if kind == 1 { Level::Durable } else { Level::Replicated }, &payload);
+                return (request, Asked::Publish { topic, payload: format!("{IN_BOTH}{payload}") });
+            }
             1..6 => format!("PUB @{topic} DURABLE {payload}\n"),
             _ => format!("PUB @{topic} REPLICATED {payload}\n"),
         };
@@ -415,6 +422,7 @@ impl World {
 
     fn was_answered(&mut self, site: usize, asked: Asked, replies: &str) -> Result<(), Verdict> {
         self.trace.bytes(replies.as_bytes());
+        let replies = as_publish(replies);
         let Some(reply) = replies.lines().next().and_then(|reply| reply.strip_suffix(" REPLICATED")) else {
             return Ok(());
         };
@@ -462,6 +470,7 @@ impl World {
             Ok(content) => content,
             Err(why) => return Ok(broken("P18", format!("{what}, and can't be read: {why}"))?),
         };
+        are_whole(&content)?;
         match self.answered.iter().find(|(place, payload)| content.get(*place) != Some(payload)) {
             Some((place @ (topic, offset), payload)) => Ok(broken(
                 if self.contested.contains(place) { "P19" } else { "P18" },

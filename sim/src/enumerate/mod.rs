@@ -349,7 +349,7 @@ impl<'a> Search<'a> {
     ) -> Result<(), Broken> {
         let mut boots = 0;
         for step in steps {
-            if machine.process.is_over() && !matches!(step, Step::Restart) {
+            if machine.process.is_over() && !matches!(step, Step::Restart | Step::Reboot) {
                 continue;
             }
             match *step {
@@ -362,10 +362,13 @@ impl<'a> Search<'a> {
                 Step::Quiet => machine.run(ledger, observer, usize::MAX)?,
                 Step::Ms(ms) => machine.advance(ms, ledger, observer)?,
                 Step::Stop => machine.stop(),
-                Step::Restart => {
+                Step::Restart | Step::Reboot => {
                     boots += 1;
                     let mut disk = machine.process.disk.clone();
                     disk.kill(&mut Replay::new([]));
+                    if let Step::Reboot = step {
+                        disk.crash(&mut Replay::new([]));
+                    }
                     let (ops, fault) = (machine.ops, machine.fault);
                     *machine = Machine::boot(&self.config, disk, boots * self.workload.restart_ms);
                     (machine.ops, machine.fault) = (ops, fault);

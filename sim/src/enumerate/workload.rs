@@ -26,6 +26,8 @@ pub(super) enum Step {
     Stop,
     /// The process is killed, and a new one starts with the same page cache.
     Restart,
+    /// The same after the kernel has written everything down. So what came before adds no states.
+    Reboot,
     /// Checks that the log begins at this offset, as the last READ has shown.
     Begins(u64),
 }

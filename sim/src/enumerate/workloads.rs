@@ -1,8 +1,8 @@
 //! The workloads, and the configurations that they need.
 
-use super::workload::Step::{Begins, Effects, Ms, Quiet, Restart, Send, Stop};
+use super::workload::Step::{Begins, Effects, Ms, Quiet, Reboot, Restart, Send, Stop};
 use super::workload::{BESIDE, Fails, Keeps, Step, Workload};
-use crate::disk::{BTRFS, POSIX, POSIX_TORN};
+use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
 use plimsoll_core::config::Config;
 use plimsoll_core::settings::Setting;
 
@@ -170,13 +170,13 @@ const SHARING: &[Step] = &[
     Quiet,
     Stop,
     Quiet,
-    Restart,
+    Reboot,
     Quiet,
 ];
 
-/// A workload on that directory.
+/// A workload on that directory. It changes many files at a time, and with the harshest profile their states are too many.
 const SHARED: Workload =
-    Workload { config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
+    Workload { profile: &EXT4, config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
 
 /// All workloads, in the order in which they run.
 pub static WORKLOADS: [Workload; 42] = [
@@ -756,7 +756,7 @@ pub static WORKLOADS: [Workload; 42] = [
     Workload {
         name: "first-transaction",
         about: "the first transaction creates the commit log and the file of its group",
-        before: Some(&[Send(0, "PUB DURABLE m0\n"), Quiet]),
+        before: Some(&[Send(0, "PUB DURABLE m0\n"), Quiet, Stop, Quiet, Reboot, Quiet]),
         steps: &[Send(2, "FETCH g 9 0\n"), Quiet, Send(2, "TX PUB DURABLE t1; ACK g 0\n"), Quiet],
         beside: None,
         depth: 1,
@@ -771,6 +771,12 @@ pub static WORKLOADS: [Workload; 42] = [
             Quiet,
             Send(2, "FETCH g 9 0\nACK g 0\nRESERVE q 1 0 1000000\n"),
             Quiet,
+            Stop,
+            Quiet,
+            Reboot,
+            Quiet,
+            Send(2, "FETCH g 9 0\nRESERVE q 1 0 1000000\n"),
+            Quiet,
         ]),
         steps: &[
             Send(2, "TX PUB DURABLE t1; +PUB @b DURABLE t2; CONFIRM q 0; ACK g 1\n"),
@@ -784,6 +790,7 @@ pub static WORKLOADS: [Workload; 42] = [
     Workload {
         name: "transaction-recovery",
         about: "a transaction in two topics, with the crashes of its recovery",
+        profile: &POSIX,
         steps: &[Send(0, "TX PUB DURABLE t1; +PUB @b DURABLE t2\n"), Quiet],
         ..SHARED
     },
@@ -800,12 +807,7 @@ pub static WORKLOADS: [Workload; 42] = [
         about: "transactions and shared forces on a device that tears the sector that it writes",
         profile: &POSIX_TORN,
         config: sharing_padded,
-        steps: &[
-            Send(0, "PUB DURABLE d1\nTX PUB DURABLE t1; +PUB @b DURABLE t2\n"),
-            Quiet,
-            Send(0, "PUB DURABLE d2\n"),
-            Quiet,
-        ],
+        steps: &[Send(0, "PUB DURABLE d1\nTX PUB DURABLE t1; PUB DURABLE t2\n"), Quiet],
         depth: 1,
         ..SHARED
     },

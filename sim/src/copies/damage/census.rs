@@ -2,6 +2,7 @@
 
 use crate::copies::Machine;
 use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::commit_record::{self, Entry};
 use plimsoll_core::format::frame::{self, Decoded, Kind, LogId, Salt};
 use plimsoll_core::format::layout;
 use plimsoll_core::format::topic_file::TopicToml;
@@ -54,6 +55,26 @@ impl Census {
                 }
             }
         }
+        records
+    }
+
+    /// Adds the messages that are inside of records of the commit log.
+    pub(super) fn with_carried(&self, mut records: BTreeSet<Record>) -> BTreeSet<Record> {
+        let mut carried = Vec::new();
+        for Record { content, .. } in records.iter().filter(|record| record.log == layout::COMMIT_LOG) {
+            let payload = [&[0; frame::PREFIX_BYTES][..], content].concat();
+            for entry in frame::interpret(0, &payload).and_then(|it| commit_record::parse(&it)).unwrap_or_default() {
+                let Entry::Frames { log, bytes } = entry else { continue };
+                let Some((log, _)) = self.0.iter().find(|(_, ids)| ids.contains(&log)) else { continue };
+                let messages = commit_record::frames(bytes).filter_map(|frame| frame.messages()).flatten();
+                carried.extend(messages.map(|(offset, it)| Record {
+                    log: log.clone(),
+                    offset,
+                    content: it.value.into(),
+                }));
+            }
+        }
+        records.extend(carried);
         records
     }
 

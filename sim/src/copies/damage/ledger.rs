@@ -1,6 +1,7 @@
 //! What clients do between the faults, and what they were told.
 
 use super::census::Record;
+use crate::copies::transactions::{as_publish, transacts};
 use crate::copies::{Machine, messages};
 use crate::disk::Seeded;
 use crate::promise::{Check, broken};
@@ -47,6 +48,7 @@ impl Ledger {
     pub(super) fn work(&mut self, machine: &mut Machine, client: ConnectionId, seeded: &mut Seeded) {
         let name = TOPICS[seeded.below(3) as usize];
         let value = self.next_value(seeded);
+        let transacts = transacts(&machine.config);
         let mut ask = |request: String| machine.ask(client, &(request + "\n"));
         let Some(topic) = self.topics.get_mut(name) else {
             if ask(format!("CREATE @{name}")).starts_with("CREATED") {
@@ -76,8 +78,12 @@ impl Ledger {
                 let confirm = |offset: &u64| ask(format!("CONFIRM @{name} q {offset}")).starts_with("CONFIRMED");
                 topic.confirmed.extend(reserved.filter(confirm));
             }
-            _ => {
-                let reply = ask(format!("PUBN @{name} DURABLE {} id=7:{}\n{value}", value.len(), self.sent));
+            kind => {
+                let publish = format!("PUBN @{name} DURABLE {} id=7:{}\n{value}", value.len(), self.sent);
+                let reply = match transacts && kind % 2 == 0 {
+                    true => as_publish(&ask(format!("TX DURABLE {}\n{publish}\n", publish.len() + 1))),
+                    false => ask(publish),
+                };
                 let offset = reply.strip_prefix("OK ").and_then(|reply| reply.split(' ').next()?.parse().ok());
                 topic.messages.extend(offset.map(|offset| (offset, value)));
             }

@@ -52,7 +52,7 @@ impl World {
             }
             self.hits.entry(name).or_default().insert(place);
         }
-        self.destroyed.append(&mut gone);
+        self.destroyed.extend(self.census.with_carried(gone));
         self.last_path = path;
         Ok(())
     }
@@ -109,7 +109,7 @@ impl World {
 
     /// Only the vandal may take the last whole copy of a message.
     pub(super) fn nothing_was_destroyed(&self) -> Flow {
-        let whole = self.census.everywhere(&self.machine, true);
+        let whole = self.census.with_carried(self.census.everywhere(&self.machine, true));
         match self.ledger.records().find(|record| !whole.contains(record) && !self.destroyed.contains(record)) {
             Some(Record { log, offset, .. }) => {
                 Ok(broken("P20", format!("the last whole copy of offset {offset} of topic {log} was destroyed"))?)

@@ -2,6 +2,7 @@
 
 use super::census::{Census, Record};
 use super::ledger::Ledger;
+use crate::copies::transactions::commit_log_bytes;
 use crate::copies::{Machine, Reach, Store};
 use crate::disk::{Options, Profile, Seeded};
 use crate::mutant::{Mutant, Mutation};
@@ -79,6 +80,7 @@ impl World {
             block_bytes: 0,
             ..Config::default()
         };
+        config.commit_log_bytes = commit_log_bytes(seed);
         mutant.map_or_else(Mutation::none, Mutation::of).plant(&mut config);
         let options = Options { root_is_new: true, ..Options::new(profile) };
         let needed = if of(&[0, 0, 0, 1]) == 0 { Needed::Majority } else { Needed::Number(1) };
