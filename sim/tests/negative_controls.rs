@@ -18,7 +18,7 @@ use std::thread;
 
 /// The planted bug, the workload that shows it, the number of crashes that this takes, and the promise that is broken
 /// first.
-const CONTROLS: [(Planted, &str, usize, &str); 33] = [
+const CONTROLS: [(Planted, &str, usize, &str); 35] = [
     (Planted::AcknowledgeBeforeForce, "levels", 1, "P1"),
     (Planted::LengthOnlyRecovery, "ahead", 1, "P8"),
     (Planted::NoByteSearch, "rot", 1, "P1"),
@@ -52,6 +52,8 @@ const CONTROLS: [(Planted, &str, usize, &str); 33] = [
     (Planted::RemovalBeforeCheckpoint, "journal", 1, "P15"),
     (Planted::ConfirmBeforeBurial, "dead-letters", 1, "P15"),
     (Planted::RenameBeforePackForce, "packing", 1, "P8"),
+    (Planted::CommitLogBehindParts, "transaction", 1, "P21"),
+    (Planted::CommitLogFreedBeforeForce, "checkpoint", 1, "P1"),
 ];
 
 #[test]

@@ -344,7 +344,9 @@ mod hunt {
         // `sim/tests/negative_controls.rs` hunts the bugs of the copies: a tape has one disk.
         for (bug, expected) in Planted::ALL.into_iter().filter(|(_, promise)| promise[1..].parse().is_ok_and(|number: u32| number < 18)) {
             let name = name_of(bug);
-            if !args.bug.is_empty() && !args.bug.contains(&name) {
+            // Stories find those of the commit log. Its creation alone takes more decisions than a tape may have.
+            let is_told = format!("{bug:?}").starts_with("CommitLog");
+            if !args.bug.contains(&name) && (!args.bug.is_empty() || is_told) {
                 continue;
             }
             let caught = hunt(bug, &args, threads);

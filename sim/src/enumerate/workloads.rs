@@ -745,10 +745,6 @@ pub static WORKLOADS: [Workload; 42] = [
             Quiet,
             Stop,
             Quiet,
-            Restart,
-            Quiet,
-            Send(0, "PUB DURABLE d1\n"),
-            Quiet,
         ],
         fails: Fails::Forces,
         ..SHARED

@@ -4,9 +4,11 @@
 //! and checks the promises. Every story runs twice. The broker must keep its promises; with the planted bug that allows the story
 //! (feature `planted`), the named promise must be broken.
 
+mod commit_log;
 mod scene;
 
 use bytes::Bytes;
+use commit_log::*;
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, FileId, IoErrorKind};
 use plimsoll_core::format::frame::{self, Kind, Salt};
@@ -104,6 +106,19 @@ stories! {
     good_bad_good(plain()) { ValidFrameIsEvidence => "P8" }
     the_restart_after_a_failed_force(plain()) { NoTailCopy => "P8" }
     a_payload_that_is_a_frame(plain()) { KnownSalt => "P8" }
+    the_hole_below_the_record(plain()) { CommitLogLeavesHole => "P8" }
+    the_record_before_the_force_it_needs(Config { threshold_divisor: 1024, ..plain() }) { CommitLogBeforeOwnForce => "P8" }
+    the_line_that_only_the_commit_log_had(plain()) { CommitLogInWatermark => "P8" }
+    the_part_that_came_first(plain()) { CommitLogBehindParts => "P21" }
+    the_part_that_recovery_wrote_first(plain()) { CommitLogRestoredBeside => "P21" }
+    the_record_that_was_stale(plain()) { CommitLogOverSeek => "P6", CommitLogBelowStart => "P6" }
+    freed_too_early(Config { commit_log_bytes: 100, ..plain() }) {
+        CommitLogFreedBeforeForce => "P1", CommitLogFreedBeforeGroups => "P5"
+    }
+    the_ack_under_the_clean_mark(plain()) { CommitLogUnderCleanMark => "P5" }
+    the_version_that_knew_no_commit_log(plain()) { CommitLogNotNamed => "P7", CommitLogNotMissed => "P7" }
+    the_message_that_was_only_in_memory(plain()) { CommitLogHidesFrames => "P4" }
+    the_commit_log_that_grew(Config { commit_log_bytes: 100, ..plain() }) { CommitLogWithoutLimit => "P13" }
 }
 
 /// Power is lost after each step of a snapshot. There are too many ways to try all, so seeds choose some. All promises are kept, and the next start removes what is left of the snapshot.

@@ -192,7 +192,12 @@ impl Ledger {
                 if committed < *acked {
                     return broken("P5", format!("group {group} was at {acked} and is at {committed} now"));
                 }
-                *acked = committed;
+                // A SEEK that was sent behind the ACK may move the group back at any moment.
+                let sought = self.waiting.values().flatten().filter_map(|request| match request {
+                    Awaited::Seek(moved, to) if moved == group => Some(*to),
+                    _ => None,
+                });
+                *acked = sought.fold(committed, u64::min);
             }
             (Awaited::Purge(before), ["PURGED", start]) => {
                 self.nothing_failed(line)?;
