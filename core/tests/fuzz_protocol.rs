@@ -13,11 +13,15 @@ const BATCH_MESSAGES_MAX: u32 = 4;
 
 /// The words that single bytes of the input stand for, so that random input reaches every verb. All other bytes stand
 /// for themselves.
-const WORDS: [&[u8]; 49] = [
+const WORDS: [&[u8]; 53] = [
     b"PUB ",
     b"PUBN ",
     b"PUBB ",
     b"QUIET ",
+    b"TX ",
+    b"TX DURABLE 14\n",
+    b"TX DURABLE 22\nACK g 1\n",
+    b"PUB DURABLE x\n",
     b"FETCH ",
     b"ACK ",
     b"READ ",
@@ -92,6 +96,15 @@ fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
     for next in &found {
         match next {
             Next::Request(Request::Publish(publish)) => check_publish(publish),
+            Next::Request(Request::Transaction(transaction)) => {
+                assert!(!transaction.parts().is_empty());
+                for part in transaction.parts() {
+                    match part {
+                        Request::Publish(publish) => check_publish(publish),
+                        other => assert!(matches!(other, Request::Ack { .. } | Request::Confirm { .. }), "{other:?}"),
+                    }
+                }
+            }
             Next::InForm(request, _) => match request {
                 Request::Publish(publish) => check_publish(publish),
                 other => panic!("a request without a reply: {other:?}"),

@@ -3,7 +3,7 @@
 
 use crate::pieces;
 use plimsoll_core::protocol::redis::RedisCodec;
-use plimsoll_core::protocol::{Content, Form, Limits, Next, Request};
+use plimsoll_core::protocol::{Codec, Content, Form, Limits, Next, Request};
 
 const LIMITS: Limits =
     Limits { payload_bytes_max: 24, batch_bytes_max: 60, batch_messages_max: 4, lease_ms_max: 60_000 };
@@ -11,7 +11,7 @@ const LIMITS: Limits =
 const KEPT_MAX: usize = 70 << 10;
 
 /// The strings that single bytes of the input stand for, so that random input reaches every command.
-const STRINGS: [&str; 64] = [
+const STRINGS: [&str; 66] = [
     "PUB",
     "PUBB",
     "QUIET",
@@ -38,6 +38,8 @@ const STRINGS: [&str; 64] = [
     "PING",
     "SELECT",
     "MULTI",
+    "EXEC",
+    "DISCARD",
     "META",
     "orders",
     "@orders",
@@ -100,6 +102,37 @@ fn fuzz_redis() {
     });
 }
 
+/// Random strings seldom make a whole transaction, so this one draws whole commands.
+#[test]
+fn fuzz_redis_transactions() {
+    const COMMANDS: [&str; 10] = [
+        "MULTI",
+        "MULTI",
+        "EXEC",
+        "EXEC",
+        "DISCARD",
+        "RESET",
+        "XADD s * a b",
+        "XACK s g 5-1",
+        "XADD s *",
+        "QUIET PUB DURABLE x",
+    ];
+    bolero::check!().with_type::<(Vec<u8>, u8)>().for_each(|(drawn, length)| {
+        let (mut codec, mut is_open) = (RedisCodec::new(LIMITS, 1), false);
+        for command in drawn.iter().map(|byte| COMMANDS[usize::from(*byte) % COMMANDS.len()]) {
+            let strings: Vec<_> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+            let bytes = format!("*{}\r\n{}", strings.len(), strings.concat());
+            let found = pieces::decode(&mut codec, KEPT_MAX, bytes.as_bytes(), &[usize::from(*length) + 1]);
+            found.iter().for_each(check);
+            let runs = found.iter().any(|next| matches!(next, Next::InForm(..)));
+            assert!(!runs || is_open == (command == "EXEC"), "P21: {command} runs");
+            is_open = command == "MULTI" || (is_open && !["EXEC", "DISCARD", "RESET"].contains(&command));
+            assert_eq!(codec.unfinished_bytes().is_some(), is_open);
+            assert!(codec.unfinished_bytes().unwrap_or(0) <= 4 * u64::from(LIMITS.batch_bytes_max));
+        }
+    });
+}
+
 fn decode(stream: &[u8], lengths: &[usize]) -> Vec<Next> {
     pieces::decode(&mut RedisCodec::new(LIMITS, 1), KEPT_MAX, stream, lengths)
 }
@@ -120,6 +153,9 @@ fn check(next: &Next) {
             Request::Claim { claim, lease_ms, .. } => assert!(claim.max >= 1 && *lease_ms == LIMITS.lease_ms_max),
             other => panic!("no request of a consumer: {other:?}"),
         },
+        Next::InForm(Request::Transaction(transaction), _) => {
+            transaction.parts().iter().for_each(|part| check(&Next::Request(part.clone())));
+        }
         Next::InForm(Request::Read { from, max, .. }, _) => assert!((1..=100).contains(&from.len()) && *max >= 1),
         Next::InForm(Request::Confirm { offsets, .. }, _) => assert!(!offsets.is_empty()),
         Next::InForm(Request::Pending { max, .. }, _) => assert!((1..=10_000).contains(max)),

@@ -43,5 +43,12 @@ assert client.xautoclaim("events", "mail", "worker:2", min_idle_time=0)[1] == [s
 assert client.xclaim("events", "mail", "worker:3", min_idle_time=0, message_ids=[ids[1]]) == [second]
 assert client.xinfo_stream("events")["last-entry"] == third
 assert client.xinfo_groups("events")[0]["pending"] == 1
+finish = client.pipeline().xadd("events", {"done": 1}).xack("events", "mail", ids[1])
+assert finish.execute() == [b"3-1", 1]
+try:
+    client.pipeline().xadd("events", {"done": 1}).xack("events", "mail", ids[1]).execute()
+    raise AssertionError("a message was confirmed twice")
+except redis.exceptions.ExecAbortError:
+    assert client.xlen("events") == 4
 assert client.xgroup_destroy("events", "mail")
 print("DONE")

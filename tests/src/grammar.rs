@@ -41,7 +41,14 @@ impl Grammar {
     /// Appends a request with a random verb.
     pub fn request(&mut self, out: &mut Vec<u8>) {
         let usage = self.one_of(&self.usages.clone());
+        self.of_usage(usage, out);
+    }
+
+    fn of_usage(&mut self, usage: &str, out: &mut Vec<u8>) {
         let (line, body) = usage.split_once(" and then ").map_or((usage, false), |(line, _)| (line, true));
+        if line.starts_with("TX ") {
+            return self.transaction(line, out);
+        }
         self.messages = 1;
         let line = self.expand(line);
         out.extend_from_slice(line.as_bytes());
@@ -50,6 +57,21 @@ impl Grammar {
             out.extend_from_slice(&MESSAGE.repeat(self.messages));
             out.push(b'\n');
         }
+    }
+
+    /// Its body has requests. Now and then one of them can't be a part.
+    fn transaction(&mut self, line: &str, out: &mut Vec<u8>) {
+        let mut body = Vec::new();
+        for _ in 0..=self.draws.below(3) {
+            let mut usages = self.usages.clone();
+            if self.draws.below(20) > 0 {
+                usages.retain(|usage| ["PUB", "ACK ", "CONFIRM "].iter().any(|verb| usage.starts_with(verb)));
+            }
+            let usage = self.one_of(&usages);
+            self.of_usage(usage, &mut body);
+        }
+        let line = self.expand(&line.replace("<number of bytes>", &body.len().to_string()));
+        out.extend_from_slice(&[line.as_bytes(), b"\n", &body, b"\n"].concat());
     }
 
     fn one_of<T: Copy>(&mut self, of: &[T]) -> T {

@@ -42,6 +42,15 @@ pub trait Codec {
         None
     }
 
+    /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`]. `None`:
+    /// there is no such request. It counts as the connection's memory, and must be complete within `--request-time` (P13).
+    fn unfinished_bytes(&self) -> Option<u64> {
+        None
+    }
+
+    /// Frees that memory, because the connection runs no more requests.
+    fn drop_unfinished(&mut self) {}
+
     /// Appends an encoded reply to `out`. For [`Reply::Frames`] this is only the line before the frames: the backend
     /// sends the frames from their file. For [`Reply::End`], `out` has the parts of the list and nothing else.
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply);

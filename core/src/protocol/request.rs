@@ -130,9 +130,7 @@ impl Transaction {
         if parts.is_empty() {
             return wrong(Code::Empty, "a transaction has at least one part");
         }
-        if parts.len() > Transaction::PARTS_MAX {
-            return wrong(Code::TooLarge, &format!("a transaction has at most {} parts", Transaction::PARTS_MAX));
-        }
+        Transaction::check_count(parts.len())?;
         let (mut transaction, mut has_id) = (Transaction { level, parts }, false);
         for (index, part) in transaction.parts.iter().enumerate() {
             let refusal = |what| Err(transaction.refusal(index, RequestError::new(Code::BadRequest, what)));
@@ -147,6 +145,20 @@ impl Transaction {
             transaction.level = transaction.level.max(named.unwrap_or(level));
         }
         Ok(transaction)
+    }
+
+    /// Its parts, in their order.
+    pub fn parts(&self) -> &[Request] {
+        &self.parts
+    }
+
+    /// Fails if a transaction has more parts than it may.
+    pub(crate) fn check_count(parts: usize) -> Result<(), RequestError> {
+        if parts <= Transaction::PARTS_MAX {
+            return Ok(());
+        }
+        let sentence = format!("a transaction has at most {} parts; {}", Transaction::PARTS_MAX, Transaction::UNDONE);
+        Err(RequestError::new(Code::TooLarge, sentence))
     }
 
     /// Fails if a transaction takes more bytes in its request than it may.
@@ -164,6 +176,11 @@ impl Transaction {
 
     pub(crate) fn publishes(&self) -> impl Iterator<Item = &Publish> {
         self.parts.iter().filter_map(|part| if let Request::Publish(publish) = part { Some(publish) } else { None })
+    }
+
+    /// The error of a part that is no request, as that of the transaction.
+    pub(crate) fn unreadable(index: usize, error: &RequestError) -> RequestError {
+        RequestError::new(error.code, format!("part {}: {}; {}", index + 1, error.sentence, Transaction::UNDONE))
     }
 
     /// The error of one part as that of the transaction.

@@ -62,7 +62,7 @@ pub(super) struct Session {
     last_request: Instant,
     /// Since when the client has taken no reply bytes.
     stuck_since: Instant,
-    /// Since when the input ends in the middle of a request.
+    /// Since when the client is in the middle of a request.
     unfinished_since: Option<Instant>,
     /// The time of its timer, which checks the limits of [`Session::deadline`].
     timer: Option<Instant>,
@@ -121,10 +121,15 @@ impl Session {
         let Some(first) = self.input.first_piece().first() else { return Next::NeedMore };
         let codec = self.codec.get_or_insert_with(|| codec_for(*first, self.limits, self.caller.connection()));
         let next = codec.next(&mut self.input);
-        if let Next::NeedMore = next {
-            self.unfinished_since.get_or_insert(now);
-        } else {
-            (self.unfinished_since, self.last_request) = (None, now);
+        match next {
+            Next::NeedMore => {
+                self.unfinished_since.get_or_insert(now);
+            }
+            // A client can't keep a request open by sending it in parts that are answered (P13).
+            Next::Answered(_) | Next::Refused(_) if codec.unfinished_bytes().is_some() => {
+                (self.unfinished_since, self.last_request) = (self.unfinished_since.or(Some(now)), now);
+            }
+            _ => (self.unfinished_since, self.last_request) = (None, now),
         }
         next
     }
@@ -262,6 +267,7 @@ impl Session {
     /// Runs no more requests, and closes the connection after the last reply.
     pub(super) fn close(&mut self) {
         self.stage = self.stage.max(Stage::Closing);
+        self.codec.iter_mut().for_each(|codec| codec.drop_unfinished());
     }
 
     /// The same, with an error as the last reply.
@@ -272,6 +278,7 @@ impl Session {
 
     /// Closes the connection at once and drops the unsent replies.
     fn cut_off(&mut self, cx: &Context) {
+        self.close();
         self.stage = Stage::Closed;
         self.caller.cut_off();
         // The backend is about to free what was emitted.
@@ -289,7 +296,10 @@ impl Session {
     fn count_memory(&mut self) {
         if !self.caller.is_cut_off() {
             self.input.let_go();
-            self.memory.set(SESSION_BYTES + self.input.memory() + self.replies.memory() + self.caller.blocked_bytes());
+            let unfinished = self.codec.as_ref().and_then(|codec| codec.unfinished_bytes()).unwrap_or(0);
+            self.memory.set(
+                SESSION_BYTES + self.input.memory() + unfinished + self.replies.memory() + self.caller.blocked_bytes(),
+            );
         }
     }
 

@@ -298,7 +298,7 @@ impl LineCodec {
         }
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
             let enabled = self.features.enable(rest.split(|byte| *byte == b' '));
-            return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(names))));
+            return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
         }
         Some(match verbs::request(verb, rest) {
             Ok(request) => Next::Request(request),

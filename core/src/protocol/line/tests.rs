@@ -1,3 +1,5 @@
+mod transactions;
+
 use super::encode::{encode_message, encode_reply};
 use super::words::parse_number;
 use super::*;
@@ -347,7 +349,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
     let large_batch = format!("PUBB DURABLE 5 61\n{}\n", "x".repeat(61));
     let large_message = format!("PUBB DURABLE 2 26\n\0\0\0\x01x\0\0\0\x11{}\n", "x".repeat(17));
     let cases: &[(&str, Code, &str)] = &[
-        ("\n", BadRequest, "a line begins with a verb; there are PUB PUBN PUBB FETCH"),
+        ("\n", BadRequest, "a line begins with a verb; there are PUB PUBN PUBB TX FETCH"),
         ("\r\n", BadRequest, "a line begins with a verb"),
         (" PING\n", BadRequest, "a line begins with a verb"),
         ("PUSH x\n", BadRequest, "'PUSH' is not a verb; there are PUB PUBN PUBB"),
@@ -1015,6 +1017,7 @@ fn stream() -> impl Strategy<Value = Vec<u8>> {
             b"PUBB DURABLE 2 11\n\0\0\0\x01x\0\0\0\x02yz\n", b"PUBB WRITTEN 2 10\n", b"\0\0\0\x01",
             b"FETCH g 1 1\n", b"ACK g 1\n", b"PING\r\n", b"\n", b"\r", b" ", b"@orders", b"DURABLE", b"key=%41", b"h.a=b",
             b"PUBN ACCEPTED 1 key=k\nx\n", b"PUBN DURABLE 0\n\n", b"SEEK g time=1\n",
+            b"TX DURABLE 14\n", b"TX DURABLE 22\nPUB DURABLE x\nACK g 1\n\n", b"TX WRITTEN 8\n", b"TX DURABLE 61\n",
             b"RESERVE g 1 0 9\n", b"CONFIRM g 1", b" 2 3", b"ABORT g 1\n", b"EXTEND g 1 0\n", b"PENDING g 5\n", b"GET / HTTP/1.1\r\n", b"17", b"xyz\n",
         ]).prop_map(<[u8]>::to_vec),
         1 => any_vec(any::<u8>(), 0..40),

@@ -5,7 +5,6 @@ use super::words::{Verb, Words};
 use crate::error::{Code, RequestError};
 use crate::protocol::{Level, Limits, Next, Request, Transaction};
 use alloc::boxed::Box;
-use alloc::format;
 use alloc::vec::Vec;
 
 pub(super) static VERB: Verb = Verb {
@@ -31,12 +30,15 @@ pub(super) fn body(level: Level, mut next: impl FnMut() -> Option<Next>) -> Resu
                 parts.push(request);
                 continue;
             }
-            Next::Refused(error) | Next::Broken(error) => error,
+            Next::Refused(error) => error,
+            // Its own sentence says that the connection is closed. But the length of TX tells where the next request begins.
+            Next::Broken(error) => {
+                RequestError::new(error.code, "where it ends can't be known; check its number of bytes")
+            }
             Next::NeedMore => RequestError::new(Code::BadRequest, "it does not end within the number of bytes of TX"),
             Next::InForm(..) | Next::Answered(_) => RequestError::new(Code::BadRequest, Transaction::VERBS),
         };
-        let sentence = format!("part {}: {}; {}", parts.len() + 1, error.sentence, Transaction::UNDONE);
-        return Err(RequestError::new(error.code, sentence));
+        return Err(Transaction::unreadable(parts.len(), &error));
     }
     Ok(Request::Transaction(Box::new(Transaction::new(level, parts)?)))
 }

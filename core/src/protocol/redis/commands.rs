@@ -2,6 +2,7 @@
 
 use super::arguments::{Meaning, Strings, answer, as_word, word};
 use super::encode::{Dialect, Write};
+use super::multi::{self, Multi, Step};
 use super::streams::{self, StreamForm};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
@@ -66,11 +67,9 @@ const INFO: &str =
     concat!("# Server\r\nserver_name:plimsoll\r\nplimsoll_version:", env!("CARGO_PKG_VERSION"), "\r\nloading:0\r\n");
 
 /// Commands that can't be carried out as clients expect, and what to use instead.
-static REFUSED: [(&[&str], &str); 7] = [
-    (
-        &["MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"],
-        "there are no transactions; PUBB stores all its messages or none; with redis-py use pipeline(transaction=False)",
-    ),
+static REFUSED: [(&[&str], &str); 8] = [
+    (&["WATCH", "UNWATCH"], "there are no keys; an XACK after MULTI lets EXEC run only if its message is pending"),
+    (&["TX"], "it needs the line protocol; use MULTI and EXEC"),
     (
         &[
             "SUBSCRIBE",
@@ -134,6 +133,7 @@ pub(super) struct Commands {
     pub(super) limits: Limits,
     pub(super) dialect: Dialect,
     pub(super) features: Features,
+    pub(super) multi: Multi,
     /// What the client calls itself.
     name: Vec<u8>,
     last_topic: LastTopic,
@@ -148,6 +148,7 @@ impl Commands {
             limits,
             dialect,
             features: Features::default(),
+            multi: Multi::default(),
             name: Vec::new(),
             last_topic: LastTopic::default(),
             line: Vec::new(),
@@ -158,14 +159,38 @@ impl Commands {
     pub(super) fn read(&mut self, command: &Bytes) -> Option<Next> {
         let mut strings = Strings::of(command);
         let name = strings.next()?;
+        let is_quiet = name.eq_ignore_ascii_case(QUIET.as_bytes());
+        let meaning = match self.multi.step(name, strings.clone()) {
+            Step::Run if is_quiet => return self.quiet(command, strings),
+            Step::Done(_) if is_quiet => return None,
+            Step::Run => self.meaning(command, name, strings),
+            Step::Queue => {
+                let checked = self.meaning(command, name, strings);
+                self.multi.queue(command, checked, &self.limits)
+            }
+            Step::Execute(commands) => Ok(multi::transaction(commands.iter().map(|command| {
+                let mut strings = Strings::of(command);
+                self.meaning(command, strings.next().unwrap_or_default(), strings)
+            }))),
+            Step::Done(meaning) => meaning,
+        };
+        Some(match meaning {
+            Ok(Meaning::Request(request)) => Next::Request(request),
+            Ok(Meaning::InForm(request, form)) => Next::InForm(request, form),
+            Ok(Meaning::Reply(reply)) => Next::Answered(reply),
+            Err(error) => Next::Refused(error),
+        })
+    }
+
+    /// What a command means on its own. `strings` are those behind its name.
+    #[inline]
+    fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestError> {
         let is_name = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
-        let meaning = if let Some(published) = self.publish(command, name, strings.clone()) {
+        if let Some(published) = self.publish(command, name, strings.clone()) {
             match is_name(XADD) {
                 true => published.map(|request| Meaning::InForm(request, Form::Stream(Box::new(StreamForm::Id)))),
                 false => published.map(Meaning::Request),
             }
-        } else if is_name(QUIET) {
-            return self.quiet(command, strings);
         } else if let Some((_, read)) = COMMANDS.iter().find(|(name, _)| is_name(name)) {
             read(self, strings)
         } else if let Some((_, read)) = streams::COMMANDS.iter().find(|(name, _)| is_name(name)) {
@@ -177,13 +202,7 @@ impl Commands {
             request(name, strings).map(Meaning::Request)
         } else {
             Ok(unknown(name, strings))
-        };
-        Some(match meaning {
-            Ok(Meaning::Request(request)) => Next::Request(request),
-            Ok(Meaning::InForm(request, form)) => Next::InForm(request, form),
-            Ok(Meaning::Reply(reply)) => Next::Answered(reply),
-            Err(error) => Next::Refused(error),
-        })
+        }
     }
 
     /// A publish without a reply. If it is refused, there is no reply either.

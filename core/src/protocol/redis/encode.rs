@@ -1,5 +1,6 @@
 //! Writes replies in the form of Redis. Where the line protocol has lines of `name=value`, there are maps with the same names.
 
+use crate::error::RequestError;
 use crate::format::layout;
 use crate::format::message::Message;
 use crate::protocol::line;
@@ -19,6 +20,12 @@ pub(super) trait Write {
 
     fn integer(&mut self, number: u64) {
         self.head(b':', number);
+    }
+
+    /// The reply to an EXEC of which nothing was done.
+    fn aborted(&mut self, error: &RequestError) {
+        let sentence = alloc::format!("Transaction discarded because of: {} {}", error.code.as_str(), error.sentence);
+        self.error("EXECABORT", &sentence);
     }
 }
 

@@ -87,6 +87,8 @@ impl Dialect {
     pub(super) fn encode_for_stream(&self, out: &mut Vec<u8>, reply: &Reply, form: &StreamForm) {
         match (reply, form) {
             (Reply::Error(error), _) => match (error.code, form) {
+                // After HALTED the transaction may have been carried out.
+                (code, StreamForm::Executed(_)) if code != Code::Halted => out.aborted(error),
                 (Code::NoGroup, StreamForm::Number | StreamForm::Gone) => out.integer(0),
                 (Code::OutOfRange, StreamForm::Range { .. }) => out.array(0),
                 // Clients make the group when they see this word.
@@ -96,6 +98,12 @@ impl Dialect {
                 _ => self.encode(out, reply),
             },
             (Reply::Published { offset, .. }, StreamForm::Id) => out.id(*offset),
+            (Reply::Committed { results: Some(results), .. }, StreamForm::Executed(adds)) => {
+                out.array(results.len() as u64);
+                for (result, is_add) in results.iter().zip(adds) {
+                    if *is_add { out.id(*result) } else { out.integer(*result) }
+                }
+            }
             (Reply::Status(status), StreamForm::Number) => out.integer(length(status)),
             (Reply::Confirmed { count, .. }, StreamForm::Number) => out.integer(*count),
             (Reply::Messages { messages, .. }, StreamForm::Range { end, max }) => {

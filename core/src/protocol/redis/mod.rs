@@ -10,6 +10,7 @@ mod arguments;
 mod commands;
 mod encode;
 mod entries;
+mod multi;
 mod streams;
 #[cfg(test)]
 mod tests;
@@ -60,6 +61,14 @@ impl Codec for RedisCodec {
                 }
             }
         }
+    }
+
+    fn unfinished_bytes(&self) -> Option<u64> {
+        self.commands.multi.memory()
+    }
+
+    fn drop_unfinished(&mut self) {
+        self.commands.multi.fail();
     }
 
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
@@ -113,6 +122,7 @@ impl RedisCodec {
                 let Some((bytes, head)) = head(input, end, b'$')? else { return NEED_MORE };
                 let end = end + head + bytes + 2;
                 if count > self.strings_max() || end > self.bytes_max(count) {
+                    self.commands.multi.fail();
                     let is_quiet = begins_with_quiet(input);
                     self.state = State::Refused { bytes: end, strings: left - 1 };
                     return Ok((!is_quiet).then(|| Next::Refused(self.too_large())));

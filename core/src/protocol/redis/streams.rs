@@ -48,6 +48,8 @@ pub enum StreamForm {
     Info,
     /// What has forced the messages: this broker, and no replicas.
     Forced,
+    /// The reply to each command of an EXEC. `true`: it is an XADD. `false`: an XACK.
+    Executed(Vec<bool>),
 }
 
 /// Who reads.

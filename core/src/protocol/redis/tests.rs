@@ -1,3 +1,5 @@
+mod multi;
+
 use super::*;
 use crate::format::frame;
 use crate::protocol::line::LineCodec;
@@ -126,10 +128,8 @@ fn what_concerns_the_connection_is_answered_as_redis_does() {
 #[test]
 fn errors_say_what_to_do() {
     for (command, expected) in [
-        (
-            words("MULTI"),
-            "BAD_REQUEST MULTI is not supported: there are no transactions; PUBB stores all its messages or none;",
-        ),
+        (words("WATCH k"), "BAD_REQUEST WATCH is not supported: there are no keys"),
+        (words("TX DURABLE 5"), "BAD_REQUEST TX is not supported: it needs the line protocol; use MULTI"),
         (words("xadd s 5-1 a b"), "BAD_REQUEST an id of your own is not supported: the broker gives each message"),
         (words("XADD s MAXLEN ~ 5 * a b"), "BAD_REQUEST 'MAXLEN' in XADD is not supported: use * as the id; how much"),
         (words("XADD s * a"), "BAD_REQUEST the field 'a' has no value"),
