@@ -27,6 +27,8 @@ pub(crate) struct Connection<T> {
     send_failure: Option<io::Error>,
     /// Why the client leaves this broker. Nothing more is sent, and the next request ends with this error.
     pub(crate) abandoned: Option<Error>,
+    /// The broker has said that it knows `TX`.
+    pub(crate) has_transactions: bool,
 }
 
 impl<T: Transport> Connection<T> {
@@ -41,6 +43,7 @@ impl<T: Transport> Connection<T> {
             lent: 0,
             send_failure: None,
             abandoned: None,
+            has_transactions: false,
         }
     }
 

@@ -60,6 +60,18 @@ pub enum Error {
         /// The level that it has.
         level: Level,
     },
+    /// The transaction was carried out, but is less safe than was asked for: the broker has too few copies at the moment.
+    #[error("the transaction is {}, not {}; check the broker's copies", level.as_str(), asked.as_str())]
+    CommittedBelowLevel {
+        /// The level of the request.
+        asked: Level,
+        /// The level that it has.
+        level: Level,
+        /// As [`Committed::results`](crate::Committed::results).
+        results: Vec<u64>,
+        /// As [`Committed::duplicate`](crate::Committed::duplicate).
+        duplicate: bool,
+    },
     /// `force` can't cover messages that were published on an earlier connection. A crash may have lost them.
     #[error("a connection ended while its messages were only {}; read the topic, or publish them again", level.as_str())]
     Unforced {

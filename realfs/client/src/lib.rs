@@ -82,10 +82,25 @@
 //! # Ok::<(), plimsoll_client::Error>(())
 //! ```
 //!
+//! # Publish the results of a job exactly once
+//!
+//! A [`Transaction`] publishes the results and confirms the job, all or nothing.
+//!
+//! ```no_run
+//! use plimsoll_client::{Client, Level, Options, Publication, Transaction};
+//! # let (mut client, offset) = (Client::connect("127.0.0.1:7717", Options::default())?, 0);
+//!
+//! let mut transaction = Transaction::new();
+//! transaction.publish(Some("invoices"), &Publication::new(b"invoice 17")).confirm(Some("orders"), "billing", &[offset]);
+//! let committed = client.commit(Level::Durable, &transaction)?;
+//! println!("the invoice has offset {}", committed.results[0]);
+//! # Ok::<(), plimsoll_client::Error>(())
+//! ```
+//!
 //! # When the connection is lost
 //!
 //! A request whose reply was lost may have been carried out or not. The client reports that ([`Outcome::Unknown`],
-//! [`Error::is_indeterminate`]), and only `store` repeats a message, if it has an id. The next request connects again;
+//! [`Error::is_indeterminate`]), and only `store` and `commit` repeat it, if it has an id. The next request connects again;
 //! [`Options::reconnect_for`] says for how long it tries. While connections are lost without a successful request, as behind a proxy
 //! whose broker is down, the time between them doubles from 20 ms to 2 s.
 //!
@@ -95,6 +110,7 @@
 //! | lost reply | what is true then | what to do |
 //! |---|---|---|
 //! | to a publish | the message is stored completely, or not at all | publish it again with the same [`Publication::id`]: the broker stores it once. Without an id it may be stored twice |
+//! | to `commit` | all parts were done, or none | if it confirms or acknowledges, go on: the input comes again if nothing was done. Otherwise as for a publish |
 //! | to `fetch` or `ack` | the group continues at its committed offset | fetch again; messages that were not acknowledged come again |
 //! | to `reserve` or `confirm` | the leases of the connection have ended | reserve again; messages that were not confirmed come again |
 //! | the same, with [`Options::consumer`] | the leases go on until they run out | confirm again; what is refused was confirmed before, or comes again |
@@ -124,6 +140,7 @@
 mod admin;
 mod backoff;
 mod client;
+mod commit;
 mod connection;
 mod consume;
 mod error;
@@ -148,6 +165,7 @@ mod store;
 mod tests;
 #[cfg(feature = "tls")]
 pub mod tls;
+mod transaction;
 mod transport;
 pub mod wire;
 
@@ -155,6 +173,7 @@ pub use admin::{GroupStatus, Hello, Measured, ScrubStatus, TopicStatus, TopicSum
 #[cfg(feature = "tokio")]
 pub use client::AsyncClient;
 pub use client::Client;
+pub use commit::Committed;
 pub use error::{BrokerError, Code, Error};
 pub use failover::addresses;
 pub use level::Level;
@@ -168,4 +187,5 @@ pub use queue::{PendingState, PendingStatus, QueueStatus, Unconfirmed};
 pub use raw::RawFrames;
 pub use socket::Socket;
 pub use store::Receipt;
+pub use transaction::Transaction;
 pub use wire::{Batch, Delivered, Message, Publication};

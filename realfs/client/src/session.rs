@@ -407,15 +407,26 @@ impl<T: Transport> Session<T> {
         if !(self.fails_over && verb == "READ") {
             self.drop_if_closed();
         }
-        let is_stateful = STATEFUL.contains(&verb);
+        self.connected_for(STATEFUL.contains(&verb)).await?;
+        self.send_now(&request).await;
+        Ok(())
+    }
+
+    /// As [`Session::connected`]. `is_stateful`: the request is like those in [`STATEFUL`].
+    pub(crate) async fn connected_for(&mut self, is_stateful: bool) -> Result<&mut Connection<T>, Error> {
         if let Some(loss) = self.unreported_loss.take_if(|_| is_stateful) {
             return Err(loss);
         }
-        self.connected().await?.outbox.append(&mut request);
+        self.connected().await?;
         self.has_state |= is_stateful;
+        Ok(self.connection.as_mut().expect("there is one now"))
+    }
+
+    /// Sends a request on the connection that the caller has made sure of.
+    pub(crate) async fn send_now(&mut self, request: &[u8]) {
+        self.connection.as_mut().expect("the caller has connected").outbox.extend_from_slice(request);
         self.is_asking = true;
         self.flush().await;
-        Ok(())
     }
 
     /// Replies come in the order of the requests. So the replies to publishes must be taken before another request is sent.

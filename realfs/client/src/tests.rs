@@ -2,6 +2,7 @@
 //! `plimsoll-tests` runs the client against the real broker.
 
 mod publishing;
+mod transactions;
 
 use super::wire::{BatchParser, Progress, encode_publish, publish_reply};
 use super::*;

@@ -13,11 +13,13 @@ from ._asynchronous import AsyncClient
 from ._client import Client
 from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Unpublished
 from ._protocol import Gap, Level, Message, Publication, Published
+from ._transaction import Committed, Transaction
 
 __all__ = [
     "AsyncClient",
     "CannotConnect",
     "Client",
+    "Committed",
     "ConnectionLost",
     "Diverged",
     "Gap",
@@ -28,5 +30,6 @@ __all__ = [
     "Publication",
     "Published",
     "Refused",
+    "Transaction",
     "Unpublished",
 ]

@@ -11,6 +11,7 @@ from ._base import BaseClient
 from ._outcomes import AsyncOutcomes
 from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
 from ._requests import Setting
+from ._transaction import Committed, Transaction, commit
 from ._transports import TaskDriver
 from ._unread import Run
 from ._window import Window, encode_all
@@ -86,6 +87,10 @@ class AsyncClient(BaseClient[TaskDriver]):
         """As `Client.publish_all`. Await the result, which raises the first failure, or iterate over it with `async for`."""
         run = Run(self._unread, Window(self._engine, encode_all(messages, topic, level, producer, first), window))
         return AsyncOutcomes(self._driver, run)
+
+    async def commit(self, transaction: Transaction, *, level: Level = Level.DURABLE) -> Committed:
+        """As `Client.commit`."""
+        return await self._driver.run(self._engine.commit(commit(transaction, level)))
 
     async def fetch(self, group: str, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""

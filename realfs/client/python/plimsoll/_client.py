@@ -12,6 +12,7 @@ from ._outcomes import Outcomes
 from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
 from ._requests import Setting
 from ._sockets import ThreadDriver
+from ._transaction import Committed, Transaction, commit
 from ._unread import Run
 from ._window import Window, encode_all, is_in_memory
 
@@ -111,6 +112,11 @@ class Client(BaseClient[ThreadDriver]):
             self._driver.run(run.collect())
         # No variable holds the result. The traceback of a failure would refer to it, and delay its finalizer.
         return Outcomes(self._driver, run)
+
+    def commit(self, transaction: Transaction, *, level: Level = Level.DURABLE) -> Committed:
+        """Does all parts of a transaction or none, and returns when it has reached the level, which is at least DURABLE. `force` does
+        not raise it later. With an id it is repeated when the connection is lost. See `Committed.duplicate` and `.degraded`."""
+        return self._driver.run(self._engine.commit(commit(transaction, level)))
 
     def fetch(self, group: str, *, topic: str | None = None, max: int = 100, wait_ms: int = 0) -> list[Message | Gap]:
         """The next messages of a group. If there is none, waits up to `wait_ms` for the first one."""

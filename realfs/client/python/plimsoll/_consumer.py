@@ -22,6 +22,7 @@ from ._protocol import Gap, Group, Message, Request, topic_name
 from ._reader import Reader
 from ._session import Session
 from ._steps import Semaphore, Steps
+from ._transaction import Committed
 
 T = TypeVar("T")
 Deliveries = list[Union[Message, Gap]]
@@ -51,6 +52,20 @@ class Consumer:
         """A request that does not wait."""
         session = self._session(group)
         return (yield from self._exchange(session, (yield from session.connect()), group, request))
+
+    def commit(self, request: Request[Committed], since: float) -> Steps[Committed]:
+        """A transaction that acknowledges or confirms. `retry_for` counts from `since`."""
+        assert request.group is not None and request.parts is not None
+        settling = [(part.group, part) for part in request.parts if part.group is not None]
+        if self._connector.options.consumer is None and any(group != request.group for group, _ in settling):
+            # Without a name, deliveries belong to the connection of their group.
+            raise ValueError("a transaction for several groups or work queues needs a client with a name: pass consumer=")
+        session = self._session(request.group)
+        committed = yield from self._exchange(session, (yield from session.connect(since)), request.group, request)
+        for group, part in settling:
+            if not committed.duplicate and (link := self._session(group).link) is not None:
+                _update_held(link, group, part, None)
+        return committed
 
     def poll(self, request: Callable[[int], Request[Deliveries]], wait_ms: int) -> Steps[Deliveries]:
         """Fetches or reserves. `request` makes the request for a given wait."""
@@ -119,14 +134,18 @@ class Consumer:
             raise
         if verb in (b"FETCH", b"SEEK", b"DELETE"):
             self._released.discard(group)
-        link.held[group] = _held_after(link.held.get(group, 0), verb, request, result)
-        if link.held[group] <= 0:
-            del link.held[group]
+        _update_held(link, group, request, result)
         return result
 
 
 def _released(group: Group) -> ConnectionLost:
     return ConnectionLost(f"the connection was lost; messages of {group.name} that were not acknowledged or confirmed are delivered again")
+
+
+def _update_held(link: Link, group: Group, request: Request[Any], result: Any) -> None:
+    link.held[group] = _held_after(link.held.get(group, 0), request.data.partition(b" ")[0], request, result)
+    if link.held[group] <= 0:
+        del link.held[group]
 
 
 def _held_after(held: int, verb: bytes, request: Request[Any], result: Any) -> int:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from functools import partial
 from typing import Callable, TypeVar
 
 from ._connection import STARTING_PAUSE, Options
@@ -14,6 +15,7 @@ from ._protocol import TEMPORARY, Level, Request
 from ._reader import Reader
 from ._session import Session
 from ._steps import Semaphore, Steps, sleep
+from ._transaction import Committed
 
 T = TypeVar("T")
 
@@ -46,10 +48,18 @@ class Engine:
             result = yield from self._consumer.ask(request.group, request)
         else:
             session, begun = self.session, time.monotonic()
-            steps = self._repeat(session, request, begun) if request.has_id else session.ask(request, begun)
+            steps = self._repeat(session, partial(session.ask, request), begun) if request.has_id else session.ask(request, begun)
             result = yield from self._in_flight.run(steps)
         yield from self.levels.check(request.level, result)
         return result
+
+    def commit(self, request: Request[Committed]) -> Steps[Committed]:
+        if request.group is None:
+            return (yield from self.ask(request))
+        attempt, begun = partial(self._consumer.commit, request), time.monotonic()
+        committed = yield from (self._repeat(self.session, attempt, begun) if request.has_id else attempt(begun))
+        yield from self.levels.check(request.level, committed)
+        return committed
 
     def poll(self, request: Callable[[int], Request[Deliveries]], wait_ms: int) -> Steps[Deliveries]:
         return self._consumer.poll(request, wait_ms)
@@ -69,12 +79,12 @@ class Engine:
         yield from self.levels.check(request.level, reached)
         return reached
 
-    def _repeat(self, session: Session, request: Request[T], begun: float) -> Steps[T]:
-        """Sends a publish with an id until it is answered, for `retry_for` seconds from the first failure."""
+    def _repeat(self, session: Session, attempt: Callable[[float], Steps[T]], begun: float) -> Steps[T]:
+        """Sends a publish or a transaction with an id until it is answered, for `retry_for` seconds from the first failure."""
         failed_at, is_in_doubt = None, False
         while True:
             try:
-                return (yield from session.ask(request, failed_at or begun))
+                return (yield from attempt(failed_at or begun))
             except (ConnectionLost, CannotConnect, Refused) as error:
                 failed_at = failed_at or time.monotonic()
                 is_lost = isinstance(error, ConnectionLost)

@@ -13,6 +13,7 @@ from ._errors import LevelNotReached
 from ._link import Link
 from ._protocol import Level, Published
 from ._steps import Invoke, Steps
+from ._transaction import Committed
 
 log = logging.getLogger("plimsoll")
 
@@ -74,7 +75,7 @@ class LevelCheck:
         """Raises, or logs once for each outage."""
         if asked is not Level.REPLICATED:
             return
-        reached = result.level if isinstance(result, Published) else result[1] if isinstance(result, tuple) else result
+        reached = result.level if isinstance(result, (Published, Committed)) else result[1] if isinstance(result, tuple) else result
         assert isinstance(reached, Level)
         was_degraded, self._is_degraded = self._is_degraded, reached < asked
         if not self._is_degraded:

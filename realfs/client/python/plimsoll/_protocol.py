@@ -6,7 +6,7 @@ from collections.abc import Generator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
 from functools import partial
-from typing import Callable, Generic, NamedTuple, TypeVar, Union
+from typing import Any, Callable, Generic, NamedTuple, TypeVar, Union
 from urllib.parse import quote_from_bytes, unquote, unquote_to_bytes
 
 from . import _arguments as check
@@ -97,6 +97,8 @@ class Buffer:
         self._at = 0
         self.marks_duplicates = False
         """Whether the broker has agreed to mark duplicates in these bytes."""
+        self.has_transactions = False
+        """Whether the broker that sends them has said that it knows TX."""
 
     def unread(self) -> bytes:
         return bytes(self._data[self._at :])
@@ -142,6 +144,8 @@ class Request(Generic[T]):
     group: Group | None = None
     settles: tuple[int, ...] = ()
     """The offsets that it acknowledges, confirms or gives back."""
+    parts: tuple[Request[Any], ...] | None = None
+    """Those of a transaction. Its `group` is the first one that they name."""
 
 
 def as_level(level: object) -> Level:

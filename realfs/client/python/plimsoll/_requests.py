@@ -167,12 +167,13 @@ def is_healthy() -> Request[bool]:
     return Request(hello.data, reply)
 
 
-def enable_duplicates() -> Request[None]:
-    enable = ask("ENABLE", None, ["duplicates"], "ENABLED", lambda text: "duplicates" in text.split(" "))
+def enable_features() -> Request[None]:
+    enable = ask("ENABLE", None, ["duplicates", "transactions"], "ENABLED", lambda text: text.split(" "))
 
     def reply(buffer: Buffer) -> Generator[None, None, None]:
         try:
-            buffer.marks_duplicates = yield from enable.read(buffer)
+            features = yield from enable.read(buffer)
+            buffer.marks_duplicates, buffer.has_transactions = "duplicates" in features, "transactions" in features
         except Refused as refused:
             # An older broker does not know the request. The other two answers come again for the caller's own request.
             if refused.code not in ("BAD_REQUEST", "DENIED", "HALTED"):

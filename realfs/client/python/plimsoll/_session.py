@@ -41,6 +41,10 @@ class Session:
         if self._link is not None:
             self._link.close()
 
+    @property
+    def link(self) -> Link | None:
+        return self._link
+
     def close(self) -> None:
         """Final, so that no call in progress connects again."""
         self.is_closed = True
@@ -53,6 +57,9 @@ class Session:
 
     def exchange(self, link: Link, request: Request[T], on_cancel: Callable[[Call[T]], None] | None = None) -> Steps[T]:
         """Sends a request on this very link, and repeats it while the broker is starting."""
+        if request.parts is not None and not link.buffer.has_transactions:
+            # It would refuse the first line, and run the parts one by one (P21).
+            raise Refused("BAD_REQUEST", f"the broker at {link.address} has no transactions; upgrade it")
         deadline = time.monotonic() + self._options.retry_for
         while True:
             call = link.send(request)

@@ -1,0 +1,86 @@
+"""Transactions (P21), with the real broker and with scripted ones."""
+
+from __future__ import annotations
+
+from plimsoll import Committed, ConnectionLost, Level, LevelNotReached, Refused, Transaction
+
+from .support import Case, WithAsyncio, values
+
+KNOWS = b"ENABLED duplicates transactions\n"
+
+
+class Blocking(Case):
+    def test_a_job_and_its_results_go_together(self) -> None:
+        self.start("--auto-create")
+        client = self.connect()
+        client.publish_batch(["a", "b"], topic="jobs")
+        client.reserve("work", topic="jobs", max=2)
+        done = Transaction().publish("x\ny", key="k", headers={"h": "1"}).confirm("work", 0, 1, topic="jobs").publish("z")
+        self.assertEqual(client.commit(done), Committed(Level.DURABLE, (0, 2, 1)))
+        self.assertRaisesRegex(Refused, r"NOT_RESERVED part 2 \(CONFIRM @jobs\)", client.commit, done)
+        self.assertEqual(values(client), ["x\ny", "z"])
+        # Nothing is left unsettled, so the loss of the connection concerns nobody.
+        client.fetch("audit", topic="jobs")
+        self.assertEqual(client.commit(Transaction().ack("audit", 1, topic="jobs")).results, (2,))
+        self.restart()
+        self.assertEqual(client.fetch("audit", topic="jobs"), [])
+
+    def test_an_id_is_known_after_a_restart_and_before_the_leases(self) -> None:
+        self.start()
+        client = self.connect()
+        client.publish("job")
+        client.reserve("work")
+        done = Transaction(id=(7, 1)).confirm("work", 0).publish("one").publish("two")
+        self.assertEqual(client.commit(done).results, (1, 1, 2))
+        self.restart()
+        self.assertEqual(client.commit(done), Committed(Level.DURABLE, (), duplicate=True))
+        self.assertEqual(values(client), ["job", "one", "two"])
+
+    def test_several_groups_need_a_name(self) -> None:
+        self.start()
+        nameless, named = self.connect(), self.connect(consumer="worker-1")
+        named.publish("job")
+        named.reserve("work")
+        named.fetch("audit")
+        both = Transaction().confirm("work", 0).ack("audit", 0)
+        self.assertRaisesRegex(ValueError, "consumer=", nameless.commit, both)
+        self.assertEqual(named.commit(both).results, (1, 1))
+        self.assertRaisesRegex(ValueError, "needs a publish", named.commit, Transaction(id=(1, 1)).ack("audit", 0))
+        self.assertRaises(TypeError, named.commit, ["a"])
+        self.assertRaisesRegex(Refused, "EMPTY", named.commit, Transaction())
+
+    def test_an_older_broker_gets_no_part(self) -> None:
+        for enable in (b"ENABLED duplicates\n", b"ERR BAD_REQUEST 'ENABLE' is not a verb\n"):
+            requests = self.script("PONG", enable=enable)
+            client = self.connect()
+            for transaction in (Transaction().publish("x"), Transaction(id=(7, 1)).publish("x").confirm("work", 0)):
+                self.assertRaisesRegex(Refused, "has no transactions", client.commit, transaction)
+            client.ping()
+            self.assertEqual(requests, [b"PING\n"])
+
+    def test_only_a_transaction_with_an_id_is_repeated(self) -> None:
+        for settles in (False, True):
+            requests = self.script(None, None, "COMMITTED DURABLE duplicate=yes", None, "ERR NOT_RESERVED part 2", enable=KNOWS)
+            client = self.connect()
+            plain, with_id = Transaction().publish("x"), Transaction(id=(7, 1)).publish("x")
+            if settles:
+                plain, with_id = plain.confirm("work", 0), with_id.confirm("work", 0)
+            self.assertRaises(ConnectionLost, client.commit, plain)
+            self.assertEqual(len(requests), 1)
+            self.assertTrue(client.commit(with_id).duplicate)
+            # The first attempt may have been carried out, so the refusal of the second is not passed on as one.
+            self.assertRaises(ConnectionLost, client.commit, with_id)
+            self.assertEqual(requests[2:], requests[1:2] * 3)
+
+    def test_a_lower_level_is_told(self) -> None:
+        self.script("COMMITTED DURABLE 4", "COMMITTED DURABLE 5 later=x", enable=KNOWS)
+        transaction = Transaction().publish("x")
+        with self.assertLogs("plimsoll", "WARNING"):
+            self.assertTrue(self.connect().commit(transaction, level=Level.REPLICATED).degraded)
+        with self.assertRaises(LevelNotReached) as raised:
+            self.connect(strict_level=True).commit(transaction, level=Level.REPLICATED)
+        self.assertEqual(raised.exception.result.results, (5,))
+
+
+class Asynchronous(WithAsyncio, Blocking):
+    pass

@@ -1,0 +1,93 @@
+//! Builds the request of a transaction (P21).
+
+use crate::error::Error;
+use crate::level::Level;
+use crate::wire::{Publication, Word, encode_publish, encode_request};
+
+/// Publishes, acknowledgements and confirmations of which the broker does all or none, also in a crash. Nothing is sent before
+/// [`Client::commit`](crate::Client::commit), which also reports a mistake in a part.
+///
+/// It may have 1,000 parts, and as many bytes as a batch.
+#[derive(Clone, Debug, Default)]
+pub struct Transaction {
+    id: Option<(u64, u32)>,
+    body: Vec<u8>,
+    parts: usize,
+    has_publish: bool,
+    /// It relies on what was delivered to a consumer.
+    pub(crate) settles: bool,
+    mistake: Option<Error>,
+}
+
+impl Transaction {
+    /// A transaction without parts.
+    pub fn new() -> Transaction {
+        Transaction::default()
+    }
+
+    /// The same with an id, as in [`Publication::id`]. It is carried out once, however often it is committed. The topic of its first
+    /// publish remembers the id, so it needs one.
+    pub fn with_id(id: (u64, u32)) -> Transaction {
+        Transaction { id: Some(id), ..Transaction::default() }
+    }
+
+    /// Publishes a message, which has no id of its own. Its result is the offset.
+    pub fn publish(&mut self, topic: Option<&str>, message: &Publication<'_>) -> &mut Transaction {
+        let id = self.id.filter(|_| !self.has_publish);
+        self.has_publish = true;
+        let added = match message.id {
+            Some(_) => {
+                Err(Error::Request("the messages of a transaction have no ids: use Transaction::with_id".into()))
+            }
+            None => encode_publish(&mut self.body, topic, Level::Durable, &Publication { id, ..*message }),
+        };
+        self.count(added)
+    }
+
+    /// Confirms reserved messages of a work queue. Its result is their number. If a lease is lost, the transaction is refused.
+    pub fn confirm(&mut self, topic: Option<&str>, group: &str, offsets: &[u64]) -> &mut Transaction {
+        self.settle("CONFIRM", topic, group, offsets)
+    }
+
+    /// Acknowledges all messages of a group up to and including `offset`. Its result is the committed offset. If they are all
+    /// acknowledged already, the transaction is refused.
+    pub fn ack(&mut self, topic: Option<&str>, group: &str, offset: u64) -> &mut Transaction {
+        self.settle("ACK", topic, group, &[offset])
+    }
+
+    pub(crate) fn has_id(&self) -> bool {
+        self.id.is_some()
+    }
+
+    pub(crate) fn parts(&self) -> usize {
+        self.parts
+    }
+
+    pub(crate) fn encode(&self, level: Level) -> Result<Vec<u8>, Error> {
+        if let Some(mistake) = &self.mistake {
+            return Err(mistake.clone());
+        }
+        if self.has_id() && !self.has_publish {
+            return Err(Error::Request(
+                "a transaction with an id needs a publish, whose topic remembers the id".into(),
+            ));
+        }
+        let line = format!("TX {} {}\n", level.as_str(), self.body.len());
+        Ok([line.as_bytes(), &self.body, b"\n"].concat())
+    }
+
+    fn settle(&mut self, verb: &str, topic: Option<&str>, group: &str, offsets: &[u64]) -> &mut Transaction {
+        let words: Vec<_> = [Word::Text(group)].into_iter().chain(offsets.iter().copied().map(Word::Number)).collect();
+        self.settles = true;
+        let added = encode_request(&mut self.body, verb, topic, &words);
+        self.count(added)
+    }
+
+    fn count(&mut self, added: Result<(), Error>) -> &mut Transaction {
+        self.parts += 1;
+        if let Err(error) = added {
+            self.mistake.get_or_insert(Error::Request(format!("part {}: {error}", self.parts)));
+        }
+        self
+    }
+}
