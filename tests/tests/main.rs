@@ -42,4 +42,5 @@ mod stop;
 mod system_calls;
 mod terminal;
 mod torn_tail;
+mod transactions;
 mod web_page;

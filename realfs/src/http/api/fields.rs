@@ -44,6 +44,11 @@ impl Default for LeaseMs {
 }
 
 #[derive(Deserialize)]
+pub(super) struct Name(pub(super) String);
+
+schema!(Name as "Name", {"type": "string", "pattern": NAME, "description": "The name of a topic, a group or a work queue"});
+
+#[derive(Deserialize)]
 pub(super) struct Consumer(pub(super) String);
 
 schema!(Consumer as "Consumer", {
@@ -125,7 +130,7 @@ fn base64(last_group: &str) -> Value {
     only_field("base64", json!({"type": "string", "contentEncoding": "base64", "pattern": pattern}))
 }
 
-fn only_field(name: &str, schema: Value) -> Value {
+pub(super) fn only_field(name: &str, schema: Value) -> Value {
     json!({"type": "object", "properties": {name: schema}, "required": [name], "additionalProperties": false})
 }
 

@@ -15,6 +15,7 @@ mod openapi;
 mod pool;
 mod publish;
 mod topics;
+mod transaction;
 
 pub(super) use call::not_found;
 pub(super) use deliver::Room;
@@ -62,6 +63,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(consume::abort))
         .routes(routes!(consume::extend))
         .routes(routes!(consume::pending))
+        .routes(routes!(transaction::commit))
 }
 
 // utoipa finds the schemas of request bodies by itself. Listed here are those of answers, and those that only JSON text refers to.
@@ -78,6 +80,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         Description, Problem, fields::OtherJson, form::Messages, publish::Message, publish::Published,
         topics::Altered, topics::Created, topics::Deleted, topics::Groups, topics::Topic, topics::Topics,
         consume::Aborted, consume::Acked, consume::Committed, consume::Confirmed, consume::Extended, consume::PendingMessages,
+        transaction::AckPart, transaction::ConfirmPart, transaction::PublishPart, transaction::Transacted,
     ))
 )]
 struct Document;

@@ -136,7 +136,7 @@ fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> R
 }
 
 /// A JSON number can't hold every number of a producer, so an id is text.
-fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u64, u32)>, D::Error> {
+pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u64, u32)>, D::Error> {
     let text = String::deserialize(deserializer)?;
     let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let parts = text.split_once(':').filter(|(producer, sequence)| is_number(producer) && is_number(sequence));

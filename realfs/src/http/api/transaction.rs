@@ -1,0 +1,170 @@
+//! Publishes, acknowledges and confirms, all or nothing (P21).
+
+use super::call::Call;
+use super::fields::{Consumer, Given, Name, Offset, TimeMs, only_field};
+use super::level::{Level, Strict, Warning};
+use super::openapi::{Json, reference, schema};
+use super::publish::id;
+use crate::http::answer::Refusal;
+use crate::http::body::{self, Object, optional_integer};
+use crate::json::{Headers, Payload};
+use plimsoll_client::{self as client, Error, Publication};
+use serde::{Deserialize, Deserializer, Serialize, de};
+use serde_json::json;
+use utoipa::ToSchema;
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Transaction {
+    #[serde(default)]
+    consumer: Consumer,
+    #[serde(default)]
+    #[schema(default = Level::default)]
+    level: Level,
+    #[serde(default)]
+    strict: Strict,
+    /// `<producer>:<sequence>`. A transaction with the same id is carried out only once. The topic of its first publish remembers the id
+    #[serde(default, deserialize_with = "id")]
+    #[schema(value_type = String, pattern = "^[0-9]{1,19}:[0-9]{1,9}$")]
+    id: Option<(u64, u32)>,
+    #[schema(min_items = 1, max_items = 1000)]
+    parts: Vec<Part>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Part {
+    Publish(Object<PublishPart>),
+    Confirm(Object<ConfirmPart>),
+    Ack(Object<AckPart>),
+}
+
+schema!(Part as "Part", {"oneOf": [
+    only_field("publish", json!(reference::<PublishPart>())),
+    only_field("confirm", json!(reference::<ConfirmPart>())),
+    only_field("ack", json!(reference::<AckPart>())),
+]});
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct PublishPart {
+    topic: Name,
+    #[schema(value_type = Given)]
+    value: Payload,
+    /// null: no key
+    #[schema(nullable = false)]
+    key: Option<Payload>,
+    #[serde(default)]
+    headers: Headers,
+    /// A time that you choose, milliseconds since 1970
+    #[serde(default, deserialize_with = "optional_integer")]
+    #[schema(value_type = Option<TimeMs>)]
+    sent_ms: Option<i64>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ConfirmPart {
+    topic: Name,
+    queue: Name,
+    /// Reserved messages
+    #[schema(value_type = Vec<Offset>, min_items = 1)]
+    offsets: Vec<Whole>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct AckPart {
+    topic: Name,
+    group: Name,
+    /// The last message that is done. It must not be acknowledged already
+    #[schema(value_type = Offset)]
+    offset: Whole,
+}
+
+/// An offset. The body is read from its source text, to keep the numbers in values as they are. So 5.0 is no integer yet.
+struct Whole(u64);
+
+impl<'de> Deserialize<'de> for Whole {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Whole, D::Error> {
+        let number = optional_integer(deserializer)?.and_then(|number| u64::try_from(number).ok());
+        number.map(Whole).ok_or_else(|| de::Error::custom("expected a whole number, 0 or more"))
+    }
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Transacted {
+    /// One for each part, in their order. None for a duplicate
+    results: Vec<PartResult>,
+    level: Level,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    warning: Option<Warning>,
+    /// The id was used before, so no part was done
+    duplicate: bool,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum PartResult {
+    /// The offset of the published message
+    Offset(u64),
+    /// How many messages were confirmed
+    Confirmed(u64),
+    /// All messages below this offset are acknowledged
+    Committed(u64),
+}
+
+impl Part {
+    fn add_to(&self, transaction: &mut client::Transaction) {
+        match self {
+            Part::Publish(Object(PublishPart { topic, value, key, headers, sent_ms })) => {
+                let key = key.as_ref().map(|key| &key.0[..]);
+                let message = Publication { value: &value.0, key, headers: &headers.0, sent_ms: *sent_ms, id: None };
+                transaction.publish(Some(&topic.0), &message)
+            }
+            Part::Confirm(Object(ConfirmPart { topic, queue, offsets })) => {
+                let offsets: Vec<u64> = offsets.iter().map(|offset| offset.0).collect();
+                transaction.confirm(Some(&topic.0), &queue.0, &offsets)
+            }
+            Part::Ack(Object(AckPart { topic, group, offset })) => transaction.ack(Some(&topic.0), &group.0, offset.0),
+        };
+    }
+
+    fn result(&self, number: u64) -> PartResult {
+        match self {
+            Part::Publish(_) => PartResult::Offset(number),
+            Part::Confirm(_) => PartResult::Confirmed(number),
+            Part::Ack(_) => PartResult::Committed(number),
+        }
+    }
+}
+
+/// Publish, acknowledge and confirm in several topics, all or nothing
+#[utoipa::path(post, path = "/v1/transactions", request_body = Transaction)]
+pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
+    call.refuse_in_query(&["level", "strict", "id"])?;
+    let Object(Transaction { consumer, level, strict, id, parts }) = body::parse(&call.asked.body)?;
+    let mut transaction = id.map_or_else(client::Transaction::new, client::Transaction::with_id);
+    parts.iter().for_each(|part| part.add_to(&mut transaction));
+    let (reached, results, duplicate) = match call.consumer(&consumer).await?.commit(level.0, &transaction).await {
+        Ok(client::Committed { level, results, duplicate, .. })
+        | Err(Error::CommittedBelowLevel { level, results, duplicate, .. }) => (level, results, duplicate),
+        Err(error) => return Err(refusal(&error)),
+    };
+    Ok(Json::new(&Transacted {
+        results: parts.iter().zip(results).map(|(part, number)| part.result(number)).collect(),
+        level: Level(reached),
+        warning: level.check(reached, strict, "the transaction")?,
+        duplicate,
+    }))
+}
+
+/// Finds the part that the broker or the client library has refused. Their sentences count from 1.
+fn refusal(error: &Error) -> Refusal {
+    let refusal = Refusal::of(error);
+    let number = refusal.sentence.strip_prefix("part ").and_then(|rest| rest.split([' ', ':']).next());
+    let index = number.and_then(|number| number.parse::<usize>().ok()?.checked_sub(1));
+    Refusal { field: index.map(|index| format!("parts[{index}]")), ..refusal }
+}
