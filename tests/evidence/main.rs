@@ -17,6 +17,7 @@ mod limits;
 mod queues;
 mod rig;
 mod stores;
+mod transactions;
 
 use plimsoll_tests::broker::{binary, injecting_binary};
 use plimsoll_tests::workspace;
@@ -119,6 +120,11 @@ cases! {
     queue_endless_aborts: "work queue", "P13, P15",
         "a message is reserved and given back 100,000 times; then the same while 10 consumers hold 1,000 other messages each; after each of the two: SIGKILL, restart",
         queues::endless_aborts;
+    transaction_pipeline: "transaction", "P1, P15, P21",
+        "three stages of 3 workers each move 3,000 order events through work queues; a transaction confirms up to 20 jobs, and publishes each to the next topic and to a ledger, without ids; SIGKILL of the broker 20 times",
+        transactions::pipeline;
+    control_pipeline_without_transactions: "negative control", "P21",
+        "the same, but a worker publishes DURABLE and then confirms", transactions::pipeline_without;
     full_disk_with_space_ahead: "full disk", "P11",
         "ext4 of 128 MiB, nine tenths full; publishing at all levels until the disk is full; 20 ACKs; then room is made", full_disk::space_ahead;
     full_disk_appending: "full disk", "P11",

@@ -10,6 +10,7 @@ pub mod memory;
 pub mod mount;
 pub mod orders;
 pub mod page;
+pub mod pipeline;
 pub mod postgres;
 pub mod s3;
 pub mod takeovers;

@@ -11,7 +11,7 @@
 //! broker on it, and compares the result with what clients were told ([`history`], [`audit`]). [`conformance`] compares
 //! the simulated disk with the same file systems.
 //!
-//! The same device can be made to fail: see [`errors`].
+//! The same device can be made to fail: see [`errors`]. [`pipeline`] goes on working after each power loss.
 
 pub mod act;
 pub mod audit;
@@ -24,6 +24,7 @@ pub mod fuse;
 pub mod history;
 pub mod images;
 pub mod load;
+pub mod pipeline;
 pub mod script;
 pub mod store;
 pub mod without;

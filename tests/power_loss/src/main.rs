@@ -7,8 +7,9 @@ use plimsoll_power_loss::device::{Disk, Failure, FileSystem, enter_private_mount
 use plimsoll_power_loss::images::{self, Rig, Scale, Summary};
 use plimsoll_power_loss::load::Work;
 use plimsoll_power_loss::store::Kind;
-use plimsoll_power_loss::{act, conformance, errors, script, without};
+use plimsoll_power_loss::{act, conformance, errors, pipeline, script, without};
 use plimsoll_sim::disk::Profile;
+use plimsoll_tests::pipeline::{Finish, Tally};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -63,6 +64,21 @@ enum Verb {
         /// On which file systems; all of them if none is named
         #[arg(long = "fs", value_enum)]
         file_systems: Vec<FileSystem>,
+    },
+    /// Move the order events through three stages with transactions, while the power fails again and again
+    Pipeline {
+        /// On which file systems; all of them if none is named
+        #[arg(long = "fs", value_enum)]
+        file_systems: Vec<FileSystem>,
+        /// Power losses on each
+        #[arg(long, default_value_t = 100)]
+        losses: u64,
+        /// Publish first and confirm then, without transactions: this must find errors
+        #[arg(long)]
+        control: bool,
+        /// The seed of everything random
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
     },
     /// Check an image again that was kept
     Repeat {
@@ -217,6 +233,17 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
                 Ok((lines.join("\n"), kept))
             })?;
             Ok(if kept.iter().all(|kept| *kept) { ExitCode::SUCCESS } else { ExitCode::from(10) })
+        }
+        Verb::Pipeline { file_systems, losses, control, seed } => {
+            let finish = if control { Finish::OneByOne } else { Finish::Together };
+            let exact = in_parallel(&file_systems, "losses", |file_system, progress| {
+                let (orders, tally) =
+                    pipeline::run(&mut Disk::make(file_system)?, &plain, finish, (losses, seed), progress)?;
+                let (name, Tally { missing, twice, foreign, undone }) = (file_system.name(), tally);
+                let counts = format!("missing={missing} twice={twice} foreign={foreign} undone={undone}");
+                Ok((format!("fs={name} orders={orders} losses={losses} {counts}"), tally == Tally::default()))
+            })?;
+            Ok(if exact.iter().all(|exact| *exact != control) { ExitCode::SUCCESS } else { ExitCode::from(10) })
         }
         Verb::Without { .. } | Verb::Act { .. } => unreachable!("was run above"),
     }

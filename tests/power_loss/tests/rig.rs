@@ -66,6 +66,22 @@ fn a_device_that_fails_halts_the_broker_and_nothing_acknowledged_is_lost() {
     assert_eq!(output.status.code(), Some(0));
 }
 
+#[test]
+fn p21_each_order_of_a_pipeline_arrives_exactly_once() {
+    let (code, lines) = run("pipeline --fs ext4 --fs xfs --losses 15", &["ext4", "xfs"]);
+    for line in &lines {
+        assert!(line.0.ends_with(" orders=3000 losses=15 missing=0 twice=0 foreign=0 undone=0"), "{}", line.0);
+    }
+    assert_eq!(code, Some(0));
+}
+
+#[test]
+fn the_same_pipeline_without_transactions_is_caught() {
+    let (code, lines) = run("pipeline --fs ext4 --losses 15 --control", &["ext4"]);
+    assert!(lines[0].number("twice") > 0 && lines[0].number("missing") == 0, "{}", lines[0].0);
+    assert_eq!(code, Some(0));
+}
+
 /// The rig can find a loss: this broker answers DURABLE for messages that were never forced.
 #[test]
 fn a_broker_that_acknowledges_early_loses_messages() {
