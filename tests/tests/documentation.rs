@@ -87,7 +87,7 @@ fn transcripts_are_what_the_broker_answers() {
         for block in transcripts {
             for (index, line) in block.lines.iter().enumerate() {
                 let at = format!("{}:{}", page.display(), block.line + 1 + index);
-                if let Some(sent) = line.strip_prefix("> ") {
+                if let Some(sent) = line.strip_prefix("> ").or((line == ">").then_some("")) {
                     connection.send(format!("{sent}\n"));
                     spoken += 1;
                 } else if line == "…" {
