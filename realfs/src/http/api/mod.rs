@@ -80,7 +80,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         Description, Problem, fields::OtherJson, form::Messages, publish::Message, publish::Published,
         topics::Altered, topics::Created, topics::Deleted, topics::Groups, topics::Topic, topics::Topics,
         consume::Aborted, consume::Acked, consume::Committed, consume::Confirmed, consume::Extended, consume::PendingMessages,
-        transaction::AckPart, transaction::ConfirmPart, transaction::PublishPart, transaction::Transacted,
+        transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
     ))
 )]
 struct Document;

@@ -10,8 +10,8 @@ use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Payload};
 use plimsoll_client::{self as client, Error, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
-use serde_json::json;
-use utoipa::ToSchema;
+use serde_json::{Value, json};
+use utoipa::{PartialSchema, ToSchema};
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -31,9 +31,21 @@ struct Transaction {
     parts: Vec<Part>,
 }
 
+/// The schema of [`Transaction`], with the rule that an id needs a publish.
+struct ToCommit;
+
+schema!(ToCommit as "Transaction", with_rule_for_id());
+
+fn with_rule_for_id() -> Value {
+    let mut schema = json!(Transaction::schema());
+    let publish = only_field("publish", json!(reference::<PublishPart>()));
+    schema["dependentSchemas"] = json!({"id": {"properties": {"parts": {"contains": publish}}}});
+    schema
+}
+
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Part {
+pub(super) enum Part {
     Publish(Object<PublishPart>),
     Confirm(Object<ConfirmPart>),
     Ack(Object<AckPart>),
@@ -95,7 +107,7 @@ impl<'de> Deserialize<'de> for Whole {
 #[derive(Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Transacted {
-    /// One for each part, in their order. None for a duplicate
+    /// One for each part, in their order. Empty for a duplicate
     results: Vec<PartResult>,
     level: Level,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -142,7 +154,7 @@ impl Part {
 }
 
 /// Publish, acknowledge and confirm in several topics, all or nothing
-#[utoipa::path(post, path = "/v1/transactions", request_body = Transaction)]
+#[utoipa::path(post, path = "/v1/transactions", request_body = ToCommit)]
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     call.refuse_in_query(&["level", "strict", "id"])?;
     let Object(Transaction { consumer, level, strict, id, parts }) = body::parse(&call.asked.body)?;
