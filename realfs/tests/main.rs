@@ -2,5 +2,6 @@
 
 mod cli;
 mod offline;
+mod offline_commit_log;
 mod released;
 mod serve;

@@ -37,7 +37,7 @@ fn filled(stop: bool) -> NaiveDisk {
     h.disk
 }
 
-fn written(disk: &NaiveDisk) -> TempDir {
+pub(crate) fn written(disk: &NaiveDisk) -> TempDir {
     let dir = tempfile::tempdir().unwrap();
     for path in disk.dirs().iter().filter(|path| !path.is_empty()) {
         fs::create_dir_all(dir.path().join(path)).unwrap();
@@ -48,7 +48,7 @@ fn written(disk: &NaiveDisk) -> TempDir {
     dir
 }
 
-fn plimsoll(arguments: &[&str]) -> (i32, String, String) {
+pub(crate) fn plimsoll(arguments: &[&str]) -> (i32, String, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_plimsoll")).args(arguments).output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
@@ -68,7 +68,7 @@ fn tree(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 /// Runs `verify` and `verify --json`; the exit code, the text and the object. Nothing may have changed.
-fn verify(dir: &Path) -> (i32, String, Value) {
+pub(crate) fn verify(dir: &Path) -> (i32, String, Value) {
     let before = tree(dir);
     let shown = dir.to_str().unwrap();
     let (code, text, error) = plimsoll(&["verify", shown]);
@@ -86,7 +86,7 @@ fn last_segment(dir: &Path) -> PathBuf {
     names.pop().unwrap()
 }
 
-fn flip(path: &Path, position: usize) {
+pub(crate) fn flip(path: &Path, position: usize) {
     let mut bytes = fs::read(path).unwrap();
     bytes[position] ^= 0x10;
     fs::write(path, bytes).unwrap();

@@ -30,6 +30,7 @@ mod reading;
 mod recovery;
 mod reload;
 mod repair;
+mod repair_commit_log;
 mod retention;
 mod settings;
 mod sidecar;

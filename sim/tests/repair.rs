@@ -62,7 +62,7 @@ fn served(disk: &NaiveDisk) -> String {
     lines.join(" ")
 }
 
-fn repaired(disk: &NaiveDisk, options: Options) -> (NaiveDisk, Repair) {
+pub(crate) fn repaired(disk: &NaiveDisk, options: Options) -> (NaiveDisk, Repair) {
     let mut disk = disk.clone();
     let repair = run_tool(Repairer::new(options), &mut disk).expect("a repair");
     (disk, repair)
@@ -230,7 +230,7 @@ fn a_marker_that_comes_back_costs_nothing() {
 // ---- power losses ----
 
 /// The same files on a disk that can lose power. All of them are forced.
-fn settled(files: &NaiveDisk) -> SimDisk {
+pub(crate) fn settled(files: &NaiveDisk) -> SimDisk {
     let mut disk = SimDisk::new(disk::Options::new(&POSIX));
     let mut effects: Vec<Effect> =
         files.dirs().iter().filter(|dir| !dir.is_empty()).map(|dir| Effect::MakeDir { path: dir.clone() }).collect();
@@ -252,7 +252,7 @@ fn settled(files: &NaiveDisk) -> SimDisk {
     disk
 }
 
-fn files_of(disk: &SimDisk) -> NaiveDisk {
+pub(crate) fn files_of(disk: &SimDisk) -> NaiveDisk {
     let mut files = NaiveDisk::default();
     for (path, bytes) in disk.tree() {
         match bytes {
@@ -265,14 +265,14 @@ fn files_of(disk: &SimDisk) -> NaiveDisk {
 
 /// What goes wrong during a repair, at the effect with this number. Effects that only read don't count.
 #[derive(Clone, Copy)]
-enum Trouble {
+pub(crate) enum Trouble {
     Never,
     PowerLoss(u64),
     Error(u64),
 }
 
 /// Repairs, and then loses power. `None`: the power was lost before the repair had ended.
-fn repair_until(disk: &mut SimDisk, trouble: Trouble, seed: u64) -> Option<Result<Repair, String>> {
+pub(crate) fn repair_until(disk: &mut SimDisk, trouble: Trouble, seed: u64) -> Option<Result<Repair, String>> {
     let mut repairer = Repairer::new(in_place());
     let mut events = VecDeque::from([Event::Start]);
     let mut changes = 0;

@@ -51,6 +51,16 @@ impl Redo {
         Some(())
     }
 
+    /// The logs for which it has something.
+    pub(crate) fn logs(&self) -> impl Iterator<Item = LogId> {
+        self.0.keys().copied()
+    }
+
+    /// What is there for this log.
+    pub(crate) fn get(&self, log: &LogId) -> Option<&Pending> {
+        self.0.get(log)
+    }
+
     /// Takes out what is there for this log.
     pub(crate) fn take(&mut self, log: &LogId) -> Pending {
         self.0.remove(log).unwrap_or_default()

@@ -2,9 +2,10 @@
 
 use super::escape;
 use super::failure::{complain, output};
-use super::segment::{self, PIECE};
+use super::segment::{self, Names, PIECE};
 use crate::exit;
-use plimsoll_core::format::frame::{Frame, Kind, PREFIX_BYTES, Salt};
+use plimsoll_core::format::commit_record;
+use plimsoll_core::format::frame::{Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use plimsoll_core::format::journal::{Dying, Operation, Run};
 use plimsoll_core::format::layout;
 use plimsoll_core::format::message::Message;
@@ -26,8 +27,8 @@ const PREVIEW: usize = 60;
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Each record of a segment is shown on a line. Damage is shown where it is, and the dump continues at the next valid record; \
-`plimsoll verify` says whether the damage matters. Of a work queue's journal each operation is shown on a line. The checksums depend on the \
-log id in the file topic.toml or queue.toml beside log/. Without that file the id is found out from the records.
+`plimsoll verify` says whether the damage matters. Of a work queue's journal each operation is shown on a line, and \
+of the commit log each message, operation and acknowledgement. The checksums depend on the log id in the file topic.toml or queue.toml beside log/. Without that file the id is found out from the records.
 
 Examples:
   plimsoll dump data/topics/default/log/00000000000000000000.log
@@ -35,6 +36,7 @@ Examples:
   plimsoll dump data/topics/default/watermark
   plimsoll dump data/topics/default/groups/billing.offset
   plimsoll dump data/topics/orders/queues/mails/log/00000000000000000000.log
+  plimsoll dump data/topics/.commit/log/00000000000000000000.log
 
 Exit codes: 0, 2 usage (also a file of another kind), 5 unreadable.")]
 pub(crate) struct Args {
@@ -208,6 +210,8 @@ struct Segment {
     base: u64,
     next_base: Option<u64>,
     salt: Salt,
+    /// For a segment of the commit log: the names of the logs beside it.
+    names: Option<Names>,
 }
 
 impl Segment {
@@ -226,14 +230,19 @@ impl Segment {
         };
         let bases = log.and_then(|log| segment::bases(log).ok()).unwrap_or_default();
         let next_base = bases.into_iter().find(|other| *other > base);
-        Ok(Segment { file, length, base, next_base, salt })
+        let commit_log = log.and_then(Path::parent).filter(|dir| dir.ends_with(layout::COMMIT_LOG));
+        let names = commit_log.and_then(Path::parent).map(segment::names);
+        Ok(Segment { file, length, base, next_base, salt, names })
     }
 
     fn dump(&self, lines: &mut Lines<impl Write>) -> Result<(), Failure> {
         let mut salvage = Salvage::new(self.salt, self.base, self.next_base);
         loop {
             match salvage.next() {
-                Piece::Frame { position, frame } => dump_frame(position, &frame, lines)?,
+                Piece::Frame { position, frame } => match &self.names {
+                    Some(names) if frame.kind == Kind::Message => dump_record(position, &frame, names, lines)?,
+                    _ => dump_frame(&[("position", position.into())], &frame, lines)?,
+                },
                 Piece::Unreadable(part) => self.dump_unreadable(part, lines)?,
                 Piece::NeedBytes { position } => salvage.push(&read_at(&self.file, position, PIECE)?.into()),
                 Piece::End(end) if end.position >= self.length => return Ok(()),
@@ -264,9 +273,49 @@ impl Segment {
     }
 }
 
-/// Prints a line for the frame. If it is a batch, also a line for each message.
-fn dump_frame(position: u64, frame: &Frame<'_>, lines: &mut Lines<impl Write>) -> io::Result<()> {
-    lines.line(&frame_fields(position, frame))?;
+/// Prints a line for a record of the commit log, and then what it has for each log.
+fn dump_record(position: u64, record: &Frame<'_>, names: &Names, lines: &mut Lines<impl Write>) -> io::Result<()> {
+    let entries = commit_record::parse(record);
+    let mut fields = vec![("position", position.into())];
+    fields.extend(head_fields(record, "commit-record"));
+    fields.push(match &entries {
+        Some(entries) => ("entries", entries.len().into()),
+        None => ("damage", "operation-unreadable".into()),
+    });
+    lines.line(&fields)?;
+    let place = |log: &LogId| {
+        let mut fields = vec![("record", record.offset.into())];
+        match names.get(log) {
+            Some((topic, queue)) => {
+                fields.push(("topic", topic.as_str().into()));
+                fields.extend(queue.as_deref().map(|queue| ("queue", queue.into())));
+            }
+            None => fields.push(("logId", hex(log).into())),
+        }
+        fields
+    };
+    for entry in entries.into_iter().flatten() {
+        match entry {
+            commit_record::Entry::Frames { log, bytes } => {
+                let place = place(&log);
+                commit_record::frames(bytes).try_for_each(|frame| dump_frame(&place, &frame, lines))?;
+            }
+            commit_record::Entry::Ack { log, group, offset } => {
+                let ack = [
+                    ("kind", "ack".into()),
+                    ("group", group.escape_debug().to_string().into()),
+                    ("committed", offset.into()),
+                ];
+                lines.line(&[&place(&log)[..], &ack].concat())?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Prints a line for the frame, which begins with `place`. If it is a batch, also a line for each message.
+fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl Write>) -> io::Result<()> {
+    lines.line(&[place, &frame_fields(frame)].concat())?;
     if frame.kind == Kind::Batch {
         for (offset, message) in frame.messages().into_iter().flatten() {
             let mut fields = vec![("batch", frame.offset.into()), ("offset", offset.into())];
@@ -327,16 +376,18 @@ fn dying_fields(dying: Dying) -> [(&'static str, Value); 2] {
     [("sequence", dying.sequence.into()), ("reason", dying.reason.as_str().into())]
 }
 
-fn frame_fields(position: u64, frame: &Frame<'_>) -> Vec<(&'static str, Value)> {
-    let time = i64::from_be_bytes(frame.payload[5..PREFIX_BYTES].try_into().expect("eight bytes"));
-    let mut fields = vec![
-        ("position", position.into()),
+fn head_fields(frame: &Frame<'_>, kind: &str) -> Vec<(&'static str, Value)> {
+    vec![
         ("offset", frame.offset.into()),
         ("count", frame.count.into()),
-        ("kind", kind_name(frame.kind).into()),
+        ("kind", kind.into()),
         ("lag", frame.lag.into()),
-        ("time", time_text(time)),
-    ];
+        ("time", time_text(frame.stamped_ms())),
+    ]
+}
+
+fn frame_fields(frame: &Frame<'_>) -> Vec<(&'static str, Value)> {
+    let mut fields = head_fields(frame, kind_name(frame.kind));
     if let Some(operation) = operation_of(frame) {
         fields.extend(operation_fields(operation));
         return fields;

@@ -32,7 +32,7 @@ Examples:
 Each line has the offset, the time, the key, the headers and the value of a message. Bytes that are not UTF-8 are in keyBase64 and \
 valueBase64. `plimsoll import` publishes the lines again.
 
-With --data the files of a stopped broker are read. Damage doesn't end the export: each part that can't be read is named on standard \
+With --data the files of a stopped broker are read, with its commit log. Damage doesn't end the export: each part that can't be read is named on standard \
 error, and everything else is written. The export has what a start of the broker would keep: messages that were removed are not in it, \
 and neither is what lies behind a torn tail.
 
@@ -149,6 +149,9 @@ fn offline(args: &Args, topic: &Topic) -> Result<Summary, Failure> {
 fn describe(damage: &Damage) -> String {
     let Damage { first, next, file, position, bytes, reason } = damage;
     let lost = match next - first {
+        0 if damage.is_in_commit_log() => {
+            format!("messages from offset {first} on may be missing: a part of the commit log")
+        }
         0 => "no message is lost, but a part of the log".to_owned(),
         _ => offsets(*first, next - 1),
     };

@@ -2,6 +2,7 @@
 
 mod backup;
 mod bench;
+mod commit_log;
 mod config;
 mod connection;
 mod consume;

@@ -10,6 +10,7 @@ use crate::exit;
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::repair::{GroupOffset, Healed, Hurt, Options, Repair, Repairer};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -199,6 +200,7 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
     let is_done = status == "REPAIRED";
     writeln!(out)?;
     match (lost, is_done) {
+        (0, _) if repair.has_lost_records => writeln!(out, "No topic shows a lost message.")?,
         (0, _) if !healed.missing.is_empty() => writeln!(out, "Nothing else is lost.")?,
         (0, true) => writeln!(out, "No message is lost.")?,
         (0, false) => writeln!(out, "No message would be lost.")?,
@@ -207,6 +209,9 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
             writeln!(out, "A repair would lose at most {}.", count(lost, "message"))?
         }
         (_, false) => writeln!(out, "A repair would lose {}, {durable} of them DURABLE.", count(lost, "message"))?,
+    }
+    if repair.has_lost_records {
+        print_wrapped(out, "", &lost_records(repair))?;
     }
     for question in &repair.questions {
         print_wrapped(out, "", question)?;
@@ -234,6 +239,23 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
     writeln!(out, "  plimsoll repair {dir} --in-place     keeps the damaged files beside")
 }
 
+/// What it means that records of the commit log are lost.
+fn lost_records(repair: &Repair) -> String {
+    let affected = match Vec::from_iter(affected(repair)).join(", ") {
+        topics if topics.is_empty() => String::new(),
+        topics => format!(" These topics are known to be affected: {topics}."),
+    };
+    format!(
+        "Records of the commit log may be lost.{affected} Any topic may lack its newest messages and acknowledgements, and give their \
+         offsets to new messages. Transactions may now be partial."
+    )
+}
+
+/// The topics that are known to lose messages, or operations of their work queues.
+fn affected(repair: &Repair) -> BTreeSet<&str> {
+    repair.hurts.iter().filter(|hurt| !hurt.lost.is_empty()).filter_map(|hurt| hurt.topic.as_deref()).collect()
+}
+
 fn print_hurt(out: &mut impl Write, hurt: &Hurt) -> io::Result<()> {
     let Hurt { reason, position, bytes, lost, durable, note, .. } = hurt;
     match bytes {
@@ -241,7 +263,11 @@ fn print_hurt(out: &mut impl Write, hurt: &Hurt) -> io::Result<()> {
         _ => writeln!(out, "  {reason} at position {position}, {}", count(*bytes, "byte"))?,
     }
     let lost_count = lost.end - lost.start;
-    let what = if hurt.queue.is_some() { "operation" } else { "message" };
+    let what = match (&hurt.topic, &hurt.queue) {
+        (None, _) => "record",
+        (_, Some(_)) => "operation",
+        _ => "message",
+    };
     if lost_count > 0 {
         writeln!(out, "    lost: {} ({}, {durable} DURABLE)", offsets(lost), count(lost_count, what))?;
     }
@@ -277,7 +303,7 @@ fn print_wrapped(out: &mut impl Write, indent: &str, sentence: &str) -> io::Resu
 
 /// How many messages are lost, and how many of them were durable.
 fn lost_messages(repair: &Repair) -> (u64, u64) {
-    let of_topics = repair.hurts.iter().filter(|hurt| hurt.queue.is_none());
+    let of_topics = repair.hurts.iter().filter(|hurt| hurt.topic.is_some() && hurt.queue.is_none());
     of_topics.fold((0, 0), |(lost, durable), hurt| (lost + hurt.lost.end - hurt.lost.start, durable + hurt.durable))
 }
 
@@ -291,6 +317,8 @@ fn json(args: &Args, healed: &Healed, repair: &Repair) -> Value {
         "unrelated": healed.unrelated,
         "lostMessages": lost,
         "lostDurable": durable,
+        "lostCommitRecords": repair.has_lost_records,
+        "affectedTopics": affected(repair),
         "damages": repair.hurts.iter().map(|hurt| json!({
             "topic": hurt.topic,
             "queue": hurt.queue,

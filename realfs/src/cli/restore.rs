@@ -10,7 +10,7 @@ use super::progress::{self, Unit};
 use crate::owner::Owner;
 use crate::server::Directory;
 use plimsoll_core::format::layout;
-use plimsoll_core::format::topic_file::{render_data_format, render_format_with_history};
+use plimsoll_core::format::topic_file::{check_data_format, render_format_with_history};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -58,9 +58,10 @@ fn restore(args: &Args) -> Result<(), Failure> {
     let owner = Owner::of_path(dir).map_err(cannot("read", dir))?;
     Copier::new(None, owner, Pace::Full, bar).copy_data(&backup, &growing)?;
     let damage = damage_in("restore", &growing, Pace::Full)?;
+    let held = held_in(&growing)?;
     // Offsets above the backup will be used again, so the first start has to record an epoch.
     let format = growing.join(layout::FORMAT);
-    if fs::read(&format).is_ok_and(|file| file == render_data_format().as_bytes()) {
+    if fs::read(&format).is_ok_and(|file| check_data_format(&file).is_ok()) {
         let written =
             fs::write(&format, render_format_with_history()).and_then(|()| fs::File::open(&format)?.sync_all());
         written.map_err(cannot("write", &format))?;
@@ -80,7 +81,7 @@ fn restore(args: &Args) -> Result<(), Failure> {
         )));
     }
     let mut out = output();
-    writeln!(out, "restored {} from {}", held_in(dir)?, backup.display())?;
+    writeln!(out, "restored {held} from {}", backup.display())?;
     Ok(out.flush()?)
 }
 

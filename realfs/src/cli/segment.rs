@@ -16,12 +16,31 @@ pub(crate) const PIECE: usize = 1 << 20;
 /// The salt is looked for in at most this many frames.
 const WITNESSES: usize = 100;
 
+/// For each log id the topic, and for a journal the work queue.
+pub(crate) type Names = BTreeMap<LogId, (String, Option<String>)>;
+
 /// The log id from the `topic.toml` or `queue.toml` in this directory, or, if that file is lost, from the watermark there.
 pub(crate) fn log_id(dir: &Path) -> Option<LogId> {
     let names = [layout::TOPIC_TOML, layout::QUEUE_TOML];
     let written = names.into_iter().find_map(|name| fs::read(dir.join(name)).ok());
     let written = written.and_then(|bytes| TopicToml::parse(&bytes).ok());
     written.map(|toml| toml.log_id).or_else(|| Some(watermark(dir)?.current()?.log_id))
+}
+
+/// The topics and work queues in this directory of topics, by their log ids.
+pub(crate) fn names(topics: &Path) -> Names {
+    let inside = |dir: &Path| {
+        let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+        entries.map(|entry| (entry.file_name().to_string_lossy().into_owned(), entry.path()))
+    };
+    let mut names = BTreeMap::new();
+    for (topic, dir) in inside(topics).filter(|(topic, _)| layout::is_topic_name(topic)) {
+        for (queue, dir) in inside(&dir.join(layout::queues("").trim_start_matches('/'))) {
+            names.extend(log_id(&dir).map(|id| (id, (topic.clone(), Some(queue)))));
+        }
+        names.extend(log_id(&dir).map(|id| (id, (topic, None))));
+    }
+    names
 }
 
 /// The watermark file in the directory of a topic or a work queue. `None` if it can't be read.

@@ -9,6 +9,7 @@ use crate::exit;
 use indicatif::HumanBytes;
 pub(super) use offline::{Access, Offline};
 use plimsoll_core::effect::HaltKind;
+use plimsoll_core::format::layout;
 use plimsoll_core::recovery::Inspector;
 use plimsoll_core::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings};
 use serde_json::{Value, json};
@@ -23,7 +24,7 @@ message. The next start of the broker cuts it off. No message that was acknowled
 
 Examples:
   plimsoll verify /var/lib/plimsoll
-  plimsoll verify --json /mnt/backup | jq '.topics[] | ., .queues[] | select(.status == \"CORRUPT\")'
+  plimsoll verify --json /mnt/backup | jq '(.topics[] | ., .queues[]), .commitLog | select(.status == \"CORRUPT\")'
 
 Exit codes: 0 OK (also with a torn tail), 2 usage, 3 corrupt, 5 not a data directory, in use, unreadable or of an \
 unknown format.")]
@@ -81,9 +82,19 @@ fn inspect(dir: &Path) -> Result<DirectoryFindings, String> {
     }
 }
 
+/// The topics that users have made.
+fn topics(findings: &DirectoryFindings) -> impl Iterator<Item = &TopicFindings> {
+    findings.topics.iter().filter(|topic| topic.name != layout::COMMIT_LOG)
+}
+
+/// How many offsets of a log only the commit log has.
+fn in_commit_log(log: &TopicFindings) -> u64 {
+    log.in_commit_log().map(|frame| frame.count).sum()
+}
+
 fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::Result<()> {
     let mut table = Table::new(&["topic", "status", "records", "start", "line", "end", "segments", "bytes", "groups"]);
-    let logs = || findings.topics.iter().flat_map(TopicFindings::with_queues);
+    let logs = || topics(findings).flat_map(TopicFindings::with_queues);
     for topic in logs() {
         table.row([
             topic.full_name(),
@@ -98,7 +109,7 @@ fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::
         ]);
     }
     table.print(out)?;
-    for topic in logs() {
+    for topic in logs().chain(findings.commit_log()) {
         notes(out, topic)?;
     }
     for path in &findings.leftovers {
@@ -108,30 +119,36 @@ fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::
         writeln!(out, "unknown: {path} (not Plimsoll's; left alone)")?;
     }
     let is = |topic: &TopicFindings, conclusion| topic.with_queues().any(|log| log.conclusion == conclusion);
-    let count = |conclusion| findings.topics.iter().filter(|topic| is(topic, conclusion)).count();
+    let count = |conclusion| topics(findings).filter(|topic| is(topic, conclusion)).count();
+    let commit_log_is = |conclusion| findings.commit_log().is_some_and(|log| log.conclusion == conclusion);
     let (torn, corrupt) = (count(Conclusion::TruncatedTail), count(Conclusion::Corrupt));
     let shown = dir.display();
     writeln!(out)?;
-    match (corrupt, torn) {
-        (0, 0) => writeln!(out, "{shown} is OK"),
-        (0, _) => writeln!(out, "{shown} is OK; the torn tail is cut at the next start"),
-        _ => {
-            writeln!(
-                out,
-                "{shown} is CORRUPT ({corrupt} of {} topics); a broker refuses to start on it\n\
-                 (damage beyond --check-before-ready is found only after the start)\n\
-                 plimsoll repair {shown} says what can be saved",
-                findings.topics.len()
-            )
+    let what = match corrupt {
+        // Reading ended at the damage, so the topics were judged without the later records.
+        _ if commit_log_is(Conclusion::Corrupt) => "the commit log, which concerns every topic".to_owned(),
+        0 if torn > 0 || commit_log_is(Conclusion::TruncatedTail) => {
+            return writeln!(out, "{shown} is OK; the torn tail is cut at the next start");
         }
-    }
+        0 => return writeln!(out, "{shown} is OK"),
+        _ => format!("{corrupt} of {} topics", topics(findings).count()),
+    };
+    writeln!(
+        out,
+        "{shown} is CORRUPT ({what}); a broker refuses to start on it\n\
+         (damage beyond --check-before-ready is found only after the start)\n\
+         plimsoll repair {shown} says what can be saved"
+    )
 }
 
 /// Prints everything about a topic that is not in the table.
 fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
     let slots = topic.slots();
     let one_slot = slots.running.is_some() != slots.anchored.is_some();
-    let quiet = topic.groups.is_empty()
+    let (is_commit_log, behind) = (topic.name == layout::COMMIT_LOG, in_commit_log(topic));
+    let quiet = !is_commit_log
+        && behind == 0
+        && topic.groups.is_empty()
         && topic.damage.is_none()
         && topic.leftovers.is_empty()
         && topic.unknown.is_empty()
@@ -142,11 +159,17 @@ fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
         return Ok(());
     }
     match topic.queue() {
+        None if is_commit_log => {
+            writeln!(out, "\ncommit log\n  {}; records: {}", topic.conclusion.as_str(), topic.records)?
+        }
         None => writeln!(out, "\ntopic {}", topic.name)?,
         Some((confirmed, pending)) => {
             writeln!(out, "\nwork queue {}", topic.full_name())?;
             writeln!(out, "  confirmed: all below {confirmed}; reserved once and not confirmed: {pending}")?;
         }
+    }
+    if behind > 0 {
+        writeln!(out, "  records that only the commit log has: {behind} (harmless)")?;
     }
     if topic.conclusion == Conclusion::Corrupt {
         writeln!(out, "  reading ended at the damage; what lies behind it is not counted")?;
@@ -197,7 +220,8 @@ fn json(findings: &DirectoryFindings) -> Value {
     let status = if findings.refusal().is_some() { "CORRUPT" } else { "OK" };
     json!({
         "status": status,
-        "topics": findings.topics.iter().map(topic_json).collect::<Vec<_>>(),
+        "topics": topics(findings).map(topic_json).collect::<Vec<_>>(),
+        "commitLog": findings.commit_log().map(log_json),
         "leftovers": findings.leftovers,
         "unknown": findings.unknown,
     })
@@ -226,6 +250,7 @@ fn log_json(topic: &TopicFindings) -> Value {
         "start": topic.start,
         "line": topic.line,
         "end": topic.end,
+        "inCommitLog": in_commit_log(topic),
         "bytes": topic.bytes,
         "segments": segments.iter().map(|segment| json!({
             "base": segment.base, "bytes": segment.end, "fileBytes": segment.length,

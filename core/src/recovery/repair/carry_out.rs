@@ -13,6 +13,7 @@ use super::marker::Marker;
 use super::originals::{Originals, READ_BYTES};
 use super::plan::{Content, Hurt, NewSegment, Plan};
 use crate::effect::{FileId, IoError};
+use crate::format::commit_record;
 use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::layout;
 use crate::io::Io;
@@ -46,6 +47,9 @@ pub(super) async fn finish(io: &Io, marker: Marker) -> Result<(), Trouble> {
 
 async fn change(originals: &Originals, plan: &Plan, marker: &mut Marker) -> Result<(), Trouble> {
     let io = &originals.io;
+    for path in plan.relied_on.iter().filter(|path| plan.changes.iter().all(|change| change.path != **path)) {
+        files::force(io, path.clone()).await?;
+    }
     for change in &plan.changes {
         if originals.open(&change.path).await.map_err(Trouble::Halt)?.is_none() {
             marker.created.insert(change.path.clone());
@@ -112,6 +116,17 @@ async fn keep(originals: &Originals, folder: &str, path: &str) -> Result<(), Tro
 async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> Result<(), Trouble> {
     let mut out = Writer::new(&kept.io, file);
     let mut expected = segment.offsets.start;
+    let mut spare = commit_record::frames(&segment.spare).peekable();
+    let mut fill = |out: &mut Writer<'_>, mut from: u64, end: u64| {
+        while let Some(frame) = spare.next_if(|frame| frame.offset + frame.count <= end) {
+            if frame.offset >= from {
+                out.lost_run(segment.salt, from, frame.offset);
+                frame::seal(&mut out.bytes, segment.salt, frame.offset, frame.payload);
+                from = frame.offset + frame.count;
+            }
+        }
+        out.lost_run(segment.salt, from, end);
+    };
     let source = match &segment.source {
         Some(source) => kept.open(&source.path).await.map_err(Trouble::Halt)?.map(|file| (file, source.salt)),
         None => None,
@@ -124,8 +139,10 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
                 // Padding was needed only for an earlier force.
                 Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
                 Piece::Frame { frame, .. } => {
-                    out.lost_run(segment.salt, expected, frame.offset);
-                    frame::seal(&mut out.bytes, segment.salt, frame.offset, frame.payload);
+                    let payload = segment.replaced.get(&frame.offset).map_or(Some(frame.payload), Option::as_deref);
+                    let Some(payload) = payload else { continue };
+                    fill(&mut out, expected, frame.offset);
+                    frame::seal(&mut out.bytes, segment.salt, frame.offset, payload);
                     expected = frame.offset + frame.count;
                 }
                 Piece::Unreadable(_) => {}
@@ -137,7 +154,7 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
             }
         }
     }
-    out.lost_run(segment.salt, expected, segment.offsets.end);
+    fill(&mut out, expected, segment.offsets.end);
     out.flush().await?;
     kept.io.force(file).await.map_err(Trouble::Halt)
 }

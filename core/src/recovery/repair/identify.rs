@@ -1,17 +1,19 @@
 //! Finds out which log a directory holds, and which of its files has which segment.
 //!
 //! The log id is in `topic.toml`, in both slots of the watermark, and in the file of producers. One of them is enough.
-//! If all are lost, the salt of each segment is computed from its frames, and the segments are written again for a new
-//! log id.
+//! If all are lost, the salt of each segment is computed from its frames. If it fits a log of which the commit log has
+//! records, that is the id. Otherwise the segments are written again for a new log id.
 
 use super::originals::{Originals, READ_BYTES};
-use super::plan::Source;
 use crate::effect::IoError;
 use crate::format::frame::{self, Decoded, HEADER_BYTES, LogId, Salt};
+use crate::format::history::Removal;
 use crate::format::layout::{self, LogName};
 use crate::format::producers;
 use crate::format::topic_file::{FileError, TopicToml};
 use crate::format::watermark::{Slot, Watermark};
+use crate::history;
+use crate::recovery::redo::{Pending, Redo};
 use crate::recovery::salvage::{Piece, Salvage};
 use crate::recovery::search::derive_salt;
 use alloc::collections::BTreeMap;
@@ -39,6 +41,15 @@ pub(super) struct FoundLog {
     pub(super) misplaced: Vec<String>,
     /// Its log id is lost, and it gets a new one.
     pub(super) is_new_id: bool,
+    /// What the commit log has for it.
+    pub(super) pending: Pending,
+}
+
+/// Where the frames of a segment are.
+#[derive(Clone)]
+pub(super) struct Source {
+    pub(super) path: String,
+    pub(super) salt: Salt,
 }
 
 impl FoundLog {
@@ -60,14 +71,29 @@ pub(super) enum Obstacle {
     Io(IoError),
 }
 
+impl Obstacle {
+    pub(super) fn into_sentence(self) -> String {
+        match self {
+            Obstacle::Newer(sentence) => sentence,
+            Obstacle::Io(error) => error.to_string(),
+        }
+    }
+}
+
 impl From<IoError> for Obstacle {
     fn from(error: IoError) -> Obstacle {
         Obstacle::Io(error)
     }
 }
 
-/// Looks at the directory of a topic or of a work queue. `new_id` is the id that the log gets if its own is lost.
-pub(super) async fn identify(originals: &Originals, name: LogName, new_id: LogId) -> Result<FoundLog, Obstacle> {
+/// Looks at the directory of a topic or of a work queue. `new_id` is the id that the log gets if its own is lost. The log
+/// takes its part of `redo`.
+pub(super) async fn identify(
+    originals: &Originals,
+    name: LogName,
+    new_id: LogId,
+    redo: &mut Redo,
+) -> Result<FoundLog, Obstacle> {
     let dir = name.dir();
     let path = layout::log_toml(&dir);
     let text = originals.read(&path).await?;
@@ -104,6 +130,9 @@ pub(super) async fn identify(originals: &Originals, name: LogName, new_id: LogId
             id = Some(*candidate);
             break;
         }
+    }
+    if id.is_none() {
+        id = id_in_commit_log(originals, &dir, &files, redo).await?;
     }
     let mut segments = BTreeMap::new();
     let mut misplaced = Vec::new();
@@ -145,7 +174,29 @@ pub(super) async fn identify(originals: &Originals, name: LogName, new_id: LogId
     let ours = |slot: &Slot| slot.log_id == id && slot.start <= slot.durable;
     let slots = Watermark { running: raw.running.filter(ours), anchored: raw.anchored.filter(ours) };
     watermark_is_hurt |= slots.current().is_none();
-    Ok(FoundLog { name, dir, toml, toml_damage, slots, watermark_is_hurt, segments, misplaced, is_new_id })
+    let pending = redo.take(&id);
+    Ok(FoundLog { name, dir, toml, toml_damage, slots, watermark_is_hurt, segments, misplaced, is_new_id, pending })
+}
+
+/// The id under which the commit log has records for a log that has lost its own. It is never guessed: the commit log also has
+/// records of deleted topics.
+async fn id_in_commit_log(
+    originals: &Originals,
+    dir: &str,
+    files: &[(u64, String)],
+    redo: &Redo,
+) -> Result<Option<LogId>, IoError> {
+    let mut has_salt = false;
+    for (base, path) in files {
+        let Some(salt) = salt_of(originals, path, 1).await? else { continue };
+        has_salt = true;
+        if let Some(id) = redo.logs().find(|id| Salt::new(id, *base) == salt) {
+            return Ok(Some(id));
+        }
+    }
+    let history = history::read(&originals.io).await.unwrap_or_default().filter(|_| !has_salt).unwrap_or_default();
+    let is_listed = |id: &LogId| history.logs.get(id).is_some_and(|log| log.dir == dir);
+    Ok(redo.logs().find(|id| is_listed(id) && !history.is_removed(&Removal::of_log(*id))))
 }
 
 /// Reads a damaged `topic.toml` whose checksum is still correct: then only the lines above the checksum are damaged.

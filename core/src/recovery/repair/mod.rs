@@ -4,11 +4,14 @@
 //!
 //! - `survey.rs` looks at every file and makes a plan. `identify.rs` finds the log id and the segments, `segments.rs`
 //!   finds the damage in them.
+//! - `commit_log.rs` reads the commit log first: a topic is judged with what that has. `format_file.rs` is for `plimsoll.toml`.
 //! - `carry_out.rs` keeps the damaged files and writes them again.
 //! - `originals.rs` reads the files as they were before, also if an earlier run was interrupted.
 
 mod carry_out;
+mod commit_log;
 mod epoch;
+mod format_file;
 mod identify;
 mod marker;
 mod originals;
@@ -18,17 +21,19 @@ mod survey;
 
 pub use crate::heal::aside::HealedFile;
 pub use crate::heal::tool::{Healed, Healer};
+pub use commit_log::{RecordReader, Records};
 pub use marker::Marker;
 pub use plan::{Hurt, Repair};
 pub use survey::GroupOffset;
 
 use crate::format::layout;
-use crate::format::topic_file::{self, FileError};
 use crate::heal::aside::next_folder;
 use crate::io::Io;
 use crate::recovery::tool::Tool;
 use alloc::format;
 use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use commit_log::CommitLog;
 use identify::Obstacle;
 use originals::Originals;
 use plan::Plan;
@@ -50,7 +55,8 @@ pub struct Options {
 }
 
 /// Repairs a data directory that no broker uses. Unless it is told to repair in place, it emits only `List`, `Open`,
-/// `Read` and `CloseFile`. Its memory grows with the number of damaged places, not with the size of the log.
+/// `Read` and `CloseFile`. Its memory grows with the number of damaged places and with the commit log, not with the
+/// size of the topics.
 pub type Repairer = Tool<Repair>;
 
 impl Repairer {
@@ -68,6 +74,7 @@ impl Repairer {
 async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repair, String> {
     let told = |error: crate::effect::IoError| error.to_string();
     let is_healed = healed.as_ref().is_some_and(|healed| healed.unreached.is_empty());
+    let missing = healed.as_ref().map(|healed| healed.missing.clone()).unwrap_or_default();
     // A preview has not changed the files, so what it would heal still looks damaged.
     let preview = healed.filter(|_| !options.in_place).unwrap_or_default();
     let would_be_whole = |path: &str| {
@@ -90,7 +97,6 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         kept_in: unfinished.as_ref().map(|marker| marker.folder.clone()),
         created: unfinished.as_ref().map(|marker| marker.created.clone()).unwrap_or_default(),
     };
-    let mut survey = Survey { originals: &originals, options: &options, plan: Plan::default() };
     let topics = originals.list(layout::TOPICS).await.map_err(told)?;
     let mut names = topics.iter().filter(|entry| entry.is_dir && layout::is_topic_name(&entry.name)).peekable();
     if names.peek().is_none() && preview.files.is_empty() {
@@ -99,43 +105,34 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
     if let Some(topic) = &options.topic
         && !topics.iter().any(|entry| entry.name == *topic)
         && preview.files.is_empty()
+        && !missing.contains(&layout::topic(topic))
     {
         return Err(format!("there is no topic {topic}"));
     }
-    let format = originals.read(layout::FORMAT).await.map_err(told)?;
-    let (text, is_hurt) = format.unwrap_or_default();
-    match topic_file::check_data_format(&text) {
-        Ok(()) if !is_hurt => {}
-        _ if would_be_whole(layout::FORMAT) => {}
-        Err(FileError::UnknownFormat(format)) if topic_file::has_history(&text) => {
-            return Err(format!(
-                "{}: the directory {}; use the version that has written it; if that is this version, the file is damaged: remove it",
-                layout::FORMAT,
-                topic_file::what_is_unknown(&text, format)
-            ));
-        }
-        Err(error @ FileError::UnknownFormat(_)) => {
-            return Err(format!(
-                "{}: {error}; use the version that has written it; if that is this version, the number is damaged: write \
-                 \"format = 1\" in that line",
-                layout::FORMAT
-            ));
-        }
-        damaged => {
-            let note = damaged.err().map(|error| error.to_string()).unwrap_or_default();
-            survey.plan.repair.hurts.push(Hurt {
-                file: layout::FORMAT.into(),
-                reason: "format-unreadable",
-                note: format!("{note}; it is written again, nothing is lost"),
-                ..Hurt::default()
-            });
-            let text = match topics.iter().any(|entry| layout::topic(&entry.name) == layout::HISTORY) {
-                true => topic_file::render_format_with_history(),
-                false => topic_file::render_data_format(),
-            };
-            survey.plan.write(layout::FORMAT.into(), text.into());
-        }
+    let format = format_file::read(&originals).await.map_err(told)?;
+    if !would_be_whole(layout::FORMAT) {
+        format.check()?;
     }
+    let commit_dir = layout::topic(layout::COMMIT_LOG);
+    let is_expected = format.had_commit_log || missing.contains(&commit_dir);
+    let new_id = survey::new_id(&io, &options, layout::COMMIT_LOG);
+    let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(Obstacle::into_sentence)?;
+    let (commit_log, redo) = found.unzip();
+    // What an interrupted run has kept looks damaged, and that run has passed this check.
+    if options.topic.is_some()
+        && unfinished.is_none()
+        && commit_log.as_ref().is_some_and(|log| !log.plan().changes.is_empty())
+    {
+        return Err(
+            "the commit log is damaged, which concerns every topic; repair the directory without --topic".into()
+        );
+    }
+    let mut plan = Plan::default();
+    if !would_be_whole(layout::FORMAT) {
+        format.plan(&mut plan, commit_log.is_some());
+    }
+    let redo = redo.unwrap_or_default();
+    let mut survey = Survey { originals: &originals, options: &options, plan, commit_log, redo, nameless: Vec::new() };
     let names = names.filter(|entry| !would_be_whole(&layout::topic(&entry.name)));
     for entry in names.filter(|entry| options.topic.as_ref().is_none_or(|topic| *topic == entry.name)) {
         match survey.topic(&entry.name).await {
@@ -143,6 +140,9 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
             Err(Obstacle::Newer(question)) => survey.plan.repair.questions.push(question),
             Err(Obstacle::Io(error)) => return Err(error.to_string()),
         }
+    }
+    if !would_be_whole(&commit_dir) {
+        survey.commit_log();
     }
     let mut plan = survey.plan;
     plan.repair.was_interrupted = unfinished.is_some() || finished.is_some();

@@ -1,7 +1,9 @@
 //! What a repair has found, and what it changes.
 
+use super::identify::{FoundLog, Source};
 use crate::format::frame::Salt;
 use crate::format::layout::LogName;
+use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -9,7 +11,7 @@ use core::ops::Range;
 /// One damaged place.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Hurt {
-    /// The topic. `None`: the file belongs to no topic.
+    /// The topic. `None`: the file belongs to no topic, like those of the commit log.
     pub topic: Option<String>,
     /// The work queue whose journal is damaged.
     pub queue: Option<String>,
@@ -21,7 +23,7 @@ pub struct Hurt {
     pub position: u64,
     /// How many bytes can't be used.
     pub bytes: u64,
-    /// The offsets that are lost. For a journal they are operations, and not messages.
+    /// The offsets that are lost. For a journal they are operations, and for the commit log records.
     pub lost: Range<u64>,
     /// How many of them are known to have been durable.
     pub durable: u64,
@@ -40,6 +42,9 @@ pub struct Repair {
     pub kept_in: Option<String>,
     /// An earlier repair was interrupted.
     pub was_interrupted: bool,
+    /// Records of the commit log are lost, or may be. Then any topic may lack more than `hurts` says, and a transaction may be
+    /// partial.
+    pub has_lost_records: bool,
 }
 
 /// Everything that has to be changed, in this order.
@@ -47,6 +52,8 @@ pub struct Repair {
 pub(super) struct Plan {
     pub(super) repair: Repair,
     pub(super) changes: Vec<Change>,
+    /// The files that are forced first. After a kill their ends may be only in the page cache.
+    pub(super) relied_on: Vec<String>,
 }
 
 impl Plan {
@@ -67,6 +74,22 @@ impl Plan {
     pub(super) fn remove(&mut self, path: String) {
         self.changes.push(Change { path, content: Content::Nothing });
     }
+
+    /// Has the last segment of a log forced before anything is changed.
+    pub(super) fn rely_on(&mut self, log: &FoundLog) {
+        self.relied_on.extend(log.segments.values().next_back().map(|last| last.path.clone()));
+    }
+
+    /// Removes segment files whose name belongs to no segment.
+    pub(super) fn remove_misplaced(&mut self, log: &FoundLog) {
+        for path in &log.misplaced {
+            if !self.changes.iter().any(|change| change.path == *path) {
+                let note = "the segment has the name of another one; it gets its own name".into();
+                self.hurt_file(&log.name, path, "misplaced-segment", note);
+                self.remove(path.clone());
+            }
+        }
+    }
 }
 
 /// A file that is created, replaced or removed.
@@ -83,18 +106,16 @@ pub(super) enum Content {
     Nothing,
 }
 
-/// A segment that is written again. It has the valid frames of its source. Lost runs take the place of what is missing.
+/// A segment that is written again. It has the valid frames of its source, and between them the spare ones. Lost runs
+/// take the place of what is still missing.
 pub(super) struct NewSegment {
     pub(super) salt: Salt,
     pub(super) offsets: Range<u64>,
     pub(super) source: Option<Source>,
     /// The base offset of the next segment that was found.
     pub(super) next_base: Option<u64>,
-}
-
-/// Where the frames of a segment are.
-#[derive(Clone)]
-pub(super) struct Source {
-    pub(super) path: String,
-    pub(super) salt: Salt,
+    /// The frames that the commit log has for these offsets.
+    pub(super) spare: Vec<u8>,
+    /// The frames of the source that get another payload, by offset. `None`: the frame is given up.
+    pub(super) replaced: BTreeMap<u64, Option<Vec<u8>>>,
 }

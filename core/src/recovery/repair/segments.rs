@@ -6,22 +6,29 @@
 //! | a segment is missing | creates it, with one lost run |
 //! | a segment has the name of another one | writes both again under the right names |
 //! | durable messages are damaged in the last segment, or missing behind it | the same, and then creates a new, empty last segment |
-//! | a torn tail | nothing: the next start cuts it off |
+//! | the commit log has frames, but not all from the end of the last segment on | the same |
+//! | a torn tail, or frames that only the commit log has | nothing: the next start cuts it off, and appends them |
 //!
-//! So every offset stays, and the log never ends below an offset that a client was told.
+//! A frame that the commit log has is not lost: it takes its place in the new segment. So every offset stays, and the log
+//! never ends below an offset that a client was told.
 
 use super::identify::FoundLog;
 use super::originals::{Originals, READ_BYTES};
 use super::plan::{Change, Content, Hurt, NewSegment, Plan};
 use crate::effect::IoError;
-use crate::format::frame::{Frame, Invalid, Salt};
+use crate::format::frame::{self, Frame, Invalid, Salt};
 use crate::format::layout;
 use crate::recovery::salvage::{Piece, Salvage};
+use alloc::collections::BTreeMap;
+use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
+const BELOW_COMMIT_LOG: &str = "below-commit-log";
+
 /// What a segment holds.
+#[derive(Clone, Default)]
 pub(super) struct Found {
     pub(super) base: u64,
     next_base: Option<u64>,
@@ -31,12 +38,23 @@ pub(super) struct Found {
     pub(super) whole_to: u64,
     gaps: Vec<Gap>,
     /// Everything below this offset is known to have been durable.
-    pub(super) evidence: u64,
+    evidence: u64,
     length: u64,
     /// Why it must be written again even if no frame is damaged.
     hurt: Option<&'static str>,
+    /// It is written again even if nothing is wrong with it.
+    pub(super) is_rewritten: bool,
 }
 
+impl Found {
+    /// Forgets everything from its first damaged place on.
+    pub(super) fn cut_tail(&mut self) {
+        self.end = self.whole_to;
+        self.gaps.clear();
+    }
+}
+
+#[derive(Clone)]
 struct Gap {
     position: u64,
     bytes: u64,
@@ -71,8 +89,7 @@ async fn read_one(
     visit: &mut dyn FnMut(&Frame<'_>),
 ) -> Result<Found, IoError> {
     let source = &log.segments[&base];
-    let mut found =
-        Found { base, next_base, end: base, whole_to: base, gaps: Vec::new(), evidence: 0, length: 0, hurt: None };
+    let mut found = Found { base, next_base, end: base, whole_to: base, ..Found::default() };
     let Some(mut file) = originals.open(&source.path).await? else { return Ok(found) };
     found.length = file.length;
     let is_behind = |offset: u64| next_base.is_some_and(|next| offset >= next);
@@ -107,7 +124,23 @@ async fn read_one(
     Ok(found)
 }
 
-/// Where a log ends if nothing is changed. `known`: everything below this offset is known to have been durable.
+/// The log's own files are known to have had everything below this offset, forced.
+pub(super) fn evidence(log: &FoundLog, found: &[Found]) -> u64 {
+    found.iter().map(|segment| segment.evidence).chain([log.line()]).max().unwrap_or(0)
+}
+
+/// The offset below which the log's own files must have everything after the repair. `used`: consumers have had everything
+/// below it. That may be more, as long as a start finds the rest in the commit log.
+pub(super) fn needed(log: &FoundLog, found: &[Found], used: u64) -> u64 {
+    let (own, all) = (evidence(log, found), used.max(log.pending.end));
+    let continued = |end: u64| log.pending.behind(end).last().map_or(end, |frame| frame.offset + frame.count);
+    match found.last() {
+        Some(last) if last.hurt.is_none() && own <= last.whole_to && all <= continued(last.whole_to) => own,
+        _ => own.max(all),
+    }
+}
+
+/// Where a log's own files end if nothing is changed. `known`: everything below this offset is known to have been durable.
 pub(super) fn end_of(found: &[Found], start: u64, known: u64) -> u64 {
     match found.last() {
         Some(last) if known <= last.whole_to => last.whole_to,
@@ -134,7 +167,7 @@ pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64)
         let is_torn_tail = is_last && known <= segment.whole_to;
         let end = segment.next_base.unwrap_or(segment.end.max(known));
         let is_all_lost = segment.end == segment.base && end > segment.base;
-        if segment.hurt.is_some() || is_all_lost || !segment.gaps.is_empty() && !is_torn_tail {
+        if segment.hurt.is_some() || segment.is_rewritten || is_all_lost || !segment.gaps.is_empty() && !is_torn_tail {
             segments.write_again(segment, end);
             expected = end;
             needs_new_last = is_last && end > segment.base;
@@ -143,7 +176,11 @@ pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64)
         }
     }
     if known > expected {
-        let reason = if log.line() > expected { "below-watermark" } else { "below-group" };
+        let reason = match (log.line() > expected, log.pending.end > expected) {
+            (true, _) => "below-watermark",
+            (false, true) => BELOW_COMMIT_LOG,
+            (false, false) => "below-group",
+        };
         segments.add_missing(expected..known, reason);
         (expected, needs_new_last) = (known, true);
     }
@@ -169,7 +206,10 @@ impl Segments<'_> {
         }
         let ends_in_gap = segment.gaps.last().is_some_and(|gap| gap.next.is_none());
         if !ends_in_gap && segment.end < end {
-            self.hurt(path.clone(), "missing-segment", segment.length..segment.length, segment.end..end);
+            let is_behind =
+                segment.next_base.is_none() && (self.log.line()..self.log.pending.end).contains(&segment.end);
+            let reason = if is_behind { BELOW_COMMIT_LOG } else { "missing-segment" };
+            self.hurt(path.clone(), reason, segment.length..segment.length, segment.end..end);
         }
         if let Some(reason) = segment.hurt
             && self.plan.repair.hurts.len() == hurts_before
@@ -185,17 +225,42 @@ impl Segments<'_> {
         self.write(lost, None, None);
     }
 
-    fn hurt(&mut self, file: String, reason: &'static str, bytes: Range<u64>, lost: Range<u64>) {
-        let durable = lost.end.min(self.durable_end).saturating_sub(lost.start);
+    /// Notes a damaged place: once for each part of `offsets` that the commit log does not have.
+    fn hurt(&mut self, file: String, reason: &'static str, bytes: Range<u64>, offsets: Range<u64>) {
+        let (mut parts, mut from, mut saved) = (Vec::new(), offsets.start, 0);
+        for frame in spare(self.log, offsets.clone()) {
+            parts.extend((from < frame.offset).then_some(from..frame.offset));
+            (from, saved) = (frame.offset + frame.count, saved + frame.count);
+        }
+        if from < offsets.end || parts.is_empty() {
+            parts.push(from..offsets.end);
+        }
+        let mut note = match saved {
+            0 => String::new(),
+            _ if saved == offsets.end - offsets.start => "the commit log has what was there; nothing is lost".into(),
+            _ => format!("the commit log has {saved} more, which stay"),
+        };
         let (position, bytes) = (bytes.start, bytes.end - bytes.start);
-        self.plan.hurt(&self.log.name, Hurt { file, reason, position, bytes, lost, durable, ..Hurt::default() });
+        for lost in parts {
+            let durable = lost.end.min(self.durable_end).saturating_sub(lost.start);
+            let (file, note) = (file.clone(), core::mem::take(&mut note));
+            self.plan
+                .hurt(&self.log.name, Hurt { file, reason, position, bytes, lost, durable, note, ..Hurt::default() });
+        }
     }
 
     fn write(&mut self, offsets: Range<u64>, source: Option<u64>, next_base: Option<u64>) {
         let salt = Salt::new(&self.log.toml.log_id, offsets.start);
         let path = layout::segment(&self.log.dir, offsets.start);
         let source = source.map(|base| self.log.segments[&base].clone());
-        let segment = NewSegment { salt, offsets, source, next_base };
+        let mut frames = Vec::new();
+        spare(self.log, offsets.clone()).for_each(|frame| frame::seal(&mut frames, salt, frame.offset, frame.payload));
+        let segment = NewSegment { salt, offsets, source, next_base, spare: frames, replaced: BTreeMap::new() };
         self.plan.changes.push(Change { path, content: Content::Segment(segment) });
     }
+}
+
+/// The frames that the commit log has within these offsets.
+fn spare(log: &FoundLog, offsets: Range<u64>) -> impl Iterator<Item = Frame<'_>> {
+    log.pending.frames().filter(move |frame| offsets.start <= frame.offset && frame.offset + frame.count <= offsets.end)
 }

@@ -1,18 +1,21 @@
 //! Looks at every file of a topic, and plans what must be written again.
 
 use super::Options;
+use super::commit_log::CommitLog;
 use super::identify::{FoundLog, Obstacle, identify};
 use super::originals::Originals;
 use super::plan::Plan;
 use super::segments::{self, Found};
 use crate::config::Config;
-use crate::format::frame::{self, Frame, Kind, PREFIX_BYTES, Salt};
+use crate::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::format::journal::{Replayed, encode_checkpoint};
 use crate::format::layout::{self, LogName};
 use crate::format::offset_file::{encode_offset, parse_offset};
 use crate::format::producers;
 use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::io::Io;
 use crate::log::create::new_log_id;
+use crate::recovery::redo::Redo;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -33,6 +36,11 @@ pub(super) struct Survey<'a> {
     pub(super) originals: &'a Originals,
     pub(super) options: &'a Options,
     pub(super) plan: Plan,
+    pub(super) commit_log: Option<CommitLog>,
+    /// What the commit log has for the logs that were not looked at yet.
+    pub(super) redo: Redo,
+    /// The logs that have neither an id nor a frame, so that nothing shows which records are theirs.
+    pub(super) nameless: Vec<LogName>,
 }
 
 impl Survey<'_> {
@@ -52,18 +60,41 @@ impl Survey<'_> {
             }
         }
         let found = segments::read(self.originals, &log, &mut |_| {}).await?;
-        let known = evidence(&log, &found).max(delivered);
-        let end = segments::end_of(&found, log.start(), known);
-        let known = known.max(self.groups(&log, end).await?);
+        let end = segments::end_of(&found, log.start(), segments::needed(&log, &found, delivered));
+        let acknowledged = self.groups(&log, end.max(log.pending.end)).await?;
+        let known = segments::needed(&log, &found, delivered.max(acknowledged));
         let changes_before = self.plan.changes.len();
         let end = segments::plan(&mut self.plan, &log, &found, known);
         let is_changed = self.plan.changes.len() > changes_before;
-        self.remove_misplaced(&log);
+        self.plan.remove_misplaced(&log);
+        if is_changed {
+            self.plan.rely_on(&log);
+        }
         // The repair forces what it writes.
         let durable = if is_changed { end } else { forced(&found, known) };
         self.watermark(&log, log.start(), durable);
         self.toml(&log);
         self.producers(&log).await
+    }
+
+    /// Plans the repair of the commit log. It comes last, because a topic can change it, and is told first.
+    pub(super) fn commit_log(&mut self) {
+        let Some(commit_log) = &mut self.commit_log else { return };
+        let is_left = self.redo.logs().next().is_some();
+        if is_left && !self.nameless.is_empty() {
+            commit_log.keep_segments();
+        }
+        let mut own = commit_log.plan();
+        for name in self.nameless.iter().filter(|_| is_left) {
+            let note = "nothing shows which records of the commit log are for this log, so it gets none; the segments of the \
+                        commit log are kept with the damaged files, and plimsoll dump shows them";
+            self.plan.hurt_file(name, &name.dir(), "log-id-lost", note.into());
+            own.repair.has_lost_records = true;
+        }
+        self.plan.repair.hurts.splice(..0, own.repair.hurts);
+        self.plan.repair.has_lost_records = own.repair.has_lost_records;
+        self.plan.changes.extend(own.changes);
+        self.plan.relied_on.extend(own.relied_on);
     }
 
     /// Plans the repair of a work queue, and returns the offset below which it has delivered everything.
@@ -81,20 +112,32 @@ impl Survey<'_> {
         let next = if log.start() == 0 { log.toml.begins } else { topic_start };
         let mut state = Replayed { next, ..Replayed::default() };
         let mut is_readable = true;
-        let mut replay = |frame: &Frame<'_>| {
+        let mut apply = |frame: &Frame<'_>| {
             let operation = (frame.kind == Kind::QueueOperation).then(|| &frame.payload[PREFIX_BYTES..]);
             let applied = operation.and_then(|operation| state.apply(operation, frame.stamped_ms()));
             is_readable &= applied.is_some() || frame.kind == Kind::Padding;
         };
+        // The commit log has operations that are damaged in the journal, and those behind its end.
+        let (mut spare, mut replayed) = (log.pending.frames().peekable(), log.start());
+        let mut replay = |frame: &Frame<'_>| {
+            while let Some(missed) = spare.next_if(|missed| missed.offset < frame.offset) {
+                if missed.offset >= replayed {
+                    apply(&missed);
+                }
+            }
+            apply(frame);
+            replayed = replayed.max(frame.offset + frame.count);
+        };
         let found = segments::read(self.originals, &log, &mut replay).await?;
-        let known = evidence(&log, &found);
+        spare.filter(|frame| frame.offset >= replayed).for_each(|frame| apply(&frame));
+        let known = segments::needed(&log, &found, 0);
         let mut of_segments = Plan::default();
         let end = segments::plan(&mut of_segments, &log, &found, known);
         if is_readable && of_segments.changes.is_empty() {
             self.watermark(&log, log.start(), forced(&found, known));
         } else {
             let mut hurts = of_segments.repair.hurts;
-            for hurt in &mut hurts {
+            for hurt in hurts.iter_mut().filter(|hurt| hurt.note.is_empty() || !hurt.lost.is_empty()) {
                 hurt.note = "messages whose confirmation was in there are delivered again".into();
             }
             if !is_readable && hurts.is_empty() {
@@ -106,6 +149,8 @@ impl Survey<'_> {
             let lost: u64 = hurts.iter().map(|hurt| hurt.lost.end - hurt.lost.start).sum();
             state.sequence = state.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
             self.plan.repair.hurts.extend(hurts);
+            // Behind all records, so that the next start does not replay one of them over the checkpoint.
+            let end = end.max(log.pending.end);
             self.checkpoint(&log, &state, end);
             self.watermark(&log, end, end + 1);
             let checkpoint = layout::segment(&log.dir, end);
@@ -118,9 +163,12 @@ impl Survey<'_> {
     }
 
     async fn identify(&mut self, name: LogName) -> Result<FoundLog, Obstacle> {
-        let config = Config { entropy: self.options.entropy, ..Config::default() };
-        let new_id = new_log_id(&self.originals.io, &config, &format!("{name}"));
-        identify(self.originals, name, new_id).await
+        let new_id = new_id(&self.originals.io, self.options, &format!("{name}"));
+        let log = identify(self.originals, name, new_id, &mut self.redo).await?;
+        if log.toml.log_id == new_id && !log.is_new_id {
+            self.nameless.push(log.name.clone());
+        }
+        Ok(log)
     }
 
     /// A new segment that begins with the state of a work queue.
@@ -140,10 +188,20 @@ impl Survey<'_> {
             let Some(group) = layout::parse_group_offset(&entry.name) else { continue };
             let path = layout::group_offset(&log.dir, group);
             let (text, is_hurt) = self.originals.read(&path).await?.unwrap_or_default();
-            let committed = parse_offset(&text);
+            let in_file = parse_offset(&text);
+            let recorded = self.recorded(log, group, in_file);
+            let committed = match (in_file, self.options.group_offset) {
+                (None, Some(_)) => None,
+                _ => in_file.max(recorded),
+            };
+            if let (None, Some(offset)) = (in_file, committed) {
+                let note = format!("group {group} continues at offset {offset}, which the commit log has");
+                self.plan.hurt_file(&log.name, &path, "group-unreadable", note);
+                self.plan.write(path.clone(), encode_offset(offset).into());
+            }
             match (committed, self.options.group_offset) {
                 (Some(offset), _) if offset <= end => {
-                    if is_hurt {
+                    if is_hurt && in_file.is_some() {
                         self.plan.hurt_file(&log.name, &path, "unreadable-sector", String::new());
                         self.plan.write(path, encode_offset(offset).into());
                     }
@@ -166,6 +224,9 @@ impl Survey<'_> {
                     let note = match offset.filter(|offset| (log.start()..=end).contains(offset)) {
                         Some(offset) => {
                             self.plan.write(path.clone(), encode_offset(offset).into());
+                            if let Some(commit_log) = self.commit_log.as_mut().filter(|_| recorded > Some(offset)) {
+                                commit_log.withdraw(log.toml.log_id, group);
+                            }
                             format!("group {group} continues at offset {offset}")
                         }
                         None => {
@@ -186,15 +247,19 @@ impl Survey<'_> {
         Ok(highest)
     }
 
-    /// Segment files whose name belongs to no segment.
-    fn remove_misplaced(&mut self, log: &FoundLog) {
-        for path in &log.misplaced {
-            if !self.plan.changes.iter().any(|change| change.path == *path) {
-                let note = "the segment has the name of another one; it gets its own name".into();
-                self.plan.hurt_file(&log.name, path, "misplaced-segment", note);
-                self.plan.remove(path.clone());
-            }
+    /// The committed offset that the commit log has for a group, unless it may be from before a SEEK. Then the group rather gets
+    /// messages again than misses them.
+    fn recorded(&mut self, log: &FoundLog, group: &str, in_file: Option<u64>) -> Option<u64> {
+        let (recorded, commit_log) = (*log.pending.groups.get(group)?, self.commit_log.as_mut()?);
+        if !commit_log.has_lost_its_start() || in_file >= Some(recorded) {
+            return Some(recorded);
         }
+        commit_log.withdraw(log.toml.log_id, group);
+        let note = format!(
+            "the commit log has offset {recorded} for group {group}, but a SEEK may have followed; the offset is not used"
+        );
+        self.plan.hurt_file(&log.name, &layout::group_offset(&log.dir, group), "group-doubtful", note);
+        None
     }
 
     /// The watermark, if it is damaged or has to say something else.
@@ -257,7 +322,7 @@ fn forced(found: &[Found], known: u64) -> u64 {
     found.last().map_or(known, |last| last.base.max(known))
 }
 
-/// Everything below this offset is known to have been durable.
-fn evidence(log: &FoundLog, found: &[Found]) -> u64 {
-    found.iter().map(|segment| segment.evidence).chain([log.line()]).max().unwrap_or(0)
+/// The id for a log that has lost its own.
+pub(super) fn new_id(io: &Io, options: &Options, name: &str) -> LogId {
+    new_log_id(io, &Config { entropy: options.entropy, ..Config::default() }, name)
 }

@@ -1,5 +1,6 @@
 //! Copies the files of a data directory, and forces them.
 
+use super::super::commit_log::records_in;
 use super::super::failure::Failure;
 use crate::owner::Owner;
 use indicatif::ProgressBar;
@@ -54,16 +55,20 @@ impl fmt::Display for Held {
     }
 }
 
-/// Counts what a data directory has, by the watermarks of its topics.
+/// Counts what a data directory has, by the watermarks of its topics and by its commit log.
 pub(crate) fn held_in(data: &Path) -> Result<Held, Failure> {
     let topics = data.join(layout::TOPICS);
     let mut held = Held::default();
+    // A directory that a broker uses is counted without it.
+    let records = records_in(data).unwrap_or_default();
     for entry in fs::read_dir(&topics).map_err(cannot("read", &topics))? {
         let name = entry.map_err(cannot("read", &topics))?.file_name();
         let path = data.join(layout::watermark(&layout::topic(&name.to_string_lossy())));
-        if let Some(slot) = fs::read(path).ok().and_then(|bytes| Watermark::read(&bytes).current()) {
+        let slot = fs::read(path).ok().and_then(|bytes| Watermark::read(&bytes).current());
+        if let Some(slot) = slot.filter(|_| name != layout::COMMIT_LOG) {
+            let recorded = records.frames(&slot.log_id).last().map_or(0, |frame| frame.offset + frame.count);
             held.topics += 1;
-            held.messages += slot.durable.saturating_sub(slot.start);
+            held.messages += slot.durable.max(recorded).saturating_sub(slot.start);
         }
     }
     Ok(held)

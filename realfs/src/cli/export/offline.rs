@@ -2,7 +2,10 @@
 //!
 //! What counts as damage is what a start of the broker refuses. A torn tail is none: after the last forced message a crash can
 //! leave anything, and the next start cuts it off. Whole messages behind a torn tail were never acknowledged `DURABLE`.
+//!
+//! The commit log has the newest messages, also some that the files lack or that are damaged there.
 
+use crate::cli::commit_log::records_in;
 use crate::cli::failure::Failure;
 use crate::cli::segment::{self, PIECE};
 use crate::cli::verify::offline::{Access, open_unused};
@@ -10,10 +13,12 @@ use plimsoll_client::SeekTo;
 use plimsoll_core::format::frame::{self, Frame, Kind, LogId, Salt};
 use plimsoll_core::format::layout;
 use plimsoll_core::format::message::Message;
+use plimsoll_core::recovery::repair::Records;
 use plimsoll_core::recovery::salvage::{Piece, Salvage, Unreadable};
 use plimsoll_core::recovery::search;
 use serde::Serialize;
 use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::fs::{self, File};
 use std::io;
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -35,6 +40,9 @@ pub(super) enum Found<'a> {
     Damage(Damage),
 }
 
+/// The reason for offsets that are missing before frames of the commit log.
+const BELOW_COMMIT_LOG: &str = "below-commit-log";
+
 /// A part of the log that can't be read.
 #[derive(Serialize, Debug)]
 #[serde(rename_all = "camelCase")]
@@ -49,6 +57,13 @@ pub(super) struct Damage {
     /// How many bytes it has. 0: they are missing.
     pub(super) bytes: u64,
     pub(super) reason: String,
+}
+
+impl Damage {
+    /// Whether it is in the commit log. Then nothing shows whether the topic had messages from `first` on.
+    pub(super) fn is_in_commit_log(&self) -> bool {
+        layout::is_in(&self.file, &layout::topic(layout::COMMIT_LOG))
+    }
 }
 
 /// Which messages are wanted.
@@ -104,6 +119,8 @@ pub(super) struct Topic {
     line: u64,
     /// The base offsets of the segments.
     bases: Vec<u64>,
+    /// The commit log, or why it can't be read at all.
+    records: Result<Records, String>,
     _lock: Option<File>,
 }
 
@@ -129,7 +146,13 @@ impl Topic {
         }
         let bases = segment::bases(&data.join(layout::log(&dir)))
             .map_err(|error| format!("cannot list {}: {error}", data.join(layout::log(&dir)).display()))?;
-        let log_id = segment::log_id(&path);
+        let records = records_in(data);
+        let log_id = segment::log_id(&path).or_else(|| {
+            bases.iter().find_map(|base| {
+                let file = File::open(data.join(layout::segment(&dir, *base))).ok()?;
+                records.as_ref().ok()?.log_with(*base, segment::salt_from_frames(&file).ok()??.1)
+            })
+        });
         let slots = segment::watermark(&path).into_iter().flat_map(|slots| [slots.running, slots.anchored]).flatten();
         // A slot of another log says nothing about this one.
         let slot = slots.filter(|slot| Some(slot.log_id) == log_id).max_by_key(|slot| slot.sequence);
@@ -137,7 +160,7 @@ impl Topic {
             Some(slot) => (slot.start, slot.durable),
             None => (bases.first().copied().unwrap_or(0), 0),
         };
-        Ok(Topic { root: data.to_owned(), dir, log_id, start, line, bases, _lock: lock })
+        Ok(Topic { root: data.to_owned(), dir, log_id, start, line, bases, records, _lock: lock })
     }
 
     /// The number of the log. `None` if its id is lost.
@@ -162,7 +185,8 @@ impl Topic {
         progress: &dyn Fn(u64),
         found: &mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        let mut walk = Walk { topic: self, range, found, next: self.start };
+        let recorded = self.records.iter().zip(&self.log_id).flat_map(|(records, id)| records.frames(id)).collect();
+        let mut walk = Walk { topic: self, range, found, next: self.start, recorded };
         for (at, base) in self.bases.iter().enumerate() {
             let next_base = self.bases.get(at + 1).copied();
             if let Some(next_base) = next_base
@@ -183,7 +207,7 @@ impl Topic {
             let file = layout::segment(&self.dir, self.start);
             walk.lost_up_to(self.line, Place { file: &file, position: 0, bytes: 0, reason: "missing-segment" })?;
         }
-        Ok(())
+        walk.end()
     }
 }
 
@@ -202,9 +226,52 @@ struct Walk<'a> {
     found: &'a mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
     /// Everything below this offset was found or is lost.
     next: u64,
+    /// The frames of the commit log that it has not come to.
+    recorded: VecDeque<Frame<'a>>,
 }
 
 impl Walk<'_> {
+    /// Continues behind the last segment.
+    fn end(&mut self) -> Result<(), Failure> {
+        let file = layout::segment(&self.topic.dir, self.topic.bases.last().copied().unwrap_or(self.topic.start));
+        let place = Place { file: &file, position: 0, bytes: 0, reason: BELOW_COMMIT_LOG };
+        self.take_recorded(u64::MAX, place)?;
+        let Some((first, next)) = self.range.clip(self.next, u64::MAX).map(|_| (self.next, self.next)) else {
+            return Ok(());
+        };
+        let damage = |file: &str, position, bytes, reason: &str| {
+            Found::Damage(Damage { first, next, file: file.into(), position, bytes, reason: reason.into() })
+        };
+        match &self.topic.records {
+            Ok(records) => {
+                records.lost.iter().try_for_each(|it| (self.found)(damage(&it.file, it.position, it.bytes, it.reason)))
+            }
+            Err(error) => (self.found)(damage(&layout::topic(layout::COMMIT_LOG), 0, 0, error)),
+        }
+    }
+
+    /// Whether the frames of the commit log continue from this offset on without a gap.
+    fn is_continued(&self, mut offset: u64) -> bool {
+        let behind = self.recorded.range(self.recorded.partition_point(|frame| frame.offset < offset)..);
+        behind.into_iter().all(|frame| std::mem::replace(&mut offset, frame.offset + frame.count) == frame.offset)
+    }
+
+    /// Takes the frames below `end` from the commit log. What is missing before them is lost. Returns whether something is.
+    fn take_recorded(&mut self, end: u64, place: Place<'_>) -> Result<bool, Failure> {
+        let mut has_gap = false;
+        while let Some(frame) = self.recorded.pop_front_if(|frame| frame.offset < end) {
+            if frame.offset > self.next {
+                has_gap = true;
+                self.tell_lost(frame.offset, place)?;
+            }
+            if frame.offset + frame.count > self.next && self.frame(&frame, false, place)?.is_break() {
+                // The range has ended, so nothing later is told.
+                self.next = frame.offset + frame.count;
+            }
+        }
+        Ok(has_gap)
+    }
+
     /// Reads a segment. `Break`: the end of the range was reached.
     fn segment(
         &mut self,
@@ -254,8 +321,11 @@ impl Walk<'_> {
                             Some(line) => line,
                             None => *proven_line.insert(file.proven_line(self.topic.line)?),
                         };
-                        if begin.offset >= line {
+                        if begin.offset >= line && self.is_continued(begin.offset) {
                             is_behind_tail = true;
+                            let place =
+                                Place { file: &name, position: begin.position, bytes: 0, reason: BELOW_COMMIT_LOG };
+                            self.take_recorded(u64::MAX, place)?;
                             return Ok(Continue(()));
                         }
                     }
@@ -298,13 +368,21 @@ impl Walk<'_> {
                 }
             }
             (None, Kind::Padding) => {}
-            (None, _) => self.lost_up_to(end, place)?,
+            (None, _) => self.tell_lost(end, place)?,
         }
         self.next = self.next.max(end);
         Ok(Continue(()))
     }
 
+    /// The files are damaged up to this offset. That is told even if the commit log has all of it.
     fn lost_up_to(&mut self, next: u64, place: Place<'_>) -> Result<(), Failure> {
+        if self.take_recorded(next, place)? && self.next >= next {
+            return Ok(());
+        }
+        self.tell_lost(next, place)
+    }
+
+    fn tell_lost(&mut self, next: u64, place: Place<'_>) -> Result<(), Failure> {
         let first = self.next;
         self.next = first.max(next);
         let Some((first, next)) = self.range.clip(first, self.next) else { return Ok(()) };

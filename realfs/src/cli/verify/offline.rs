@@ -126,6 +126,12 @@ impl Offline {
     }
 
     fn change(&mut self, effect: &Effect) -> Result<(), IoError> {
+        if let Effect::Force { file } = effect
+            && !self.created.contains_key(file)
+        {
+            let path = self.files.get(file).cloned().unwrap_or_default();
+            return calls::force(self.descriptor(*file)?.as_fd()).map_err(|errno| failure("force", path, errno));
+        }
         let root = self.root.as_fd();
         let created = |file: &FileId| self.created.get(file).map(AsFd::as_fd).ok_or(Errno::BADF);
         let name = |file: &FileId| self.files.get(file).map_or("", String::as_str);

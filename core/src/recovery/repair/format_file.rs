@@ -1,0 +1,72 @@
+//! Reads `plimsoll.toml`, which may be damaged, and plans its repair.
+
+use super::originals::Originals;
+use super::plan::{Hurt, Plan};
+use crate::effect::IoError;
+use crate::format::layout;
+use crate::format::topic_file::{self, FileError};
+use crate::recovery::data_format::DataDirectory;
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+/// The file as it was found.
+pub(super) struct Format {
+    text: Vec<u8>,
+    is_hurt: bool,
+    has_history: bool,
+    /// If there is no commit log, that is damage.
+    pub(super) had_commit_log: bool,
+}
+
+pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
+    let (text, is_hurt) = originals.read(layout::FORMAT).await?.unwrap_or_default();
+    let (has_history, names_commit_log) = match topic_file::check_data_format(&text) {
+        Ok(()) => (topic_file::has_history(&text), topic_file::names_commit_log(&text)),
+        Err(_) => {
+            let topics = originals.list(layout::TOPICS).await?;
+            let has_history = topics.iter().any(|entry| layout::topic(&entry.name) == layout::HISTORY);
+            (has_history, has_history || topic_file::names_commit_log(&text))
+        }
+    };
+    let directory = DataDirectory { has_snapshot: false, has_history, names_commit_log };
+    Ok(Format { text, is_hurt, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
+}
+
+impl Format {
+    /// The error is a sentence: a newer version may have written the file.
+    pub(super) fn check(&self) -> Result<(), String> {
+        match topic_file::check_data_format(&self.text) {
+            Err(FileError::UnknownFormat(format))
+                if topic_file::has_history(&self.text) || topic_file::names_commit_log(&self.text) =>
+            {
+                Err(format!(
+                    "{}: the directory {}; use the version that has written it; if that is this version, the file is damaged: remove it",
+                    layout::FORMAT,
+                    topic_file::what_is_unknown(&self.text, format)
+                ))
+            }
+            Err(error @ FileError::UnknownFormat(_)) => Err(format!(
+                "{}: {error}; use the version that has written it; if that is this version, the number is damaged: write \
+                 \"format = 1\" in that line",
+                layout::FORMAT
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// Has the file written again if it is damaged.
+    pub(super) fn plan(&self, plan: &mut Plan, has_commit_log: bool) {
+        let damage = topic_file::check_data_format(&self.text).err();
+        if damage.is_some() || self.is_hurt {
+            let note = damage.map(|error| error.to_string()).unwrap_or_default();
+            plan.repair.hurts.push(Hurt {
+                file: layout::FORMAT.into(),
+                reason: "format-unreadable",
+                note: format!("{note}; it is written again, nothing is lost"),
+                ..Hurt::default()
+            });
+            plan.write(layout::FORMAT.into(), topic_file::render_format(self.has_history, has_commit_log).into());
+        }
+    }
+}
