@@ -23,6 +23,7 @@
 //!   stored (P11, P12).
 //! - A work queue does not deliver confirmed messages again. Every other message is delivered or is a dead letter, once. Counts of deliveries
 //!   are never too high. A queue is deleted completely or not at all. Packing removes only what all queues are done with (P12, P15).
+//! - Of a transaction all parts are done, or none (P21).
 //! - The broker accepts a new message, and it answers a repeated ACK with an offset that survives (P3, P5).
 //!
 //! | question | file |
@@ -348,7 +349,7 @@ impl<'a> Search<'a> {
     ) -> Result<(), Broken> {
         let mut boots = 0;
         for step in steps {
-            if machine.process.is_over() && !matches!(step, Step::Restart) {
+            if machine.process.is_over() && !matches!(step, Step::Restart | Step::Reboot) {
                 continue;
             }
             match *step {
@@ -361,10 +362,13 @@ impl<'a> Search<'a> {
                 Step::Quiet => machine.run(ledger, observer, usize::MAX)?,
                 Step::Ms(ms) => machine.advance(ms, ledger, observer)?,
                 Step::Stop => machine.stop(),
-                Step::Restart => {
+                Step::Restart | Step::Reboot => {
                     boots += 1;
                     let mut disk = machine.process.disk.clone();
                     disk.kill(&mut Replay::new([]));
+                    if let Step::Reboot = step {
+                        disk.crash(&mut Replay::new([]));
+                    }
                     let (ops, fault) = (machine.ops, machine.fault);
                     *machine = Machine::boot(&self.config, disk, boots * self.workload.restart_ms);
                     (machine.ops, machine.fault) = (ops, fault);
