@@ -277,7 +277,12 @@ impl Healing {
             let rest = if self.mode == Mode::Start || end.is_some() { u64::MAX } else { 0 };
             damage.map(|damage| damage.expected).into_iter().chain(self.given_up_from(log)).fold(rest, u64::min)
         });
-        let takes_stale = !is_there && self.mode != Mode::Start;
+        // Without a watermark and a segment nothing says where the log starts, so it is as good as missing.
+        let is_gone = async || {
+            small::slot(&self.io, dir, &id).await.is_none()
+                && records::bases(&self.io, dir).await.is_ok_and(|bases| bases.is_empty())
+        };
+        let takes_stale = self.mode != Mode::Start && (!is_there || is_gone().await);
         let suspect = Suspect { io: &self.io, history: &self.history, dir, id, end, check_from, takes_stale };
         let plan = suspect.plan(&self.sources).await.map_err(Trouble::into_error)?;
         let (files, before) = (plan.files(dir), self.healed.len());

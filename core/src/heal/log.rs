@@ -68,6 +68,8 @@ struct NewSegment {
     from: String,
     /// It lacks more than a crash can take.
     is_damaged: bool,
+    /// As [`Merger::removed_below`].
+    removed_below: u64,
 }
 
 impl Plan<'_> {
@@ -146,6 +148,9 @@ impl<'a> Suspect<'a> {
             if !is_missing && !is_closed_now && next.is_some_and(|next| next <= self.check_from) {
                 continue;
             }
+            // Recovery can't judge a last segment that has a run.
+            let removed_below = if next.is_some() { start } else { 0 };
+            merger.removed_below = removed_below;
             let merged = merger.merge(base..next.unwrap_or(u64::MAX), None).await?;
             plan.evidence = plan.evidence.max(merged.evidence).max(next.unwrap_or(base));
             let hole = merged.hole.filter(|hole| *hole < plan.evidence);
@@ -156,7 +161,13 @@ impl<'a> Suspect<'a> {
             let is_damaged = self.end.is_none() || (next.is_some() && !is_closed_now);
             if gains || (hole.is_none() && (is_missing || is_closed_now || (merged.is_flawed && is_damaged))) {
                 let hole = hole.filter(|hole| *hole < end);
-                plan.segments.push(NewSegment { offsets: base..end, hole, from: joined(merged.sources), is_damaged });
+                plan.segments.push(NewSegment {
+                    offsets: base..end,
+                    hole,
+                    from: joined(merged.sources),
+                    is_damaged,
+                    removed_below,
+                });
             }
         }
         plan.has_failed = merger.has_failed();
@@ -248,7 +259,8 @@ impl<'a> Suspect<'a> {
             healed.extend(plan.slot_from.map(|source| HealedFile { file, from: source.name.clone(), kept }));
         }
         let mut merger = Merger::open(io, history, &plan.sources, dir, id).await;
-        for NewSegment { offsets, hole, from, is_damaged } in &plan.segments {
+        for NewSegment { offsets, hole, from, is_damaged, removed_below } in &plan.segments {
+            merger.removed_below = *removed_below;
             let (file, path) = (layout::segment(dir, offsets.start), layout::segment(into, offsets.start));
             let tmp = layout::healing(&path);
             let written = async {

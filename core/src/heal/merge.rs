@@ -21,6 +21,9 @@ const WRITE_BYTES: u64 = 256 << 10;
 pub(crate) struct Merger {
     /// The primary first. A copy is read only where those before it have nothing.
     donors: Vec<Donor>,
+    /// A run takes the place of what nobody has below this offset, the log start. A start reads these records too, and would
+    /// refuse a log that lacks nothing.
+    pub(super) removed_below: u64,
 }
 
 struct Donor {
@@ -66,7 +69,7 @@ impl Merger {
         }
         // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
         donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
-        Merger { donors }
+        Merger { donors, removed_below: small::slot(io, dir, &id).await.map_or(0, |slot| slot.start) }
     }
 
     /// The base offsets of the primary's segments.
@@ -96,6 +99,14 @@ impl Merger {
         self.donors[0].records.has_failed = false;
         while offset < offsets.end {
             let (donor, end) = self.find(offset..offsets.end).await;
+            if donor.is_none() && offset < self.removed_below {
+                let removed = offset..end.min(self.removed_below);
+                if let Some(out) = &mut out {
+                    out.push_removed(removed.clone()).await?;
+                }
+                (offset, merged.end) = (removed.end, removed.end);
+                continue;
+            }
             let Some(donor) = donor else {
                 merged.hole.get_or_insert(offset);
                 offset = end;
@@ -182,6 +193,13 @@ impl Writer {
         let frame = frame::decoded_before(&self.pending[at..]).expect("it was just sealed");
         self.index.note_frame(self.length + at as u64, &frame);
         if (self.pending.len() as u64) < self.file.io.scaled(WRITE_BYTES) { Ok(()) } else { self.flush().await }
+    }
+
+    async fn push_removed(&mut self, offsets: Range<u64>) -> Result<(), Trouble> {
+        let (mut frame, kind, now_ms) = (Vec::new(), Kind::RemovedRun, self.file.io.now().wall_ms);
+        frame::encode(&mut frame, self.salt, offsets.start, offsets.start, kind as u8, now_ms, |_| {});
+        let payload = frame.split_off(frame::HEADER_BYTES);
+        self.push(&Record { offsets: offsets.clone(), kind, payload, evidence: 0 }, offsets).await
     }
 
     async fn flush(&mut self) -> Result<(), Trouble> {

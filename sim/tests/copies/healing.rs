@@ -165,18 +165,35 @@ fn p20_a_refused_start_does_not_keep_the_next_one_from_healing() {
 
 #[test]
 fn p20_a_topic_that_only_a_stale_copy_has_is_left_to_a_repair() {
+    is_left_to_a_repair(&["topics/t"], "topic t: missing-log");
+    is_left_to_a_repair(&["topics/t/topic.toml", "topics/t/watermark", FIRST, LAST], "topic t: topic-unreadable");
+    is_left_to_a_repair(&["topics/t/watermark", FIRST, LAST], "topic t: watermark-unreadable");
+}
+
+fn is_left_to_a_repair(gone: &[&str], refusal: &str) {
     let (mut machine, client) = serving();
     set(&mut machine, 1, Condition::Fails);
     machine.ask(client, "PUB DURABLE other\n");
     assert!(machine.run_until(|machine| complete(machine) == 1));
     machine.kill(&mut Replay::default());
     set(&mut machine, 1, Condition::Works);
-    machine.remove_tree(CopyId(0), "topics/t");
-    assert_eq!(refused(&mut machine), "topic t: missing-log");
+    gone.iter().for_each(|path| machine.remove_tree(CopyId(0), path));
+    assert_eq!(refused(&mut machine), refusal);
     machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap();
     machine.kill(&mut Replay::default());
     let client = started(&mut machine);
     has_everything(&mut machine, client);
+}
+
+#[test]
+fn p20_a_purged_message_that_is_whole_nowhere_is_not_missed() {
+    let (mut machine, client) = serving();
+    assert!(!machine.ask(client, "PURGE @t 3\n").starts_with("ERR"));
+    machine.kill(&mut Replay::default());
+    machine.places().into_iter().for_each(|place| flip(&mut machine, place.0, FIRST, FRAME + 40));
+    let client = started(&mut machine);
+    let rest: String = (3..10).map(|number| format!("MSG {number} {number:040}\n")).collect();
+    assert_eq!(machine.ask(client, "READ @t 3 10\n"), rest + "END 7\n");
 }
 
 #[test]
