@@ -16,9 +16,10 @@ fn killed() -> TempDir {
     let mut h = Harness::new(Config { space_ahead: 0, ballast_bytes: 0, gather_ns_max: 0, ..Config::default() });
     h.start();
     let client = h.connect();
+    assert_eq!(h.ask(client, b"PUB DURABLE order 0\n"), "OK 0 DURABLE\n");
+    let forced = h.disk.file(SEGMENT).unwrap().to_vec();
     let transaction = |parts: &str| format!("TX DURABLE {}\n{parts}\n", parts.len());
     for request in [
-        "PUB DURABLE order 0\n".into(),
         transaction("PUB DURABLE order 1\n"),
         transaction("PUB DURABLE order 2\n"),
         "FETCH billing 3 0\n".into(),
@@ -28,6 +29,8 @@ fn killed() -> TempDir {
         let reply = h.ask(client, request.as_bytes());
         assert!(!reply.is_empty() && !reply.contains("ERR"), "{request}: {reply}");
     }
+    // The kill comes before the later writes to the segment.
+    h.disk.put(SEGMENT, &forced);
     written(&h.disk)
 }
 

@@ -10,7 +10,7 @@ use plimsoll_core::event::Event;
 use plimsoll_core::format::copies_file::Membership;
 use plimsoll_core::format::layout;
 use plimsoll_core::format::offset_file::encode_offset;
-use plimsoll_core::recovery::repair::{GroupOffset, Options, Repair, Repairer};
+use plimsoll_core::recovery::repair::{GroupOffset, Healed, Options, Repair, Repairer};
 use plimsoll_sim::disk::{self, Fault, POSIX, Seeded, SimDisk, Vandal};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::collections::VecDeque;
@@ -152,6 +152,14 @@ fn only_the_named_topic_is_repaired() {
     let (disk, repair) = repaired(&disk, Options { topic: Some("default".into()), ..in_place() });
     assert_eq!((repair.hurts.len(), repair.kept_in.as_deref()), (1, Some("damaged/1")));
     served(&disk);
+}
+
+#[test]
+fn a_topic_that_the_healer_has_given_up_can_be_named() {
+    let mut healed = Healed::default();
+    healed.missing.push(layout::topic("other"));
+    let repairer = Repairer::after(healed, Options { topic: Some("other".into()), ..in_place() });
+    assert_eq!(run_tool(repairer, &mut directory()), Ok(Repair::default()));
 }
 
 /// A group without an offset is a question for a person. One above the log's end is evidence that messages are missing.

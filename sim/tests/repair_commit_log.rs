@@ -29,25 +29,27 @@ fn transact(h: &mut Harness, parts: &str) {
 fn killed() -> NaiveDisk {
     let mut h = started(config());
     ask(&mut h, "CREATE @a\nCREATE @b\n");
-    for request in
-        ["PUB @a DURABLE a0\n", "PUB @a DURABLE a1\n", "PUB @b DURABLE b0\n", "FETCH @a g 1 0\n", "ACK @a g 0\n"]
-    {
+    for request in ["PUB @a DURABLE a0\n", "PUB @a DURABLE a1\n", "PUB @b DURABLE b0\n", "SEEK @a g 1\n"] {
         assert!(!ask(&mut h, request).contains("ERR"), "{request}");
     }
     let worker = h.connect();
     assert!(h.ask(worker, b"RESERVE @a q 2 0 100000\n").ends_with("END 2\n"));
     assert_eq!(h.ask(worker, b"CONFIRM @a q 0\n"), "CONFIRMED 1\n");
+    // The writes to these segments from here on don't happen before the kill.
+    let as_now = |h: &Harness, path: String| (h.disk.file(&path).expect("a segment").to_vec(), path);
+    let mut unwritten = vec![as_now(&h, first_segment("a"))];
     transact(&mut h, "PUB @a DURABLE a2\nPUB @b DURABLE b1\n");
     transact(&mut h, "PUB @a DURABLE a3\nPUB @b DURABLE b2\n");
-    let large = format!("PUBN @b DURABLE 70000\nb3{}\n", " ".repeat(69_998));
+    let large = format!("PUBN @b DURABLE 65536\nb3{}\n", " ".repeat(65_534));
     assert_eq!(ask(&mut h, &large), "OK 3 DURABLE\n");
     assert!(h.ask(worker, b"RESERVE @a q 2 0 100000\n").ends_with("END 2\n"));
     assert!(h.ask(worker, b"FETCH @a g 3 0\n").ends_with("END 3\n"));
+    unwritten.extend([first_segment("b"), JOURNAL.into()].map(|path| as_now(&h, path)));
     let parts = "PUB @a DURABLE a4\nPUB @b DURABLE b4\nACK @a g 3\nCONFIRM @a q 1\nCONFIRM @a q 3\n";
     let reply = h.ask(worker, format!("TX DURABLE {}\n{parts}\n", parts.len()).as_bytes());
     assert!(!reply.contains("ERR"), "{reply}");
     h.kill(config());
-    h.disk.close_all();
+    unwritten.iter().for_each(|(bytes, path)| h.disk.put(path, bytes));
     let findings = run_tool(Inspector::new(), &mut h.disk).expect("findings");
     let logs =
         findings.topics.iter().flat_map(|topic| topic.with_queues()).filter(|log| log.in_commit_log().count() > 0);
@@ -156,7 +158,7 @@ const DAMAGES: [(&str, Damage, &str, bool); 17] = [
     ),
     ("an unreadable record", spoil_record, "a: 0 1 gap:2..3 3 4, b: 0 1 2 3 4, g: 4, q: gap:2..3 4", true),
     ("the last record", |disk| flip(disk, COMMIT_LOG, "a4"), "a: 0 1 2 3, b: 0 1 2 3, g: 1 2 3, q: 1 2 3", true),
-    ("the whole commit log", lose_commit_log, "a: 0 1 gap:2..4, b: 0 1 2 3, g: 1 gap:2..4, q: 1", true),
+    ("the whole commit log", lose_commit_log, "a: 0 1 gap:2..4, b: 0 1 2 3, g: 1 gap:2..4, q: 1 gap:2..4", true),
     ("topic.toml of the commit log", |disk| disk.file_mut("topics/.commit/topic.toml").clear(), WHOLE, false),
     (
         "the watermark of the commit log",
