@@ -138,7 +138,8 @@ impl<'a> Suspect<'a> {
         let mut merger = Merger::open(self.io, self.history, &plan.sources, self.dir, self.id).await;
         let own = merger.own_bases().to_vec();
         // Without a watermark the oldest segment is the only record of what was removed.
-        let Some(start) = plan.slot.map(|slot| slot.start).or(own.first().copied()) else { return Ok(()) };
+        let oldest = if self.takes_stale { merger.first_base() } else { own.first().copied() };
+        let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(()) };
         let bases = merger.bases(start);
         for (at, &base) in bases.iter().enumerate() {
             let next = bases.get(at + 1).copied();

@@ -77,6 +77,15 @@ impl Merger {
         &self.donors[0].records.bases
     }
 
+    /// The base offset of the oldest segment in any directory that has not gone its own way.
+    pub(super) fn first_base(&self) -> Option<u64> {
+        self.donors
+            .iter()
+            .filter(|donor| donor.is_ancestor)
+            .filter_map(|donor| donor.records.bases.first().copied())
+            .min()
+    }
+
     /// The base offsets of all segments that the primary should have, from the one that contains `start`.
     pub(crate) fn bases(&self, start: u64) -> Vec<u64> {
         let ancestors = self.donors.iter().filter(|donor| donor.is_ancestor);

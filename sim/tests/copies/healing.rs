@@ -186,6 +186,17 @@ fn is_left_to_a_repair(gone: &[&str], refusal: &str) {
 }
 
 #[test]
+fn p20_a_repair_fetches_a_missing_topic_whose_watermark_is_whole_nowhere() {
+    let mut machine = stopped();
+    machine.remove_tree(CopyId(0), "topics/t");
+    machine.remove_tree(CopyId(1), "topics/t/watermark");
+    machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap();
+    machine.kill(&mut Replay::default());
+    let client = started(&mut machine);
+    has_everything(&mut machine, client);
+}
+
+#[test]
 fn p20_a_purged_message_that_is_whole_nowhere_is_not_missed() {
     let (mut machine, client) = serving();
     assert!(!machine.ask(client, "PURGE @t 3\n").starts_with("ERR"));
