@@ -10,7 +10,7 @@ use plimsoll_core::event::Event;
 use plimsoll_core::format::copies_file::Membership;
 use plimsoll_core::format::layout;
 use plimsoll_core::format::offset_file::encode_offset;
-use plimsoll_core::recovery::repair::{GroupOffset, Options, Repair, Repairer};
+use plimsoll_core::recovery::repair::{GroupOffset, Healed, Options, Repair, Repairer};
 use plimsoll_sim::disk::{self, Fault, POSIX, Seeded, SimDisk, Vandal};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use std::collections::VecDeque;
@@ -62,7 +62,7 @@ fn served(disk: &NaiveDisk) -> String {
     lines.join(" ")
 }
 
-fn repaired(disk: &NaiveDisk, options: Options) -> (NaiveDisk, Repair) {
+pub(crate) fn repaired(disk: &NaiveDisk, options: Options) -> (NaiveDisk, Repair) {
     let mut disk = disk.clone();
     let repair = run_tool(Repairer::new(options), &mut disk).expect("a repair");
     (disk, repair)
@@ -154,6 +154,14 @@ fn only_the_named_topic_is_repaired() {
     served(&disk);
 }
 
+#[test]
+fn a_topic_that_the_healer_has_given_up_can_be_named() {
+    let mut healed = Healed::default();
+    healed.missing.push(layout::topic("other"));
+    let repairer = Repairer::after(healed, Options { topic: Some("other".into()), ..in_place() });
+    assert_eq!(run_tool(repairer, &mut directory()), Ok(Repair::default()));
+}
+
 /// A group without an offset is a question for a person. One above the log's end is evidence that messages are missing.
 #[test]
 fn a_person_decides_where_a_group_continues() {
@@ -230,7 +238,7 @@ fn a_marker_that_comes_back_costs_nothing() {
 // ---- power losses ----
 
 /// The same files on a disk that can lose power. All of them are forced.
-fn settled(files: &NaiveDisk) -> SimDisk {
+pub(crate) fn settled(files: &NaiveDisk) -> SimDisk {
     let mut disk = SimDisk::new(disk::Options::new(&POSIX));
     let mut effects: Vec<Effect> =
         files.dirs().iter().filter(|dir| !dir.is_empty()).map(|dir| Effect::MakeDir { path: dir.clone() }).collect();
@@ -252,7 +260,7 @@ fn settled(files: &NaiveDisk) -> SimDisk {
     disk
 }
 
-fn files_of(disk: &SimDisk) -> NaiveDisk {
+pub(crate) fn files_of(disk: &SimDisk) -> NaiveDisk {
     let mut files = NaiveDisk::default();
     for (path, bytes) in disk.tree() {
         match bytes {
@@ -265,14 +273,14 @@ fn files_of(disk: &SimDisk) -> NaiveDisk {
 
 /// What goes wrong during a repair, at the effect with this number. Effects that only read don't count.
 #[derive(Clone, Copy)]
-enum Trouble {
+pub(crate) enum Trouble {
     Never,
     PowerLoss(u64),
     Error(u64),
 }
 
 /// Repairs, and then loses power. `None`: the power was lost before the repair had ended.
-fn repair_until(disk: &mut SimDisk, trouble: Trouble, seed: u64) -> Option<Result<Repair, String>> {
+pub(crate) fn repair_until(disk: &mut SimDisk, trouble: Trouble, seed: u64) -> Option<Result<Repair, String>> {
     let mut repairer = Repairer::new(in_place());
     let mut events = VecDeque::from([Event::Start]);
     let mut changes = 0;
