@@ -30,11 +30,14 @@ use core::cell::RefCell;
 /// So many forces must have met others. A directory in which that is rare needs no commit log.
 const MISSED_MIN: u64 = 64;
 
+/// What step 1 leaves.
+type Created = Box<(Log, TopicToml)>;
+
 /// See the module.
 pub(super) struct Creation {
-    tasks: Tasks<(Option<Box<(Log, TopicToml)>>, Result<(), Trouble>)>,
+    tasks: Tasks<(Option<Created>, Result<(), Trouble>)>,
     /// The disk was too full for step 2.
-    unnamed: Option<Box<(Log, TopicToml)>>,
+    unnamed: Option<Created>,
 }
 
 impl Creation {

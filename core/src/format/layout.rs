@@ -298,7 +298,7 @@ pub fn parse_group_offset(file_name: &str) -> Option<&str> {
 /// [`dead_letters`] does not count, so that every topic can have them.
 pub fn is_topic_name(name: &str) -> bool {
     let counted = name.strip_suffix(DEAD_SUFFIX).filter(|counted| !counted.is_empty()).unwrap_or(name);
-    is_safe(counted) && is_safe_beside_length(name)
+    is_safe(counted) && (counted.len() == name.len() || is_safe_beside_length(name))
 }
 
 /// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, or the commit log.

@@ -58,16 +58,15 @@ pub(super) fn has_verb(name: &[u8]) -> bool {
     verbs::all().any(|verb| verb.is(name))
 }
 
-/// A publish of one value, without key, headers and id.
+/// A publish of one message without an id.
 pub(super) fn publish_value(
     topic: Option<&[u8]>,
     level: Level,
-    value: Body,
+    (attributes, value): (Attributes, Body),
     limits: &Limits,
     last_topic: &mut LastTopic,
 ) -> Result<Request, RequestError> {
     let topic = topic.map_or(Ok(None), |name| last_topic.or_new(name))?;
-    let attributes = Attributes::default();
     check_size(&attributes, value.len(), limits)?;
     Ok(Request::Publish(Publish { topic, level, id: None, content: Content::Message { attributes, value } }))
 }

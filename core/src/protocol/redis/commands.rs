@@ -7,7 +7,7 @@ use super::streams::{self, StreamForm};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
 use crate::protocol::line::{self, LastTopic, Verb, parse_number, quoted};
-use crate::protocol::{Body, Form, Level, Limits, Next, Request, percent};
+use crate::protocol::{Attributes, Body, Form, Level, Limits, Next, Request, percent};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -223,8 +223,16 @@ impl Commands {
         if name.len() == PUBLISHES[0].0.name.len()
             && let Some(ValueAlone { topic, level, value }) = value_alone(strings.clone())
         {
-            let value = Body::from(command.slice_ref(value));
-            return Some(line::publish_value(topic, level, value, &self.limits, &mut self.last_topic));
+            let message = (Attributes::default(), Body::from(command.slice_ref(value)));
+            return Some(line::publish_value(topic, level, message, &self.limits, &mut self.last_topic));
+        }
+        // An error is found again below, in the words that every XADD gets.
+        if verb.name == XADD
+            && let Some((topic, message)) = streams::entry_of_one_field(command, strings.clone())
+            && let Ok(request) =
+                line::publish_value(Some(topic), Level::Durable, message, &self.limits, &mut self.last_topic)
+        {
+            return Some(Ok(request));
         }
         self.line.clear();
         let published = read(&mut self.line, command, strings)

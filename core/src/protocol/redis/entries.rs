@@ -63,7 +63,12 @@ impl Entries {
 /// Appends ids, and values that a map can have.
 trait WriteEntries: Write {
     fn id(&mut self, offset: u64) {
-        self.bulk(format!("{offset}-1").as_bytes());
+        let mut buffer = itoa::Buffer::new();
+        let digits = buffer.format(offset).as_bytes();
+        let mut id = [0; 22];
+        id[..digits.len()].copy_from_slice(digits);
+        id[digits.len()..][..2].copy_from_slice(b"-1");
+        self.bulk(&id[..digits.len() + 2]);
     }
 
     /// The id of the message before this offset.

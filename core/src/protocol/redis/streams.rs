@@ -9,7 +9,7 @@ use super::encode::Write;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::protocol::line::{self, PENDING_MAX, TOPICS_MAX, consumer_name, parse_number, quoted};
-use crate::protocol::{Body, Claim, Form, Level, ReadFrom, Request, SeekTo, TopicRef, percent};
+use crate::protocol::{Attributes, Body, Claim, Form, Level, ReadFrom, Request, SeekTo, TopicRef, percent};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -250,7 +250,7 @@ pub(super) fn entry(line: &mut Vec<u8>, command: &Bytes, mut words: Strings<'_>)
         Some(place) => fields.remove(place),
         None => (VALUE, &b""[..]),
     };
-    word(line, format!("{}", value.len()).as_bytes())?;
+    word(line, itoa::Buffer::new().format(value.len()).as_bytes())?;
     if let Some(place) = fields.iter().position(|(name, _)| *name == KEY) {
         attribute(line, &[KEY], fields.remove(place).1);
     }
@@ -264,6 +264,19 @@ pub(super) fn entry(line: &mut Vec<u8>, command: &Bytes, mut words: Strings<'_>)
         attribute(line, &[b"h.", &encoded], content);
     }
     Ok(if value.is_empty() { Body::default() } else { Body::from(command.slice_ref(value)) })
+}
+
+/// The topic and the message that [`entry`] describes, if there is one field. Such an XADD need not be written as a line.
+pub(super) fn entry_of_one_field<'a>(
+    command: &Bytes,
+    mut words: Strings<'a>,
+) -> Option<(&'a [u8], (Attributes, Body))> {
+    let (topic, id, name, value) = (words.next()?, words.next()?, words.next()?, words.next()?);
+    if id != b"*" || name == FIELD || name.is_empty() || value.is_empty() || words.next().is_some() {
+        return None;
+    }
+    let headers = if name == VALUE { Vec::new() } else { Vec::from([(FIELD.to_vec(), name.to_vec())]) };
+    Some((without_at(topic), (Attributes { headers, ..Attributes::default() }, Body::from(command.slice_ref(value)))))
 }
 
 /// Appends `<name>=<content>`.
