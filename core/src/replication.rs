@@ -177,6 +177,12 @@ impl Replication {
         if mem::take(&mut self.copies.borrow_mut().is_heartbeat_due) {
             self.write_heartbeat(cx);
         }
+        self.copies.borrow_mut().has_transactions = cx.sharing.has_transactions;
+        let unfit = self.copies.borrow().unfit_for_transactions();
+        if let Some(store) = unfit {
+            self.give_up(cx, store);
+            self.copies.borrow_mut().retry_now(store);
+        }
         let too_far_behind = self.copies.borrow_mut().go_on(cx.now().0);
         if let Some(store) = too_far_behind {
             self.lose(cx, store, "it is too far behind; it is brought up to date from the files");

@@ -18,6 +18,10 @@ pub(crate) struct Sharing {
     pub(crate) is_open: bool,
     /// A round of the commit log is being forced.
     pub(crate) is_forcing: bool,
+    /// The log that has that round to itself, and has gone back to its own file.
+    pub(crate) leaving: Option<LogKey>,
+    /// A transaction was stored since the start.
+    pub(crate) has_transactions: bool,
     /// Each force of a log's own file has this while a client may be waiting for it.
     pub(crate) own_forces: InUse,
     /// How many forces a commit log would have saved. It is created only when there are some.
@@ -59,10 +63,13 @@ pub(crate) struct Requester {
 }
 
 impl Sharing {
-    /// Whether a force that began now would run beside another one.
+    /// Whether a force of this log would run beside that of another one.
     #[inline]
-    pub(crate) fn is_contended(&self) -> bool {
-        self.is_forcing || self.own_forces.is_shared() || !self.logs.is_empty() || !self.acks.is_empty()
+    pub(crate) fn is_contended(&self, log: LogKey) -> bool {
+        (self.is_forcing && self.leaving != Some(log))
+            || self.own_forces.is_shared()
+            || !self.logs.is_empty()
+            || !self.acks.is_empty()
     }
 
     /// Counts a connection that waits for the next round.

@@ -394,6 +394,45 @@ fn a_machine_can_be_lost_behind_any_effect() {
     assert!(effects > 20, "only {effects} effects");
 }
 
+/// While a store is brought up to date, its old and its new topics can share segments. A takeover gets the old ones.
+#[test]
+fn p21_the_old_topics_of_a_store_get_no_part_of_a_transaction() {
+    let body = "PUB DURABLE first-part\nPUB @b DURABLE second-part\n";
+    let requests = format!("CREATE @b\nTX DURABLE {}\n{body}\nPUB WRITTEN x\n", body.len());
+    let has = |machine: &Machine, value: &str| {
+        let mut files =
+            machine.content_of(CopyId(1)).tree().into_iter().filter(|(path, _)| path.starts_with("topics/"));
+        files.any(|(_, bytes)| String::from_utf8_lossy(&bytes.unwrap_or_default()).contains(value))
+    };
+    for effects in 0.. {
+        let mut machine = with_store(&Store::new(&Options::new(&POSIX)), 1);
+        let client = started_with_store(&mut machine);
+        machine.ask(client, "PUB REPLICATED m0\n");
+        machine.stop();
+        machine.run_until(|machine| !machine.is_running());
+        machine.reports.clear();
+        machine.start();
+        machine.run_until(Machine::is_ready);
+        for _ in 0..effects {
+            machine.runnable().first().into_iter().for_each(|next| machine.execute(*next));
+        }
+        let is_last = complete(&machine) == 2;
+        let client = machine.connect();
+        machine.send(client, &requests);
+        // The disk is faster than the store.
+        while let Some(next) = machine.runnable().into_iter().find(|(copy, _)| *copy == CopyId(0)) {
+            machine.execute(next);
+        }
+        assert!(machine.run_until(|machine| has(machine, "first-part")));
+        assert!(has(&machine, "second-part"), "{effects} effects");
+        assert!(machine.run_until(|machine| complete(machine) == 2));
+        assert!(!machine.reports.iter().any(|report| report.to_string().starts_with("COPY_LOST")));
+        if is_last {
+            break;
+        }
+    }
+}
+
 /// Crash story: *the topic that had been deleted*.
 #[test]
 fn a_takeover_keeps_only_what_is_still_there_of_what_was_copied_ahead() {

@@ -265,7 +265,7 @@ fn only_delivered_messages_can_be_acknowledged() {
 
 #[test]
 fn p5_acks_are_stored_together_and_confirmed_after_the_directory_force() {
-    let mut h = started(plain());
+    let mut h = started(Config { commit_log_bytes: 0, ..plain() });
     let c = h.connect();
     h.ask(c, &b"PUB DURABLE x\n".repeat(100));
     h.ask(c, b"FETCH g 100 0\n");

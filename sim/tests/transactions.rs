@@ -31,6 +31,7 @@ fn p21_a_part_that_fails_is_named_and_no_other_is_done() {
         ("CONFIRM q 0 any\n", "NOT_RESERVED part 4 (CONFIRM @default)"),
         ("CONFIRM none 0\n", "NO_GROUP part 4 (CONFIRM @default)"),
         ("ACK g 1\n", "NOT_DELIVERED part 4 (ACK @default)"),
+        ("ACK g 0\n", "NOT_DELIVERED part 4 (ACK @default)"),
         ("ACK q 0\n", "WRONG_KIND part 4 (ACK @default)"),
         // Each of them alone would fit.
         (&format!("PUB @tiny DURABLE {forty}\nPUB @tiny DURABLE {forty}\n"), "OVER_CAPACITY part 4 (PUB @tiny)"),
@@ -43,6 +44,15 @@ fn p21_a_part_that_fails_is_named_and_no_other_is_done() {
         transact(&mut h, worker, "PUB @out DURABLE result\nCONFIRM q 0\nACK g 0\n"),
         "COMMITTED DURABLE 0 1 1\n"
     );
+}
+
+#[test]
+fn p21_a_confirmation_of_which_a_part_is_done_publishes_nothing() {
+    let (mut h, worker) = with_a_job(plain());
+    h.ask(worker, b"PUB DURABLE next\nRESERVE q 1 0 1000\nCONFIRM q 0\n");
+    let reply = transact(&mut h, worker, "PUB @out DURABLE both\nCONFIRM q 0 1 any\n");
+    assert!(reply.starts_with("ERR NOT_RESERVED part 2 (CONFIRM @default): message 0 is not pending"), "{reply}");
+    assert_eq!(transact(&mut h, worker, "PUB @out DURABLE one\nCONFIRM q 1 any\n"), "COMMITTED DURABLE 0 1\n");
 }
 
 #[test]

@@ -171,7 +171,7 @@ impl CommitLog {
             }
         }
         listed.drain(..taken);
-        cx.sharing.logs = listed;
+        (cx.sharing.logs, cx.sharing.leaving) = (listed, None);
         match (bytes > 0).then(|| make_room(log, bytes)) {
             None => {}
             Some(None) => self.append_round(cx, partitions, log, &sharers, bytes),
@@ -210,6 +210,7 @@ impl CommitLog {
         self.append(partitions, log, sharers, Record { bytes, acks, ..Record::default() });
         if self.alone.1 >= cx.io.scaled(ROUNDS_ALONE_MAX) {
             sharers[0].stop_sharing(cx);
+            cx.sharing.leaving = Some(self.alone.0);
         }
     }
 

@@ -107,6 +107,7 @@ impl CommitLog {
         level: Level,
     ) -> Outcome {
         let (log, mut forced_first) = (&self.log.clone().expect("it has room"), Vec::new());
+        cx.sharing.has_transactions = true;
         for (key, need) in &plan.needs {
             need.log.borrow_mut().set_barrier();
             if !need.is_carried {
@@ -175,7 +176,7 @@ impl<'a> Plan<'a> {
         op: &Operation,
         transaction: &'a Transaction,
     ) -> Result<Plan<'a>, NotBegun> {
-        let (mut plan, mut confirmed) = (Plan::default(), BTreeSet::new());
+        let (mut plan, mut confirmed, mut acked) = (Plan::default(), BTreeSet::new(), BTreeMap::new());
         for (index, request) in transaction.parts.iter().enumerate() {
             let refused = |error| NotBegun::Refused(transaction.refusal(index, error));
             let partition = partitions.find(request.verb_and_topic().1.unwrap_or_default()).map_err(refused)?;
@@ -199,7 +200,8 @@ impl<'a> Plan<'a> {
                 }
                 Request::Ack { group, offset, .. } => {
                     plan.bytes += commit_record::ack_bytes(group);
-                    let checked = partition.check_ack(cx, op, group, Offset(*offset));
+                    let earlier = acked.insert((partition.id(), group), Offset(offset.saturating_add(1)));
+                    let checked = partition.check_ack(cx, op, group, Offset(*offset), earlier.unwrap_or(Offset(0)));
                     Part::Ack(checked.map_err(refused)?.map_err(NotBegun::Wait)?)
                 }
                 _ => unreachable!("the transaction was checked"),

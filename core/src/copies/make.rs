@@ -52,6 +52,7 @@ pub(crate) async fn make_copy(
     let mut copies = copies.borrow_mut();
     let copy = copies.get_mut(id);
     copy.damaged.clear();
+    copy.shares_segments = false;
     healed
         .iter()
         .for_each(|(path, kept)| report(&first, "COPY_HEALED", path, kept.as_deref(), ("directory", &copy.name)));
@@ -176,10 +177,13 @@ async fn copy_files(
         }
         let one = async |io: Io, path: &String| {
             let to = io.on_copy(id);
-            let may_link = (closed.contains(path) || (is_store && may_be_shared(path)))
+            let may_link = (closed.contains(path) || (is_store && may_be_shared(copies, path)))
                 && !copies.borrow_mut().get_mut(id).damaged.contains(path);
             let transferred = async {
                 let is_linked = may_link && link(&io, &to, is_store, path).await?;
+                if is_linked && path.ends_with(layout::LOG_SUFFIX) && !closed.contains(path) {
+                    copies.borrow_mut().get_mut(id).shares_segments = true;
+                }
                 // A store keeps everything in order, so the force at the end is enough there.
                 let place = layout::in_copy(layout::TOPICS_NEW, path);
                 let is_there = is_linked
@@ -239,10 +243,15 @@ async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
 }
 
 /// Whether the old and the new topics of a store can share a file. What is written to it shows in the old ones too, and those
-/// must stay fit for a takeover. More messages do no harm there, but a watermark or a journal that is ahead of them would.
-fn may_be_shared(path: &str) -> bool {
-    let is_of_journal = layout::is_queue(path) && path.ends_with(layout::LOG_SUFFIX);
-    !is_of_journal && *path != layout::watermark(layout::parent(path))
+/// must stay fit for a takeover. More messages do no harm there, but a watermark, a journal or a commit log that is ahead of
+/// them would, and so would one part of a transaction (P21).
+fn may_be_shared(copies: &SharedCopies, path: &str) -> bool {
+    if !path.ends_with(layout::LOG_SUFFIX) {
+        return *path != layout::watermark(layout::parent(path));
+    }
+    !layout::is_queue(path)
+        && !layout::is_in(path, &layout::topic(layout::COMMIT_LOG))
+        && !copies.borrow().has_transactions
 }
 
 /// Fails if the old files have something that the primary has lost, and keeps aside what it never had. Returns the old files that

@@ -124,6 +124,8 @@ pub(crate) struct Copy {
     lost_because: String,
     /// It is a store that this process has claimed, so it gets heartbeats.
     is_claimed: bool,
+    /// It is a store that is being made, and what is written to some segments shows in its old topics too (see `make.rs`).
+    shares_segments: bool,
     /// It waits until the primary is healed.
     awaits_heal: bool,
     /// Files in which the scrub has found damage. A store compares by the hashes of what was written, and would not see it.
@@ -250,6 +252,8 @@ pub(crate) struct Copies {
     pub(crate) locations: Locations,
     /// The history of the primary, from the end of the start on.
     recorder: Option<Rc<Recorder>>,
+    /// A transaction was stored since the start.
+    pub(crate) has_transactions: bool,
     /// A `copies.toml` is damaged. A new run writes it again.
     is_run_due: bool,
     /// What tasks have found, for the broker: the directory of a log, its file, and the copy. `None` is the primary.
@@ -276,6 +280,7 @@ impl Copies {
                 pause_ns: RETRY_NS,
                 lost_because: String::new(),
                 is_claimed: false,
+                shares_segments: false,
                 awaits_heal: false,
                 damaged: BTreeSet::new(),
             };
@@ -287,6 +292,7 @@ impl Copies {
         Copies {
             locations: Locations { all, primary: choice.first },
             recorder: None,
+            has_transactions: false,
             is_run_due: false,
             damage: Vec::new(),
             watched: None,
@@ -597,7 +603,7 @@ impl Copies {
             follower.close();
         }
         let task = copy.task.take();
-        copy.is_claimed = false;
+        (copy.is_claimed, copy.shares_segments) = (false, false);
         // If no new run can begin, the lost copy keeps the number of this one while it falls behind.
         let run = self.membership.run;
         if self.is_unsettled
@@ -639,6 +645,17 @@ impl Copies {
         let is_news = is_silent && !store.is_silent;
         store.is_silent = is_silent;
         (is_silent, is_news.then(|| store.name.clone()))
+    }
+
+    /// A store whose old topics would get parts of transactions without the rest. It has to be made from the beginning.
+    pub(crate) fn unfit_for_transactions(&self) -> Option<CopyId> {
+        self.iter().find(|(_, copy)| self.has_transactions && copy.shares_segments).map(|(id, _)| id)
+    }
+
+    /// A copy that was given up without a fault is made again at once.
+    pub(crate) fn retry_now(&mut self, id: CopyId) {
+        let copy = self.get_mut(id);
+        (copy.state, copy.pause_ns) = (State::Lost { again_ns: 0 }, RETRY_NS);
     }
 
     /// The copies that can be made now. One that still has effects in flight would not answer.

@@ -365,7 +365,7 @@ impl Log {
         if !sharing.is_open || sharing.log == Some(self.key) {
             return false;
         }
-        self.commit.share.is_on |= self.commit.force.is_none() && sharing.is_contended();
+        self.commit.share.is_on |= self.commit.force.is_none() && sharing.is_contended(self.key);
         self.commit.share.is_on && !self.commit.flush_now && self.roll == Roll::No && self.uncovered_bytes().is_some()
     }
 
@@ -476,7 +476,7 @@ impl Log {
             return Some(until);
         }
         let is_for_clients = has_uncovered && !self.commit.flush_now && sharing.log != Some(self.key);
-        sharing.missed += u64::from(is_for_clients && sharing.is_contended());
+        sharing.missed += u64::from(is_for_clients && sharing.is_contended(self.key));
         self.begin_force(is_for_clients.then(|| sharing.own_forces.clone()));
         None
     }

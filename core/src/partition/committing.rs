@@ -79,9 +79,17 @@ impl Partition {
         self.queues.get_mut(confirmation.journal.key()).expect("just checked").put_part(cx, &self.topic, confirmation)
     }
 
-    pub(crate) fn check_ack(&mut self, cx: &mut Context, op: &Operation, group: &str, offset: Offset) -> Checked<Ack> {
+    /// `earlier`: the earlier parts acknowledge everything below it.
+    pub(crate) fn check_ack(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        group: &str,
+        offset: Offset,
+        earlier: Offset,
+    ) -> Checked<Ack> {
         self.check_not_queue(group)?;
-        self.groups.check_part(cx, &self.topic, op, group, offset)
+        self.groups.check_part(cx, &self.topic, op, group, (offset, earlier))
     }
 
     /// A record has an acknowledgement that was checked.

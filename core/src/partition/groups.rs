@@ -369,11 +369,11 @@ impl Groups {
         topic: &Topic,
         op: &Operation,
         name: &str,
-        offset: Offset,
+        (offset, earlier): (Offset, Offset),
     ) -> Result<Result<Ack, Cause>, RequestError> {
         let delivered = self.note_active(cx, &op.caller, name).map_or(Offset(0), |holder| holder.delivered());
         let acknowledged = self.by_name.get(name).map_or(Offset(0), Group::acknowledged);
-        if offset < acknowledged {
+        if offset < acknowledged.max(earlier) {
             let message = format!("offset {offset} is acknowledged in group {name} already; FETCH what comes next");
             return Err(RequestError::new(Code::NotDelivered, message));
         }

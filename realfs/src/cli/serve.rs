@@ -34,13 +34,14 @@ pub(crate) fn run(args: Args) -> i32 {
         .and_then(|resolved| {
             let first = resolved.options.clone();
             let (data, has_copies) = (first.data.clone(), !first.copies.is_empty());
+            let hint = if first.config.serve_healthy { "" } else { "; with --serve-healthy the other topics are served" };
             let served = server::serve_process(resolved.options, Box::new(move || settings::reload(&args.given, &first)));
             server::end_output();
             if let Ok(exit::CORRUPT) = served && has_copies {
-                complain("serve", "the copies could not heal this; keep all of them, and run plimsoll repair on the directory that the line DIRECTORY names; with --serve-healthy the other topics are served");
+                complain("serve", format_args!("the copies could not heal this; keep all of them, and run plimsoll repair on the directory that the line DIRECTORY names{hint}"));
             } else if let Ok(exit::CORRUPT) = served {
                 let data = data.display();
-                complain("serve", format_args!("nothing was changed; plimsoll repair {data} says what can be saved; with --serve-healthy the other topics are served"));
+                complain("serve", format_args!("nothing was changed; plimsoll repair {data} says what can be saved{hint}"));
             }
             served
         });

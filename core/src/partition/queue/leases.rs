@@ -82,7 +82,7 @@ impl Queue {
         RequestError::new(Code::DiskFull, message)
     }
 
-    /// Checks a CONFIRM in a transaction. One that confirms nothing is refused: its work was done before. `confirmed` has
+    /// Checks a CONFIRM in a transaction. One that names a message that is done is refused: its results are there. `confirmed` has
     /// what the earlier parts confirm, and gets these messages. The inner error is what it has to wait for.
     pub(in crate::partition) fn check_part(
         &mut self,
@@ -96,10 +96,12 @@ impl Queue {
         if !any {
             self.check_reserved(op, &offsets, "it was not confirmed")?;
         }
-        offsets.retain(|offset| self.share.is_unconfirmed(*offset) && confirmed.insert((self.key(), *offset)));
-        if offsets.is_empty() {
+        offsets.dedup();
+        let mut is_done =
+            |offset: Offset| !self.share.is_unconfirmed(offset) || !confirmed.insert((self.key(), offset));
+        if let Some(done) = offsets.iter().find(|offset| is_done(**offset)) {
             let message = format!(
-                "none of these messages is pending in work queue {}; they are confirmed already, or were never delivered",
+                "message {done} is not pending in work queue {}; it is confirmed already, or was never delivered",
                 self.name
             );
             return Err(RequestError::new(Code::NotReserved, message));

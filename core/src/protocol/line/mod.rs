@@ -212,6 +212,11 @@ impl LineCodec {
                     if let Err(error) = self.newline_behind_body(input, &transaction::VERB) {
                         return Next::Broken(error);
                     }
+                    // Otherwise the parts behind the count would run one by one (P21).
+                    if body.pieces().iter().rev().find_map(|piece| piece.last()).is_some_and(|last| *last != b'\n') {
+                        self.state = State::Broken;
+                        return Next::Broken(transaction::cut_off());
+                    }
                     return self.parts(level, &body).map_or_else(Next::Refused, Next::Request);
                 }
                 State::Body { .. } => {

@@ -21,6 +21,14 @@ pub(super) fn line(mut words: Words<'_>, bytes: usize, limits: &Limits) -> Resul
     Ok(level)
 }
 
+/// The error for a body that does not end with the newline of a part.
+pub(super) fn cut_off() -> RequestError {
+    VERB.wrong(format_args!(
+        "its bytes end within a part; count each part with its newline; {} and the connection is closed",
+        Transaction::UNDONE
+    ))
+}
+
 /// Makes a transaction of what `next` finds in its body. `None`: the body has ended behind a whole request.
 pub(super) fn body(level: Level, mut next: impl FnMut() -> Option<Next>) -> Result<Request, RequestError> {
     let mut parts = Vec::new();

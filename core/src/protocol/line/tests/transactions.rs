@@ -62,7 +62,6 @@ fn p21_no_part_of_a_refused_transaction_runs() {
         (second("QUIET ACK g 1\n"), Code::BadRequest, "part 2: QUIET can stand before"),
         (second("DELETE @t\n"), Code::BadRequest, "part 2 (DELETE @t): a transaction can only"),
         (second("ENABLE duplicates\n"), Code::BadRequest, "part 2: a transaction can only"),
-        (second("PUB DURABLE y"), Code::BadRequest, "part 2: it does not end"),
         (second("PUBN DURABLE 5\ny\n"), Code::BadRequest, "part 2: it does not end"),
         (second("PUBN DURABLE many\n"), Code::BadRequest, "part 2: "),
         (second("PUB DURABLE seventeen bytes..\n"), Code::TooLarge, "part 2: "),
@@ -76,6 +75,8 @@ fn p21_no_part_of_a_refused_transaction_runs() {
 
 #[test]
 fn without_a_true_length_nothing_more_is_believed() {
+    // The count ends just before the newline of the first part.
+    assert!(matches!(found("TX DURABLE 13\nPUB DURABLE x\nPUB DURABLE y\n\n")[..], [Next::Broken(_)]));
     for line in ["TX DURABLE", "TX DURABLE many", "TX DURABLE 3", "QUIET TX DURABLE"] {
         assert!(matches!(found(&format!("{line}\nPUB DURABLE x\n\nPING\n"))[..], [Next::Broken(_)]), "{line}");
     }
