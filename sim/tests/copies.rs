@@ -410,6 +410,7 @@ fn p21_the_old_topics_of_a_store_get_no_part_of_a_transaction() {
         machine.ask(client, "PUB REPLICATED m0\n");
         machine.stop();
         machine.run_until(|machine| !machine.is_running());
+        machine.kill(&mut Replay::default());
         machine.reports.clear();
         machine.start();
         machine.run_until(Machine::is_ready);

@@ -49,7 +49,8 @@ fn p21_a_part_that_fails_is_named_and_no_other_is_done() {
 #[test]
 fn p21_a_confirmation_of_which_a_part_is_done_publishes_nothing() {
     let (mut h, worker) = with_a_job(plain());
-    h.ask(worker, b"PUB DURABLE next\nRESERVE q 1 0 1000\nCONFIRM q 0\n");
+    h.ask(worker, b"PUB DURABLE next\n");
+    h.ask(worker, b"RESERVE q 1 0 1000\nCONFIRM q 0\n");
     let reply = transact(&mut h, worker, "PUB @out DURABLE both\nCONFIRM q 0 1 any\n");
     assert!(reply.starts_with("ERR NOT_RESERVED part 2 (CONFIRM @default): message 0 is not pending"), "{reply}");
     assert_eq!(transact(&mut h, worker, "PUB @out DURABLE one\nCONFIRM q 1 any\n"), "COMMITTED DURABLE 0 1\n");

@@ -727,7 +727,7 @@ pub static WORKLOADS: [Workload; 42] = [
         config: checkpointing,
         steps: &[
             Send(2, "FETCH g 9 0\nACK g 2\n"),
-            Send(0, "PUB DURABLE d1*150\n"),
+            Send(0, "TX PUB DURABLE d1*150\n"),
             Effects(4),
             Send(BESIDE, "PUB @b DURABLE d2\n"),
             Send(2, "SEEK g 1\n"),

@@ -107,7 +107,9 @@ pub(super) fn the_record_that_was_stale(config: Config) -> Told {
     let client = scene.connect();
     assert!(scene.ask_as(client, "FETCH g 9 0\nACK g 1").ends_with("ACKED 2"));
     scene.send(client, b"SEEK g 0\n");
-    scene.run_all_but(|effect, path| matches!(effect, Effect::Remove { .. }) && path.starts_with(COMMIT_LOG));
+    // A later record keeps the segment from being removed.
+    send_both(&mut scene);
+    scene.run();
     assert_eq!(scene.replies(client), "SOUGHT 0");
     scene.kill();
     scene.start()?;
