@@ -283,7 +283,9 @@ impl Healing {
                 && records::bases(&self.io, dir).await.is_ok_and(|bases| bases.is_empty())
         };
         let takes_stale = self.mode != Mode::Start && (!is_there || is_gone().await);
-        let suspect = Suspect { io: &self.io, history: &self.history, dir, id, end, check_from, takes_stale };
+        let forced_end = log.map_or(0, |log| log.pending.forced_end());
+        let suspect =
+            Suspect { io: &self.io, history: &self.history, dir, id, end, forced_end, check_from, takes_stale };
         let plan = suspect.plan(&self.sources).await.map_err(Trouble::into_error)?;
         let (files, before) = (plan.files(dir), self.healed.len());
         let is_wanted = match self.mode {

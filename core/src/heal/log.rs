@@ -36,6 +36,8 @@ pub(super) struct Suspect<'a> {
     pub(super) id: LogId,
     /// Where recovery has found its end. `None`: it is corrupt or missing.
     pub(super) end: Option<u64>,
+    /// The commit log shows that everything below this offset was forced in its files.
+    pub(super) forced_end: u64,
     /// Closed segments that end below this offset are not read.
     pub(super) check_from: u64,
     /// A person has asked for a repair: if the whole log is missing, any copy of it is better than none.
@@ -98,7 +100,7 @@ impl<'a> Suspect<'a> {
             segments: Vec::new(),
             small: Vec::new(),
             slot_from: None,
-            evidence: slot.map_or(0, |slot| slot.durable),
+            evidence: slot.map_or(0, |slot| slot.durable).max(self.forced_end),
             hole: None,
             lacks_small: false,
             missing_groups: Vec::new(),
@@ -140,7 +142,18 @@ impl<'a> Suspect<'a> {
         // Without a watermark the oldest segment is the only record of what was removed.
         let oldest = if self.takes_stale { merger.first_base() } else { own.first().copied() };
         let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(()) };
-        let bases = merger.bases(start);
+        let mut bases = merger.bases(start);
+        if let [base] = &mut bases[..]
+            && *base < start
+            && !own.contains(base)
+        {
+            // An old copy has a segment that ends before the log starts. The last segment can't have a run in its place.
+            merger.removed_below = 0;
+            if merger.merge(*base..u64::MAX, None).await?.hole.is_some_and(|hole| hole < start) {
+                *base = start;
+            }
+            merger = Merger::open(self.io, self.history, &plan.sources, self.dir, self.id).await;
+        }
         for (at, &base) in bases.iter().enumerate() {
             let next = bases.get(at + 1).copied();
             let is_missing = own.binary_search(&base).is_err();

@@ -115,6 +115,15 @@ impl Pending {
         commit_record::frames(&self.frames)
     }
 
+    /// Everything below this offset was forced in the log's own files: later frames would have no gap before them otherwise.
+    pub(crate) fn forced_end(&self) -> u64 {
+        let mut run = 0..0;
+        for frame in self.frames() {
+            run = if frame.offset == run.end { run.start } else { frame.offset }..frame.offset + frame.count;
+        }
+        run.start
+    }
+
     /// The frames that continue a log which ends at `end`.
     pub(crate) fn behind(&self, end: u64) -> impl Iterator<Item = Frame<'_>> {
         let mut expected = end;

@@ -447,6 +447,14 @@ fn p20_a_takeover_replaces_a_longer_file_that_was_copied_ahead() {
     has_everything(&mut new, client);
 }
 
+/// In these the commit log has the evidence for a damaged topic, has lost its empty segment, and has all that is left of a topic.
+#[test]
+fn p20_seeds_that_have_met_the_commit_log() {
+    for seed in [123_000_111, 123_000_397, 123_000_413] {
+        assert_eq!(damage::run(seed, None, false).verdict, Verdict::Clean, "{seed}");
+    }
+}
+
 #[test]
 fn seeds_that_damage_copies_keep_every_promise() {
     let batch = Batch { first: 0, count: 200, threads: 2, twice: false, mutant: None };
