@@ -29,7 +29,7 @@
 //!
 //! An earlier segment is never torn, because a roll forces the old segment before it creates the new one.
 //!
-//! The commit log is read first. Its frames continue a log at b, and its offsets move groups ([`redo`](super::redo)). The
+//! The commit log is read first. Its frames continue a log at b, and its offsets move groups (`redo.rs`). The
 //! watermark and the lag speak of the log's own files, so they are compared with b. All other evidence is compared with
 //! the end behind these frames.
 
