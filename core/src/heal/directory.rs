@@ -15,6 +15,7 @@ use crate::format::frame::{HEADER_BYTES, LogId};
 use crate::format::history::{History, Removal};
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
+use crate::format::watermark::SEQUENCE_UNFINISHED;
 use crate::history;
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
@@ -265,7 +266,12 @@ impl Healing {
             }
             return Ok(false);
         };
-        if !is_there && is_leaving {
+        // A creation leaves the same name. Then a copy that was ahead has the log, perhaps with parts of transactions (P21).
+        let was_finished = async || {
+            let slot = small::slot(&self.io, &layout::tmp(dir), &id).await;
+            self.history.logs.contains_key(&id) || slot.is_some_and(|slot| slot.sequence > SEQUENCE_UNFINISHED)
+        };
+        if !is_there && is_leaving && was_finished().await {
             // A deletion on a full disk has not got to its record.
             self.history.forget(dir);
             self.history.add_removal(Removal::of_log(id));

@@ -3,7 +3,7 @@
 use super::{complete, machine, set, started, started_with_store, with_store};
 use plimsoll_core::effect::{ConnectionId, CopyId};
 use plimsoll_sim::batch::{self, Batch};
-use plimsoll_sim::copies::{Condition, Ended, Machine, Store, damage};
+use plimsoll_sim::copies::{self, Condition, Ended, Machine, Store, damage};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 use plimsoll_sim::world::Verdict;
 
@@ -447,12 +447,14 @@ fn p20_a_takeover_replaces_a_longer_file_that_was_copied_ahead() {
     has_everything(&mut new, client);
 }
 
-/// In these the commit log has the evidence for a damaged topic, has lost its empty segment, and has all that is left of a topic.
+/// In these the commit log has the evidence for a damaged topic, has lost its empty segment, has all that is left of a topic, and is
+/// damaged in a closed segment. In the last one the primary has fallen behind during a CREATE.
 #[test]
 fn p20_seeds_that_have_met_the_commit_log() {
-    for seed in [123_000_111, 123_000_397, 123_000_413] {
+    for seed in [123_000_111, 123_000_397, 123_000_413, 123_001_479] {
         assert_eq!(damage::run(seed, None, false).verdict, Verdict::Clean, "{seed}");
     }
+    assert_eq!(copies::run(123_001_539, None, false).verdict, Verdict::Clean);
 }
 
 #[test]
