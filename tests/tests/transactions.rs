@@ -67,7 +67,9 @@ fn multi_is_answered_as_redis_does() {
 fn p21_exec_stores_nothing_if_an_xack_confirms_nothing() {
     let (_data, broker, _) = started(&[]);
     talk(&broker, "XADD jobs * a b; XGROUP CREATE jobs g 0; XREADGROUP GROUP g me STREAMS jobs >");
-    let finish = "MULTI; XADD out * a b; XACK jobs g 0-1 9-1; XADD out * c d; EXEC";
+    let partly = talk(&broker, "MULTI; XADD out * a b; XACK jobs g 0-1 9-1; EXEC");
+    assert!(partly.contains("|-EXECABORT ") && partly.contains("message 9 is not pending"), "{partly}");
+    let finish = "MULTI; XADD out * a b; XACK jobs g 0-1; XADD out * c d; EXEC";
     assert_eq!(talk(&broker, finish), "+OK|+QUEUED|+QUEUED|+QUEUED|*3|$3|0-1|:1|$3|1-1");
     let again = talk(&broker, finish);
     let refusal = "|-EXECABORT Transaction discarded because of: NOT_RESERVED part 2 (CONFIRM @jobs): ";
