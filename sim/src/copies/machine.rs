@@ -299,7 +299,8 @@ impl Machine {
 
     /// A client sends requests.
     pub fn send(&mut self, connection: ConnectionId, requests: &str) {
-        let bytes = Bytes::copy_from_slice(requests.as_bytes());
+        let heard = self.mutant.and_then(|mutant| mutant.hears(requests));
+        let bytes = Bytes::copy_from_slice(heard.as_deref().unwrap_or(requests).as_bytes());
         self.tell_of(connection, Event::Received { connection, bytes });
     }
 

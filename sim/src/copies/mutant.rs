@@ -1,5 +1,5 @@
 //! Mutants of a broker with copies (see [`crate::mutant`]). To add one: a variant, a row in [`CopyMutant::ALL`], and an arm in
-//! `skips` or `told`.
+//! `hears`, `skips` or `told`.
 
 use plimsoll_core::effect::{Effect, IoError, IoErrorKind, Outcome};
 
@@ -12,6 +12,8 @@ pub enum CopyMutant {
     IgnoreFence,
     /// The segments of a copy are not found when they are needed for healing.
     OverlookCopy,
+    /// Only the first part of a transaction is carried out.
+    DropParts,
 }
 
 /// The worlds in which a mutant can show.
@@ -31,11 +33,20 @@ impl CopyMutant {
         (CopyMutant::DropWriteOfCopy, Worlds::Disks),
         (CopyMutant::IgnoreFence, Worlds::Store),
         (CopyMutant::OverlookCopy, Worlds::Damage),
+        (CopyMutant::DropParts, Worlds::Disks),
     ];
 
     /// Where to look for it.
     pub fn worlds(self) -> Worlds {
         CopyMutant::ALL.iter().find(|(mutant, _)| *mutant == self).expect("every mutant has a row").1
+    }
+
+    /// What the broker takes a request for. `None`: for what it is.
+    pub(super) fn hears(self, request: &str) -> Option<String> {
+        let (line, body) = request.split_once('\n').filter(|_| self == CopyMutant::DropParts)?;
+        let (level, _) = line.strip_prefix("TX ")?.split_once(' ')?;
+        let first = body.split_inclusive('\n').next()?;
+        Some(format!("TX {level} {}\n{first}\n", first.len()))
     }
 
     /// If nobody carries out this effect: the result that the process is told. `is_serving`: a directory has been chosen.
