@@ -298,6 +298,11 @@ impl Config {
         reload
     }
 
+    /// Whether topics and groups may use the commit log outside of transactions.
+    pub(crate) fn shares_forces(&self) -> bool {
+        self.group_commit && self.commit_log_bytes > 0
+    }
+
     /// How many bytes of records the commit log may have.
     pub(crate) fn commit_log_limit(&self) -> u64 {
         const FOR_TRANSACTIONS: u64 = 4 << 20;

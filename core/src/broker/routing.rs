@@ -8,10 +8,9 @@ use super::{Broker, Ended, capacity};
 use crate::commit_log::NotBegun;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
-use crate::format::layout;
 use crate::operation::{Block, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
 use crate::partition::{NotPublished, Read, no_topic};
-use crate::protocol::{Hello, Level, Publish, ReadFrom, Reply, Request, Ticket, TopicRef, Transaction};
+use crate::protocol::{Hello, Level, Publish, ReadFrom, Reply, Request, Ticket, TopicRef, Transaction, name_of};
 use crate::session::audit_request;
 use crate::settings::Settings;
 use alloc::boxed::Box;
@@ -95,7 +94,7 @@ impl Broker {
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
         let Broker { cx, partitions, catalogue, .. } = self;
         cx.can_reach(publish.level)?;
-        let name = publish.topic_name();
+        let name = name_of(&publish.topic);
         let Some(partition) = partitions.named_mut(name) else {
             if publish.topic.is_none() || !cx.config.auto_create {
                 return Err(partitions.missing(name));
@@ -255,10 +254,6 @@ impl Broker {
             self.cx.outbox.refuse(id, error);
         }
     }
-}
-
-fn name_of(topic: &TopicRef) -> &str {
-    topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC)
 }
 
 /// Fails if a request asks for more than this broker gives, whatever its topic.

@@ -10,12 +10,13 @@
 //!
 //! A few logs are forced at a time, so that the rounds of the commit log don't wait behind a thousand of them.
 
+use super::make_room;
 use crate::account::Part;
 use crate::context::Context;
-use crate::format::frame::{self, Kind};
+use crate::format::frame::Kind;
 use crate::io::{LogKey, PartitionId};
 use crate::log::LogHandle;
-use crate::log::admit::{Admission, BROKER};
+use crate::log::admit::Admission;
 use crate::memory::Use;
 use crate::meter;
 use crate::notice::Notice;
@@ -200,8 +201,7 @@ impl Checkpoint {
     /// Step 2. Returns whether it is done.
     fn carry(&mut self, cx: &mut Context, partitions: &mut Partitions, log: &LogHandle, kept: &[Vec<u8>]) -> bool {
         while let Some(record) = kept.get(self.carried.0) {
-            let room = log.borrow_mut().make_room_for_parts(BROKER, 1, (frame::OVERHEAD_BYTES + record.len()) as u64);
-            if let Some(admission) = room {
+            if let Some(admission) = make_room(log, record.len() as u64) {
                 cx.sharing.lacks_room |= matches!(admission, Admission::Refused(_));
                 partitions.pump(cx, log.key());
                 return false;

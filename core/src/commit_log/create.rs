@@ -49,7 +49,7 @@ impl Creation {
     #[inline]
     pub(super) fn begin_if_worthwhile(&mut self, cx: &mut Context) -> bool {
         let is_worthwhile = cx.sharing.missed > 0 && cx.sharing.missed >= cx.io.scaled(MISSED_MIN);
-        is_worthwhile && cx.config.group_commit && cx.config.commit_log_bytes > 0 && self.begin(cx)
+        is_worthwhile && cx.config.shares_forces() && self.begin(cx)
     }
 
     /// Returns whether it has begun now.

@@ -26,7 +26,7 @@ use crate::format::commit_record;
 use crate::format::frame::{self, Kind};
 use crate::io::{LogKey, TaskId};
 use crate::log::admit::{Admission, BROKER};
-use crate::log::{Boundary, LogHandle, gather};
+use crate::log::{Boundary, LogHandle};
 use crate::notice::Notice;
 use crate::operation::{Cause, ReplyAt};
 use crate::partition::Partitions;
@@ -129,7 +129,7 @@ impl CommitLog {
 
     fn advance_open(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
         let log = &self.log.clone().expect("it is open");
-        let is_wanted = cx.config.group_commit && cx.config.commit_log_bytes > 0 && cx.is_serving();
+        let is_wanted = cx.config.shares_forces() && cx.is_serving();
         cx.sharing.is_open = is_wanted && !cx.disk.is_full && !self.checkpoints.is_full(cx) && log.has_space();
         cx.sharing.is_forcing = log.forced() < self.round_end;
         self.lift_barriers(cx, partitions, log);
@@ -145,10 +145,9 @@ impl CommitLog {
 
     /// Whether the round waits for clients that are expected to send again (see `log/gather.rs`).
     fn gathers(&mut self, cx: &mut Context, log: &LogHandle) -> bool {
-        let (mean_ns, ended) = log.force_times();
-        let is_recent = cx.now().ns_since(ended) <= gather::STALE_NS;
-        let (now, bound_ns) = (cx.now(), cx.config.gather_ns_max.min(mean_ns / 2));
-        let until = is_recent.then(|| cx.sharing.gather.hold_until(now.0, bound_ns)).flatten();
+        let now_ns = cx.now().0;
+        let until =
+            log.borrow().gather_bound_ns(now_ns).and_then(|bound_ns| cx.sharing.gather.hold_until(now_ns, bound_ns));
         cx.timers.reset(&mut self.timer, until.map(Instant), Timer::Round);
         until.is_some()
     }

@@ -17,7 +17,7 @@ use crate::log::capacity::OverTotal;
 use crate::notice::Notice;
 use crate::operation::{Cause, Consumer, Operation, Outcome, ReplyAt};
 use crate::partition::{Confirmation, Partitions};
-use crate::protocol::{Level, Publish, Request, Transaction};
+use crate::protocol::{Level, Publish, Request, Transaction, name_of};
 use crate::sharing::Ack;
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -155,7 +155,7 @@ fn answer_repeat(
     transaction: &Transaction,
 ) -> Option<Outcome> {
     let publish = transaction.publishes().find(|publish| publish.id.is_some())?;
-    let log = partitions.named(publish.topic_name())?.log();
+    let log = partitions.named(name_of(&publish.topic))?.log();
     let first = Offset(log.borrow().known(publish)?.offset);
     if first >= log.durable() {
         log.want_durable(cx, first);

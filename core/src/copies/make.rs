@@ -249,9 +249,7 @@ fn may_be_shared(copies: &SharedCopies, path: &str) -> bool {
     if !path.ends_with(layout::LOG_SUFFIX) {
         return *path != layout::watermark(layout::parent(path));
     }
-    !layout::is_queue(path)
-        && !layout::is_in(path, &layout::topic(layout::COMMIT_LOG))
-        && !copies.borrow().has_transactions
+    layout::is_of_topic(path) && !copies.borrow().has_transactions
 }
 
 /// Fails if the old files have something that the primary has lost, and keeps aside what it never had. Returns the old files that

@@ -92,8 +92,7 @@ impl Scrub<'_> {
         for (file, offsets) in segments {
             let (base, path) = (offsets.start, layout::segment(&dir, offsets.start));
             // The first half has read these, but through open files, which may have lost their names.
-            let is_topic = !layout::is_queue(&dir) && dir != layout::topic(layout::COMMIT_LOG);
-            let was_read = self.place.is_none() && base < active && is_topic;
+            let was_read = self.place.is_none() && base < active && layout::is_of_topic(&dir);
             self.rest(FILE_BYTES).await;
             let records = Records::of_segment(&self.io, &dir, id, base, None);
             if !self.counts() || (self.drop_cache(&path).await && (was_read || self.has_all(records, offsets).await)) {

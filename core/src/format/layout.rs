@@ -260,6 +260,11 @@ pub fn is_queue(dir: &str) -> bool {
     dir.split('/').nth(2) == Some("queues")
 }
 
+/// Whether a path below [`TOPICS`] belongs to a topic's own log: neither to a journal nor to the commit log.
+pub(crate) fn is_of_topic(path: &str) -> bool {
+    !is_queue(path) && path.split('/').nth(1) != Some(COMMIT_LOG)
+}
+
 /// The name of the topic that gets the dead letters of this topic.
 pub fn dead_letters(topic: &str) -> String {
     format!("{topic}{DEAD_SUFFIX}")

@@ -24,7 +24,7 @@ use crate::format::watermark::{self, Slot};
 use crate::io::{Owner, Work};
 use crate::log::anchor::SlotRole;
 use crate::log::coverage::{Boundary, Share};
-use crate::log::gather::{self, Gather};
+use crate::log::gather::Gather;
 use crate::log::recent::{Recent, RecentBatches};
 use crate::log::rules::Flush;
 use crate::log::{CleanMark, Log, Roll, Trouble};
@@ -35,6 +35,9 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
+
+/// If there was no force for this long, the producers of the last batches say nothing about the next one.
+const GATHER_STALE_NS: u64 = 5_000_000;
 
 /// How many writes of full batches can be in flight. More of them would only wait in front of a slow disk.
 const WRITES_MAX: u64 = 16;
@@ -165,7 +168,7 @@ pub(crate) struct Commit {
     pub(crate) unforced_max: u64,
     /// The longest time that a message was written but not forced.
     pub(crate) unforced_ns_max: u64,
-    pub(super) last_force_end_ns: u64,
+    last_force_end_ns: u64,
 }
 
 /// What the broker has to do after it has pumped a log.
@@ -514,12 +517,17 @@ impl Log {
 
     /// A force could begin now. Returns until when it waits for producers that have not sent again. `None`: it begins.
     fn hold_until(&mut self, now_ns: u64) -> Option<u64> {
-        let commit = &mut self.commit;
-        let stale = now_ns.saturating_sub(commit.last_force_end_ns) > gather::STALE_NS;
-        if !self.config.group_commit || self.roll != Roll::No || stale {
+        if !self.config.group_commit || self.roll != Roll::No {
             return None;
         }
-        commit.gather.hold_until(now_ns, self.config.gather_ns_max.min(commit.force_mean_ns / 2))
+        let bound_ns = self.gather_bound_ns(now_ns)?;
+        self.commit.gather.hold_until(now_ns, bound_ns)
+    }
+
+    /// For how long its next force may wait for producers. `None`: the last one is too long ago to expect any.
+    pub(crate) fn gather_bound_ns(&self, now_ns: u64) -> Option<u64> {
+        let is_recent = now_ns.saturating_sub(self.commit.last_force_end_ns) <= GATHER_STALE_NS;
+        is_recent.then(|| self.config.gather_ns_max.min(self.commit.force_mean_ns / 2))
     }
 
     /// With `--pad-forces` every force begins in a sector of its own (crash story: neighbours in a sector). Queued

@@ -6,9 +6,6 @@
 
 use crate::io::LogKey;
 
-/// If there was no force for this long, the producers of the last batches say nothing about the next one.
-pub(crate) const STALE_NS: u64 = 5_000_000;
-
 /// The last batch that a connection has put a message into.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Mark {

@@ -178,12 +178,6 @@ impl LogHandle {
         cx.pump_soon(self.key);
     }
 
-    /// How long its forces take, and when the last one has ended.
-    pub(crate) fn force_times(&self) -> (u64, Instant) {
-        let commit = &self.borrow().commit;
-        (commit.force_mean_ns, Instant(commit.last_force_end_ns))
-    }
-
     // ---- retention and settings ----
 
     /// Asks for a new log start. `purge` is answered when the messages below it are removed.

@@ -402,7 +402,7 @@ impl Log {
 
     /// Whether clients publish to it: it is neither a journal nor the commit log.
     fn has_publishers(&self) -> bool {
-        !layout::is_queue(&self.dir) && self.name != layout::COMMIT_LOG
+        layout::is_of_topic(&self.dir)
     }
 
     /// Consumers get the messages below this offset. With `visible=replicated` it can be below what they have acknowledged: after a

@@ -86,12 +86,6 @@ impl Publish {
         self.batch().unwrap_or(1)
     }
 
-    /// The name of its topic.
-    #[inline]
-    pub(crate) fn topic_name(&self) -> &str {
-        self.topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC)
-    }
-
     /// For a batch: its number of messages.
     pub fn batch(&self) -> Option<u32> {
         match &self.content {
@@ -537,7 +531,13 @@ pub enum Request {
 
 /// A verb with the topic after it.
 fn on<'a>(verb: &'static str, topic: &'a TopicRef) -> (&'static str, Option<&'a str>) {
-    (verb, Some(topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC)))
+    (verb, Some(name_of(topic)))
+}
+
+/// The name of the topic that a request is for.
+#[inline]
+pub(crate) fn name_of(topic: &TopicRef) -> &str {
+    topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC)
 }
 
 impl Request {

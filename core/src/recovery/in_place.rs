@@ -78,11 +78,7 @@ async fn append_from_commit_log(io: &Io, found: &mut TopicFindings) -> Result<()
         io.force(file).await.map_err(Trouble::Halt)?;
     }
     let (mut bytes, mut index) = (Vec::new(), last.index.clone());
-    for frame in found.in_commit_log() {
-        index.note_frame(position + bytes.len() as u64, &frame);
-        frame::seal(&mut bytes, salt, frame.offset, frame.payload);
-    }
-    let end = position + bytes.len() as u64;
+    let end = found.seal_from_commit_log(&mut bytes, salt, &mut index, position);
     io.write(file, position, Bytes::from(bytes)).await.map_err(Trouble::full_or_halt)?;
     let last = found.segments.last_mut().expect("a log has a segment");
     (last.end, last.index, found.own_end) = (end, index, found.end);

@@ -271,6 +271,16 @@ impl TopicFindings {
         self.pending.behind(self.own_end)
     }
 
+    /// Appends these frames to `out`, for a segment with this salt and index that ends at `end`. Returns its new end.
+    pub(crate) fn seal_from_commit_log(&self, out: &mut Vec<u8>, salt: Salt, index: &mut Index, mut end: u64) -> u64 {
+        for frame in self.in_commit_log() {
+            index.note_frame(end, &frame);
+            frame::seal(out, salt, frame.offset, frame.payload);
+            end += frame.size() as u64;
+        }
+        end
+    }
+
     /// The size of these frames.
     pub(crate) fn bytes_in_commit_log(&self) -> u64 {
         self.in_commit_log().map(|frame| frame.size() as u64).sum()

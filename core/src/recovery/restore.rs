@@ -361,11 +361,7 @@ async fn copy_frames(
         }
         scan.push(&bytes);
     }
-    for frame in found.in_commit_log() {
-        index.note_frame(end, &frame);
-        frame::seal(&mut out, salt, frame.offset, frame.payload);
-        end += frame.size() as u64;
-    }
+    end = found.seal_from_commit_log(&mut out, salt, &mut index, end);
     let padding = frame::padding_bytes(end, config.pad_forces);
     if padding > 0 {
         frame::encode_padding(&mut out, salt, found.end, found.line, io.now().wall_ms, padding);

@@ -1,15 +1,14 @@
 //! Which right each request needs.
 
 use crate::access::{Right, Rights};
-use crate::format::layout;
-use crate::protocol::{Request, TopicRef};
+use crate::protocol::{Request, TopicRef, name_of};
 
 /// Whether a client with these rights may send this request. `None`: the client has not signed in.
 pub(super) fn is_allowed(request: &Request, rights: Option<&Rights>) -> bool {
     let Some(rights) = rights else {
         return matches!(request, Request::Auth { .. } | Request::Ping | Request::Quit | Request::Reset);
     };
-    let may = |right, topic: &TopicRef| rights.allow(right, topic.as_deref().unwrap_or(layout::DEFAULT_TOPIC));
+    let may = |right, topic: &TopicRef| rights.allow(right, name_of(topic));
     match request {
         // `TOPICS` lists only what the client may see.
         Request::Auth { .. } | Request::Ping | Request::Hello | Request::Quit | Request::Reset => true,

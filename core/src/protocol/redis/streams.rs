@@ -7,9 +7,8 @@
 use super::arguments::{Meaning, Strings, answer, word};
 use super::encode::Write;
 use crate::error::{Code, RequestError};
-use crate::format::layout;
 use crate::protocol::line::{self, PENDING_MAX, TOPICS_MAX, consumer_name, parse_number, quoted};
-use crate::protocol::{Attributes, Body, Claim, Form, Level, ReadFrom, Request, SeekTo, TopicRef, percent};
+use crate::protocol::{Attributes, Body, Claim, Form, Level, ReadFrom, Request, SeekTo, TopicRef, name_of, percent};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
@@ -102,7 +101,7 @@ pub(super) static COMMANDS: [(&str, Read); 11] = [
             in_form(Request::Open { topic, group, at, makes_topic }, StreamForm::Made)
         }
         b"DESTROY" => {
-            let topic = topic(words)?.as_deref().unwrap_or(layout::DEFAULT_TOPIC).into();
+            let topic = name_of(&topic(words)?).into();
             in_form(Request::Delete { topic, group: Some(group(words)?) }, StreamForm::Gone)
         }
         b"CREATECONSUMER" => refuse("XGROUP CREATECONSUMER", "a consumer is there as soon as it reads"),

@@ -30,9 +30,18 @@ pub(super) struct Message {
 
 impl Message {
     fn publication(&self) -> Publication<'_> {
-        let key = self.key.as_ref().map(|key| &key.0[..]);
-        Publication { value: &self.value.0, key, headers: &self.headers.0, sent_ms: self.sent_ms, id: None }
+        publication(&self.value, self.key.as_ref(), &self.headers, self.sent_ms)
     }
+}
+
+/// The fields of a message for the client library. A part of a transaction has them too: serde can't flatten a struct that refuses unknown fields.
+pub(super) fn publication<'a>(
+    value: &'a Payload,
+    key: Option<&'a Payload>,
+    headers: &'a Headers,
+    sent_ms: Option<i64>,
+) -> Publication<'a> {
+    Publication { value: &value.0, key: key.map(|key| &key.0[..]), headers: &headers.0, sent_ms, id: None }
 }
 
 // One message, or a list of them. One struct reads both shapes, so that an error can name the field that does not belong.

@@ -4,11 +4,11 @@ use super::call::Call;
 use super::fields::{Consumer, Given, Name, Offset, TimeMs, only_field};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, reference, schema};
-use super::publish::id;
+use super::publish::{id, publication};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Payload};
-use plimsoll_client::{self as client, Error, Publication};
+use plimsoll_client::{self as client, Error};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 use utoipa::{PartialSchema, ToSchema};
@@ -132,9 +132,7 @@ impl Part {
     fn add_to(&self, transaction: &mut client::Transaction) {
         match self {
             Part::Publish(Object(PublishPart { topic, value, key, headers, sent_ms })) => {
-                let key = key.as_ref().map(|key| &key.0[..]);
-                let message = Publication { value: &value.0, key, headers: &headers.0, sent_ms: *sent_ms, id: None };
-                transaction.publish(Some(&topic.0), &message)
+                transaction.publish(Some(&topic.0), &publication(value, key.as_ref(), headers, *sent_ms))
             }
             Part::Confirm(Object(ConfirmPart { topic, queue, offsets })) => {
                 let offsets: Vec<u64> = offsets.iter().map(|offset| offset.0).collect();
