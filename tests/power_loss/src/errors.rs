@@ -9,11 +9,14 @@ use crate::load::SETTINGS;
 use crate::store::{Failing, Kind};
 use plimsoll_client::{Client, Delivered, Level, Options, Outcome, Publication};
 use std::fmt;
+use std::time::Duration;
 
 /// Messages before the device begins to fail.
 const BEFORE: usize = 60;
 /// The most messages that are tried before the broker must have noticed the failure.
 const AFTER: usize = 400;
+/// Reads go on failing for several times `--idle-anchor`, so that a timed write would be seen in every run.
+const QUIET: Duration = Duration::from_millis(200);
 
 /// The results.
 #[derive(Clone, Debug)]
@@ -77,7 +80,7 @@ pub fn run(disk: &mut Disk, program: &Program, kind: Kind) -> Result<Seen, Failu
         Client::connect(&broker.address, Options::default()).map_err(|e| failed("a client", e.to_string()))
     };
 
-    let broker = start()?;
+    let mut broker = start()?;
     let mut client = connect(&broker)?;
     let mut acknowledged: Vec<String> = Vec::new();
     let mut publish = |client: &mut Client| {
@@ -96,10 +99,17 @@ pub fn run(disk: &mut Disk, program: &Program, kind: Kind) -> Result<Seen, Failu
     }
     let mut reader_told = false;
     if kind == Kind::Read {
+        // A write into a page that is not cached reads that page first, and so fails too (P10). After a clean stop and a start the
+        // broker has nothing left to write, such as the watermark after `--idle-anchor`.
+        drop(client);
+        broker.stop();
+        broker = start()?;
+        client = connect(&broker)?;
         // The written data is in the page cache, where a read never fails. Empty it.
         disk.evict(&data)?;
         disk.store.fail(Failing::every(kind));
         reader_told = matches!(client.read(None, 0, 10, false), Err(error) if error.to_string().contains("CORRUPT"));
+        std::thread::sleep(QUIET);
         disk.store.heal();
     } else {
         disk.store.fail(Failing::every(kind));
