@@ -133,7 +133,7 @@ fn odd_results_of_file_calls_change_nothing() {
 #[test]
 fn odd_results_of_socket_calls_change_nothing() {
     let rules = [
-        "accept4,recvfrom,writev,sendfile,/^epoll_p?wait:error=EINTR:when=1+2",
+        "accept4,recvfrom,sendto,writev,sendfile,/^epoll_p?wait:error=EINTR:when=1+2",
         "accept4:error=ECONNABORTED:when=1+2",
         "accept4:error=EMFILE:when=1+2",
         "sendfile:error=EAGAIN:when=1",

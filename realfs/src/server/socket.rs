@@ -124,6 +124,8 @@ impl Write for Socket {
 
     fn write_vectored(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
         match self {
+            // send(2) skips the layer of files, which writev(2) goes through.
+            Socket::Tcp(stream) if slices.len() == 1 => stream.write(&slices[0]),
             Socket::Tcp(stream) => stream.write_vectored(slices),
             Socket::Unix(stream) => stream.write_vectored(slices),
             Socket::Tls(tls) => tls.write(slices),

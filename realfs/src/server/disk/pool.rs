@@ -1,8 +1,8 @@
 //! The threads that wait for the disk, with a queue of jobs and a list of results.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::thread;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::{self, Thread};
 
 /// The kind of a job. Commits go first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -23,7 +23,6 @@ pub(super) struct Pool<T> {
 
 struct Shared<T> {
     todo: Mutex<Todo<T>>,
-    more: Condvar,
     done: Mutex<Done<T>>,
     wake: Box<dyn Fn() + Send + Sync>,
 }
@@ -33,7 +32,9 @@ struct Todo<T> {
     reads: VecDeque<Job<T>>,
     reading: usize,
     reading_max: usize,
-    idle: usize,
+    /// The threads that sleep. The last one is woken up first: its caches are warm, and it stays on its core. A condition variable
+    /// would let all threads take turns with the forces of one file.
+    idle: Vec<Thread>,
     end: bool,
 }
 
@@ -53,10 +54,9 @@ impl<T: Send + 'static> Pool<T> {
                 reads: VecDeque::new(),
                 reading: 0,
                 reading_max: (threads / 2).max(1),
-                idle: 0,
+                idle: Vec::new(),
                 end: false,
             }),
-            more: Condvar::new(),
             done: Mutex::new(Done { finished: Vec::new(), asleep: false }),
             wake: Box::new(wake),
         });
@@ -75,11 +75,7 @@ impl<T: Send + 'static> Pool<T> {
             Class::Commit => todo.commits.push_back(Box::new(job)),
             Class::Read => todo.reads.push_back(Box::new(job)),
         }
-        let has_idle_thread = todo.idle > 0;
-        drop(todo);
-        if has_idle_thread {
-            self.shared.more.notify_one();
-        }
+        wake_one(todo);
     }
 
     /// Moves the results to the end of `into`.
@@ -100,8 +96,9 @@ impl<T: Send + 'static> Pool<T> {
 impl<T> Drop for Pool<T> {
     /// Tells the threads to end, and doesn't wait for them: one may be in a force that never returns.
     fn drop(&mut self) {
-        lock(&self.shared.todo).end = true;
-        self.shared.more.notify_all();
+        let mut todo = lock(&self.shared.todo);
+        todo.end = true;
+        todo.idle.drain(..).for_each(|thread| thread.unpark());
     }
 }
 
@@ -112,11 +109,9 @@ impl<T> Shared<T> {
             if class == Class::Read {
                 let mut todo = lock(&self.todo);
                 todo.reading -= 1;
-                let more_reads = !todo.reads.is_empty();
-                drop(todo);
-                if more_reads {
+                if !todo.reads.is_empty() {
                     // A read that had to wait can start now, in any thread.
-                    self.more.notify_one();
+                    wake_one(todo);
                 }
             }
             let mut done = lock(&self.done);
@@ -144,11 +139,21 @@ impl<T> Shared<T> {
                 todo.reading += 1;
                 return Some((job, Class::Read));
             }
-            todo.idle += 1;
-            todo = self.more.wait(todo).unwrap_or_else(PoisonError::into_inner);
-            todo.idle -= 1;
+            let me = thread::current();
+            todo.idle.push(me.clone());
+            drop(todo);
+            thread::park();
+            todo = lock(&self.todo);
+            // It can wake up without a reason.
+            todo.idle.retain(|thread| thread.id() != me.id());
         }
     }
+}
+
+fn wake_one<T>(mut todo: MutexGuard<'_, Todo<T>>) {
+    let idle = todo.idle.pop();
+    drop(todo);
+    idle.iter().for_each(Thread::unpark);
 }
 
 /// Locks the mutex even if another thread has panicked while it had the lock.
