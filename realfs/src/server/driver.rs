@@ -50,6 +50,10 @@ const FIRST_CONNECTION: usize = 1 << 16;
 const ACCEPTS: usize = 64;
 const ROUND_BYTES: usize = 1 << 20;
 const STEP_NS: u64 = 1_000_000;
+/// The loop receives from or sends to so many clients in a row before it tells the broker. So the kernel's code and the broker's
+/// don't evict each other from the caches for every message, and a client with many connections is woken up once.
+const CALLS_IN_A_ROW: usize = 64;
+const SMALL_BYTES: usize = 512;
 /// How often a round sends. Sending makes room, into which the broker may put more replies.
 const FLUSHES: usize = 2;
 /// How long the loop accepts nobody after the process has run out of descriptors.
@@ -108,6 +112,8 @@ pub(super) struct Driver {
     sockets_max: usize,
     /// A buffer to receive into.
     scratch: Vec<u8>,
+    /// What was received or sent, and the broker was not told yet (see [`CALLS_IN_A_ROW`]).
+    untold: Vec<Event>,
     /// Closed connections whose input is dropped, and until when.
     lingering: BTreeMap<Token, (Socket, u64)>,
     alone: Alone,
@@ -198,6 +204,7 @@ impl Driver {
             next_connection: 0,
             sockets_max: shares.sockets,
             scratch: vec![0; net::RECEIVE_BYTES],
+            untold: Vec::new(),
             lingering: BTreeMap::new(),
             alone: Alone::default(),
             poll_until_ns: 0,
@@ -254,6 +261,20 @@ impl Driver {
         let now = now();
         self.told_ns = now.monotonic_ns;
         self.broker.handle(now, event, &mut self.backend);
+    }
+
+    /// Notes a transfer of so many bytes. A large one is told at once: the limits of a round have to see the time that it takes.
+    fn tell_soon(&mut self, event: Event, bytes: usize) {
+        self.untold.push(event);
+        if self.untold.len() == CALLS_IN_A_ROW || bytes > SMALL_BYTES {
+            self.tell_untold();
+        }
+    }
+
+    fn tell_untold(&mut self) {
+        let mut untold = std::mem::take(&mut self.untold);
+        untold.drain(..).for_each(|event| self.tell(event));
+        self.untold = untold;
     }
 
     /// Tells the broker which disk effects have completed, also those that complete at once meanwhile.
@@ -379,11 +400,12 @@ impl Driver {
             }
             match received {
                 Received::Bytes(bytes) => {
-                    bytes_left -= bytes.len();
-                    let alone = self.alone.heard(id, monotonic_ns()) && bytes.len() <= ALONE_BYTES;
+                    let length = bytes.len();
+                    bytes_left -= length;
+                    let alone = self.alone.heard(id, self.told_ns) && length <= ALONE_BYTES;
                     self.backend.lone = alone.then_some(id);
                     self.backend.disk.set_lone(alone);
-                    self.tell(Event::Received { connection: id, bytes });
+                    self.tell_soon(Event::Received { connection: id, bytes }, length);
                 }
                 Received::End => self.tell(Event::InputEnded { connection: id }),
                 Received::Plaintext => self.close(id, true),
@@ -392,6 +414,7 @@ impl Driver {
             }
             self.backend.receive_later(id);
         }
+        self.tell_untold();
     }
 
     /// Wakes the broker if it asked for that. If it has more work than for one event, it asks again at once.
@@ -415,7 +438,7 @@ impl Driver {
 
     /// Sends replies, and closes connections.
     fn flush(&mut self) {
-        let begun_ns = self.told_ns;
+        let (begun_ns, mut has_sent) = (self.told_ns, false);
         for _ in 0..self.backend.to_flush.len() {
             if self.told_ns >= begun_ns + STEP_NS {
                 break;
@@ -431,8 +454,8 @@ impl Driver {
             let (sent, flushed) = connection.flush(id.0, disk);
             let close = connection.close;
             if sent > 0 {
-                self.poll_until_ns = monotonic_ns() + POLL_NS;
-                self.tell(Event::Sent { connection: id, bytes: sent });
+                has_sent = true;
+                self.tell_soon(Event::Sent { connection: id, bytes: sent }, sent as usize);
             }
             match flushed {
                 Flushed::Broken => self.close(id, false),
@@ -444,6 +467,10 @@ impl Driver {
                 }
                 Flushed::Empty => {}
             }
+        }
+        self.tell_untold();
+        if has_sent {
+            self.poll_until_ns = self.told_ns + POLL_NS;
         }
     }
 
@@ -459,6 +486,7 @@ impl Driver {
         } else {
             let _ = self.poll.registry().deregister(connection.stream());
         }
+        self.tell_untold();
         self.tell(Event::Disconnected { connection: id });
     }
 
