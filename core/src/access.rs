@@ -2,7 +2,8 @@
 //!
 //! `session/rights.rs` says which right each request needs, and `session/audit.rs` reports what is refused.
 
-use crate::format::layout;
+use crate::format::names;
+use crate::protocol::percent;
 use crate::secret::Secret;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -34,7 +35,7 @@ impl Right {
     ];
 }
 
-/// The topics that a right is for.
+/// The topics that a right is for, by their escaped names.
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum Topics {
     Named(String),
@@ -43,15 +44,18 @@ enum Topics {
 }
 
 impl Topics {
-    /// Reads `orders`, `orders.*` or `*`.
+    /// Reads `orders`, `orders.*` or `*`. `%` and two hex digits stand for a byte, such as a space, a comma or a star.
     fn parse(text: &str) -> Result<Topics, String> {
-        let begin = text.strip_suffix('*');
-        // The beginning of a name must be able to become a name.
-        let is_valid = begin.map_or(layout::is_topic_name(text), |begin| layout::is_topic_name(&format!("{begin}a")));
-        match begin {
-            _ if !is_valid => Err(format!("'{}' is no topic; write orders, orders.* or *", text.escape_debug())),
-            Some(begin) => Ok(Topics::Beginning(begin.into())),
-            None => Ok(Topics::Named(text.into())),
+        let (stem, is_beginning) = text.strip_suffix('*').map_or((text, false), |stem| (stem, true));
+        let name = percent::decode(stem.as_bytes()).filter(|_| !stem.contains(['*', ',', ' ']));
+        match name.as_deref().map(names::check) {
+            _ if text == "*" => Ok(Topics::Beginning(String::new())),
+            Some(Ok(name)) if is_beginning => Ok(Topics::Beginning(names::escape(name).into())),
+            Some(Ok(name)) => Ok(Topics::Named(names::escape(name).into())),
+            _ => Err(format!(
+                "'{}' is no topic; write orders, orders.* or *; within a name a space is %20, a comma %2C, a star %2A and % is %25",
+                text.escape_debug()
+            )),
         }
     }
 
@@ -85,7 +89,7 @@ impl Rights {
         Ok(())
     }
 
-    /// Whether the user has this right for this topic.
+    /// Whether the user has this right for the topic with this [escaped](names::escape) name.
     pub fn allow(&self, right: Right, topic: &str) -> bool {
         self.some(right, |topics| topics.has(topic))
     }
@@ -134,7 +138,7 @@ impl User {
 
 /// Whether this can be the name of a user.
 pub fn is_user_name(name: &str) -> bool {
-    layout::is_topic_name(name)
+    names::is_plain(name.strip_suffix(".dead").filter(|rest| !rest.is_empty()).unwrap_or(name))
 }
 
 /// All users, by name.

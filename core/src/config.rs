@@ -69,10 +69,12 @@ impl Field for bool {
 }
 
 /// Makes [`Config`] and [`ROWS`]. A row: what it does; field, type, default, name, unit, range, what a reload does.
+/// If the field alone does not hold its number, two functions follow that get and set it.
 macro_rules! settings {
+    (@first $first:expr $(, $other:expr)?) => { $first };
     ($($heading:literal {$(
         $(#[doc = $help:literal])+
-        $field:ident: $type:ty = $default:expr, $name:literal, $unit:expr, $range:expr, $at_reload:expr;
+        $field:ident: $type:ty = $default:expr, $name:literal, $unit:expr, $range:expr, $at_reload:expr $(, $get:expr, $set:expr)?;
     )+})+) => {
         /// Everything that the broker is told before it starts. Sizes are in bytes, times in milliseconds (`_ms`) or nanoseconds (`_ns`).
         #[derive(Clone, PartialEq, Eq, Debug)]
@@ -80,6 +82,8 @@ macro_rules! settings {
             $($($(#[doc = $help])+ pub $field: $type,)+)+
             /// The settings of topics that have none of their own.
             pub topic_defaults: Settings,
+            /// Without `auto_create`: `XADD` still creates its stream, for a user who may create it.
+            pub auto_create_streams: bool,
             /// Who may use the broker. `None`: everybody may do everything.
             pub users: Option<Users>,
             /// How long the broker waits on a full disk before it tries again, milliseconds.
@@ -106,6 +110,7 @@ macro_rules! settings {
                 Config {
                     $($($field: $default,)+)+
                     topic_defaults: Settings::NONE,
+                    auto_create_streams: true,
                     users: None,
                     disk_full_retry_ms: 500,
                     copy_whole_bytes_max: 1 << 20,
@@ -126,8 +131,8 @@ macro_rules! settings {
             unit: $unit,
             range: $range,
             at_reload: $at_reload,
-            get: |config| config.$field as u64,
-            set: |config, value| config.$field = Field::of(value),
+            get: settings!(@first $($get,)? |config| config.$field as u64),
+            set: settings!(@first $($set,)? |config, value| config.$field = Field::of(value)),
         },)+)+];
     };
 }
@@ -199,8 +204,8 @@ settings! {
         index_bytes: u64 = 4 << 20, "index-bytes", Or("off", &Bytes), 0..=1 << 40, Applied;
     }
     "Publishing" {
-        /// Maximum size of a message: of its key, headers and value together.
-        payload_bytes_max: u32 = 64 << 10, "max-payload", Bytes, 1..=frame::PAYLOAD_BYTES_CEILING as u64,
+        /// Maximum size of a message: of its key, headers and value together. A topic can have another (--max-message-bytes).
+        payload_bytes_max: u32 = 1 << 20, "max-payload", Bytes, 1..=frame::PAYLOAD_BYTES_CEILING as u64,
             NeedsRestart("open connections have the old limit");
         /// Maximum size of a batch that is published as one, and of a transaction. --queue-messages is also the maximum number
         /// of messages of a batch.
@@ -243,8 +248,11 @@ settings! {
         delay_ms_max: u64 = 30 * 24 * 3_600_000, "max-delay", Milliseconds, 0..=MS_MAX, Applied;
     }
     "Topics and groups" {
-        /// Create a topic when somebody publishes to it and it does not exist.
-        auto_create: bool = false, "auto-create", Words(&["off", "on"]), 0..=1, Applied;
+        /// Create a topic when somebody publishes to it and it does not exist. With streams only XADD does, for a user who may
+        /// create the topic.
+        auto_create: bool = false, "auto-create", Words(&["off", "on", "streams"]), 0..=2, Applied,
+            |config| if config.auto_create { 1 } else { 2 * u64::from(config.auto_create_streams) },
+            |config, value| (config.auto_create, config.auto_create_streams) = (value == 1, value != 0);
         /// Maximum number of topics.
         topics_max: u32 = 10_000, "max-topics", Count, 0..=u32::MAX as u64, Applied;
         /// Maximum number of topics that clients at one address have created since the start.

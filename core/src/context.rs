@@ -48,6 +48,8 @@ pub(crate) struct Context {
     pub(crate) recorder: Option<Rc<Recorder>>,
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
+    /// The largest message that any topic takes. Connections read no larger one.
+    pub(crate) message_bytes_max: u32,
     pub(crate) disk: Disk,
     pub(crate) sharing: Sharing,
     pub(crate) statistics: Statistics,
@@ -95,6 +97,7 @@ impl Context {
         Context {
             io,
             indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
+            message_bytes_max: config.payload_bytes_max,
             config: Rc::new(config),
             memory,
             recorder: None,

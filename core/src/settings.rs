@@ -3,6 +3,7 @@
 //!
 //! A topic keeps what was set for it. For the rest the broker's default holds, and where that says nothing, the table's.
 
+use crate::format::frame::PAYLOAD_BYTES_CEILING;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -139,6 +140,8 @@ settings! {
     MaxDeliveries: "max-deliveries", "max-deliveries", COUNT, 1_000_000, 0;
     /// When consumers get a message: when it is durable, or when the copies have it too (--copy).
     Visible: "visible", "visible", Unit::Words(&["durable", "replicated"]), 1, 0;
+    /// Maximum size of a message of this topic, instead of --max-payload.
+    MaxMessageBytes: "max-message-bytes", "max-message-bytes", BYTES, PAYLOAD_BYTES_CEILING as u64, 0;
 }
 
 impl Definition {

@@ -131,7 +131,7 @@ fn check_publish(publish: &Publish) {
     let fits = |bytes| (1..=PAYLOAD_BYTES_MAX as usize).contains(&bytes);
     match &publish.content {
         Content::Message { attributes, value } => assert!(!value.is_empty() && fits(attributes.bytes() + value.len())),
-        Content::Batch(batch) => check_batch(batch, publish.id),
+        Content::Batch(batch) | Content::Single(batch) => check_batch(batch, publish.id),
     }
 }
 
@@ -145,7 +145,7 @@ fn check_batch(batch: &Batch, id: Option<(u64, u32)>) {
     for (offset, message) in messages {
         let headers: usize = message.headers().map(|(name, value)| name.len() + value.len()).sum();
         let content = message.key.map_or(0, <[u8]>::len) + headers + message.value.len();
-        assert!(!message.value.is_empty() && content <= PAYLOAD_BYTES_MAX as usize);
+        assert!(content <= PAYLOAD_BYTES_MAX as usize);
         assert_eq!(message.producer, id.filter(|_| offset == 7));
     }
 }

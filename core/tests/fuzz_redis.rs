@@ -11,7 +11,7 @@ const LIMITS: Limits =
 const KEPT_MAX: usize = 70 << 10;
 
 /// The strings that single bytes of the input stand for, so that random input reaches every command.
-const STRINGS: [&str; 66] = [
+const STRINGS: [&str; 77] = [
     "PUB",
     "PUBB",
     "QUIET",
@@ -66,6 +66,17 @@ const STRINGS: [&str; 66] = [
     "XAUTOCLAIM",
     "XINFO",
     "WAITAOF",
+    "XTRIM",
+    "XREVRANGE",
+    "MAXLEN",
+    "MINID",
+    "~",
+    "NOACK",
+    "JUSTID",
+    "SETID",
+    "SCAN",
+    "MATCH",
+    "DEL",
     "GROUP",
     "STREAMS",
     "COUNT",
@@ -145,25 +156,19 @@ fn check(next: &Next) {
             Content::Message { attributes, value } => {
                 assert!(!value.is_empty() && attributes.bytes() + value.len() <= LIMITS.payload_bytes_max as usize);
             }
+            Content::Single(single) => assert_eq!(single.count(), 1),
             Content::Batch(batch) => assert!((1..=LIMITS.batch_messages_max).contains(&batch.count())),
         },
         Next::InForm(request, Form::Nothing) => panic!("a request without a reply: {request:?}"),
-        Next::InForm(Request::As { request, .. }, Form::Stream(_)) => match &**request {
-            Request::Reserve { max, lease_ms, .. } => assert!(*max >= 1 && *lease_ms == LIMITS.lease_ms_max),
-            Request::Claim { claim, lease_ms, .. } => assert!(claim.max >= 1 && *lease_ms == LIMITS.lease_ms_max),
-            other => panic!("no request of a consumer: {other:?}"),
-        },
         Next::InForm(Request::Transaction(transaction), _) => {
             transaction.parts().iter().for_each(|part| check(&Next::Request(part.clone())));
         }
-        Next::InForm(Request::Read { from, max, .. }, _) => assert!((1..=100).contains(&from.len()) && *max >= 1),
         Next::InForm(Request::Confirm { offsets, .. }, _) => assert!(!offsets.is_empty()),
-        Next::InForm(Request::Pending { max, .. }, _) => assert!((1..=10_000).contains(max)),
         Next::InForm(_, Form::Stream(_)) => {}
         Next::Refused(error) | Next::Broken(error) => {
             assert!(!error.sentence.contains(char::is_control) && error.sentence.len() < 500, "{error}");
         }
-        Next::Answered(reply) => assert!(reply.ends_with(b"\r\n")),
+        Next::Answered(reply) => assert!(reply.is_empty() || reply.ends_with(b"\r\n")),
         Next::Request(_) | Next::NeedMore => {}
     }
 }

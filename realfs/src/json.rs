@@ -4,8 +4,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use plimsoll_core::format::message;
 use serde::de::{self, MapAccess, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 use std::fmt;
 
@@ -50,6 +51,38 @@ fn minify(json: &str) -> Vec<u8> {
     json.bytes().filter(keep).collect()
 }
 
+/// The parts of a message that are null. JSON's `null` can't stand for them: as a value it is a text of four bytes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Nulls {
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    value: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    headers: Vec<u16>,
+}
+
+impl Nulls {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Nulls::default()
+    }
+
+    pub(crate) fn for_client(&self) -> plimsoll_client::Nulls {
+        plimsoll_client::Nulls { value: self.value, headers: self.headers.clone() }
+    }
+}
+
+impl From<plimsoll_client::Nulls> for Nulls {
+    fn from(plimsoll_client::Nulls { value, headers }: plimsoll_client::Nulls) -> Nulls {
+        Nulls { value, headers }
+    }
+}
+
+impl From<message::Nulls> for Nulls {
+    fn from(message::Nulls { value, headers }: message::Nulls) -> Nulls {
+        Nulls { value, headers }
+    }
+}
+
 /// Headers in the order in which they were written: an object, a list of pairs, or `null`.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Headers(pub(crate) Vec<(Vec<u8>, Vec<u8>)>);
@@ -74,7 +107,7 @@ impl<'de> Visitor<'de> for HeadersVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Headers, A::Error> {
-        collect(|| map.next_entry())
+        collect(|| Ok(map.next_entry()?.map(|(name, value): (String, _)| (Payload(name.into_bytes()), value))))
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Headers, A::Error> {
@@ -82,10 +115,10 @@ impl<'de> Visitor<'de> for HeadersVisitor {
     }
 }
 
-fn collect<E>(mut next: impl FnMut() -> Result<Option<(String, Payload)>, E>) -> Result<Headers, E> {
+fn collect<E>(mut next: impl FnMut() -> Result<Option<(Payload, Payload)>, E>) -> Result<Headers, E> {
     let mut headers = Vec::new();
     while let Some((name, value)) = next()? {
-        headers.push((name.into_bytes(), value.0));
+        headers.push((name.0, value.0));
     }
     Ok(Headers(headers))
 }

@@ -5,8 +5,9 @@
 //! from the log id of the work queue and a number that it uses only once in that queue. So a message that becomes a dead letter a second time
 //! has another id, and can be published again.
 
+use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{
-    BrokerError, Client, Code, Delivered, Error, Level, Message, Outcome, PendingStatus, Publication,
+    BrokerError, Client, Code, Delivered, Error, Level, Message, Nulls, Outcome, PendingStatus, Publication,
 };
 use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
@@ -101,6 +102,7 @@ pub(crate) struct Letter {
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
     pub(crate) value: Vec<u8>,
+    nulls: Nulls,
 }
 
 impl Letter {
@@ -109,7 +111,8 @@ impl Letter {
             offset: message.offset,
             id: redrive_id(message),
             key: message.key().map(|key| key.into_owned()),
-            headers: message.headers().map(|(name, value)| (name.to_vec(), value.into_owned())).collect(),
+            headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
+            nulls: message.nulls(),
             value: message.value.to_vec(),
         }
     }
@@ -293,8 +296,13 @@ fn bring_back<E>(
     tell: &mut impl FnMut(&Letter, Fate<'_>) -> Result<(), E>,
 ) -> Result<Vec<u64>, Trouble<E>> {
     let topic = Some(topic);
+    let send = |client: &mut Client, message: &Publication<'_>, nulls: &Nulls| {
+        let mut request = Vec::new();
+        encode_publish_with_nulls(&mut request, topic, Level::Durable, message, nulls)?;
+        client.publish_encoded(Level::Durable, &request)
+    };
     for letter in letters {
-        client.publish_nowait(topic, Level::Durable, &letter.publication())?;
+        send(client, &letter.publication(), &letter.nulls)?;
     }
     let outcomes: Vec<Outcome> = letters.iter().map_while(|_| client.recv_reply()).collect();
     let mut failure = None;
@@ -304,10 +312,11 @@ fn bring_back<E>(
         let outcome = match outcome {
             // Perhaps only the added headers make the message too large. Try without them.
             Outcome::Refused(error) if is_about_the_letter(&error) => {
-                let mut headers = letter.headers.clone();
-                headers.retain(|(name, _)| !name.starts_with(DEAD));
-                let plain = Publication { headers: &headers, ..letter.publication() };
-                client.publish(topic, Level::Durable, &plain)?
+                // The broker has added them last, so the others keep their indexes.
+                let own =
+                    letter.headers.iter().rposition(|(name, _)| !name.starts_with(DEAD)).map_or(0, |last| last + 1);
+                send(client, &Publication { headers: &letter.headers[..own], ..letter.publication() }, &letter.nulls)?;
+                client.recv_reply().expect("one publish is in flight")
             }
             outcome => outcome,
         };

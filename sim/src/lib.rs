@@ -48,6 +48,8 @@ pub mod shrink;
 #[cfg(feature = "checks")]
 mod stored;
 #[cfg(feature = "checks")]
+pub mod streams;
+#[cfg(feature = "checks")]
 pub mod tape;
 #[cfg(feature = "checks")]
 pub mod trace;

@@ -38,6 +38,7 @@ mod sidecar;
 mod snapshot;
 mod space;
 mod stop;
+mod streams;
 mod tail_copy;
 mod transactions;
 mod turns;

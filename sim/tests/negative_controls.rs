@@ -157,3 +157,12 @@ fn every_bug_of_copies_is_found_by_a_seed() {
         println!("{bug:?}: seed {}", found.unwrap_or_else(|| panic!("{bug:?} was not found")));
     }
 }
+
+#[test]
+fn every_bug_of_streams_is_found() {
+    for (bug, promise) in Planted::ALL.into_iter().filter(|(bug, _)| format!("{bug:?}").starts_with("Stream")) {
+        let run = |seed| plimsoll_sim::streams::run(seed, &|config| config.planted = Some(bug), &|_| {}).err();
+        let broken = (0..2000).find_map(run).unwrap_or_else(|| panic!("{bug:?} was not found"));
+        assert_eq!(broken.promise, promise, "{bug:?}: {}", broken.what);
+    }
+}

@@ -12,6 +12,7 @@ pub mod orders;
 pub mod page;
 pub mod pipeline;
 pub mod postgres;
+pub mod resp;
 pub mod s3;
 pub mod takeovers;
 pub mod web;

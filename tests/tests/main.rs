@@ -21,6 +21,7 @@ mod http_api;
 mod http_proxy;
 mod inputs;
 mod kept_directories;
+mod like_redis;
 mod main_job;
 mod memory;
 mod monitoring;

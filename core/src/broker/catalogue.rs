@@ -5,6 +5,7 @@ use super::capacity;
 use crate::context::{Context, Phase};
 use crate::error::{Code, RequestError};
 use crate::format::layout::{self, LogName};
+use crate::format::names;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, PartitionId, TaskId};
 use crate::log::create::{self, new_log_id};
@@ -126,6 +127,7 @@ impl Catalogue {
         settings: Settings,
         maker: &str,
     ) -> HandlerResult {
+        let (full_name, name) = (name, &*names::folder(name));
         if partitions.quarantined().contains_key(name) {
             return Err(partitions.missing(name));
         }
@@ -140,7 +142,7 @@ impl Catalogue {
         }
         self.creating.insert(name.into());
         self.makers.insert(name.into(), maker.into());
-        let toml = TopicToml::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, settings);
+        let toml = TopicToml::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, settings).named(full_name);
         let (parts, name) = (Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml), name.into());
         self.tasks.spawn(cx, None, |io| async move {
             Ended::Creation(name, create::create(io, parts, toml.render()).await.map(|log| Box::new((log, toml))))
@@ -180,6 +182,7 @@ impl Catalogue {
         operation: Ticket,
         name: &str,
     ) -> HandlerResult {
+        let name = &*names::folder(name);
         if name == layout::DEFAULT_TOPIC {
             let message = format!("topic {name} can't be deleted; PURGE @{name} takes its messages away");
             return Err(RequestError::new(Code::BadRequest, message));

@@ -92,6 +92,11 @@ impl Broker {
     pub(super) fn topics_changed(&mut self) {
         self.catalogue.arm_age(&mut self.cx, &self.partitions);
         self.budget.bound_caches(&self.cx, &self.partitions);
+        let limits = self.partitions.iter().map(Partition::message_bytes_max);
+        let highest = limits.fold(self.cx.config.payload_bytes_max, u32::max);
+        if core::mem::replace(&mut self.cx.message_bytes_max, highest) != highest {
+            self.sessions.update_limits(&self.cx);
+        }
     }
 
     /// Serves the consumer of a work queue that has waited longest, if there is a message for it. The next one follows

@@ -62,8 +62,8 @@ impl Listing {
         let served = names.iter().filter_map(|name| partitions.named(name));
         let part = match &mut self.content {
             Content::Topics(count) => {
-                let seen = names.iter().filter(|name| cx.config.users.is_none() || self.op.caller.may_observe(name));
-                let topics: Vec<TopicStatus> = seen.map(|name| status(cx, partitions, name)).collect();
+                let mut topics: Vec<TopicStatus> = names.iter().map(|name| status(cx, partitions, name)).collect();
+                topics.retain(|status| cx.config.users.is_none() || self.op.caller.may_observe(&status.topic));
                 *count += topics.len() as u64;
                 Reply::Topics(topics)
             }

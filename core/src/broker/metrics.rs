@@ -6,6 +6,7 @@
 use crate::context::Context;
 use crate::copies::CopyStatus;
 use crate::error::Code;
+use crate::format::names::unescape;
 use crate::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
 use crate::partition::Partition;
@@ -297,15 +298,15 @@ impl List {
     /// Adds a topic with its groups and work queues. `status` is its own.
     pub(super) fn add_topic(&mut self, cx: &Context, partition: &Partition, status: TopicStatus) {
         let [.., of_topic, of_group, of_queue] = &SCOPES;
-        let (name, queues): (_, Vec<_>) = (partition.name(), partition.queue_status(cx).collect());
+        let (name, queues): (_, Vec<_>) = (&*unescape(partition.full_name()), partition.queue_status(cx).collect());
         let created_ms = u64::try_from(partition.toml().created_ms).unwrap_or(0);
         let whole = OfTopic { status, created_ms, delivered: partition.delivered(), queues: queues.len() as u64 };
         self.add(of_topic, &[name], &TOPIC, &whole);
         for group in partition.group_status() {
-            self.add(of_group, &[name, &group.group], &GROUP, &group);
+            self.add(of_group, &[name, &unescape(&group.group)], &GROUP, &group);
         }
         for queue in &queues {
-            self.add(of_queue, &[name, &queue.0.group], &QUEUE, queue);
+            self.add(of_queue, &[name, &unescape(&queue.0.group)], &QUEUE, queue);
         }
     }
 

@@ -14,6 +14,7 @@ mod dispatch;
 mod lifecycle;
 mod listing;
 pub mod metrics;
+mod reading;
 mod routing;
 mod waits;
 
@@ -138,7 +139,7 @@ impl Broker {
             Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
             Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
             Event::Received { connection, bytes } => sessions.received(cx, connection, bytes),
-            Event::InputEnded { connection } => sessions.input_ended(connection),
+            Event::InputEnded { connection } => self.input_ended(connection),
             Event::Sent { connection, bytes } => sessions.sent(cx, connection, bytes),
             Event::Disconnected { connection } => self.disconnected(connection),
         }

@@ -7,15 +7,16 @@ use super::waits::Parked;
 use super::{Broker, Ended, capacity};
 use crate::commit_log::NotBegun;
 use crate::context::Context;
+use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
-use crate::operation::{Block, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
-use crate::partition::{NotPublished, Read, no_topic};
-use crate::protocol::{Hello, Level, Publish, ReadFrom, Reply, Request, Ticket, TopicRef, Transaction, name_of};
+use crate::format::names;
+use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
+use crate::partition::{NotPublished, no_topic};
+use crate::protocol::{Hello, Level, Publish, Reply, Request, Ticket, Transaction, name_of};
 use crate::session::audit_request;
 use crate::settings::Settings;
 use alloc::boxed::Box;
 use alloc::format;
-use alloc::vec::Vec;
 
 impl Broker {
     /// Runs an operation, for the first time or after a wait.
@@ -58,16 +59,13 @@ impl Broker {
             Request::Create { topic, settings } => catalogue.create(cx, partitions, op, topic, **settings),
             Request::Delete { topic, group: None } => catalogue.delete(cx, partitions, op.id, topic),
             Request::Delete { topic, .. } if partitions.named(topic).is_none() => Err(no_topic(topic)),
-            Request::Open { topic: Some(topic), makes_topic: true, .. }
-                if partitions.named(topic).is_none() && !partitions.quarantined().contains_key(&**topic) =>
-            {
-                let create = Request::Create { topic: (**topic).into(), settings: Box::default() };
-                sessions.authorize(cx, &op.caller, &create)?;
-                catalogue.begin_creation(cx, partitions, topic, Settings::NONE, op.caller.address())
+            Request::Open { topic: Some(topic), makes_topic: true, .. } if partitions.named(topic).is_none() => {
+                self.create_if_allowed(op, topic)
             }
 
             Request::Transaction(transaction) => self.transact(op, transaction),
             Request::Read { from, max, wait_ms, meta } => self.read(op, from, *max, *wait_ms, *meta),
+            Request::Await { awaited, wait_ms } => self.await_any(op, awaited, *wait_ms),
             Request::Force { level } => Ok(self.force(op, *level)),
             Request::Topics => Ok(self.list(Listing::new(op, Content::Topics(0)))),
             Request::Metrics => Ok(self.list(Listing::new(op, self.metrics()))),
@@ -92,14 +90,11 @@ impl Broker {
 
     #[inline]
     fn publish(&mut self, op: &Operation, publish: &Publish) -> HandlerResult {
-        let Broker { cx, partitions, catalogue, .. } = self;
+        let Broker { cx, partitions, .. } = self;
         cx.can_reach(publish.level)?;
         let name = name_of(&publish.topic);
         let Some(partition) = partitions.named_mut(name) else {
-            if publish.topic.is_none() || !cx.config.auto_create {
-                return Err(partitions.missing(name));
-            }
-            return catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address());
+            return self.auto_create(op, name).unwrap_or_else(|| Err(self.partitions.missing(name)));
         };
         match partition.publish(cx, op, publish) {
             Ok(outcome) => Ok(outcome),
@@ -111,16 +106,31 @@ impl Broker {
         }
     }
 
+    /// Begins to create the missing topic of a publish. `None`: the settings don't allow that.
+    fn auto_create(&mut self, op: &Operation, name: &str) -> Option<HandlerResult> {
+        let Broker { cx, partitions, catalogue, .. } = self;
+        if cx.config.auto_create {
+            return Some(catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address()));
+        }
+        (op.is_for_streams && cx.config.auto_create_streams).then(|| self.create_if_allowed(op, name))
+    }
+
+    fn create_if_allowed(&mut self, op: &Operation, name: &str) -> HandlerResult {
+        let Broker { cx, sessions, partitions, catalogue, .. } = self;
+        sessions.authorize(cx, &op.caller, &Request::Create { topic: name.into(), settings: Box::default() })?;
+        catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address())
+    }
+
     // ---- operations on several partitions ----
 
     fn transact(&mut self, op: &Operation, transaction: &Transaction) -> HandlerResult {
-        let Broker { cx, partitions, catalogue, commit_log, .. } = self;
-        cx.can_reach(transaction.level)?;
+        self.cx.can_reach(transaction.level)?;
         let mut names = transaction.publishes().filter_map(|publish| publish.topic.as_deref());
-        if let Some(name) = cx.config.auto_create.then(|| names.find(|name| partitions.named(name).is_none())).flatten()
-        {
-            return catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address());
+        let missing = names.find(|name| self.partitions.named(name).is_none());
+        if let Some(creation) = missing.and_then(|name| self.auto_create(op, name)) {
+            return creation;
         }
+        let Broker { cx, partitions, commit_log, .. } = self;
         commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
             NotBegun::Refused(error) => Err(error),
             NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
@@ -141,34 +151,6 @@ impl Broker {
         }
         self.cx.answer_at(Some(level), ReplyAt::forced(op.id));
         Outcome::Pending
-    }
-
-    fn read(
-        &mut self,
-        op: &Operation,
-        from: &[(TopicRef, ReadFrom)],
-        max: u64,
-        wait_ms: u64,
-        meta: bool,
-    ) -> HandlerResult {
-        let mut read = Read { from: Vec::new(), names_topics: from.len() > 1, max, meta };
-        let (mut causes, mut resolved) = (Vec::new(), Vec::new());
-        for (topic, place) in from {
-            let partition = self.partitions.find(name_of(topic))?;
-            let (offset, has_messages) = partition.locate(&self.cx, *place)?;
-            read.from.extend(has_messages.then(|| (partition.log().clone(), offset)));
-            causes.push(Cause::Visible(partition.id()));
-            resolved.push((topic.clone(), ReadFrom::Offset(offset.0)));
-        }
-        if let Some(first) = read.from.first().and_then(|(log, _)| self.partitions.get_mut(log.key().partition)) {
-            return Ok(first.read(&mut self.cx, op, read));
-        }
-        let mut outcome = Outcome::no_messages(&self.cx.config, self.cx.now(), causes, wait_ms);
-        if let Outcome::Wait(wait) = &mut outcome {
-            // After the wait the request reads from the same offsets. The end will be another one then.
-            wait.request = Some(Box::new(Request::Read { from: resolved, max, wait_ms, meta }));
-        }
-        Ok(outcome)
     }
 
     /// Goes on with a list. If its turn ends, a task brings it back after the others have had theirs.
@@ -204,7 +186,7 @@ impl Broker {
         let config = &self.cx.config;
         let hello = Box::new(Hello {
             version: env!("CARGO_PKG_VERSION"),
-            payload_bytes_max: config.payload_bytes_max,
+            payload_bytes_max: self.cx.message_bytes_max,
             publish_batch_bytes_max: config.publish_batch_bytes_max,
             queue_messages: config.queue_messages,
             unanswered_max: config.unanswered_max,
@@ -244,9 +226,19 @@ impl Broker {
         if let Request::Fetch { topic, group, .. } = &*request
             && let Some(partition) = self.partitions.named_mut(name_of(topic))
         {
-            partition.fetch_ended(&self.cx, &op.caller, group);
+            partition.fetch_ended(&self.cx, &op.caller, &names::folder(group));
         }
         self.cx.outbox.answer(id, Reply::nothing());
+    }
+
+    /// A client has closed its sending side. Waits without a limit end now.
+    pub(super) fn input_ended(&mut self, connection: ConnectionId) {
+        self.sessions.input_ended(connection);
+        for id in self.sessions.caller(connection).map(Caller::waiting).unwrap_or_default() {
+            if self.waits.get(id).is_some_and(|parked| matches!(*parked.request, Request::Await { .. })) {
+                self.give_up(id);
+            }
+        }
     }
 
     pub(super) fn refuse(&mut self, id: Ticket, error: RequestError) {
@@ -263,7 +255,9 @@ fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestError> {
         Request::Ack { level: Some(level), .. }
         | Request::Confirm { level: Some(level), .. }
         | Request::Force { level } => cx.can_reach(level),
-        Request::Reserve { lease_ms, .. } | Request::Claim { lease_ms, .. } => lease(lease_ms, "nothing was reserved"),
+        Request::Reserve { lease_ms, .. } | Request::Claim { lease_ms, .. } | Request::Reassign { lease_ms, .. } => {
+            lease(lease_ms, "nothing was reserved")
+        }
         Request::Extend { lease_ms, .. } => lease(lease_ms, "the lease was not extended"),
         Request::Abort { delay_ms, .. } => {
             within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")

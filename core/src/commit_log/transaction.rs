@@ -183,7 +183,7 @@ impl<'a> Plan<'a> {
             let part = match request {
                 Request::Publish(publish) => {
                     let log = partition.log().clone();
-                    log.borrow().refuse_id(publish).map_or(Ok(()), |error| Err(refused(error)))?;
+                    log.borrow().refuse(publish, frame_bytes(publish)).map_or(Ok(()), |error| Err(refused(error)))?;
                     plan.need(&log, index, publish.count(), frame_bytes(publish));
                     Part::Publish(log, publish)
                 }

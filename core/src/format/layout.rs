@@ -1,7 +1,8 @@
 //! The names of all directories and files. No other file spells a path.
 //!
-//! All paths are relative to the data directory. docs/file-format.md shows the tree.
+//! All paths are relative to the data directory. Topics and groups are given by their [folders](names::folder). docs/file-format.md shows the tree.
 
+use super::names::{self, DEAD_SUFFIX};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -63,7 +64,6 @@ pub const TOPIC_TOML: &str = "topic.toml";
 /// The name of [`log_toml`] in the directory of a work queue.
 pub const QUEUE_TOML: &str = "queue.toml";
 const GROUP_SUFFIX: &str = ".offset";
-const DEAD_SUFFIX: &str = ".dead";
 
 /// Identifies a topic or one of its work queues. Each has a directory and a log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -299,11 +299,9 @@ pub fn parse_group_offset(file_name: &str) -> Option<&str> {
     file_name.strip_suffix(GROUP_SUFFIX).filter(|name| is_group_name(name))
 }
 
-/// Whether a name can be a topic's: `[A-Za-z0-9._-]{1,100}`, not starting with `.`, not ending in `.tmp`. The suffix of
-/// [`dead_letters`] does not count, so that every topic can have them.
+/// Whether this can be the [folder](names::folder) of a topic.
 pub fn is_topic_name(name: &str) -> bool {
-    let counted = name.strip_suffix(DEAD_SUFFIX).filter(|counted| !counted.is_empty()).unwrap_or(name);
-    is_safe(counted) && (counted.len() == name.len() || is_safe_beside_length(name))
+    names::is_folder(name)
 }
 
 /// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, or the commit log.
@@ -311,19 +309,9 @@ pub fn is_log_name(name: &str) -> bool {
     name == COMMIT_LOG || is_topic_name(name)
 }
 
-/// Whether a name can be a group's: as a topic's, and not ending in `.offset`.
+/// Whether this can be the [folder](names::folder) of a group.
 pub fn is_group_name(name: &str) -> bool {
-    is_safe(name) && !name.ends_with(GROUP_SUFFIX)
-}
-
-fn is_safe(name: &str) -> bool {
-    (1..=100).contains(&name.len()) && is_safe_beside_length(name)
-}
-
-fn is_safe_beside_length(name: &str) -> bool {
-    !name.starts_with('.')
-        && !name.ends_with(TMP)
-        && name.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))
+    names::is_folder(name)
 }
 
 #[cfg(test)]

@@ -2,10 +2,15 @@
 //! frame.
 
 use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, PREFIX_BYTES};
+pub use crate::format::nulls::Nulls;
 use alloc::vec::Vec;
 
 /// The tag of the field with the producer's own time, an i64.
 const SENT: u8 = 1;
+/// The tag of the field without bytes which says that the value is null.
+const NULL: u8 = 2;
+/// The length of the value of a header that is null.
+const NULL_LENGTH: u32 = u32::MAX;
 
 /// A stored message, borrowed from its frame's payload.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -20,8 +25,10 @@ pub struct Message<'a> {
     pub key: Option<&'a [u8]>,
     /// The headers, still encoded: see [`Message::headers`].
     headers: &'a [u8],
-    /// The value.
+    /// The value. Empty if it is null: see [`Message::nulls`].
     pub value: &'a [u8],
+    is_null: bool,
+    has_null_header: bool,
 }
 
 impl<'a> Message<'a> {
@@ -36,7 +43,9 @@ impl<'a> Message<'a> {
 
     #[inline]
     fn parse_body(kind_byte: u8, timestamp_ms: i64, body: &'a [u8]) -> Option<Message<'a>> {
-        let message = Message { timestamp_ms, producer: None, sent_ms: None, key: None, headers: &[], value: body };
+        let (producer, sent_ms, key, is_null, has_null_header) = (None, None, None, false, false);
+        let message =
+            Message { timestamp_ms, producer, sent_ms, key, headers: &[], value: body, is_null, has_null_header };
         // Most messages have only a value.
         if kind_byte == Kind::Message as u8 { Some(message) } else { Message::parse_fields(kind_byte, message) }
     }
@@ -54,6 +63,7 @@ impl<'a> Message<'a> {
             for _ in 0..rest.u8()? {
                 match (rest.u8()?, rest.u8()?) {
                     (SENT, 8) if message.sent_ms.is_none() => message.sent_ms = Some(rest.u64()? as i64),
+                    (NULL, 0) if !message.is_null => message.is_null = true,
                     // An unknown field may change the meaning of what follows.
                     _ => return None,
                 }
@@ -66,12 +76,12 @@ impl<'a> Message<'a> {
         if kind_byte & HAS_HEADERS != 0 {
             let before = rest.0;
             for _ in 0..rest.u16()? {
-                rest.header()?;
+                message.has_null_header |= rest.header()?.1.is_none();
             }
             message.headers = &before[2..before.len() - rest.0.len()];
         }
         message.value = rest.0;
-        Some(message)
+        (!message.is_null || message.value.is_empty()).then_some(message)
     }
 
     /// How many bytes the key, the headers and the value take as they are stored.
@@ -82,7 +92,24 @@ impl<'a> Message<'a> {
     /// The headers as (name, value), in the order in which they were published.
     pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
         let mut rest = Cursor(self.headers);
-        core::iter::from_fn(move || rest.header())
+        core::iter::from_fn(move || rest.header()).map(|(name, value)| (name, value.unwrap_or_default()))
+    }
+
+    /// Which of its empty parts are null.
+    #[inline]
+    pub fn nulls(&self) -> Nulls {
+        let mut nulls = Nulls { value: self.is_null, headers: Vec::new() };
+        if self.has_null_header {
+            let mut rest = Cursor(self.headers);
+            let headers = core::iter::from_fn(move || rest.header()).zip(0..=u16::MAX);
+            nulls.headers.extend(headers.filter(|((_, value), _)| value.is_none()).map(|(_, index)| index));
+        }
+        nulls
+    }
+
+    /// Whether a reader that knows no empty and no null values can decode its frame.
+    pub(crate) fn has_all_values(&self) -> bool {
+        !self.value.is_empty() && !self.has_null_header
     }
 }
 
@@ -122,13 +149,24 @@ impl Head<'_> {
 
     /// Appends the parts. The caller appends the value after them.
     pub fn encode(&self, out: &mut Vec<u8>) {
+        self.encode_with(out, &Nulls::NONE, self.sent_ms.is_some());
+    }
+
+    #[inline]
+    fn encode_with(&self, out: &mut Vec<u8>, nulls: &Nulls, has_fields: bool) {
         if let Some((id, sequence)) = self.producer {
             out.extend_from_slice(&id.to_be_bytes());
             out.extend_from_slice(&sequence.to_be_bytes());
         }
-        if let Some(sent_ms) = self.sent_ms {
-            out.extend_from_slice(&[1, SENT, 8]);
-            out.extend_from_slice(&sent_ms.to_be_bytes());
+        if has_fields {
+            out.push(u8::from(self.sent_ms.is_some()) + u8::from(nulls.value));
+            if let Some(sent_ms) = self.sent_ms {
+                out.extend_from_slice(&[SENT, 8]);
+                out.extend_from_slice(&sent_ms.to_be_bytes());
+            }
+            if nulls.value {
+                out.extend_from_slice(&[NULL, 0]);
+            }
         }
         if let Some(key) = self.key {
             out.extend_from_slice(&(key.len() as u32).to_be_bytes());
@@ -136,10 +174,11 @@ impl Head<'_> {
         }
         if !self.headers.is_empty() {
             out.extend_from_slice(&(self.headers.len() as u16).to_be_bytes());
-            for (name, value) in self.headers {
+            for (index, (name, value)) in self.headers.iter().enumerate() {
                 out.extend_from_slice(&(name.len() as u16).to_be_bytes());
                 out.extend_from_slice(name);
-                out.extend_from_slice(&(value.len() as u32).to_be_bytes());
+                let length = if nulls.has_header(index) { NULL_LENGTH } else { value.len() as u32 };
+                out.extend_from_slice(&length.to_be_bytes());
                 out.extend_from_slice(value);
             }
         }
@@ -172,11 +211,43 @@ impl Batch {
     /// Appends a message. The function `value` appends its value, which must have `value_bytes` bytes. Only the first
     /// message has a producer: it identifies the whole batch.
     pub fn push(&mut self, head: &Head<'_>, value_bytes: usize, value: impl FnOnce(&mut Vec<u8>)) {
+        self.push_with_nulls(head, &Nulls::NONE, value_bytes, value);
+    }
+
+    /// The same for a message with null parts. These must be empty.
+    #[inline]
+    pub fn push_with_nulls(
+        &mut self,
+        head: &Head<'_>,
+        nulls: &Nulls,
+        value_bytes: usize,
+        value: impl FnOnce(&mut Vec<u8>),
+    ) {
+        // Without a value it gets a list of fields, even an empty one. So every message has a byte, as `LENGTH_MIN` needs.
+        let has_fields = head.sent_ms.is_some() || value_bytes == 0;
+        let begin = self.bytes.len();
         self.count += 1;
-        self.bytes.extend_from_slice(&((1 + head.bytes() + value_bytes) as u32).to_be_bytes());
-        self.bytes.push(head.kind_byte());
-        head.encode(&mut self.bytes);
+        self.bytes.extend_from_slice(&[0, 0, 0, 0, head.kind_byte() | if has_fields { HAS_FIELDS } else { 0 }]);
+        head.encode_with(&mut self.bytes, nulls, has_fields);
         value(&mut self.bytes);
+        let length = (self.bytes.len() - begin - 4) as u32;
+        self.bytes[begin..begin + 4].copy_from_slice(&length.to_be_bytes());
+    }
+
+    /// The kind byte and the rest of its only message, as a frame of its own has them.
+    pub(crate) fn single(&self) -> (u8, &[u8]) {
+        assert_eq!(self.count, 1);
+        (self.bytes[4], &self.bytes[5..])
+    }
+
+    /// The most bytes that the key, the headers and the value of one of its messages have.
+    pub(crate) fn largest(&self) -> usize {
+        let mut rest = Cursor(&self.bytes);
+        let bytes = |message: Message<'_>| {
+            let headers: usize = message.headers().map(|(name, value)| name.len() + value.len()).sum();
+            message.key.map_or(0, <[u8]>::len) + headers + message.value.len()
+        };
+        core::iter::from_fn(|| rest.batched(0)).map(bytes).max().unwrap_or(0)
     }
 
     /// Appends the batch to a frame, after the prefix.
@@ -194,12 +265,12 @@ pub(crate) fn batched(value: &[u8], timestamp_ms: i64) -> Option<impl Iterator<I
     Some((0..count).map_while(move |_| rest.batched(timestamp_ms)))
 }
 
-/// Whether `value` is a correct batch: it has as many messages as it says, each with a value, and nothing after them.
+/// Whether `value` is a correct batch: it has as many messages as it says, and nothing after them.
 pub(crate) fn is_batch(value: &[u8]) -> bool {
     let mut rest = Cursor(value);
     let Some(count) = rest.u32() else { return false };
     // Every message takes some bytes, so this loop ends soon even if the count is wrong.
-    (0..count).all(|_| rest.batched(0).is_some_and(|message| !message.value.is_empty())) && rest.0.is_empty()
+    (0..count).all(|_| rest.batched(0).is_some()) && rest.0.is_empty()
 }
 
 #[derive(Clone, Debug)]
@@ -237,15 +308,18 @@ impl<'a> Cursor<'a> {
     /// The next message of a batch.
     fn batched(&mut self, timestamp_ms: i64) -> Option<Message<'a>> {
         let length = self.u32()? as usize;
-        let (kind_byte, body) = self.take(length)?.split_first()?;
+        let (kind_byte, body) = self.take(length)?.split_first().filter(|(_, body)| !body.is_empty())?;
         Message::parse_body(*kind_byte, timestamp_ms, body)
     }
 
-    fn header(&mut self) -> Option<(&'a [u8], &'a [u8])> {
+    /// The name and the value, unless that is null.
+    fn header(&mut self) -> Option<(&'a [u8], Option<&'a [u8]>)> {
         let name_length = self.u16()? as usize;
         let name = self.take(name_length)?;
-        let value_length = self.u32()? as usize;
-        Some((name, self.take(value_length)?))
+        match self.u32()? {
+            NULL_LENGTH => Some((name, None)),
+            length => Some((name, Some(self.take(length as usize)?))),
+        }
     }
 }
 
@@ -296,13 +370,36 @@ mod tests {
             (4, 0xf1, "a run"),
             (4, 0xf5, "padding"),
             (4, 0xf6, "an unknown kind"),
-            (26, 2, "an unknown field"),
+            (26, 3, "an unknown field"),
             (27, 7, "a time of seven bytes"),
             (36, 0xff, "a key without an end"),
         ] {
             let mut other = whole.clone();
             other[at] = byte;
             assert_eq!(Message::parse(&other), None, "{why}");
+        }
+    }
+
+    #[test]
+    fn empty_and_null_parts_stand_where_the_format_says() {
+        let headers = [(b"a".to_vec(), Vec::new()), (b"b".to_vec(), Vec::new())];
+        let (none, with_headers) = (Head::default(), Head { headers: &headers, ..Head::default() });
+        for (head, nulls, expected) in [
+            (none, Nulls::NONE, &b"\x80\0"[..]),
+            (none, Nulls { value: true, headers: vec![] }, b"\x80\x01\x02\0"),
+            (
+                with_headers,
+                Nulls { value: false, headers: vec![1] },
+                b"\xc0\0\0\x02\0\x01a\0\0\0\0\0\x01b\xff\xff\xff\xff",
+            ),
+        ] {
+            let (mut batch, mut bytes) = (Batch::default(), Vec::new());
+            batch.push_with_nulls(&head, &nulls, 0, |_| {});
+            assert_eq!(batch.single(), (expected[0], &expected[1..]));
+            batch.encode(&mut bytes);
+            let message = batched(&bytes, 0).expect("a batch").next().expect("a message");
+            assert!(is_batch(&bytes) && message.value.is_empty() && !message.has_all_values());
+            assert_eq!((message.nulls(), message.headers().count()), (nulls, head.headers.len()));
         }
     }
 

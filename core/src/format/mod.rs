@@ -13,6 +13,8 @@ pub mod kind;
 pub mod layout;
 pub(crate) mod log_file;
 pub mod message;
+pub mod names;
+mod nulls;
 pub mod offset_file;
 pub mod producers;
 pub mod scan;

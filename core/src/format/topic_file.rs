@@ -3,7 +3,7 @@
 //! A reader refuses an unknown format and an unknown key, because either can change the meaning of the other data.
 
 use crate::format::frame::LogId;
-use crate::format::layout;
+use crate::format::{layout, names};
 use crate::settings::{SETTINGS, Settings};
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -44,6 +44,9 @@ const PAUSED: &str = "paused";
 /// The key of the offset at which a work queue begins.
 const BEGINS: &str = "begins";
 
+/// The key of a name that its folder does not tell.
+const NAME: &str = "name";
+
 /// The content of `topic.toml` or `queue.toml`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TopicToml {
@@ -58,11 +61,19 @@ pub struct TopicToml {
     /// For a work queue: it never delivers messages below this offset. It stands here, and not in the journal, because this file is complete before
     /// the queue has its name. Otherwise a power loss could leave a queue that delivers everything, and the client would find that it is there.
     pub begins: u64,
+    /// The escaped name of the topic or work queue, if its [folder](names::folder) is shortened. It is only shown: without it, the
+    /// name still finds its folder.
+    pub name: Option<String>,
 }
 
 impl TopicToml {
     pub(crate) fn new(log_id: LogId, created_ms: i64, settings: Settings) -> TopicToml {
         TopicToml { log_id, created_ms, settings, ..TopicToml::default() }
+    }
+
+    /// The same for a topic or work queue with this escaped name.
+    pub(crate) fn named(self, name: &str) -> TopicToml {
+        TopicToml { name: (names::folder(name) != name).then(|| name.into()), ..self }
     }
 
     /// The text of the file.
@@ -84,6 +95,9 @@ impl TopicToml {
         if self.begins > 0 {
             text.push_str(&format!("{BEGINS} = {}\n", self.begins));
         }
+        if let Some(name) = &self.name {
+            text.push_str(&format!("{NAME} = \"{name}\"\n"));
+        }
         let note = format!(
             "# A Plimsoll topic. Do not edit while a broker runs; who edits it takes out the line {CHECKSUM}.\n"
         );
@@ -97,8 +111,10 @@ impl TopicToml {
     /// type, a value is out of range, or the checksum is wrong.
     pub fn parse(file: &[u8]) -> Result<TopicToml, FileError> {
         let names = SETTINGS.each_ref().map(|row| row.name.replace('-', "_"));
-        let known: Vec<&str> =
-            ["log_id", "created_ms", PAUSED, BEGINS].into_iter().chain(names.iter().map(String::as_str)).collect();
+        let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
+            .into_iter()
+            .chain(names.iter().map(String::as_str))
+            .collect();
         let keys = Keys::read_checked(file, &known)?;
         let mut settings = Settings::default();
         for (row, name) in SETTINGS.iter().zip(&names) {
@@ -108,7 +124,12 @@ impl TopicToml {
             }
         }
         let begins = keys.text(BEGINS, true)?.map_or(Ok(0), |text| text.parse());
+        let name = keys.text(NAME, false)?;
+        if name.as_ref().is_some_and(|name| !names::is_escaped(name)) {
+            return Err(damaged(format!("{NAME} is no escaped name")));
+        }
         Ok(TopicToml {
+            name,
             log_id: keys.log_id("log_id")?,
             created_ms: keys.integer("created_ms")?,
             settings,
@@ -332,6 +353,7 @@ mod tests {
         log_id = \"000102030405060708090a0b0c0d0eff\"\n\
         created_ms = 1700000000000\n";
     const TOPIC: TopicToml = TopicToml {
+        name: None,
         log_id: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 255],
         created_ms: 1_700_000_000_000,
         settings: Settings::NONE,
@@ -448,7 +470,7 @@ mod tests {
             for (row, value) in SETTINGS.iter().zip(values) {
                 settings.set(row.setting, value.map(|value| value % (row.max + 1)));
             }
-            let topic = TopicToml { log_id, created_ms, settings, paused, begins };
+            let topic = TopicToml { log_id, created_ms, settings, paused, begins, name: None };
             prop_assert_eq!(TopicToml::parse(topic.render().as_bytes()), Ok(topic));
         }
 

@@ -52,10 +52,10 @@ impl Log {
         if let Some(first) = self.known(publish) {
             return Admission::Known(first);
         }
-        if let Some(refusal) = self.refuse_id(publish).filter(|_| connection != BROKER) {
+        let size = frame_bytes(publish);
+        if let Some(refusal) = self.refuse(publish, size).filter(|_| connection != BROKER) {
             return Admission::Refused(refusal);
         }
-        let size = frame_bytes(publish);
         let admission = self.queue_is_full(connection, publish.count(), size).or_else(|| self.keep_capacity(size));
         if let Some(admission) = admission.or_else(|| self.make_room(size)) {
             return admission;
@@ -73,9 +73,13 @@ impl Log {
         publish.id.and_then(|id| self.dedup.known(id, self.io.now().wall_ms, self.rules.dedup))
     }
 
-    /// The error if there is no memory to remember this publish.
+    /// The error if a message of this publish is too large, or there is no memory to remember it. `size`: its [`frame_bytes`].
     #[inline]
-    pub(crate) fn refuse_id(&self, publish: &Publish) -> Option<RequestError> {
+    pub(crate) fn refuse(&self, publish: &Publish, size: u64) -> Option<RequestError> {
+        let max = self.rules.message_bytes_max;
+        if size > max && publish.content.largest() as u64 > max {
+            return Some(too_large(&self.name, publish.content.largest(), max));
+        }
         let id = publish.id?;
         self.weight.memory.check(Use::State).err().filter(|_| self.dedup.grows(id, self.rules.dedup))
     }
@@ -102,6 +106,10 @@ impl Log {
                     head.encode(out);
                     value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
                 });
+            }
+            Content::Single(single) => {
+                let (kind, body) = single.single();
+                frame::encode(bytes, salt, offset, durable, kind, now.wall_ms, |out| out.extend_from_slice(body));
             }
             // A batch is one frame with one checksum. So after a crash all of its messages are there, or none.
             Content::Batch(batch) => {
@@ -330,8 +338,18 @@ pub(crate) fn frame_bytes(publish: &Publish) -> u64 {
     let body = match &publish.content {
         Content::Message { attributes, value } => attributes.head(publish.id).bytes() + value.len(),
         Content::Batch(batch) => batch.size(),
+        Content::Single(single) => single.single().1.len(),
     };
     (frame::OVERHEAD_BYTES + body) as u64
+}
+
+#[cold]
+fn too_large(topic: &str, bytes: usize, max: u64) -> RequestError {
+    let sentence = format!(
+        "key, headers and value have {bytes} bytes, over the limit of {max} for topic {topic}; nothing was stored; send less, or \
+         raise its max-message-bytes"
+    );
+    RequestError::new(Code::TooLarge, sentence)
 }
 
 /// The reply while the disk is full (P11).

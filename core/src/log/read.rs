@@ -11,7 +11,7 @@ use super::{SharedLog, sidecar};
 use crate::effect::{FileId, FileRange, IoError};
 use crate::error::{Code, RequestError};
 use crate::format::frame::{Frame, Kind, Salt};
-use crate::format::message::Message;
+use crate::format::message::{Message, Nulls};
 use crate::format::sidecar::Entry;
 use crate::io::Io;
 use crate::protocol::{Attributes, Messages};
@@ -231,9 +231,17 @@ async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expecte
 }
 
 /// Finds whole frames of a closed segment, from the frame that contains `offset` on. `None`: the segment is active.
-pub(crate) async fn raw(io: Io, log: SharedLog, offset: u64, bytes_max: u64) -> Result<Option<Raw>, RequestError> {
+///
+/// Unless the client `decodes_all`, they end before the first empty or null value, and are `None` if that is in the first frame.
+pub(crate) async fn raw(
+    io: Io,
+    log: SharedLog,
+    offset: u64,
+    bytes_max: u64,
+    decodes_all: bool,
+) -> Result<Option<Raw>, RequestError> {
     loop {
-        if let Some(found) = raw_if_unchanged(&io, &log, offset, bytes_max).await? {
+        if let Some(found) = raw_if_unchanged(&io, &log, offset, bytes_max, decodes_all).await? {
             return Ok(found);
         }
         let start = log.borrow().start;
@@ -251,6 +259,7 @@ async fn raw_if_unchanged(
     log: &SharedLog,
     offset: u64,
     bytes_max: u64,
+    decodes_all: bool,
 ) -> Result<Option<Option<Raw>>, RequestError> {
     let Some(Located { place, .. }) = locate(io, log, offset, None).await else {
         let is_gone = offset < log.borrow().start;
@@ -273,13 +282,19 @@ async fn raw_if_unchanged(
         return if place.is_there(log) { Err(damaged(place.end)) } else { Ok(None) };
     };
     let target = position.saturating_add(bytes_max);
-    let end = if target >= place.end {
+    let end = if target >= place.end && decodes_all {
         place.end
     } else {
-        let boundary = sidecar::begin(io, log, place.origin.base, |places| places.boundary_before(target)).await;
-        let from = SegmentPosition { position: boundary.position.max(position), ..place };
+        let mut from = SegmentPosition { position, ..place };
+        if decodes_all {
+            let boundary = sidecar::begin(io, log, place.origin.base, |places| places.boundary_before(target)).await;
+            from.position = boundary.position.max(position);
+        }
         let mut end = from.position;
         walk::from(io, log, from, &mut |at, frame| {
+            if !decodes_all && frame.visit_messages(|_, message| message.has_all_values()) == Some(false) {
+                return false;
+            }
             let behind = at + frame.size() as u64;
             // Take at least one frame, even if it is too large.
             if behind <= target || end == position {
@@ -295,7 +310,7 @@ async fn raw_if_unchanged(
         end
     };
     let range = FileRange { file: place.file, position, length: end - position };
-    Ok(Some(Some(Raw { first, range, salt: place.salt })))
+    Ok(Some((end > position).then_some(Raw { first, range, salt: place.salt })))
 }
 
 /// The first offset below `limit` whose message was accepted at or after `time_ms`, or `limit` if there is none.
@@ -527,6 +542,7 @@ async fn locate(io: &Io, log: &SharedLog, offset: u64, hint: Option<Hint>) -> Op
 pub(crate) struct Stored {
     pub(crate) timestamp_ms: i64,
     pub(crate) attributes: Attributes,
+    pub(crate) nulls: Nulls,
     pub(crate) value: Bytes,
 }
 
@@ -550,6 +566,7 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
                     key: message.key.map(<[u8]>::to_vec),
                     headers: message.headers().map(|(name, value)| (name.to_vec(), value.to_vec())).collect(),
                 },
+                nulls: message.nulls(),
                 value: Bytes::copy_from_slice(message.value),
             };
             let mut messages = frame.messages().into_iter().flatten();

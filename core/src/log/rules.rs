@@ -32,6 +32,8 @@ pub(crate) struct Rules {
     pub(crate) dedup: Window,
     /// Consumers get only messages that have reached this level.
     pub(crate) visible: Level,
+    /// The largest message that a client may publish, in bytes.
+    pub(crate) message_bytes_max: u64,
 }
 
 /// Messages that no request waits for are forced when one of these limits is reached, or when the log is idle for a
@@ -65,6 +67,7 @@ impl Rules {
             drops_oldest: policy.get(Setting::OnFull) == 1,
             dedup: Window::new(policy, config),
             visible: if policy.get(Setting::Visible) == 1 { Level::Replicated } else { Level::Durable },
+            message_bytes_max: policy.bound(Setting::MaxMessageBytes).unwrap_or(config.payload_bytes_max.into()),
         }
     }
 
@@ -84,6 +87,7 @@ impl Rules {
             drops_oldest: false,
             dedup: Window::NONE,
             visible: Level::Durable,
+            message_bytes_max: 0,
         }
     }
 

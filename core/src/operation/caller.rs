@@ -134,6 +134,14 @@ impl Caller {
         }
     }
 
+    /// Reverses [`Caller::full_name`] for its own consumers.
+    pub(crate) fn shorten(&self, name: &mut String) {
+        let prefix = self.full_name("");
+        if name.starts_with(&*prefix) {
+            name.drain(..prefix.len());
+        }
+    }
+
     pub(crate) fn is_connected(&self) -> bool {
         self.0.is_connected.get()
     }

@@ -16,6 +16,8 @@ pub(crate) enum Cause {
     Durable(PartitionId),
     /// The work queue with this journal has a message. The operation that has waited longest gets it.
     Message(LogKey),
+    /// The work queue with this journal has read messages for a consumer.
+    Reads(LogKey),
     /// The file of an ordered group was replaced, or that has failed.
     Group(PartitionId),
     /// A work queue of this name was created or deleted.
@@ -34,7 +36,7 @@ impl Cause {
     /// The partition that has the waiters. `None`: the broker has them.
     pub(crate) fn partition(&self) -> Option<PartitionId> {
         match self {
-            Cause::Room(log) | Cause::Message(log) => Some(log.partition),
+            Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
             Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
             Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot => None,
         }

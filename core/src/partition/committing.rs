@@ -3,6 +3,7 @@
 use super::Partition;
 use crate::context::Context;
 use crate::error::RequestError;
+use crate::format::names::folder;
 use crate::io::LogKey;
 use crate::log::{Boundary, Progress};
 use crate::operation::{Cause, Operation};
@@ -71,7 +72,7 @@ impl Partition {
         offsets: (&[u64], bool),
         confirmed: &mut BTreeSet<(LogKey, Offset)>,
     ) -> Checked<Confirmation> {
-        self.queue(group)?.0.check_part(cx, op, offsets, confirmed)
+        self.queue(&folder(group))?.0.check_part(cx, op, offsets, confirmed)
     }
 
     /// Returns how many messages are confirmed. There must be room in the journal.
@@ -88,6 +89,7 @@ impl Partition {
         offset: Offset,
         earlier: Offset,
     ) -> Checked<Ack> {
+        let group = &*folder(group);
         self.check_not_queue(group)?;
         self.groups.check_part(cx, &self.topic, op, group, (offset, earlier))
     }

@@ -35,7 +35,7 @@ mod upkeep;
 pub(crate) use publish::NotPublished;
 pub(crate) use queue::Confirmation;
 pub(crate) use queues::not_created;
-pub(crate) use reading::Read;
+pub(crate) use reading::{Read, Source};
 pub(crate) use removal::Removed;
 pub(crate) use settings::check_settings;
 pub(crate) use table::Partitions;
@@ -48,6 +48,7 @@ use crate::effect::{ConnectionId, EffectId};
 use crate::error::RequestError;
 use crate::format::journal::Replayed;
 use crate::format::layout::LogName;
+use crate::format::names;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, Io, IoResult, LogKey, PartitionId, TaskId, Work};
 use crate::log::rules::Rules;
@@ -55,8 +56,8 @@ use crate::log::{Driver, LogHandle, Progress, SharedLog};
 use crate::memory::Use;
 use crate::notice::Notice;
 use crate::operation::{Caller, Cause, Operation, Outcome, Waiters};
-use crate::protocol::{GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus};
-use crate::settings::Policy;
+use crate::protocol::{Awaited, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus};
+use crate::settings::{Policy, Setting};
 use crate::units::Offset;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -131,7 +132,17 @@ impl Partition {
         self.topic.id()
     }
 
-    /// The name of its topic.
+    /// The escaped name of its topic.
+    pub(crate) fn full_name(&self) -> &str {
+        self.topic.full_name()
+    }
+
+    /// The largest message that it takes. 0: it has no limit of its own.
+    pub(crate) fn message_bytes_max(&self) -> u32 {
+        self.topic.policy.get(Setting::MaxMessageBytes) as u32
+    }
+
+    /// The folder of its topic.
     pub(crate) fn name(&self) -> &str {
         &self.topic.name
     }
@@ -192,6 +203,20 @@ impl Partition {
             ReadFrom::End => self.log().durable(),
         };
         Ok((offset, offset < self.topic.visible(cx)?))
+    }
+
+    /// What an operation has to wait for. `None`: it is there.
+    pub(crate) fn cause_of(&mut self, cx: &Context, awaited: &Awaited) -> Result<Option<Cause>, RequestError> {
+        let visible = self.topic.visible(cx)?;
+        match awaited {
+            Awaited::Offset(offset) => {
+                Ok((self.log().start().max(Offset(*offset)) >= visible).then_some(Cause::Visible(self.id())))
+            }
+            Awaited::Queue(name) => {
+                let (queue, topic) = self.queue(&names::folder(name))?;
+                Ok((!queue.can_deliver(cx, topic)).then_some(Cause::Message(queue.key())))
+            }
+        }
     }
 
     /// Runs a READ that begins in this partition.
@@ -437,6 +462,7 @@ fn status(cx: &Context, topic: &Topic, groups: &Groups, queues: &Queues) -> Topi
     let journals = cx.has_copies.then(|| queues.all()).into_iter().flatten();
     let in_journals: u64 = journals.map(|queue| queue.log().borrow().unhealed_files().count() as u64).sum();
     TopicStatus {
+        topic: topic.full_name().into(),
         has_copies: cx.has_copies,
         groups: groups.by_name().len() as u64,
         damaged_segments: own.damaged_segments + in_journals,

@@ -8,6 +8,7 @@ use crate::effect::IoError;
 use crate::error::{Code, RequestError};
 use crate::format::journal::Replayed;
 use crate::format::layout::LogName;
+use crate::format::names;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, LogKey, TaskId};
 use crate::log::create::{self, new_log_id};
@@ -116,11 +117,18 @@ impl Queues {
     }
 
     /// Adds a queue that was just created, or found at the start.
-    pub(super) fn add(&mut self, cx: &mut Context, topic: &Topic, name: String, log: SharedLog, replayed: &Replayed) {
-        let key = cx.new_log_key(Some(topic.id()));
+    pub(super) fn add(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        full_name: String,
+        log: SharedLog,
+        replayed: &Replayed,
+    ) {
+        let (key, name) = (cx.new_log_key(Some(topic.id())), String::from(names::folder(&full_name)));
         let maker = self.creating.remove(&name).unwrap_or_default();
         assert!(self.names.insert(name.clone(), key).is_none(), "a name has one queue");
-        let queue = Queue::new(cx, name, maker, Driver::new(cx, key, log), replayed);
+        let queue = Queue::new(cx, full_name, maker, Driver::new(cx, key, log), replayed);
         self.by_key.entry(key).or_insert(queue).changed(cx, topic);
         cx.recount_soon(topic.id());
     }
@@ -131,18 +139,21 @@ impl Queues {
         cx: &mut Context,
         topic: &Topic,
         op: &Operation,
-        name: &str,
+        full_name: &str,
         begins: Offset,
         is_open: bool,
     ) {
+        let name = &*names::folder(full_name);
         assert!(!self.has(name) && !self.is_changing(name), "its directory must be free");
         // A new queue delivers every message in the log. Cancel a running pack, because it would remove some of them.
         topic.log.borrow_mut().cancel_packing();
         self.creating.insert(name.into(), op.caller.address().into());
         let id = new_log_id(&cx.io, &cx.config, &format!("{}", LogName::queue(&topic.name, name)));
-        let toml = TopicToml { begins: begins.0, ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE) }.render();
+        let toml = TopicToml { begins: begins.0, ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE) }
+            .named(full_name)
+            .render();
         let parts = Parts::of_journal(cx.io.clone(), &cx.config, &cx.indexes, &topic.name, name, id);
-        let (name, opener) = (String::from(name), is_open.then_some(op.id));
+        let (name, opener) = (String::from(full_name), is_open.then_some(op.id));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             Ended::Creation { name, begins, opener, result: create::create(io, parts, toml).await.map(Box::new) }
         });
@@ -204,9 +215,10 @@ impl Queues {
                 opener
                     .into_iter()
                     .for_each(|open| cx.outbox.answer(open, Reply::Opened { next: begins.0, is_new: true }));
-                topic.wake(cx, &Cause::Queue(topic.id(), name));
+                topic.wake(cx, &Cause::Queue(topic.id(), names::folder(&name).into()));
             }
             Some(Ended::Creation { name, opener, result: Err(trouble), .. }) => {
+                let name = String::from(names::folder(&name));
                 self.creating.remove(&name);
                 let place = LogName::queue(&topic.name, &name);
                 let Some(error) = not_created(cx, &place, trouble) else { return };
@@ -216,7 +228,7 @@ impl Queues {
                 topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));
             }
             Some(Ended::Search { op, name, found: Ok(Offset(offset)) }) => {
-                let (topic, at) = (Some(topic.name.as_str().into()), SeekTo::Offset(offset));
+                let (topic, at) = (Some(topic.full_name().into()), SeekTo::Offset(offset));
                 cx.notify(Notice::Continue(Box::new((
                     op,
                     Request::Open { topic, group: name, at, makes_topic: false },

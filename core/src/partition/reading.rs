@@ -8,10 +8,11 @@ use crate::io::{Home, Io, TaskId};
 use crate::log::LogHandle;
 use crate::log::read::{self, Wanted};
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{Messages, Reply, Ticket, TopicStatus};
+use crate::protocol::{Messages, Reply, Ticket, TopicRef, TopicStatus, name_of};
 use crate::tasks::Tasks;
 use crate::units::Offset;
 use alloc::boxed::Box;
+use alloc::vec;
 use alloc::vec::Vec;
 
 /// The reads that run in a partition.
@@ -26,12 +27,37 @@ enum Ended {
 
 /// A READ that has messages to read.
 pub(crate) struct Read {
-    /// The logs, each with the first offset to read. Never empty.
-    pub(crate) from: Vec<(LogHandle, Offset)>,
+    /// Never empty.
+    pub(crate) from: Vec<Source>,
     /// The request has named several topics.
     pub(crate) names_topics: bool,
     pub(crate) max: u64,
     pub(crate) meta: bool,
+}
+
+/// A topic that has messages for a READ.
+pub(crate) struct Source {
+    pub(crate) topic: TopicRef,
+    pub(crate) log: LogHandle,
+    /// The first offset to read.
+    pub(crate) next: Offset,
+}
+
+impl Read {
+    /// The order in which the sources are read. Those with less than their share come first, and leave the rest to the others. Which of
+    /// the others is first changes with the offsets, because there may be no room for all.
+    fn order(&self) -> Vec<usize> {
+        let mut order: Vec<usize> = (0..self.from.len()).collect();
+        if order.len() > 1 {
+            let hash = |hash, source: &Source| crc32c::crc32c_append(hash, &source.next.0.to_be_bytes());
+            order.rotate_left(self.from.iter().fold(0, hash) as usize % self.from.len());
+            let waiting = |source: &Source| source.log.visible().above(source.next.max(source.log.start()));
+            if self.max >= order.len() as u64 {
+                order.sort_by_key(|index| waiting(&self.from[*index]).min(self.max));
+            }
+        }
+        order
+    }
 }
 
 impl Reads {
@@ -63,30 +89,33 @@ impl Reads {
         });
     }
 
-    /// Reads one log after the other, until the reply is full.
+    /// Reads one log after the other, until the reply is full. Each has its share of the reply, so that a busy one starves no other.
     pub(super) fn read(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, request: Read) -> Outcome {
         let (reply_bytes, caller) = (cx.reply_bytes_max(), op.caller.clone());
-        let in_use: Vec<Option<InUse>> = request.from.iter().map(|(log, _)| log.in_use()).collect();
+        let in_use: Vec<Option<InUse>> = request.from.iter().map(|source| source.log.in_use()).collect();
         self.spawn(cx, topic, op, |io| async move {
             let _in_use = in_use;
-            let (mut messages, mut bytes_max, mut damage) = (Messages::default(), reply_bytes, None);
-            for (log, Offset(next)) in request.from {
-                let (messages_max, Offset(limit)) = (request.max - messages.count(), log.visible());
+            let mut parts = vec![Messages::default(); request.from.len()];
+            let (mut left, mut bytes_left, mut damage) = (request.max, reply_bytes, None);
+            for (index, sharers) in request.order().into_iter().zip((1..=parts.len() as u64).rev()) {
+                let Source { topic, log, next: Offset(next) } = &request.from[index];
+                let (messages_max, bytes_max) = (left.div_ceil(sharers), bytes_left.div_ceil(sharers));
                 // The messages before a damaged one are delivered. The next request gets the error.
                 if messages_max == 0 || bytes_max == 0 || damage.is_some() || !caller.is_connected() {
                     break;
                 }
-                let wanted = Wanted { next, limit, messages_max, bytes_max, hint: None };
+                let wanted = Wanted { next: *next, limit: log.visible().0, messages_max, bytes_max, hint: None };
                 let delivered = read::deliver(io.clone(), log.shared(), wanted).await;
                 if request.names_topics && !delivered.messages.is_empty() {
-                    messages.push_topic(log.borrow().name().into());
+                    parts[index].push_topic(name_of(topic).into());
                 }
-                if delivered.count < messages_max && delivered.next < limit {
-                    messages.cut();
-                }
-                messages.append(delivered.messages);
-                (bytes_max, damage) = (bytes_max.saturating_sub(delivered.bytes), delivered.damage);
+                parts[index].append(delivered.messages);
+                (left, damage) = (left - delivered.count, delivered.damage);
+                bytes_left = bytes_left.saturating_sub(delivered.bytes);
             }
+            let mut parts = parts.into_iter();
+            let mut messages = parts.next().expect("there is a source");
+            parts.for_each(|part| messages.append(part));
             let error = damage.clone().filter(|_| messages.is_empty());
             Ok(Ended::Reply(error.map_or(Reply::Messages { messages, meta: request.meta }, Reply::Error), damage))
         });
@@ -98,8 +127,8 @@ impl Reads {
         cx: &mut Context,
         topic: &Topic,
         op: &Operation,
-        offset: Offset,
-        bytes_max: u64,
+        (offset, bytes_max): (Offset, u64),
+        decodes_all: bool,
     ) -> HandlerResult {
         topic.check_range(offset)?;
         let nothing = Reply::Frames { first: offset.0, frames: None };
@@ -109,7 +138,7 @@ impl Reads {
         }
         let log = topic.log.shared();
         self.spawn(cx, topic, op, |io| async move {
-            let raw = read::raw(io, log, offset.0, bytes_max).await?;
+            let raw = read::raw(io, log, offset.0, bytes_max, decodes_all).await?;
             let frames = raw.map(|raw| Reply::Frames { first: raw.first, frames: Some((raw.range, raw.salt)) });
             Ok(Ended::Reply(frames.unwrap_or(nothing), None))
         });

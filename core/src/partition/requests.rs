@@ -8,6 +8,7 @@ use super::settings::{self, Alteration, check_settings};
 use super::topic::Topic;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
+use crate::format::names;
 use crate::memory::Use;
 use crate::meter;
 use crate::notice::Notice;
@@ -32,58 +33,72 @@ impl Partition {
         reserved: u64,
     ) -> HandlerResult {
         let done = |reply| Ok(Outcome::Done(reply));
+        let full_name = request.group().unwrap_or_default();
+        let group = &*names::folder(full_name);
         match *request {
-            Request::Fetch { ref group, max, wait_ms, meta, .. } => {
+            Request::Fetch { max, wait_ms, meta, .. } => {
                 self.ensure_group(cx, op, group)?;
                 self.groups.fetch(cx, &self.topic, op, group, Fetch { max, wait_ms, meta })
             }
-            Request::Ack { ref group, offset, level, .. } => {
+            Request::Ack { offset, level, .. } => {
                 self.check_not_queue(group)?;
                 self.groups.ack(cx, &self.topic, op, group, Offset(offset), level)
             }
-            Request::Seek { ref group, to, .. } => {
+            Request::Seek { to, .. } => {
                 self.ensure_group(cx, op, group)?;
                 self.groups.seek(cx, &self.topic, op, group, to)
             }
             Request::Groups { .. } => done(Reply::Groups(self.group_status())),
 
-            Request::Open { ref group, at, .. } => self.open(cx, op, group, at),
-            Request::Reserve { ref group, makes: true, .. } if !self.has_group(group) => {
-                self.create_queue(cx, op, group, Offset(0), false)
+            Request::Open { at, .. } => self.open(cx, op, full_name, at),
+            Request::Reserve { makes: true, .. } if !self.has_group(group) => {
+                self.create_queue(cx, op, full_name, Offset(0), false)
             }
-            Request::Reserve { ref group, max, wait_ms, lease_ms, meta, .. } => {
+            Request::Reserve { max, wait_ms, lease_ms, meta, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.reserve(cx, topic, op, Reserve { max, wait_ms, lease_ms, meta }, reserved)
             }
-            Request::Claim { ref group, ref claim, lease_ms, meta, .. } => {
+            Request::Claim { ref claim, lease_ms, meta, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.claim(cx, topic, op, (claim, lease_ms, meta), reserved)
             }
-            Request::Confirm { ref group, ref offsets, any, level, .. } => {
+            Request::Confirm { ref offsets, any, level, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.confirm(cx, topic, op, offsets.iter().copied().map(Offset).collect(), any, level)
             }
-            Request::Abort { ref group, offset, delay_ms, .. } => {
+            Request::Abort { offset, delay_ms, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.abort(cx, topic, op, Offset(offset), delay_ms)
             }
-            Request::Extend { ref group, offset, lease_ms, .. } => {
+            Request::Extend { offset, lease_ms, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.extend(cx, topic, op, Offset(offset), lease_ms)
             }
-            Request::Steal { ref group, offset, .. } => {
+            Request::Steal { offset, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 queue.steal(cx, topic, Offset(offset))
             }
             Request::Queues { .. } => done(Reply::Queues(self.queue_status(cx).map(|(status, _)| status).collect())),
-            Request::Pending { ref group, from, max, idle_ms, ref consumer, .. } => {
+            Request::Pending { from, max, idle_ms, ref consumer, .. } => {
                 let of = consumer.as_ref().map(|name| Consumer::Named(op.caller.full_name(name)));
-                done(Reply::Pending(self.queue(group)?.0.pending(cx, Offset(from), max, (idle_ms, of.as_ref()))))
+                done(Reply::Pending(self.queue(group)?.0.pending(cx, op, (Offset(from), max), (idle_ms, of.as_ref()))))
             }
-            Request::Consumers { ref group, .. } => done(Reply::Consumers(self.queue(group)?.0.consumers(cx))),
+            Request::Consumers { .. } => done(Reply::Consumers(self.queue(group)?.0.consumers(cx, op))),
+            Request::Move { to, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.move_to(cx, topic, op, topic.check_durable(Offset(to))?)
+            }
+            Request::Reassign { ref claim, lease_ms, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                done(queue.reassign(cx, topic, op, (claim, lease_ms)))
+            }
+            Request::Member { ref consumer, is_listed, .. } => {
+                done(Reply::Member { was_listed: self.queue(group)?.0.set_member(cx, op, consumer, is_listed) })
+            }
 
-            Request::ReadRaw { offset, max_bytes, .. } => {
-                self.reads.raw(cx, &self.topic, op, Offset(offset), max_bytes)
+            Request::ReadRaw { offset, max_bytes, .. } | Request::ReadRawAll { offset, max_bytes, .. } => {
+                let decodes_all = matches!(request, Request::ReadRawAll { .. });
+                self.reads.raw(cx, &self.topic, op, (Offset(offset), max_bytes), decodes_all)
             }
             Request::Find { time_ms, .. } => Ok(self.reads.find(cx, &self.topic, op, time_ms)),
             Request::Describe { .. } => self.reads.describe(cx, &self.topic, op),
@@ -94,9 +109,9 @@ impl Partition {
                 check_settings(cx, &self.topic.name, &change.apply(Settings::NONE))?;
                 Ok(self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(**change)))
             }
-            Request::Pause { ref group, pauses, .. } => self.pause(cx, op, group, pauses),
-            Request::Purge { before, .. } => self.purge(cx, op, Offset(before)),
-            Request::Delete { group: Some(ref group), .. } => self.delete_group(cx, op, group),
+            Request::Pause { pauses, .. } => self.pause(cx, op, group, pauses),
+            Request::Purge { before, .. } | Request::Trim { before, .. } => self.purge(cx, op, Offset(before)),
+            Request::Delete { .. } => self.delete_group(cx, op, group),
             _ => unreachable!("the broker runs {} itself", request.verb_and_topic().0),
         }
     }
@@ -154,7 +169,8 @@ impl Partition {
 
     /// OPEN: makes a work queue that begins at this place. One that is there stays as it is, so that all consumers can
     /// send this when they start.
-    fn open(&mut self, cx: &mut Context, op: &Operation, name: &str, at: SeekTo) -> HandlerResult {
+    fn open(&mut self, cx: &mut Context, op: &Operation, full_name: &str, at: SeekTo) -> HandlerResult {
+        let name = &*names::folder(full_name);
         if self.has_group(name) {
             return Ok(Outcome::Done(Reply::Opened { next: self.queue(name)?.0.next().0, is_new: false }));
         }
@@ -163,9 +179,9 @@ impl Partition {
             SeekTo::Offset(offset) => self.topic.check_durable(Offset(offset))?,
             SeekTo::Start => self.topic.log.start(),
             SeekTo::End => self.topic.log.durable(),
-            SeekTo::TimeMs(time_ms) => return Ok(self.queues.search(cx, &self.topic, op, name, time_ms)),
+            SeekTo::TimeMs(time_ms) => return Ok(self.queues.search(cx, &self.topic, op, full_name, time_ms)),
         };
-        self.create_queue(cx, op, name, begins, true)
+        self.create_queue(cx, op, full_name, begins, true)
     }
 
     /// Starts to create a work queue, unless one of this name is being created or deleted. The OPEN that creates it is
@@ -174,13 +190,14 @@ impl Partition {
         &mut self,
         cx: &mut Context,
         op: &Operation,
-        name: &str,
+        full_name: &str,
         begins: Offset,
         is_open: bool,
     ) -> HandlerResult {
+        let name = &*names::folder(full_name);
         if !self.queues.is_changing(name) {
             self.check_group_quota(cx, op.caller.address())?;
-            self.queues.create(cx, &self.topic, op, name, begins, is_open);
+            self.queues.create(cx, &self.topic, op, full_name, begins, is_open);
             if is_open {
                 return Ok(Outcome::BLOCKING);
             }

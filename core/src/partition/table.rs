@@ -5,6 +5,7 @@ use super::topic::no_topic;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
+use crate::format::names::folder;
 use crate::io::{LogKey, PartitionId};
 use crate::log::LogHandle;
 use crate::operation::{Caller, Consumer};
@@ -21,7 +22,7 @@ use core::ops::Bound;
 pub(crate) struct Partitions {
     /// Also those that are being deleted, until their files are closed.
     by_id: BTreeMap<PartitionId, Box<Partition>>,
-    /// Those that requests can find.
+    /// Those that requests can find, by their folders.
     names: BTreeMap<String, PartitionId>,
     /// The partition of the commit log. No request finds it, and it is no topic for lists and limits.
     commit_log: Option<PartitionId>,
@@ -78,17 +79,17 @@ impl Partitions {
     }
 
     pub(crate) fn named(&self, name: &str) -> Option<&Partition> {
-        self.get(*self.names.get(name)?)
+        self.get(*self.names.get(&*folder(name))?)
     }
 
     #[inline]
     pub(crate) fn named_mut(&mut self, name: &str) -> Option<&mut Partition> {
-        self.by_id.get_mut(self.names.get(name)?).map(Box::as_mut)
+        self.by_id.get_mut(self.names.get(&*folder(name))?).map(Box::as_mut)
     }
 
     /// The partition of the topic that a request names.
     pub(crate) fn find(&mut self, name: &str) -> Result<&mut Partition, RequestError> {
-        match self.names.get(name) {
+        match self.names.get(&*folder(name)) {
             Some(id) => Ok(self.by_id.get_mut(id).expect("it has a name")),
             None => Err(self.missing(name)),
         }
@@ -96,7 +97,9 @@ impl Partitions {
 
     /// The error for a name that has no partition.
     pub(crate) fn missing(&self, name: &str) -> RequestError {
-        let Some(Damage { reason, file, position, .. }) = self.quarantined.get(name) else { return no_topic(name) };
+        let Some(Damage { reason, file, position, .. }) = self.quarantined.get(&*folder(name)) else {
+            return no_topic(name);
+        };
         let message = format!(
             "topic {name} is not served, because it is damaged ({reason} in {file}, position {position}); to repair it, \
              stop the broker and run plimsoll repair"

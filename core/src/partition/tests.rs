@@ -63,7 +63,7 @@ impl Rig {
     fn operation(&mut self, caller: &Caller) -> Operation {
         self.operations += 1;
         let id = Ticket { connection: caller.connection(), request: self.operations };
-        Operation { id, caller: caller.clone(), received: Instant(1), deadline: None }
+        Operation { id, caller: caller.clone(), received: Instant(1), deadline: None, is_for_streams: false }
     }
 
     fn publish(&mut self, level: Level) {

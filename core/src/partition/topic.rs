@@ -3,8 +3,8 @@
 use crate::context::Context;
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
-use crate::format::layout;
 use crate::format::topic_file::TopicToml;
+use crate::format::{layout, names};
 use crate::io::PartitionId;
 use crate::log::LogHandle;
 use crate::notice::Notice;
@@ -16,6 +16,7 @@ use alloc::string::String;
 
 /// The messages, the settings and the waiters of a partition.
 pub(super) struct Topic {
+    /// The [folder](crate::format::names::folder) of its name. Groups and work queues are known by their folders too.
     pub(super) name: String,
     pub(super) log: LogHandle,
     pub(super) toml: TopicToml,
@@ -29,6 +30,12 @@ pub(super) struct Topic {
 impl Topic {
     pub(super) fn id(&self) -> PartitionId {
         self.log.key().partition
+    }
+
+    /// Its escaped name.
+    pub(super) fn full_name(&self) -> &str {
+        // Somebody may have renamed the folder.
+        self.toml.name.as_ref().filter(|name| names::folder(name) == self.name).unwrap_or(&self.name)
     }
 
     /// Whether a group or work queue gets no messages for now.

@@ -15,7 +15,6 @@ pub struct Messages {
     count: u64,
     /// For a work queue: how often each message was handed out. Otherwise empty.
     deliveries: Vec<u32>,
-    is_cut: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -55,16 +54,6 @@ impl Messages {
     /// How many messages there are. Gaps don't count.
     pub fn count(&self) -> u64 {
         self.count
-    }
-
-    /// Whether there were more messages that the request has asked for: the reply was large enough, or the next message is damaged.
-    pub(crate) fn is_cut(&self) -> bool {
-        self.is_cut
-    }
-
-    /// Notes that there were more messages.
-    pub(crate) fn cut(&mut self) {
-        self.is_cut = true;
     }
 
     /// How many entries there are: messages, gaps and topics.

@@ -16,6 +16,7 @@ pub mod percent;
 pub mod redis;
 mod reply;
 mod request;
+pub(crate) mod script;
 
 pub use compound::{Compound, Join};
 pub use input::{Body, BodyReader, Input};
@@ -23,6 +24,7 @@ pub use level::{ByLevel, LEVELS, Level};
 pub use messages::{Item, Messages};
 pub use reply::*;
 pub use request::*;
+pub use script::Script;
 
 use crate::effect::ConnectionId;
 use crate::error::RequestError;
@@ -39,6 +41,11 @@ pub trait Codec {
 
     /// The other operations of the request that [`Codec::next`] has just returned, if it has several.
     fn compound(&mut self) -> Option<Compound> {
+        None
+    }
+
+    /// What carries out the command for which [`Codec::next`] has just returned [`Next::Answered`] without bytes.
+    fn script(&mut self) -> Option<Script> {
         None
     }
 
@@ -90,7 +97,7 @@ pub enum Next {
     Request(Request),
     /// A request whose reply has another form than usual.
     InForm(Request, Form),
-    /// A request that concerns only the protocol, and its encoded reply.
+    /// A request that concerns only the protocol, and its encoded reply. If that is empty, [`Codec::script`] will write it.
     Answered(Vec<u8>),
     /// A request with an error. The next request follows it.
     Refused(RequestError),
@@ -121,7 +128,8 @@ struct Protocol {
 /// All protocols. They share one port. The first byte from the client decides: the first row that accepts it is used.
 static PROTOCOLS: [Protocol; 2] = [
     Protocol {
-        begins_with: |byte| byte == b'*',
+        // No verb of the line protocol begins with X, and every command for streams does.
+        begins_with: |byte| matches!(byte, b'*' | b'X' | b'x'),
         codec: |limits, connection| Box::new(RedisCodec::new(limits, connection.0)),
     },
     Protocol { begins_with: |_| true, codec: |limits, _| Box::new(LineCodec::new(limits)) },

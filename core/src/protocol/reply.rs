@@ -231,6 +231,15 @@ pub enum Reply {
     Queues(Vec<QueueStatus>),
     /// `PENDING …` lines and `END <count>`.
     Pending(Vec<PendingStatus>),
+    /// To `Await`: the indexes of the topics that have something.
+    Ready(Vec<usize>),
+    /// To `Reassign`: the offsets of the messages.
+    Reassigned(Vec<u64>),
+    /// To `Member`.
+    Member {
+        /// Whether the consumer was listed before.
+        was_listed: bool,
+    },
     /// `STOLEN <offset>`.
     Stolen {
         /// The message that was taken from its consumer. Others can reserve it now.

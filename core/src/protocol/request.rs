@@ -5,7 +5,7 @@ use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::event::RECEIVED_BYTES_MAX;
 use crate::format::layout;
-use crate::format::message::{Batch, Head};
+use crate::format::message::{Batch, Head, Nulls};
 use crate::protocol::{Body, Level};
 use crate::secret::Secret;
 use crate::settings::{Change, Settings};
@@ -25,7 +25,7 @@ pub struct Ticket {
     pub request: u64,
 }
 
-/// The topic name in a request. `None` is the default topic. The codec has checked that the name is valid. The name is
+/// The [escaped](crate::format::names) topic name in a request. `None` is the default topic. The codec has checked it. The name is
 /// shared, because most clients name the same topic in each request.
 pub type TopicRef = Option<Rc<str>>;
 
@@ -54,6 +54,31 @@ pub enum Content {
     },
     /// Several messages. After any crash, either all of them are stored or none.
     Batch(Batch),
+    /// One message with an empty value or with null parts, encoded as a batch of one.
+    Single(Batch),
+}
+
+impl Content {
+    /// One message. `id` is that of its publish.
+    #[inline]
+    pub(crate) fn message(attributes: Attributes, nulls: &Nulls, value: Body, id: Option<(u64, u32)>) -> Content {
+        if !value.is_empty() && nulls.is_empty() {
+            return Content::Message { attributes, value };
+        }
+        let mut single = Batch::default();
+        single.push_with_nulls(&attributes.head(id), nulls, value.len(), |out| {
+            value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
+        });
+        Content::Single(single)
+    }
+
+    /// The bytes of its largest message, as limits count them.
+    pub(crate) fn largest(&self) -> usize {
+        match self {
+            Content::Message { attributes, value } => attributes.bytes() + value.len(),
+            Content::Batch(batch) | Content::Single(batch) => batch.largest(),
+        }
+    }
 }
 
 /// The optional parts of a message.
@@ -89,7 +114,7 @@ impl Publish {
     /// For a batch: its number of messages.
     pub fn batch(&self) -> Option<u32> {
         match &self.content {
-            Content::Message { .. } => None,
+            Content::Message { .. } | Content::Single(_) => None,
             Content::Batch(batch) => Some(batch.count()),
         }
     }
@@ -193,7 +218,9 @@ impl Request {
             Request::Publish(Publish { content: Content::Message { value, .. }, .. }) => {
                 value.len() as u64 + u64::from(RECEIVED_BYTES_MAX)
             }
-            Request::Publish(Publish { content: Content::Batch(batch), .. }) => batch.size() as u64,
+            Request::Publish(Publish { content: Content::Batch(batch) | Content::Single(batch), .. }) => {
+                batch.size() as u64
+            }
             Request::Transaction(transaction) => {
                 let values = transaction.parts.iter().map(|part| match part {
                     Request::Publish(Publish { content: Content::Message { value, .. }, .. }) => value.len() as u64,
@@ -203,6 +230,7 @@ impl Request {
             }
             Request::Confirm { offsets, .. } => 8 * offsets.len() as u64,
             Request::Claim { claim, .. } => 8 * claim.only.len() as u64,
+            Request::Await { awaited, .. } => 1024 * awaited.len() as u64,
             _ => 0,
         }
     }
@@ -228,6 +256,15 @@ pub enum ReadFrom {
     Offset(u64),
     /// The next message that is published.
     End,
+}
+
+/// What [`Request::Await`] waits for in a topic.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Awaited {
+    /// The message with this offset. The topic need not exist yet.
+    Offset(u64),
+    /// A message that the work queue of this name can deliver.
+    Queue(String),
 }
 
 /// The unconfirmed messages that a CLAIM takes.
@@ -408,6 +445,60 @@ pub enum Request {
         /// The most bytes to return. The reply has at least one frame.
         max_bytes: u64,
     },
+    /// `READRAW … ALL`: the same for a client that can decode empty and null values.
+    ReadRawAll {
+        /// The topic.
+        topic: TopicRef,
+        /// The reply begins with the frame that holds this offset.
+        offset: u64,
+        /// The most bytes to return. The reply has at least one frame.
+        max_bytes: u64,
+    },
+    /// `BLOCK` of Redis: waits until any of several topics has something. The reply is [`Reply::Ready`], or one without messages.
+    Await {
+        /// At least one topic.
+        awaited: Vec<(TopicRef, Awaited)>,
+        /// How long to wait, in milliseconds. `u64::MAX`: for as long as the client is there.
+        wait_ms: u64,
+    },
+    /// `MAXLEN` and `MINID` of Redis: a `PURGE` that comes with every message, and so is not reported to the operator.
+    Trim {
+        /// The topic.
+        topic: TopicRef,
+        /// All messages below this offset are removed.
+        before: u64,
+    },
+    /// `XGROUP SETID` of Redis.
+    Move {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue.
+        group: String,
+        /// It delivers the messages from this offset on, also those that were confirmed.
+        to: u64,
+    },
+    /// `JUSTID` of Redis: a `CLAIM` that delivers nothing.
+    Reassign {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue.
+        group: String,
+        /// Which messages.
+        claim: Claim,
+        /// How long the messages are reserved for this consumer, in milliseconds; at least 1.
+        lease_ms: u64,
+    },
+    /// `XGROUP CREATECONSUMER` and `DELCONSUMER` of Redis.
+    Member {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue.
+        group: String,
+        /// The name of the consumer.
+        consumer: String,
+        /// Whether it is listed from now on, also without messages.
+        is_listed: bool,
+    },
     /// `SEEK`.
     Seek {
         /// The topic.
@@ -541,6 +632,30 @@ pub(crate) fn name_of(topic: &TopicRef) -> &str {
 }
 
 impl Request {
+    /// The group or work queue that it names.
+    pub(crate) fn group(&self) -> Option<&str> {
+        match self {
+            Request::Fetch { group, .. }
+            | Request::Ack { group, .. }
+            | Request::Open { group, .. }
+            | Request::Reserve { group, .. }
+            | Request::Claim { group, .. }
+            | Request::Confirm { group, .. }
+            | Request::Abort { group, .. }
+            | Request::Extend { group, .. }
+            | Request::Pending { group, .. }
+            | Request::Consumers { group, .. }
+            | Request::Steal { group, .. }
+            | Request::Move { group, .. }
+            | Request::Reassign { group, .. }
+            | Request::Member { group, .. }
+            | Request::Seek { group, .. }
+            | Request::Pause { group, .. } => Some(group),
+            Request::Delete { group, .. } => group.as_deref(),
+            _ => None,
+        }
+    }
+
     /// Its verb, for people, and the topic that it names. Of several topics it is the first one.
     pub fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
         match self {
@@ -550,17 +665,18 @@ impl Request {
             Request::Ack { topic, .. } => on("ACK", topic),
             Request::Open { topic, .. } => on("OPEN", topic),
             Request::Reserve { topic, .. } => on("RESERVE", topic),
-            Request::Claim { topic, .. } => on("CLAIM", topic),
+            Request::Claim { topic, .. } | Request::Reassign { topic, .. } => on("CLAIM", topic),
             Request::Confirm { topic, .. } => on("CONFIRM", topic),
             Request::Abort { topic, .. } => on("ABORT", topic),
             Request::Extend { topic, .. } => on("EXTEND", topic),
             Request::Queues { topic } => on("QUEUES", topic),
             Request::Pending { topic, .. } => on("PENDING", topic),
-            Request::Consumers { topic, .. } => on("CONSUMERS", topic),
+            Request::Consumers { topic, .. } | Request::Member { topic, .. } => on("CONSUMERS", topic),
             Request::Steal { topic, .. } => on("STEAL", topic),
             Request::Read { from, .. } => from.first().map_or(("READ", None), |(topic, _)| on("READ", topic)),
-            Request::ReadRaw { topic, .. } => on("READRAW", topic),
-            Request::Seek { topic, .. } => on("SEEK", topic),
+            Request::ReadRaw { topic, .. } | Request::ReadRawAll { topic, .. } => on("READRAW", topic),
+            Request::Await { awaited, .. } => awaited.first().map_or(("READ", None), |(topic, _)| on("READ", topic)),
+            Request::Seek { topic, .. } | Request::Move { topic, .. } => on("SEEK", topic),
             Request::Find { topic, .. } => on("FIND", topic),
             Request::Status { topic } | Request::Describe { topic } => on("STATUS", topic),
             Request::Topics => ("TOPICS", None),
@@ -571,7 +687,7 @@ impl Request {
             Request::Create { topic, .. } => ("CREATE", Some(topic)),
             Request::Alter { topic, .. } => ("ALTER", Some(topic)),
             Request::Settings { topic } => on("SETTINGS", topic),
-            Request::Purge { topic, .. } => on("PURGE", topic),
+            Request::Purge { topic, .. } | Request::Trim { topic, .. } => on("PURGE", topic),
             Request::Delete { topic, .. } => ("DELETE", Some(topic)),
             Request::Snapshot { .. } => ("SNAPSHOT", None),
             Request::Auth { .. } => ("AUTH", None),

@@ -122,7 +122,7 @@ pub struct Search {
 }
 
 /// In a segment without runs, each offset takes more bytes than this. A message in a batch has its length, its kind
-/// byte and a value of at least one byte: six bytes ([`message::is_batch`](crate::format::message::is_batch) accepts no
+/// byte and at least one more: six bytes ([`message::is_batch`](crate::format::message::is_batch) accepts no
 /// less).
 const OFFSET_BYTES_MIN: u64 = 4 + 1;
 /// The size of the smallest frame.

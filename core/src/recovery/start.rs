@@ -6,8 +6,8 @@
 use crate::config::Config;
 use crate::effect::{Effect, FieldValue, Halt, HaltKind, Report};
 use crate::format::journal::Replayed;
-use crate::format::layout;
 use crate::format::topic_file::{self, TopicToml};
+use crate::format::{layout, names};
 use crate::io::{Io, IoResult, Owner};
 use crate::log::create::{self, new_log_id};
 use crate::log::sidecar::Indexes;
@@ -198,7 +198,10 @@ async fn restore_all(
     remove_leftovers(io, &findings.leftovers, unfinished).await?;
     let started = |(found, log): (TopicFindings, SharedLog)| {
         let role = match found.group {
-            Some(group) => Role::Journal { group, replayed: found.replayed },
+            Some(group) => {
+                let name = found.toml.name.filter(|name| names::folder(name) == group);
+                Role::Journal { group: name.unwrap_or(group), replayed: found.replayed }
+            }
             None => Role::Topic { toml: Box::new(found.toml), groups: found.groups },
         };
         StartedLog { log, topic: found.name, role }

@@ -112,6 +112,7 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
         Request::Steal { group, offset, .. } => {
             Vec::from([("group", text(group)), ("offset", FieldValue::Number(*offset))])
         }
+        Request::Move { group, to, .. } => Vec::from([("group", text(group)), ("to", text(&to.to_string()))]),
         Request::Seek { group, to, .. } => {
             let to = match to {
                 SeekTo::Offset(offset) => offset.to_string(),

@@ -1,6 +1,7 @@
 //! The session of one connection: its input, its codec, its replies, and its flow control (P13, P14).
 
 use super::replies::Replies;
+use super::scripts::Scripts;
 use crate::access::Identity;
 use crate::account::Part;
 use crate::config::Config;
@@ -9,6 +10,7 @@ use crate::effect::{Effect, FileId};
 use crate::error::{Code, RequestError};
 use crate::memory::Use;
 use crate::operation::{CallerControl, Operation, Output};
+use crate::protocol::script::Step;
 use crate::protocol::{Codec, CodecFor, Compound, Form, Input, Limits, Next, Reply, Request, Ticket};
 use crate::timers::Timer;
 use crate::units::Instant;
@@ -56,6 +58,7 @@ pub(super) struct Session {
     /// Chosen by the first byte that the client sends.
     codec: Option<Box<dyn Codec>>,
     replies: Replies,
+    scripts: Scripts,
     stage: Stage,
     /// Whether the backend reads from the connection.
     is_reading: bool,
@@ -77,9 +80,10 @@ impl Session {
             identity,
             has_turn: false,
             input: Input::default(),
-            limits: limits(&cx.config),
+            limits: limits(cx),
             codec: None,
             replies: Replies::default(),
+            scripts: Scripts::default(),
             stage: Stage::Open,
             is_reading: true,
             last_request: cx.now(),
@@ -110,6 +114,7 @@ impl Session {
     #[inline]
     pub(super) fn may_take(&self, config: &Config) -> bool {
         !self.caller.is_blocked()
+            && !self.scripts.block()
             && self.stage == Stage::Open
             && self.replies.unanswered() < config.unanswered_max as usize
             && self.replies.bytes() < config.unsent_bytes_max
@@ -141,8 +146,38 @@ impl Session {
     }
 
     #[inline]
-    pub(super) fn operation(&self, id: Ticket) -> Operation {
-        Operation { id, caller: self.caller.clone(), received: self.last_request, deadline: None }
+    pub(super) fn operation(&self, id: Ticket, is_for_streams: bool) -> Operation {
+        Operation { id, caller: self.caller.clone(), received: self.last_request, deadline: None, is_for_streams }
+    }
+
+    /// Gives a place among the replies to the script that was just decoded.
+    pub(super) fn open_script(&mut self) {
+        let script = self.codec.as_mut().and_then(|codec| codec.script()).expect("the codec has announced it");
+        self.scripts.add(self.replies.open(None), script);
+    }
+
+    #[inline]
+    pub(super) fn has_scripts(&self) -> bool {
+        !self.scripts.is_empty()
+    }
+
+    pub(super) fn is_of_script(&self, number: u64) -> bool {
+        self.scripts.has(number)
+    }
+
+    /// The next request of any script that can go on.
+    pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<(Ticket, Request)> {
+        loop {
+            match self.scripts.advance(cx.io.now(), |number| self.replies.are_due_before(number))? {
+                (request, Step::Run(next)) => {
+                    return Some((Ticket { connection: self.caller.connection(), request }, next));
+                }
+                (number, Step::Done(reply)) => {
+                    self.last_request = cx.now();
+                    self.replies.answer_with(number, reply);
+                }
+            }
+        }
     }
 
     /// The other operations of the request that was just opened. They have the next ids.
@@ -159,8 +194,8 @@ impl Session {
     }
 
     /// Changes the limits for its next requests.
-    pub(super) fn reconfigure(&mut self, config: &Config) {
-        self.limits = limits(config);
+    pub(super) fn reconfigure(&mut self, cx: &Context) {
+        self.limits = limits(cx);
         if let Some(codec) = &mut self.codec {
             codec.set_limits(self.limits);
         }
@@ -175,6 +210,11 @@ impl Session {
         // Only a client that has sent something has operations, so it has a codec.
         let Some(codec) = self.codec.as_deref() else { return false };
         match output {
+            _ if self.has_scripts() && self.scripts.has(number) => {
+                if !self.scripts.deliver(number, output) {
+                    return false;
+                }
+            }
             Output::Reply(reply) => self.replies.answer(number, codec, reply),
             &Output::Published { offset, level, batch } => {
                 self.replies.published(number, codec, offset.0, level, batch)
@@ -204,6 +244,7 @@ impl Session {
     /// Answers every open operation with this reply, because the broker halts (P10).
     pub(super) fn answer_all(&mut self, reply: &Reply) {
         self.caller.unblock_all();
+        self.scripts = Scripts::default();
         if let Some(codec) = &self.codec {
             self.replies.answer_rest(&**codec, reply);
         }
@@ -284,6 +325,7 @@ impl Session {
         // The backend is about to free what was emitted.
         self.input = Input::default();
         self.replies.forget();
+        self.scripts = Scripts::default();
         self.memory.set(0);
         cx.io.tell(Effect::Disconnect { connection: self.caller.connection(), now: true });
     }
@@ -297,9 +339,8 @@ impl Session {
         if !self.caller.is_cut_off() {
             self.input.let_go();
             let unfinished = self.codec.as_ref().and_then(|codec| codec.unfinished_bytes()).unwrap_or(0);
-            self.memory.set(
-                SESSION_BYTES + self.input.memory() + unfinished + self.replies.memory() + self.caller.blocked_bytes(),
-            );
+            let running = self.caller.blocked_bytes() + if self.has_scripts() { self.scripts.memory() } else { 0 };
+            self.memory.set(SESSION_BYTES + self.input.memory() + unfinished + self.replies.memory() + running);
         }
     }
 
@@ -369,9 +410,10 @@ impl Session {
 }
 
 /// The limits for requests, as `HELLO` tells them.
-pub(super) fn limits(config: &Config) -> Limits {
+pub(super) fn limits(cx: &Context) -> Limits {
+    let config = &cx.config;
     Limits {
-        payload_bytes_max: config.payload_bytes_max,
+        payload_bytes_max: cx.message_bytes_max,
         batch_bytes_max: config.publish_batch_bytes_max,
         batch_messages_max: config.queue_messages,
         lease_ms_max: config.lease_ms_max,

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `connection.rs` | one session |
 //! | `replies.rs` | the order of its replies, and how the results of one request are joined |
+//! | `scripts.rs` | its commands that take several requests |
 //! | `turns.rs` | who is served next, and how a turn makes operations of its input |
 //! | `sign_in.rs`, `rights.rs`, `audit.rs` | users |
 
@@ -14,6 +15,7 @@ mod audit;
 mod connection;
 mod replies;
 mod rights;
+mod scripts;
 mod sign_in;
 mod turns;
 
@@ -101,7 +103,7 @@ impl Sessions {
     pub(crate) fn connected(&mut self, cx: &mut Context, connection: ConnectionId, peer: String, identity: Identity) {
         let principal = sign_in::principal(cx, &identity);
         if let Err(refusal) = self.check_place(cx, &peer, principal == Principal::Operator) {
-            let (mut bytes, limits) = (Vec::new(), connection::limits(&cx.config));
+            let (mut bytes, limits) = (Vec::new(), connection::limits(cx));
             (self.codec_for)(b'\n', limits, connection).encode(&mut bytes, &Reply::Error(refusal));
             cx.io.tell(Effect::Reply { connection, part: ReplyPart::Bytes(Bytes::from(bytes)) });
             cx.io.tell(Effect::Disconnect { connection, now: false });
@@ -218,7 +220,7 @@ impl Sessions {
                 Step::Answered => self.deliver(cx),
                 Step::End { is_cut_short } => {
                     session.send_due(cx);
-                    if is_cut_short && session.input_bytes() > 0 {
+                    if is_cut_short && (session.input_bytes() > 0 || session.has_scripts()) {
                         self.turns.add_again(session);
                     }
                     session.flow(cx, true);
@@ -303,10 +305,15 @@ impl Sessions {
     #[inline]
     pub(crate) fn deliver(&mut self, cx: &mut Context) {
         cx.outbox.drain(|operation, output| {
-            if let Output::Reply(Reply::Error(error)) = output {
+            let session = self.by_id.get_mut(&operation.connection);
+            // To a script a missing topic is an answer.
+            if let Output::Reply(Reply::Error(error)) = output
+                && !(error.code == Code::NoTopic
+                    && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
+            {
                 self.refused[error.code as usize] += 1;
             }
-            if let Some(session) = self.by_id.get_mut(&operation.connection)
+            if let Some(session) = session
                 && session.deliver(operation.request, output)
             {
                 self.turns.add(session);
@@ -348,7 +355,7 @@ impl Sessions {
         audit::report_users(cx, users_before);
         let config = cx.config.clone();
         for session in self.by_id.values_mut() {
-            session.reconfigure(&config);
+            session.reconfigure(cx);
             self.turns.add(session);
             let (Some(users), Principal::User(was)) = (&config.users, session.caller.principal().clone()) else {
                 continue;
@@ -368,6 +375,11 @@ impl Sessions {
     }
 
     // ---- limits ----
+
+    /// Call this when [`Context::message_bytes_max`] has changed.
+    pub(crate) fn update_limits(&mut self, cx: &Context) {
+        self.by_id.values_mut().for_each(|session| session.reconfigure(cx));
+    }
 
     /// The timer of a session has fired. `has_reserved`: it has messages of a work queue.
     pub(crate) fn check_deadlines(&mut self, cx: &mut Context, id: ConnectionId, has_reserved: bool) {

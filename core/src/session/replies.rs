@@ -163,6 +163,11 @@ impl Replies {
         self.slot_mut(number).is_some_and(|slot| slot.is_waiting())
     }
 
+    /// Whether all replies before this one can be sent.
+    pub(super) fn are_due_before(&self, number: u64) -> bool {
+        self.slots.iter().take((number - self.first) as usize).all(ReplySlot::is_due)
+    }
+
     /// Stores the result of an operation.
     pub(super) fn answer(&mut self, number: u64, codec: &dyn Codec, reply: &Reply) {
         if let Some(part) = Joined::of(&self.joined, number).map(|joined| ReplySlot::part(joined, number, reply)) {

@@ -26,18 +26,24 @@ pub(super) fn is_allowed(request: &Request, rights: Option<&Rights>) -> bool {
         | Request::Abort { topic, .. }
         | Request::Extend { topic, .. }
         | Request::ReadRaw { topic, .. }
+        | Request::ReadRawAll { topic, .. }
+        | Request::Move { topic, .. }
+        | Request::Reassign { topic, .. }
+        | Request::Member { topic, .. }
         | Request::Describe { topic }
         | Request::Find { topic, .. } => may(Right::Consume, topic),
         Request::Read { from, .. } => from.iter().all(|(topic, _)| may(Right::Consume, topic)),
+        Request::Await { awaited, .. } => awaited.iter().all(|(topic, _)| may(Right::Consume, topic)),
         Request::Status { topic }
         | Request::Groups { topic }
         | Request::Queues { topic }
         | Request::Pending { topic, .. }
         | Request::Consumers { topic, .. }
         | Request::Settings { topic } => may(Right::Observe, topic),
-        Request::Steal { topic, .. } | Request::Purge { topic, .. } | Request::Pause { topic, .. } => {
-            may(Right::Manage, topic)
-        }
+        Request::Steal { topic, .. }
+        | Request::Purge { topic, .. }
+        | Request::Trim { topic, .. }
+        | Request::Pause { topic, .. } => may(Right::Manage, topic),
         Request::Create { topic, .. } | Request::Alter { topic, .. } | Request::Delete { topic, .. } => {
             rights.allow(Right::Manage, topic)
         }

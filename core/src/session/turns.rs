@@ -6,7 +6,7 @@ use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::meter;
 use crate::operation::Operation;
-use crate::protocol::{CodecFor, Next, Request, Ticket};
+use crate::protocol::{CodecFor, Form, Next, Request, Ticket};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::string::String;
@@ -118,10 +118,16 @@ impl Turn {
     #[inline]
     pub(super) fn step(&mut self, cx: &mut Context, session: &mut Session, codec_for: CodecFor) -> Step {
         if let Some(id) = self.next_of_compound(session) {
-            return self.admit(cx, session, id);
+            return self.admit(cx, session, id, false);
         }
         if self.work > 0 && cx.io.spend(mem::take(&mut self.work)) {
             return Step::End { is_cut_short: true };
+        }
+        if session.has_scripts()
+            && let Some((id, request)) = session.next_of_script(cx)
+        {
+            (self.next, self.work) = (Next::Request(request), meter::REQUEST);
+            return self.admit(cx, session, id, true);
         }
         if !session.may_take(&cx.config) {
             // That can make room for more replies.
@@ -137,6 +143,10 @@ impl Turn {
             Next::NeedMore => return Step::End { is_cut_short: false },
             Next::Request(_) => session.open(None),
             Next::InForm(_, form) => session.open(Some(form.clone())),
+            Next::Answered(reply) if reply.is_empty() => {
+                session.open_script();
+                return Step::Answered;
+            }
             Next::Answered(reply) => {
                 session.answer_next(mem::take(reply));
                 return Step::Answered;
@@ -153,7 +163,7 @@ impl Turn {
         if let Some(rest) = session.open_rest() {
             self.rest = Some(Box::new(Rest { requests: rest.into_iter(), last: id, topics: BTreeSet::new() }));
         }
-        self.admit(cx, session, id)
+        self.admit(cx, session, id, matches!(self.next, Next::InForm(_, Form::Stream(_))))
     }
 
     /// The next operation of the last request. They all run in one turn, whatever flow control says.
@@ -172,7 +182,7 @@ impl Turn {
 
     /// Refuses an operation that can't run now. Clients can sign in while the broker starts.
     #[inline]
-    fn admit(&mut self, cx: &mut Context, session: &Session, id: Ticket) -> Step {
+    fn admit(&mut self, cx: &mut Context, session: &Session, id: Ticket, is_for_streams: bool) -> Step {
         let (Next::Request(request) | Next::InForm(request, _)) = &self.next else { unreachable!("it has an id") };
         let is_sign_in = || matches!(request, Request::Auth { .. } | Request::Consumer { .. });
         let error = if !(cx.is_serving() || (cx.phase() == Phase::Starting && is_sign_in())) {
@@ -180,7 +190,7 @@ impl Turn {
         } else if self.rest.as_mut().is_some_and(|rest| !rest.is_independent(request)) {
             RequestError::new(Code::BadRequest, "each part of a request needs a topic of its own; send this part alone")
         } else {
-            return Step::Run(session.operation(id));
+            return Step::Run(session.operation(id, is_for_streams));
         };
         cx.outbox.refuse(id, error);
         Step::Answered

@@ -136,7 +136,7 @@ requests! {
         ask(
             if pauses { "PAUSE" } else { "RESUME" },
             topic,
-            &[Word::Text(group)],
+            &[Word::Name(group)],
             if pauses { "PAUSED " } else { "RESUMED " },
             is(group.to_owned()),
         )
@@ -206,7 +206,7 @@ requests! {
         ask(
             "DELETE",
             Some(topic),
-            &group.into_iter().map(Word::Text).collect::<Vec<_>>(),
+            &group.into_iter().map(Word::Name).collect::<Vec<_>>(),
             "DELETED ",
             is([topic].into_iter().chain(group).collect::<Vec<_>>().join(" ")),
         )
@@ -249,9 +249,9 @@ requests! {
     }
 }
 
-/// Accepts a reply that ends in this text.
+/// Accepts a reply that ends in this text. The broker escapes names, and shortens very long ones with `~` and a hash.
 fn is(text: String) -> impl Fn(&[u8]) -> Option<()> {
-    move |rest| (rest == text.as_bytes()).then_some(())
+    move |rest| (decoded_text(rest) == text || (!text.is_empty() && rest.contains(&b'~'))).then_some(())
 }
 
 fn setting_words<'a>(settings: &'a [(&str, String)]) -> Vec<Word<'a>> {

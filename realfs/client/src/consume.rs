@@ -15,7 +15,7 @@ requests! {
         messages(
             "FETCH",
             topic,
-            &[Word::Text(group), Word::Number(max), Word::Number(wait_ms), Word::Meta(meta)],
+            &[Word::Name(group), Word::Number(max), Word::Number(wait_ms), Word::Meta(meta)],
             wait_ms,
         )
     }
@@ -23,7 +23,7 @@ requests! {
     /// Acknowledges all messages up to and including `offset`. Returns the group's committed offset: the first one that is not
     /// acknowledged.
     fn ack(topic: Option<&str>, group: &str, offset: u64) -> u64 {
-        ask("ACK", topic, &[Word::Text(group), Word::Number(offset)], "ACKED ", parse_number)
+        ask("ACK", topic, &[Word::Name(group), Word::Number(offset)], "ACKED ", parse_number)
     }
 
     /// As `ack`, but returns when the acknowledgement has reached this level. Also returns the level that it has: with too few copies
@@ -32,7 +32,7 @@ requests! {
         ask(
             "ACK",
             topic,
-            &[Word::Text(group), Word::Number(offset), Word::Text(level.as_str())],
+            &[Word::Name(group), Word::Number(offset), Word::Text(level.as_str())],
             "ACKED ",
             |rest| number_and_level(rest, level),
         )
@@ -40,7 +40,7 @@ requests! {
 
     /// Moves a group's committed offset, and returns it.
     fn seek(topic: Option<&str>, group: &str, to: SeekTo) -> u64 {
-        ask("SEEK", topic, &[Word::Text(group), Word::Place(to)], "SOUGHT ", parse_number)
+        ask("SEEK", topic, &[Word::Name(group), Word::Place(to)], "SOUGHT ", parse_number)
     }
 
     /// Messages from `offset` on, at most `max`, without a group. With `meta` each message has its time, key, headers and id.

@@ -188,4 +188,4 @@ pub use raw::RawFrames;
 pub use socket::Socket;
 pub use store::Receipt;
 pub use transaction::Transaction;
-pub use wire::{Batch, Delivered, Message, Publication};
+pub use wire::{Batch, Delivered, Message, Nulls, Publication};

@@ -4,7 +4,7 @@ use crate::client::Client;
 use crate::error::{Code, Error};
 use crate::level::Level;
 use crate::publish::Outcome;
-use crate::wire::{Publication, append_to_batch, encode_batch, encode_publish};
+use crate::wire::{Nulls, Publication, append_to_batch, encode_batch, encode_publish_with_nulls};
 use std::collections::VecDeque;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -176,8 +176,16 @@ impl Publisher {
     /// The message was not sent. The reason may be an earlier message: [`Error::Broker`] if the broker refused it, an error that
     /// [`Error::is_indeterminate`] if its reply was lost. Then call [`Publisher::finish`], which reports on all messages.
     pub fn push(&mut self, message: &Publication<'_>) -> Result<(), Error> {
+        self.push_with_nulls(message, Nulls::NONE)
+    }
+
+    /// As [`Publisher::push`], for a message with null parts.
+    ///
+    /// # Errors
+    /// As [`Publisher::push`].
+    pub fn push_with_nulls(&mut self, message: &Publication<'_>, nulls: &Nulls) -> Result<(), Error> {
         if let Some(batch) = &self.batch {
-            if message.key.is_some() || !message.headers.is_empty() || message.id.is_some() {
+            if message.key.is_some() || !message.headers.is_empty() || message.id.is_some() || !nulls.is_empty() {
                 return Err(Error::Request("the messages of a batch have no key, headers or id of their own".into()));
             }
             if batch.count > 0 && batch.body.len() + 4 + message.value.len() > batch.bytes_max {
@@ -191,7 +199,13 @@ impl Publisher {
         }
         let mut bytes = self.next_request()?;
         let id = self.next_id()?.or(message.id);
-        encode_publish(&mut bytes, self.topic.as_deref(), self.level, &Publication { id, ..*message })?;
+        encode_publish_with_nulls(
+            &mut bytes,
+            self.topic.as_deref(),
+            self.level,
+            &Publication { id, ..*message },
+            nulls,
+        )?;
         self.send(Request { bytes, count: 1, label: self.label, is_repeated: false })
     }
 

@@ -90,7 +90,7 @@ requests! {
     ///
     /// Without it, the first `reserve` makes a queue that begins with the first message.
     fn open(topic: Option<&str>, group: &str, at: SeekTo) -> u64 {
-        ask("OPEN", topic, &[Word::Text(group), Word::Place(at)], "OPENED ", |rest| parse_number(words(rest).next()?))
+        ask("OPEN", topic, &[Word::Name(group), Word::Place(at)], "OPENED ", |rest| parse_number(words(rest).next()?))
     }
 
     /// Reserves again what was delivered and is not confirmed, from offset `from` on. With [`Unconfirmed::Own`] a consumer with a name gets back what it had
@@ -101,7 +101,7 @@ requests! {
             "CLAIM",
             topic,
             &[
-                Word::Text(group),
+                Word::Name(group),
                 Word::Number(max),
                 match which {
                     Unconfirmed::Own => Word::Text("own"),
@@ -117,7 +117,7 @@ requests! {
 
     /// Gives the consumer another name, as [`Options::consumer`](crate::Options::consumer) does. It holds until the connection is lost.
     fn consume_as(name: &str) -> () {
-        ask("CONSUMER", None, &[Word::Text(name)], "CONSUMING ", |_| Some(()))
+        ask("CONSUMER", None, &[Word::Name(name)], "CONSUMING ", |_| Some(()))
     }
 
     /// Reserves messages, at most `max`, for `lease_ms`. If there is none, the broker waits up to `wait_ms` for the first one.
@@ -130,7 +130,7 @@ requests! {
         messages(
             "RESERVE",
             topic,
-            &[Word::Text(group), Word::Number(max), Word::Number(wait_ms), Word::Number(lease_ms), Word::Meta(meta)],
+            &[Word::Name(group), Word::Number(max), Word::Number(wait_ms), Word::Number(lease_ms), Word::Meta(meta)],
             wait_ms,
         )
     }
@@ -141,7 +141,7 @@ requests! {
         ask(
             "CONFIRM",
             topic,
-            &[Word::Text(group)].into_iter().chain(offsets.iter().copied().map(Word::Number)).collect::<Vec<_>>(),
+            &[Word::Name(group)].into_iter().chain(offsets.iter().copied().map(Word::Number)).collect::<Vec<_>>(),
             "CONFIRMED ",
             // An offset that was named twice counts once.
             |rest| parse_number(rest).filter(|count| *count <= offsets.len() as u64).map(drop),
@@ -154,7 +154,7 @@ requests! {
         ask(
             "CONFIRM",
             topic,
-            &[Word::Text(group)]
+            &[Word::Name(group)]
                 .into_iter()
                 .chain(offsets.iter().copied().map(Word::Number))
                 .chain([Word::Text(level.as_str())])
@@ -166,17 +166,17 @@ requests! {
 
     /// Gives a message back. It can be reserved again after `delay_ms`.
     fn abort(topic: Option<&str>, group: &str, offset: u64, delay_ms: u64) -> () {
-        ask("ABORT", topic, &[Word::Text(group), Word::Number(offset), Word::Number(delay_ms)], "ABORTED ", is(offset))
+        ask("ABORT", topic, &[Word::Name(group), Word::Number(offset), Word::Number(delay_ms)], "ABORTED ", is(offset))
     }
 
     /// Extends a lease: it now ends `lease_ms` from now.
     fn extend(topic: Option<&str>, group: &str, offset: u64, lease_ms: u64) -> () {
-        ask("EXTEND", topic, &[Word::Text(group), Word::Number(offset), Word::Number(lease_ms)], "EXTENDED ", is(offset))
+        ask("EXTEND", topic, &[Word::Name(group), Word::Number(offset), Word::Number(lease_ms)], "EXTENDED ", is(offset))
     }
 
     /// Ends another consumer's lease. The message can be reserved again at once.
     fn steal(topic: Option<&str>, group: &str, offset: u64) -> () {
-        ask("STEAL", topic, &[Word::Text(group), Word::Number(offset)], "STOLEN ", is(offset))
+        ask("STEAL", topic, &[Word::Name(group), Word::Number(offset)], "STOLEN ", is(offset))
     }
 
     /// The work queues of a topic.
@@ -190,7 +190,7 @@ requests! {
     /// The broker limits the length of a reply. So fewer than `max` messages don't mean that these are all: ask again, from behind
     /// the last one, until the reply is empty.
     fn pending(topic: Option<&str>, group: &str, from: u64, max: u64) -> Vec<PendingStatus> {
-        list("PENDING", topic, &[Word::Text(group), Word::Number(from), Word::Number(max)], "PENDING ", pending_message)
+        list("PENDING", topic, &[Word::Name(group), Word::Number(from), Word::Number(max)], "PENDING ", pending_message)
     }
 }
 

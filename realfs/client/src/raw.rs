@@ -22,13 +22,25 @@ impl Client {
     /// Frames of a closed segment, beginning with the one that holds `offset`. At least one frame, and otherwise at most `bytes_max`
     /// bytes.
     ///
-    /// The reply has no frames if `offset` is in the active segment: read on with [`Client::read`].
+    /// The reply has no frames if `offset` is in the active segment: read on with [`Client::read`]. The same holds for a frame with an
+    /// empty or null value, and the reply ends before one.
     ///
     /// # Errors
     /// Every kind of [`Error`].
     pub fn read_raw(&mut self, topic: Option<&str>, offset: u64, bytes_max: u64) -> Result<RawFrames<'_>, Error> {
-        let request = [Word::Number(offset), Word::Number(bytes_max)];
-        let asked = self.0.ask("READRAW", topic, &request, "FRAMES ", |rest| {
+        self.ask_frames(topic, &[Word::Number(offset), Word::Number(bytes_max)])
+    }
+
+    /// As [`Client::read_raw`], also with empty and null values. That is faster, because the broker need not look for them.
+    ///
+    /// # Errors
+    /// Every kind of [`Error`].
+    pub fn read_raw_all(&mut self, topic: Option<&str>, offset: u64, bytes_max: u64) -> Result<RawFrames<'_>, Error> {
+        self.ask_frames(topic, &[Word::Number(offset), Word::Number(bytes_max), Word::Text("ALL")])
+    }
+
+    fn ask_frames(&mut self, topic: Option<&str>, request: &[Word<'_>]) -> Result<RawFrames<'_>, Error> {
+        let asked = self.0.ask("READRAW", topic, request, "FRAMES ", |rest| {
             let mut numbers = words(rest).map(parse_number);
             let (first, length, salt) = (numbers.next()??, numbers.next()??, numbers.next()??);
             Some((first, usize::try_from(length).ok()?, Salt(u32::try_from(salt).ok()?)))

@@ -116,7 +116,7 @@ impl Socket {
         }
         if let Some(name) = &options.consumer {
             let mut request = Vec::new();
-            encode_request(&mut request, "CONSUMER", None, &[Word::Text(name)])?;
+            encode_request(&mut request, "CONSUMER", None, &[Word::Name(name)])?;
             let reply = self.exchange(&request, options.reply_timeout).map_err(failed)?;
             expect_reply(&reply, "CONSUMING ", |_| Some(()))?;
         }

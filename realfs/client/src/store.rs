@@ -6,7 +6,7 @@ use crate::level::Level;
 use crate::publish::Outcome;
 use crate::session::Session;
 use crate::transport::Transport;
-use crate::wire::{Publication, encode_publish, encode_publish_batch};
+use crate::wire::{Nulls, Publication, encode_publish, encode_publish_batch, encode_publish_with_nulls};
 use std::time::Instant;
 
 /// The broker has a message, at least at the level that was asked for.
@@ -30,6 +30,11 @@ requests! {
     /// [`Options::reconnect_for`](crate::Options::reconnect_for).
     fn store(topic: Option<&str>, level: Level, message: &Publication<'_>) -> Receipt {
         store(level, message.id.is_some(), |out| encode_publish(out, topic, level, message))
+    }
+
+    /// As `store`, for a message with null parts.
+    fn store_with_nulls(topic: Option<&str>, level: Level, message: &Publication<'_>, nulls: &Nulls) -> Receipt {
+        store(level, message.id.is_some(), |out| encode_publish_with_nulls(out, topic, level, message, nulls))
     }
 
     /// As `store`, for a batch (see `publish_batch`).

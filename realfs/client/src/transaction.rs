@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use crate::level::Level;
-use crate::wire::{Publication, Word, encode_publish, encode_request};
+use crate::wire::{Nulls, Publication, Word, encode_publish_with_nulls, encode_request};
 
 /// Publishes, acknowledgements and confirmations of which the broker does all or none, also in a crash. Nothing is sent before
 /// [`Client::commit`](crate::Client::commit), which also reports a mistake in a part.
@@ -33,13 +33,25 @@ impl Transaction {
 
     /// Publishes a message, which has no id of its own. Its result is the offset.
     pub fn publish(&mut self, topic: Option<&str>, message: &Publication<'_>) -> &mut Transaction {
+        self.publish_with_nulls(topic, message, Nulls::NONE)
+    }
+
+    /// The same for a message with null parts.
+    pub fn publish_with_nulls(
+        &mut self,
+        topic: Option<&str>,
+        message: &Publication<'_>,
+        nulls: &Nulls,
+    ) -> &mut Transaction {
         let id = self.id.filter(|_| !self.has_publish);
         self.has_publish = true;
         let added = match message.id {
             Some(_) => {
                 Err(Error::Request("the messages of a transaction have no ids: use Transaction::with_id".into()))
             }
-            None => encode_publish(&mut self.body, topic, Level::Durable, &Publication { id, ..*message }),
+            None => {
+                encode_publish_with_nulls(&mut self.body, topic, Level::Durable, &Publication { id, ..*message }, nulls)
+            }
         };
         self.count(added)
     }
@@ -77,7 +89,7 @@ impl Transaction {
     }
 
     fn settle(&mut self, verb: &str, topic: Option<&str>, group: &str, offsets: &[u64]) -> &mut Transaction {
-        let words: Vec<_> = [Word::Text(group)].into_iter().chain(offsets.iter().copied().map(Word::Number)).collect();
+        let words: Vec<_> = [Word::Name(group)].into_iter().chain(offsets.iter().copied().map(Word::Number)).collect();
         self.settles = true;
         let added = encode_request(&mut self.body, verb, topic, &words);
         self.count(added)

@@ -5,15 +5,18 @@
 
 mod batch;
 mod inbox;
+mod nulls;
 mod percent;
 mod reply;
 mod request;
 
 pub use batch::{Batch, BatchParser, Delivered, Message, PAYLOAD_BYTES_CEILING, Progress};
 pub use inbox::Inbox;
+pub use nulls::Nulls;
 pub(crate) use reply::{Fields, decoded_text, marked_publish_reply, number_and_level, parse_level, unexpected, words};
 pub use reply::{expect_reply, parse_number, publish_reply};
 pub(crate) use request::has_id;
 pub use request::{
-    Publication, Word, append_to_batch, encode_batch, encode_publish, encode_publish_batch, encode_request,
+    Publication, Word, append_to_batch, encode_batch, encode_publish, encode_publish_batch,
+    encode_publish_batch_with_nulls, encode_publish_with_nulls, encode_request,
 };

@@ -419,6 +419,9 @@ fn message_fields(message: &Message<'_>) -> Vec<(&'static str, Value)> {
     if !headers.is_empty() {
         fields.push(("headers", headers.into()));
     }
+    if !message.nulls().is_empty() {
+        fields.push(("nulls", serde_json::json!(crate::json::Nulls::from(message.nulls()))));
+    }
     fields.extend([("valueBytes", message.value.len().into()), ("value", preview(message.value))]);
     fields
 }

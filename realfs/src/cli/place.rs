@@ -1,6 +1,7 @@
 //! The arguments that name a topic, and lists of what one topic or every topic has.
 
 use super::connection::{Connection, topic_name};
+use super::escape;
 use super::failure::Failure;
 use super::shown::Shown;
 use super::table::{Column, Table};
@@ -58,7 +59,7 @@ impl Listing {
                 object["topic"] = topic.as_str().into();
                 object
             });
-            Ok(writeln!(out, "{}", objects.collect::<Value>())?)
+            Ok(writeln!(out, "{}", escape::json(&objects.collect::<Value>()))?)
         })
     }
 }

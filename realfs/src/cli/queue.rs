@@ -3,6 +3,7 @@
 mod redrive;
 mod work;
 
+use super::escape;
 use super::failure::{Failure, complain, exit_code, output};
 use super::place::{Listing, OfTopic, Place};
 use super::shown::Shown;
@@ -175,7 +176,7 @@ fn pending(args: &PendingArgs) -> Result<(), Failure> {
     shown.print("queue pending", &at.connection, |client, out| {
         let found = all_pending(client, &at.topic, group, *from, max.unwrap_or(u64::MAX))?;
         match shown.json {
-            true => writeln!(out, "{}", found.iter().map(pending_json).collect::<Value>())?,
+            true => writeln!(out, "{}", escape::json(&found.iter().map(pending_json).collect::<Value>()))?,
             false => Table::of(&PENDING, &found, shown.wide).print(out)?,
         }
         Ok(())
@@ -237,7 +238,7 @@ fn time(ms: u64) -> String {
 fn pause(args: &PauseArgs, pauses: bool) -> Result<(), Failure> {
     args.at.connection.connect()?.pause(Some(&args.at.topic), &args.group, pauses)?;
     let mut out = output();
-    writeln!(out, "{} {}", args.group, if pauses { "is paused" } else { "gets messages again" })?;
+    writeln!(out, "{} {}", escape::text(&args.group), if pauses { "is paused" } else { "gets messages again" })?;
     Ok(out.flush()?)
 }
 

@@ -1,5 +1,6 @@
 //! A message as a line of JSON. `export` writes these lines, and `import` reads them.
 
+use crate::json::Nulls;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use plimsoll_core::format::message;
@@ -32,6 +33,8 @@ pub(crate) struct Record<'a> {
     value: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     value_base64: Option<String>,
+    #[serde(skip_serializing_if = "Nulls::is_empty")]
+    nulls: Nulls,
     /// The number of the log that it comes from. With the offset it identifies the message.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) log: Option<u64>,
@@ -40,7 +43,10 @@ pub(crate) struct Record<'a> {
 #[derive(Serialize, Default, Debug)]
 #[serde(rename_all = "camelCase")]
 struct Header<'a> {
-    name: Cow<'a, str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<Cow<'a, str>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name_base64: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -53,6 +59,7 @@ pub(crate) struct Content {
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
     pub(crate) value: Vec<u8>,
+    pub(crate) nulls: plimsoll_client::Nulls,
 }
 
 impl Content {
@@ -60,7 +67,8 @@ impl Content {
     pub(crate) fn received(message: &plimsoll_client::Message<'_>) -> Content {
         Content {
             key: message.key().map(Cow::into_owned),
-            headers: message.headers().map(|(name, value)| (name.to_vec(), value.into_owned())).collect(),
+            headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
+            nulls: message.nulls(),
             value: message.value.to_vec(),
         }
     }
@@ -75,13 +83,14 @@ impl Content {
 impl<'a> Record<'a> {
     /// A message that a broker has sent.
     pub(crate) fn received(message: &plimsoll_client::Message<'a>) -> Record<'a> {
-        let headers = message.headers().map(|(name, value)| Header::new(name, value)).collect();
+        let headers = message.decoded_headers().map(|(name, value)| Header::new(name, value)).collect();
         let record = Record {
             offset: Some(message.offset),
             time: message.time_ms(),
             sent: message.sent_ms(),
             id: message.id().map(shown),
             headers,
+            nulls: message.nulls().into(),
             ..Record::default()
         };
         record.with(message.key(), message.value)
@@ -94,7 +103,8 @@ impl<'a> Record<'a> {
             time: Some(message.timestamp_ms),
             sent: message.sent_ms,
             id: message.producer.map(shown),
-            headers: message.headers().map(|(name, value)| Header::new(name, value.into())).collect(),
+            headers: message.headers().map(|(name, value)| Header::new(name.into(), value.into())).collect(),
+            nulls: message.nulls().into(),
             ..Record::default()
         };
         record.with(message.key.map(Cow::Borrowed), message.value)
@@ -108,10 +118,10 @@ impl<'a> Record<'a> {
 }
 
 impl<'a> Header<'a> {
-    fn new(name: &'a [u8], value: Cow<'a, [u8]>) -> Header<'a> {
+    fn new(name: Cow<'a, [u8]>, value: Cow<'a, [u8]>) -> Header<'a> {
         let (value, value_base64) = text_or_base64(value);
-        // A broker takes only letters, digits and `._-` in a name.
-        Header { name: String::from_utf8_lossy(name), value, value_base64 }
+        let (name, name_base64) = text_or_base64(name);
+        Header { name, name_base64, value, value_base64 }
     }
 }
 

@@ -1,5 +1,6 @@
 //! `plimsoll seek`: changes the offset at which a group continues.
 
+use super::escape;
 use super::failure::{Failure, exit_code, output};
 use super::place::Place;
 use plimsoll_client::{Client, Code, Error, SeekTo, TopicStatus};
@@ -79,7 +80,7 @@ fn seek(args: &Args) -> Result<(), Failure> {
         false => error.into(),
     })?;
     let mut out = output();
-    writeln!(out, "group {} is at {offset}", args.group)?;
+    writeln!(out, "group {} is at {offset}", escape::text(&args.group))?;
     Ok(out.flush()?)
 }
 

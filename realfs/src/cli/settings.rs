@@ -403,7 +403,7 @@ fn argument(setting: &'static Setting) -> Arg {
         .action(if setting.several { ArgAction::Append } else { ArgAction::Set });
     match &setting.placeholder[..] {
         // `--auto-create` alone is enough.
-        "off|on" => arg.num_args(0..=1).default_missing_value("on"),
+        "off|on" | "off|on|streams" => arg.num_args(0..=1).default_missing_value("on"),
         _ => arg,
     }
 }

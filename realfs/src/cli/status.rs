@@ -1,6 +1,7 @@
 //! `plimsoll status`: shows offsets and counts of topics.
 
 use super::connection::{Connection, topic_name};
+use super::escape;
 use super::failure::{Failure, exit_code};
 use super::shown::Shown;
 use super::table::{Column, Table, When};
@@ -54,11 +55,15 @@ fn status(args: &Args) -> Result<(), Failure> {
             let damaged =
                 quarantined.iter().map(|(topic, reason)| serde_json::json!({"topic": topic, "quarantined": reason}));
             let objects: serde_json::Value = topics.iter().map(json).chain(damaged).collect();
-            return Ok(writeln!(out, "{objects}")?);
+            return Ok(writeln!(out, "{}", escape::json(&objects))?);
         }
         Table::of(&COLUMNS, &topics, args.shown.wide).print(out)?;
         for (topic, reason) in &quarantined {
-            writeln!(out, "{topic} is not served, because it is damaged ({reason}); see plimsoll repair")?;
+            writeln!(
+                out,
+                "{} is not served, because it is damaged ({reason}); see plimsoll repair",
+                escape::text(topic)
+            )?;
         }
         Ok(())
     })

@@ -1,6 +1,7 @@
 //! `plimsoll topic`: creates, changes, shows, empties and deletes topics.
 
 use super::connection::{Connection, topic_name};
+use super::escape;
 use super::failure::{Failure, exit_code, output};
 use super::table::Table;
 use super::topic_names;
@@ -38,7 +39,7 @@ enum Verb {
 /// Create a topic
 #[derive(clap::Args, Debug)]
 pub(crate) struct CreateArgs {
-    /// Its name: 1 to 100 of A-Z a-z 0-9 . _ -
+    /// Its name: any text of 1 to 249 bytes
     #[arg(value_name = "TOPIC", value_parser = topic_name)]
     topic: String,
     #[command(flatten)]
@@ -188,7 +189,7 @@ pub(crate) fn run_create(args: &CreateArgs) -> i32 {
 
 fn say(sentence: impl std::fmt::Display) -> Result<(), Failure> {
     let mut out = output();
-    writeln!(out, "{sentence}")?;
+    writeln!(out, "{}", escape::text(sentence.to_string()))?;
     Ok(out.flush()?)
 }
 
@@ -228,7 +229,7 @@ fn show(args: &ShowArgs) -> Result<(), Failure> {
             (name.clone(), serde_json::json!({ "value": value, "origin": origin }))
         };
         let settings: serde_json::Map<_, _> = shown.iter().map(object).collect();
-        return say(serde_json::json!({ "topic": args.topic, "settings": settings }));
+        return say(escape::json(&serde_json::json!({ "topic": args.topic, "settings": settings })));
     }
     let find = |row: &Definition| shown.iter().find(|(name, ..)| name == row.name);
     let number = |setting: Setting| {

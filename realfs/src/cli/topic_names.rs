@@ -25,5 +25,9 @@ fn complete(begun: &OsStr) -> Vec<CompletionCandidate> {
     };
     let topics = Client::connect(&address, options).and_then(|mut client| client.topics()).unwrap_or_default();
     let begun = begun.to_string_lossy();
-    topics.into_iter().filter(|name| name.starts_with(&*begun)).map(CompletionCandidate::new).collect()
+    topics
+        .into_iter()
+        .filter(|name| name.starts_with(&*begun) && !name.contains(super::escape::is_control))
+        .map(CompletionCandidate::new)
+        .collect()
 }

@@ -1,6 +1,7 @@
 //! `plimsoll topic list`: lists the names of all topics.
 
 use super::connection::Connection;
+use super::escape;
 use super::failure::{Failure, exit_code, output};
 use std::io::Write;
 
@@ -27,8 +28,8 @@ fn topics(args: &Args) -> Result<(), Failure> {
     let names = args.connection.connect()?.topics()?;
     let mut out = output();
     match args.json {
-        true => writeln!(out, "{}", serde_json::Value::from(names))?,
-        false => names.iter().try_for_each(|name| writeln!(out, "{name}"))?,
+        true => writeln!(out, "{}", escape::json(&serde_json::Value::from(names)))?,
+        false => names.iter().try_for_each(|name| writeln!(out, "{}", escape::text(name)))?,
     }
     Ok(out.flush()?)
 }

@@ -89,7 +89,7 @@ impl Search {
 fn shown(message: &Message<'_>, whole: bool) -> Value {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let bytes = if whole { message.value.len() } else { message.value.len().min(SHOWN_BYTES) };
-    let headers: Vec<_> = message.headers().map(|(name, value)| (text(name), text(&value))).collect();
+    let headers: Vec<_> = message.decoded_headers().map(|(name, value)| (text(&name), text(&value))).collect();
     json!({
         "offset": message.offset,
         "time_ms": message.time_ms(),

@@ -32,7 +32,7 @@ const CONNECTIONS_MAX: usize = 256;
 /// How many requests of the page are answered at the same time. Each needs a thread and a connection to the broker.
 const ANSWERS_MAX: usize = 8;
 /// The most bytes of a request's body. The largest one publishes a message.
-const BODY_BYTES_MAX: usize = 1 << 20;
+const BODY_BYTES_MAX: usize = 2 << 20;
 /// How long a request may take to arrive.
 const REQUEST_TIME: Duration = Duration::from_secs(10);
 /// How long a connection may live. Browsers and Prometheus connect again by themselves. So a client that doesn't read its

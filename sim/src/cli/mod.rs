@@ -56,6 +56,7 @@ verbs! {
     Enumerate => enumerate,
     Run => run,
     Copies => copies,
+    Streams => streams,
     Replay => replay,
     Shrink => shrink,
     Mutants => mutants,

@@ -17,7 +17,7 @@ use super::share::Share;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::format::journal::{encode_confirm, encode_dying};
-use crate::format::layout;
+use crate::format::{layout, names};
 use crate::io::{Home, TaskId};
 use crate::log::admit::Appended;
 use crate::log::read::{self, Stored};
@@ -30,6 +30,7 @@ use alloc::boxed::Box;
 use alloc::collections::btree_map::{BTreeMap, Entry};
 use alloc::format;
 use alloc::string::{String, ToString};
+use alloc::vec::Vec;
 
 /// The most messages of one queue that are moved at the same time. This bounds the memory (P13).
 const MOVES_MAX: u64 = 16;
@@ -111,7 +112,7 @@ impl DeadLetters {
         match read {
             Ok(Some(stored)) => {
                 self.moves.insert(offset, Move::Publishing);
-                let publish = letter(&topic.name, group, share, journal, offset, stored);
+                let publish = letter(topic.full_name(), group, share, journal, offset, stored);
                 cx.notify(Notice::DeadLetter(Box::new(DeadLetter { queue: journal.log().key(), offset, publish })));
             }
             // Retention has removed the message.
@@ -142,11 +143,14 @@ fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Of
     let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
     let producer = u64::from_be_bytes(*journal.log().borrow().id().first_chunk().expect("it has 16 bytes"));
     // Remove the headers of an earlier death.
-    let Stored { timestamp_ms, mut attributes, value } = stored;
-    attributes.headers.retain(|(name, _)| !name.starts_with(HEADER.as_bytes()));
+    let Stored { timestamp_ms, mut attributes, mut nulls, value } = stored;
+    let is_kept = |(name, _): &(Vec<u8>, Vec<u8>)| !name.starts_with(HEADER.as_bytes());
+    let kept = attributes.headers.iter().enumerate().filter(|(_, header)| is_kept(header)).zip(0..);
+    nulls.headers = kept.filter(|((before, _), _)| nulls.has_header(*before)).map(|(_, index)| index).collect();
+    attributes.headers.retain(is_kept);
     let headers: [(&str, String); 6] = [
-        ("topic", topic.into()),
-        ("group", group.into()),
+        ("topic", names::unescape(topic).into()),
+        ("group", names::unescape(group).into()),
         ("offset", offset.to_string()),
         ("deliveries", share.deliveries(offset).to_string()),
         ("reason", dying.reason.as_str().to_string()),
@@ -155,10 +159,7 @@ fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Of
     attributes
         .headers
         .extend(headers.map(|(name, value)| (format!("{HEADER}{name}").into_bytes(), value.into_bytes())));
-    Publish {
-        topic: Some(layout::dead_letters(topic).into()),
-        level: Level::Durable,
-        id: Some((producer, dying.sequence)),
-        content: Content::Message { attributes, value: Body::One(value) },
-    }
+    let id = Some((producer, dying.sequence));
+    let content = Content::message(attributes, &nulls, Body::One(value), id);
+    Publish { topic: Some(layout::dead_letters(topic).into()), level: Level::Durable, id, content }
 }

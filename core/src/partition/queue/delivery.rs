@@ -89,7 +89,7 @@ impl Queue {
             return Ok(wait);
         }
         let consumer = op.caller.consumer();
-        let max = request.max.min(self.reservations_left(cx, &consumer, reserved)?);
+        let max = request.max.min(self.reservations_left(cx, op, reserved)?);
         let (bounds, start, limit) = (self.bounds(cx, topic), topic.log.start(), topic.visible(cx)?);
         // The gap is reported with the next message.
         let gap = Some(self.share.next()..start).filter(|gap| !gap.is_empty() && start < limit);
@@ -132,14 +132,19 @@ impl Queue {
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
         }
-        let left = if claim.own { u64::MAX } else { self.reservations_left(cx, &op.caller.consumer(), reserved)? };
+        let left = if claim.own { u64::MAX } else { self.reservations_left(cx, op, reserved)? };
         let claim = Claim { max: claim.max.min(left), ..claim.clone() };
         let claiming = Claiming { claim, until: cx.now().after_ms(lease_ms), meta };
         Ok(self.claim_next(cx, topic, op, claiming).unwrap_or_else(|| Outcome::Done(Reply::nothing())))
     }
 
-    /// How many more messages a consumer may reserve (P13): a connection over all work queues, a name in each of them.
-    fn reservations_left(&self, cx: &Context, consumer: &Consumer, reserved: u64) -> Result<u64, RequestError> {
+    /// How many more messages a consumer may reserve (P13): a connection over all work queues, a name in each of them. For streams
+    /// only `--max-pending` holds.
+    fn reservations_left(&self, cx: &Context, op: &Operation, reserved: u64) -> Result<u64, RequestError> {
+        if op.is_for_streams {
+            return Ok(u64::MAX);
+        }
+        let consumer = &op.caller.consumer();
         let own = if let Consumer::Named(_) = consumer { self.share.reserved_by(consumer) } else { reserved };
         u64::from(cx.config.reserved_max).checked_sub(own).filter(|left| *left > 0).ok_or_else(|| {
             let message = format!(
@@ -169,6 +174,7 @@ impl Queue {
         purpose: Purpose,
     ) -> Outcome {
         op.caller.usage().queues.insert(self.key());
+        self.note_member(cx, op);
         self.callers.insert(op.id.connection, op.caller.clone());
         // Not the visible offset: a message that was delivered before may be above that after a restart.
         let (log, limit, reply_bytes, op) = (topic.log.shared(), topic.log.durable(), cx.reply_bytes_max(), op.clone());
@@ -197,7 +203,7 @@ impl Queue {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
                     // Nothing could be read. If there are other messages, they are delivered now.
                     let Reserve { max, wait_ms, lease_ms, meta } = request;
-                    let (topic, group) = (Some(topic.name.as_str().into()), self.name.clone());
+                    let (topic, group) = (Some(topic.full_name().into()), self.full_name.clone());
                     let request =
                         Some(Box::new(Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms, meta }));
                     let wait =
@@ -209,6 +215,8 @@ impl Queue {
             Purpose::Claim(claiming) => self.claimed(cx, topic, &op, claiming, &taken, read),
         }
         self.journal.flush(cx, &self.share);
+        // The queue is not moved while messages are read.
+        topic.wake(cx, &Cause::Reads(self.key()));
         self.changed(cx, topic);
     }
 

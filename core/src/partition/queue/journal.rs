@@ -85,6 +85,12 @@ impl Journal {
         self.confirmations.push_back((at, floor));
     }
 
+    /// No message from `floor` on counts as confirmed any more, whatever earlier records say.
+    pub(super) fn unconfirm_from(&mut self, floor: Offset) {
+        self.confirmed = self.confirmed.min(floor);
+        self.confirmations.iter_mut().for_each(|(_, below)| *below = floor.min(*below));
+    }
+
     /// Whether nothing is left to write. A checkpoint that is due does not count if the disk has no space.
     pub(super) fn is_settled(&self) -> bool {
         self.records.is_empty() && (self.checkpoint != Checkpoint::Due || !self.log().has_space())

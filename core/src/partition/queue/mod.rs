@@ -7,12 +7,15 @@
 //! | `delivery.rs` | RESERVE and CLAIM |
 //! | `leases.rs` | CONFIRM, ABORT, EXTEND and STEAL |
 //! | `dead_letters.rs` | gives up on a message |
+//! | `steering.rs`, `members.rs` | what only the commands for streams need |
 
 mod dead_letters;
 mod delivery;
 mod journal;
 mod leases;
+mod members;
 mod share;
+mod steering;
 
 pub(super) use delivery::Reserve;
 
@@ -20,12 +23,13 @@ use super::topic::Topic;
 use crate::context::Context;
 use crate::effect::ConnectionId;
 use crate::format::journal::Replayed;
+use crate::format::names;
 use crate::io::{Home, LogKey, TaskId};
 use crate::log::{Driver, LogHandle, Progress};
 use crate::memory::Use;
 use crate::meter;
 use crate::notice::Notice;
-use crate::operation::{Caller, Cause, Consumer};
+use crate::operation::{Caller, Cause, Consumer, Operation};
 use crate::protocol::{ConsumerStatus, Level, PendingStatus, QueueStatus, Ticket};
 use crate::tasks::Tasks;
 use crate::timers::Timer;
@@ -35,6 +39,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use dead_letters::DeadLetters;
 use journal::Journal;
+use members::Members;
 use share::{Bounds, Share};
 
 pub(crate) use leases::Confirmation;
@@ -44,12 +49,16 @@ const PENDING_ALWAYS: u64 = 16;
 
 /// See the module.
 pub(super) struct Queue {
+    /// The folder of its name.
     name: String,
+    /// Its escaped name.
+    full_name: String,
     /// The address of the client that has created it since the start. Empty: none.
     maker: String,
     share: Share,
     journal: Journal,
     dead_letters: DeadLetters,
+    members: Members,
     /// The open connections that have got messages.
     callers: BTreeMap<ConnectionId, Caller>,
     deliveries: Tasks<delivery::Ended>,
@@ -58,12 +67,13 @@ pub(super) struct Queue {
 
 impl Queue {
     /// A queue that was just created, or found at the start. Call [`Queue::changed`] next.
-    pub(super) fn new(cx: &Context, name: String, maker: String, driver: Driver, replayed: &Replayed) -> Queue {
+    pub(super) fn new(cx: &Context, full_name: String, maker: String, driver: Driver, replayed: &Replayed) -> Queue {
         let mut share = Share::recovered(replayed, cx.io.now(), cx.config.delay_ms_max);
         share.join(cx.memory.account(Use::State));
         let journal = Journal::new(driver, share.floor());
         let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(Home::Log(journal.log().key())));
-        Queue { name, maker, share, journal, dead_letters, callers: BTreeMap::new(), deliveries, timer: None }
+        let (name, members, callers) = (names::folder(&full_name).into(), Members::new(cx), BTreeMap::new());
+        Queue { name, full_name, maker, share, journal, dead_letters, members, callers, deliveries, timer: None }
     }
 
     pub(super) fn name(&self) -> &str {
@@ -133,7 +143,7 @@ impl Queue {
             self.delivery_ended(cx, topic, ended);
         } else if let Some(progress) = self.journal.driver.resume(cx, task) {
             self.progress(cx, topic, progress);
-        } else if self.dead_letters.resume(cx, (topic, &self.name), (&mut self.share, &mut self.journal), task) {
+        } else if self.dead_letters.resume(cx, (topic, &self.full_name), (&mut self.share, &mut self.journal), task) {
             self.changed(cx, topic);
         }
     }
@@ -206,9 +216,12 @@ impl Queue {
 
     /// Takes the operation that has waited longest, if there is a message for it.
     pub(super) fn next_to_wake(&self, cx: &Context, topic: &mut Topic) -> Option<Ticket> {
+        self.can_deliver(cx, topic).then(|| topic.waiters.pop(&Cause::Message(self.key()))).flatten()
+    }
+
+    pub(super) fn can_deliver(&self, cx: &Context, topic: &Topic) -> bool {
         let is_ready = self.share.has_ready(topic.log.visible(), self.bounds(cx, topic).pending_max, cx.now());
-        let may_deliver = is_ready && cx.is_serving() && !topic.is_paused(&self.name);
-        may_deliver.then(|| topic.waiters.pop(&Cause::Message(self.key()))).flatten()
+        is_ready && cx.is_serving() && !topic.is_paused(&self.name)
     }
 
     fn bounds(&self, cx: &Context, topic: &Topic) -> Bounds {
@@ -226,7 +239,7 @@ impl Queue {
     pub(super) fn status(&self, cx: &Context, topic: &Topic) -> QueueStatus {
         let journal = self.log().status();
         QueueStatus {
-            group: self.name.clone(),
+            group: self.full_name.clone(),
             waiting: topic.waiters.count(&Cause::Message(self.key())) as u64,
             journal_bytes: journal.bytes,
             journal_forces: journal.forces,
@@ -244,17 +257,29 @@ impl Queue {
     pub(super) fn pending(
         &self,
         cx: &Context,
-        from: Offset,
-        max: u64,
+        op: &Operation,
+        (from, max): (Offset, u64),
         filter: (u64, Option<&Consumer>),
     ) -> Vec<PendingStatus> {
         cx.io.spend(self.share.pending() * meter::PENDING);
-        self.share.list(from, filter, cx.now(), |consumer| self.shown(consumer)).take(max as usize).collect()
+        let shown = |consumer: &Consumer| {
+            let (connection, mut name) = self.shown(consumer);
+            if op.is_for_streams {
+                op.caller.shorten(&mut name);
+            }
+            (connection, name)
+        };
+        self.share.list(from, filter, cx.now(), shown).take(max as usize).collect()
     }
 
-    pub(super) fn consumers(&self, cx: &Context) -> Vec<ConsumerStatus> {
+    pub(super) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {
         cx.io.spend(self.share.pending() * meter::PENDING);
-        self.share.consumers(cx.now(), |consumer| self.shown(consumer))
+        let mut list = self.share.consumers(cx.now(), |consumer| self.shown(consumer));
+        if op.is_for_streams {
+            list = self.members.complete(cx.now(), list);
+            list.iter_mut().for_each(|consumer| op.caller.shorten(&mut consumer.name));
+        }
+        list
     }
 
     /// A consumer as lists show it: the number of its connection, or 0, and its address or name.

@@ -300,6 +300,14 @@ impl Share {
 
     /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
     pub(super) fn deliver(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
+        self.lease(offset, now, lease_ms);
+        let pending = self.pending.get_mut(&offset).expect("it has a lease");
+        pending.deliveries = pending.deliveries.saturating_add(1);
+        self.damaged.remove(&offset);
+    }
+
+    /// The same without counting a delivery.
+    pub(super) fn lease(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
         let pending = self.pending.get_mut(&offset).expect("it is being read");
         let State::Reading { consumer, claim, .. } = &pending.state else {
             panic!("offset {offset} is not being read")
@@ -310,8 +318,19 @@ impl Share {
             self.leases.insert((until, offset));
         }
         pending.state = State::Leased { consumer: consumer.clone(), until };
-        pending.deliveries = pending.deliveries.saturating_add(1);
-        self.damaged.remove(&offset);
+    }
+
+    /// Whether a message from this offset on is being read.
+    pub(super) fn is_reading_from(&self, from: Offset) -> bool {
+        self.pending.range(from..).any(|(_, pending)| matches!(pending.state, State::Reading { .. }))
+    }
+
+    /// No message from this offset on was delivered, and all before it were.
+    pub(super) fn move_to(&mut self, next: Offset) {
+        while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= next) {
+            self.finish(offset);
+        }
+        self.next = next;
     }
 
     /// The message is not delivered after all. One that was claimed goes back to whoever had it, if `is_there` says that he

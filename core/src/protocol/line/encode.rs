@@ -2,9 +2,10 @@
 //! formatted on the stack.
 
 use crate::format::layout;
-use crate::format::message::Message;
+use crate::format::message::{Message, Nulls};
 use crate::metric::{Decimal, Histogram, Value};
 use crate::protocol::{Item, LEVELS, Level, PendingState, Reply, percent};
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 /// Appends a reply: all its lines, each with a newline.
@@ -147,6 +148,8 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Aborted { offset } => number(out, "ABORTED ", *offset),
         Reply::Extended { offset } => number(out, "EXTENDED ", *offset),
         Reply::Stolen { offset } => number(out, "STOLEN ", *offset),
+        // No verb has these replies.
+        Reply::Ready(_) | Reply::Reassigned(_) | Reply::Member { .. } => text(out, "OK", ""),
         Reply::Queues(queues) => {
             for queue in queues {
                 text(out, "QUEUE name=", &queue.group);
@@ -213,7 +216,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::SnapshotEnded => text(out, "SNAPSHOT END", ""),
         Reply::Authenticated { user } => text(out, "AUTHENTICATED ", user),
         Reply::Reset => out.extend_from_slice(b"RESET"),
-        Reply::Consuming { name } => text(out, "CONSUMING ", name),
+        Reply::Consuming { name } => escaped(out, "CONSUMING ", name),
         Reply::Pong => text(out, "PONG", ""),
         Reply::Hello(hello) | Reply::DetachedHello(hello) => {
             text(out, "HELLO version=", hello.version);
@@ -288,11 +291,15 @@ pub fn encode_message(out: &mut Vec<u8>, offset: u64, message: &Message<'_>, met
             out.push(b'=');
             percent::encode(out, value);
         }
+        let nulls = message.nulls();
+        if !nulls.is_empty() {
+            text(out, " null=", &null_list(&nulls));
+        }
         if let Some(deliveries) = deliveries {
             number(out, " deliveries=", deliveries);
         }
         out.push(b'\n');
-    } else if value.ends_with(b"\r") || memchr::memchr(b'\n', value).is_some() {
+    } else if value.is_empty() || value.ends_with(b"\r") || memchr::memchr(b'\n', value).is_some() {
         number(out, "MSGN ", offset);
         number(out, " ", value.len() as u64);
         out.push(b'\n');
@@ -302,6 +309,12 @@ pub fn encode_message(out: &mut Vec<u8>, offset: u64, message: &Message<'_>, met
     }
     out.extend_from_slice(value);
     out.push(b'\n');
+}
+
+/// What follows `null=`: the word `value`, and the indexes of headers.
+pub(in crate::protocol) fn null_list(nulls: &Nulls) -> String {
+    let headers = nulls.headers.iter().map(u16::to_string);
+    nulls.value.then(|| "value".into()).into_iter().chain(headers).collect::<Vec<_>>().join(",")
 }
 
 /// Appends `GAP`: the messages from `first` up to but not including `next` were removed.

@@ -10,7 +10,9 @@
 //! - A refused request gets one reply (P14), whether the error is in its line or in its body. The connection is closed
 //!   only if the codec can't find the beginning of the next request.
 
+mod attributes;
 mod encode;
+pub(super) mod names;
 mod publish;
 #[cfg(test)]
 mod tests;
@@ -20,11 +22,15 @@ mod words;
 
 #[doc(hidden)]
 pub use crate::protocol::Limits;
-pub(super) use encode::one_line;
+pub use attributes::HEADERS_MAX;
+pub(super) use attributes::add_header;
 pub use encode::{encode_end, encode_gap, encode_message, encode_reply};
-pub(super) use verbs::{PENDING_MAX, TOPICS_MAX, request};
-pub use words::{HEADERS_MAX, SKIPPED_BYTES_MAX};
-pub(super) use words::{LastTopic, Verb, consumer_name, group_name, parse_number, quoted, topic_ref};
+pub(super) use encode::{null_list, one_line};
+pub(super) use names::LastTopic;
+pub(super) use publish::check_size;
+pub(super) use verbs::{TOPICS_MAX, request};
+pub use words::SKIPPED_BYTES_MAX;
+pub(super) use words::{Verb, parse_number, quoted};
 
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
@@ -35,7 +41,7 @@ use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
 use core::mem;
-use publish::{Awaited, behind_pub, body_bytes, check_size, with_body};
+use publish::{Awaited, behind_pub, body_bytes, with_body};
 use words::{Words, split_word};
 
 /// A line may be longer than the payload limit by this much. That is enough for the verb, names, numbers, short keys
@@ -43,7 +49,7 @@ use words::{Words, split_word};
 pub const LINE_BYTES_BESIDE_PAYLOAD: u32 = 4096;
 
 /// Longer than the part of any valid PUB line before its payload: verb, topic, level and the spaces after them.
-const HEAD_BYTES_MAX: usize = 128;
+const HEAD_BYTES_MAX: usize = 128 + crate::format::names::ESCAPED_BYTES_MAX;
 
 /// The prefix of a publish that gets no reply.
 const QUIET: &[u8] = b"QUIET ";
@@ -56,19 +62,6 @@ pub fn usages() -> impl Iterator<Item = &'static str> {
 /// Whether this is the name of a verb, in capitals or not.
 pub(super) fn has_verb(name: &[u8]) -> bool {
     verbs::all().any(|verb| verb.is(name))
-}
-
-/// A publish of one message without an id.
-pub(super) fn publish_value(
-    topic: Option<&[u8]>,
-    level: Level,
-    (attributes, value): (Attributes, Body),
-    limits: &Limits,
-    last_topic: &mut LastTopic,
-) -> Result<Request, RequestError> {
-    let topic = topic.map_or(Ok(None), |name| last_topic.or_new(name))?;
-    check_size(&attributes, value.len(), limits)?;
-    Ok(Request::Publish(Publish { topic, level, id: None, content: Content::Message { attributes, value } }))
 }
 
 /// Reads a publish from the words after its verb, and from its body. For protocols that have the same requests in another form, and
@@ -257,11 +250,12 @@ impl LineCodec {
 
         // Look only at the head of the line, and copy it only if it is not in one piece. So the payload of a PUB is not
         // copied.
-        let mut copy = [0; HEAD_BYTES_MAX];
+        let mut copy;
         let head_length = length.min(HEAD_BYTES_MAX);
         let head = match input.first_piece().get(..head_length) {
             Some(head) => head,
             None => {
+                copy = [0; HEAD_BYTES_MAX];
                 input.peek(&mut copy[..head_length]);
                 &copy[..head_length]
             }
@@ -269,6 +263,12 @@ impl LineCodec {
         if let Some(rest) = behind_pub(head) {
             let checked = publish::head(rest, &mut self.last_topic).and_then(|(topic, level, payload)| {
                 let begin = head_length - payload.len();
+                // More likely the payload was forgotten.
+                if length == begin {
+                    let sentence =
+                        "the payload is missing; nothing was stored; PUBN with 0 bytes publishes an empty one";
+                    return Err(RequestError::new(Code::Empty, sentence));
+                }
                 publish::check_size(&Attributes::default(), length - begin, &self.limits)?;
                 Ok((topic, level, begin))
             });
@@ -380,8 +380,8 @@ impl LineCodec {
             return Next::Refused(RequestError::new(
                 Code::TooLarge,
                 format!(
-                    "the payload is over the limit of {} bytes; send less, or start the broker with a larger \
-                     --max-payload",
+                    "the payload is over the limit of {} bytes; send less, or raise --max-payload, or the topic's \
+                     max-message-bytes",
                     self.limits.payload_bytes_max
                 ),
             ));

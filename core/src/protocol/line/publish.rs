@@ -1,7 +1,9 @@
 //! Reads the verbs that publish: PUB, PUBN and PUBB.
 
+use super::attributes::Described;
+use super::names::{Form, LastTopic};
 use super::transaction;
-use super::words::{LastTopic, SKIPPED_BYTES_MAX, Verb, Words, level, parse_number, split_word};
+use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, parse_number, split_word};
 use crate::error::{Code, RequestError};
 use crate::format::message::Batch;
 use crate::protocol::{Attributes, Body, Content, Level, Limits, Publish, TopicRef};
@@ -13,7 +15,7 @@ pub(super) static VERBS: [Verb; 3] = [
     Verb {
         name: "PUBN",
         usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<producer>:<sequence>] [sent=<ms since 1970>] \
-                [h.<name>=<value>]… and then the bytes and a newline",
+                [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
     },
     Verb {
         name: "PUBB",
@@ -34,7 +36,7 @@ pub(super) struct Awaited {
 
 #[derive(Debug)]
 enum Expected {
-    One(Attributes),
+    One(Described),
     /// With `has_attributes` (`META`) each message in the body has its own attributes.
     Batch {
         count: u32,
@@ -57,7 +59,7 @@ pub(super) fn head<'a>(rest: &'a [u8], last: &mut LastTopic) -> Result<(TopicRef
     let (mut word, mut rest) = split_word(rest);
     let mut topic = None;
     if let Some(name) = word.strip_prefix(b"@") {
-        topic = last.or_new(name)?;
+        topic = last.or_new(name, Form::Escaped)?;
         (word, rest) = split_word(rest);
     }
     Ok((topic, level(&VERBS[0], word)?, rest))
@@ -93,7 +95,7 @@ impl Awaited {
         last: &mut LastTopic,
     ) -> Result<Awaited, RequestError> {
         let verb = words.verb;
-        let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name))?;
+        let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name, Form::Escaped))?;
         let level = words.level()?;
         if is_batch(verb) {
             let count = count_of_batch(&mut words, bytes, limits)?;
@@ -107,16 +109,17 @@ impl Awaited {
             return Ok(Awaited { verb, topic, level, id, messages: Expected::Batch { count, has_attributes } });
         }
         words.next();
-        let (attributes, id) = words.attributes(true)?;
-        check_size(&attributes, bytes, limits)?;
-        Ok(Awaited { verb, topic, level, id, messages: Expected::One(attributes) })
+        let described = Described::read(&mut words, true)?;
+        described.check_nulls(bytes)?;
+        check_size(&described.attributes, bytes, limits)?;
+        Ok(Awaited { verb, topic, level, id: described.id, messages: Expected::One(described) })
     }
 
     /// Completes the publish with its body.
     pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestError> {
         let Awaited { verb, topic, level, id, messages } = self;
         let content = match messages {
-            Expected::One(attributes) => Content::Message { attributes, value: body },
+            Expected::One(Described { attributes, nulls, .. }) => Content::message(attributes, &nulls, body, id),
             Expected::Batch { count, has_attributes } => {
                 Content::Batch(batch(verb, &body, count, has_attributes, id, limits)?)
             }
@@ -155,8 +158,7 @@ fn count_of_batch(words: &mut Words<'_>, bytes: usize, limits: &Limits) -> Resul
     Ok(count)
 }
 
-/// Reads the messages in the body of a PUBB. There must be exactly `count`, each with at least one byte and within the
-/// limit.
+/// Reads the messages in the body of a PUBB. There must be exactly `count`, each within the limit.
 fn batch(
     verb: &'static Verb,
     body: &Body,
@@ -169,18 +171,18 @@ fn batch(
     let mut batch = Batch::with_capacity(body.len() + count as usize + 12);
     for at in 1..=count {
         let cut_off = || verb.wrong(format_args!("message {at} of {count} does not end within the batch"));
-        let mut attributes = Attributes::default();
+        let mut described = Described::default();
         if has_attributes {
             let bytes = rest.sized().ok_or_else(cut_off)?;
             let text = rest.joined(bytes);
-            (attributes, _) = Words { verb, rest: &text }.attributes(false)?;
+            described = Described::read(&mut Words { verb, rest: &text }, false)?;
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
-        check_size(&attributes, bytes, limits)
+        (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))
             .map_err(|error| RequestError::new(error.code, format!("message {at} of the batch: {}", error.sentence)))?;
         // The id belongs to the whole batch. It is stored with the first message.
-        let head = attributes.head(id.filter(|_| at == 1));
-        batch.push(&head, bytes, |out| {
+        let head = described.attributes.head(id.filter(|_| at == 1));
+        batch.push_with_nulls(&head, &described.nulls, bytes, |out| {
             rest.read(bytes, |piece| out.extend_from_slice(piece));
         });
     }
@@ -190,18 +192,19 @@ fn batch(
     }
 }
 
-/// Checks that a message has at least one byte, and that its key, headers and value together are within the limit.
-pub(super) fn check_size(attributes: &Attributes, value: usize, limits: &Limits) -> Result<(), RequestError> {
+/// Checks that the key, headers and value of a message together are within the highest limit of all topics.
+pub(in crate::protocol) fn check_size(
+    attributes: &Attributes,
+    value: usize,
+    limits: &Limits,
+) -> Result<(), RequestError> {
     let (bytes, max) = (attributes.bytes() + value, limits.payload_bytes_max);
-    if value == 0 {
-        return Err(RequestError::new(Code::Empty, "a message has at least one byte; nothing was stored"));
-    }
     if bytes > max as usize {
         return Err(RequestError::new(
             Code::TooLarge,
             format!(
-                "key, headers and value have {bytes} bytes, over the limit of {max}; nothing was stored; send less, or start \
-                 the broker with a larger --max-payload"
+                "key, headers and value have {bytes} bytes, over the limit of {max}; nothing was stored; send less, or raise \
+                 --max-payload, or the topic's max-message-bytes"
             ),
         ));
     }

@@ -13,7 +13,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 /// The most lines in a reply to PENDING (P13).
-pub(in crate::protocol) const PENDING_MAX: u64 = 10_000;
+const PENDING_MAX: u64 = 10_000;
 /// The most topics that one READ may name: each costs at least one search.
 pub(in crate::protocol) const TOPICS_MAX: usize = 100;
 
@@ -139,11 +139,12 @@ static VERBS: [(Verb, Read); 36] = [
             })
         },
     ),
-    (Verb { name: "READRAW", usage: "READRAW [@topic] <offset> <max bytes>" }, |words| {
-        Ok(Request::ReadRaw {
-            topic: words.topic()?,
-            offset: words.number("the offset")?,
-            max_bytes: words.number("the number of bytes")?,
+    (Verb { name: "READRAW", usage: "READRAW [@topic] <offset> <max bytes> [ALL]" }, |words| {
+        let (topic, offset) = (words.topic()?, words.number("the offset")?);
+        let max_bytes = words.number("the number of bytes")?;
+        Ok(match words.flag("ALL")? {
+            true => Request::ReadRawAll { topic, offset, max_bytes },
+            false => Request::ReadRaw { topic, offset, max_bytes },
         })
     }),
     (Verb { name: "SEEK", usage: "SEEK [@topic] <group> <offset>|start|end|time=<ms since 1970>" }, |words| {

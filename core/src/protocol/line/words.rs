@@ -1,20 +1,16 @@
 //! Reads the words of a line: topics, groups, numbers, settings and so on. Explains what is wrong with them.
 
+use super::names::{self, Form};
 use crate::access;
 use crate::error::{Code, RequestError};
-use crate::format::layout;
-use crate::protocol::{Attributes, Level, ReadFrom, SeekTo, TopicRef, percent};
+use crate::protocol::{Level, ReadFrom, SeekTo, TopicRef};
 use crate::secret::Secret;
 use crate::settings::{Change, Definition, SETTINGS};
 use alloc::format;
-use alloc::rc::Rc;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::{fmt, mem, str};
 
-/// The most headers that one message may have. The largest frame is 64 KiB larger than the largest payload limit, and
-/// the lengths of this many headers fit into that.
-pub const HEADERS_MAX: usize = 1000;
 /// The most bytes that a body may announce. The broker skips the body of a refused request up to this length. For a
 /// longer one it closes the connection.
 pub const SKIPPED_BYTES_MAX: u64 = 1 << 30;
@@ -78,12 +74,12 @@ impl<'a> Words<'a> {
     }
 
     pub(super) fn topic(&mut self) -> Result<TopicRef, RequestError> {
-        self.next_if_topic().map_or(Ok(None), topic_ref)
+        self.next_if_topic().map_or(Ok(None), |name| names::topic(name, Form::Escaped))
     }
 
     pub(super) fn named_topic(&mut self) -> Result<String, RequestError> {
         let name = self.next_if_topic().ok_or_else(|| self.wrong(format_args!("the topic is missing")))?;
-        topic_name(name).map(String::from)
+        names::topic_name(name, Form::Escaped)
     }
 
     /// Reads all remaining words as settings: `name=value`. The value `default` removes the topic's own value.
@@ -114,12 +110,12 @@ impl<'a> Words<'a> {
 
     pub(super) fn group(&mut self) -> Result<String, RequestError> {
         let word = self.expect("the group")?;
-        group_name(word)
+        names::group(word, Form::Escaped)
     }
 
     pub(super) fn consumer(&mut self) -> Result<String, RequestError> {
         let word = self.expect("the consumer")?;
-        consumer_name(word)
+        names::consumer(word, Form::Escaped)
     }
 
     /// The error never quotes the word: it can be a part of a password.
@@ -208,63 +204,6 @@ impl<'a> Words<'a> {
         if next.is_some_and(|word| word[0].is_ascii_digit()) { self.number(what) } else { Ok(0) }
     }
 
-    /// Reads all remaining words as attributes: `key=`, `sent=` and `h.<name>=`, and with `takes_id` also `id=`.
-    pub(super) fn attributes(&mut self, takes_id: bool) -> Result<(Attributes, Option<(u64, u32)>), RequestError> {
-        let (mut attributes, mut id) = (Attributes::default(), None);
-        while let Some(word) = self.next() {
-            let equals = memchr::memchr(b'=', word).unwrap_or(0);
-            let (name, value) = (&word[..equals], &word[(equals + 1).min(word.len())..]);
-            let is_first = match name {
-                b"key" => attributes.key.replace(self.decoded(word, value)?).is_none(),
-                b"sent" => attributes.sent_ms.replace(self.sent(word, value)?).is_none(),
-                b"id" if takes_id => id.replace(self.id(word)?).is_none(),
-                _ => match name.strip_prefix(b"h.") {
-                    Some(header) => {
-                        self.check_header(header, attributes.headers.len())?;
-                        attributes.headers.push((header.to_vec(), self.decoded(word, value)?));
-                        true
-                    }
-                    None => {
-                        let known = if takes_id {
-                            "key=…, id=…, sent=… or h.<name>=…"
-                        } else {
-                            "key=…, sent=… or h.<name>=…"
-                        };
-                        return Err(self.wrong(format_args!("{} is not {known}", quoted(word))));
-                    }
-                },
-            };
-            if !is_first {
-                let name = str::from_utf8(name).unwrap_or_default();
-                return Err(self.wrong(format_args!("{name}= stands there twice")));
-            }
-        }
-        Ok((attributes, id))
-    }
-
-    fn decoded(&self, word: &[u8], value: &[u8]) -> Result<Vec<u8>, RequestError> {
-        percent::decode(value).ok_or_else(|| {
-            self.wrong(format_args!("in {} a % is not followed by two hex digits (a % itself is %25)", quoted(word)))
-        })
-    }
-
-    fn sent(&self, word: &[u8], value: &[u8]) -> Result<i64, RequestError> {
-        parse_time(value).ok_or_else(|| self.wrong(format_args!("{} is not sent=<ms since 1970>", quoted(word))))
-    }
-
-    fn check_header(&self, name: &[u8], headers: usize) -> Result<(), RequestError> {
-        let is_name = (1..=100).contains(&name.len())
-            && name.iter().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(byte));
-        if !is_name {
-            let sentence = format!("a header's name is 1 to 100 of A-Z a-z 0-9 . _ -, not {}", quoted(name));
-            return Err(RequestError::new(Code::BadName, sentence));
-        }
-        if headers == HEADERS_MAX {
-            return Err(self.wrong(format_args!("a message may have at most {HEADERS_MAX} headers")));
-        }
-        Ok(())
-    }
-
     /// Reads the id of a publish: `id=<producer>:<sequence>`.
     pub(super) fn id(&self, word: &[u8]) -> Result<(u64, u32), RequestError> {
         let numbers = || {
@@ -320,29 +259,6 @@ impl<'a> Words<'a> {
     }
 }
 
-pub(in crate::protocol) fn group_name(word: &[u8]) -> Result<String, RequestError> {
-    str::from_utf8(word).ok().filter(|name| layout::is_group_name(name)).map(String::from).ok_or_else(|| {
-        RequestError::new(
-            Code::BadName,
-            format!(
-                "{} can't be a group: a name is 1 to 100 of A-Z a-z 0-9 . _ -, does not begin with . and does not end in \
-                 .tmp or .offset",
-                quoted(word)
-            ),
-        )
-    })
-}
-
-/// Checks the name of a consumer. It is never the name of a file, so it can have more characters than that of a group: many programs use their host and port.
-pub(in crate::protocol) fn consumer_name(word: &[u8]) -> Result<String, RequestError> {
-    let is_name = (1..=100).contains(&word.len())
-        && word.iter().all(|byte| byte.is_ascii_alphanumeric() || b"._-:@#+".contains(byte));
-    str::from_utf8(word).ok().filter(|_| is_name).map(String::from).ok_or_else(|| {
-        let sentence = format!("{} can't be a consumer: a name is 1 to 100 of A-Z a-z 0-9 . _ - : @ # +", quoted(word));
-        RequestError::new(Code::BadName, sentence)
-    })
-}
-
 /// Splits at the first space, which belongs to neither part.
 pub(super) fn split_word(text: &[u8]) -> (&[u8], &[u8]) {
     match text.iter().position(|byte| *byte == b' ') {
@@ -360,7 +276,7 @@ pub(in crate::protocol) fn parse_number(word: &[u8]) -> Option<u64> {
 }
 
 /// Reads a time in milliseconds since 1970. A time before 1970 has a `-`.
-fn parse_time(word: &[u8]) -> Option<i64> {
+pub(super) fn parse_time(word: &[u8]) -> Option<i64> {
     let digits = word.strip_prefix(b"-").unwrap_or(word);
     if !digits.iter().all(u8::is_ascii_digit) {
         return None;
@@ -383,39 +299,6 @@ pub(super) fn level(verb: &Verb, word: &[u8]) -> Result<Level, RequestError> {
         } else {
             verb.wrong(format_args!("the level must be {levels}, not {}", quoted(word)))
         }
-    })
-}
-
-pub(in crate::protocol) fn topic_ref(name: &[u8]) -> Result<TopicRef, RequestError> {
-    let name = topic_name(name)?;
-    Ok((name != layout::DEFAULT_TOPIC).then(|| Rc::from(name)))
-}
-
-/// The topic of the last publish of a connection. The next publish usually has the same one. Then its name is not
-/// checked and stored again.
-#[derive(Debug, Default)]
-pub(in crate::protocol) struct LastTopic(TopicRef);
-
-impl LastTopic {
-    /// The topic with this name, which stands after an `@`.
-    pub(super) fn or_new(&mut self, name: &[u8]) -> Result<TopicRef, RequestError> {
-        if self.0.as_ref().is_none_or(|last| last.as_bytes() != name) {
-            self.0 = topic_ref(name)?;
-        }
-        Ok(self.0.clone())
-    }
-}
-
-fn topic_name(name: &[u8]) -> Result<&str, RequestError> {
-    str::from_utf8(name).ok().filter(|name| layout::is_topic_name(name)).ok_or_else(|| {
-        RequestError::new(
-            Code::BadName,
-            format!(
-                "{} can't be a topic: a name is 1 to 100 of A-Z a-z 0-9 . _ -, does not begin with . and does not end \
-                 in .tmp",
-                quoted(name)
-            ),
-        )
     })
 }
 

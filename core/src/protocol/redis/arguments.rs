@@ -1,9 +1,7 @@
 //! The strings of a command, and what is made of them.
 
 use crate::error::{Code, RequestError};
-use crate::protocol::line::quoted;
-use crate::protocol::{Form, Request};
-use alloc::format;
+use crate::protocol::{Form, Request, Script, percent};
 use alloc::vec::Vec;
 
 /// The strings of a command that has arrived completely.
@@ -57,6 +55,8 @@ pub(super) enum Meaning {
     Request(Request),
     /// The reply has another form than usual.
     InForm(Request, Form),
+    /// It takes several requests.
+    Script(Script),
     /// It is answered with these bytes.
     Reply(Vec<u8>),
 }
@@ -67,17 +67,14 @@ pub(super) fn answer(write: impl FnOnce(&mut Vec<u8>)) -> Meaning {
     Meaning::Reply(out)
 }
 
-/// Appends a word to a line, and a space.
-pub(super) fn word(line: &mut Vec<u8>, word: &[u8]) -> Result<(), RequestError> {
-    line.extend_from_slice(as_word(word)?);
+/// Appends a string to a line as one word, and a space. Only a name can have what has to be escaped for that.
+pub(super) fn word(line: &mut Vec<u8>, string: &[u8]) -> Result<(), RequestError> {
+    if string.is_empty() {
+        return Err(RequestError::new(Code::BadRequest, "an argument is missing, or is empty"));
+    }
+    for byte in string {
+        if *byte <= b' ' || *byte == b'%' { percent::encode(line, &[*byte]) } else { line.push(*byte) }
+    }
     line.push(b' ');
     Ok(())
-}
-
-pub(super) fn as_word(string: &[u8]) -> Result<&[u8], RequestError> {
-    if string.is_empty() || string.iter().any(|byte| *byte <= b' ') {
-        let sentence = format!("{} can't be an argument here: it is empty, or has a space", quoted(string));
-        return Err(RequestError::new(Code::BadRequest, sentence));
-    }
-    Ok(string)
 }

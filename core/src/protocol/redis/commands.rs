@@ -1,14 +1,14 @@
 //! Makes requests of commands. Some commands concern only the protocol: they are answered here.
 
-use super::arguments::{Meaning, Strings, answer, as_word, word};
+use super::arguments::{Meaning, Strings, answer, word};
 use super::encode::{Dialect, Write};
-use super::multi::{self, Multi, Step};
-use super::streams::{self, StreamForm};
+use super::multi::{self, Multi, Part, Step};
+use super::streams::{self, Add, Setup};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
+use crate::protocol::line::names;
 use crate::protocol::line::{self, LastTopic, Verb, parse_number, quoted};
-use crate::protocol::{Attributes, Body, Form, Level, Limits, Next, Request, percent};
-use alloc::boxed::Box;
+use crate::protocol::{Attributes, Body, Content, Form, Level, Limits, Next, Publish, Request, Script, percent};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -62,13 +62,16 @@ static COMMANDS: [(&str, Read); 10] = [
     }),
 ];
 
-/// Some clients wait until nothing is `loading`.
-const INFO: &str =
-    concat!("# Server\r\nserver_name:plimsoll\r\nplimsoll_version:", env!("CARGO_PKG_VERSION"), "\r\nloading:0\r\n");
+/// Some clients wait until nothing is `loading`, and some choose their commands by the version of Redis whose replies these are.
+const INFO: &str = concat!(
+    "# Server\r\nredis_version:7.0.0\r\nredis_mode:standalone\r\nserver_name:plimsoll\r\nplimsoll_version:",
+    env!("CARGO_PKG_VERSION"),
+    "\r\nloading:0\r\n"
+);
 
 /// Commands that can't be carried out as clients expect, and what to use instead.
 static REFUSED: [(&[&str], &str); 8] = [
-    (&["WATCH", "UNWATCH"], "there are no keys; an XACK after MULTI lets EXEC run only if its message is pending"),
+    (&["WATCH", "UNWATCH"], "an XACK after MULTI lets EXEC run only if its message is pending"),
     (&["TX"], "it needs the line protocol; use MULTI and EXEC"),
     (
         &[
@@ -84,10 +87,13 @@ static REFUSED: [(&[&str], &str); 8] = [
         "messages are not pushed; use PUB, and FETCH or RESERVE with a wait",
     ),
     (
-        &["XDEL", "XDELEX", "XACKDEL", "XTRIM"],
-        "single messages can't be removed; PURGE removes all below an offset, and settings say how much a topic keeps",
+        &["XDEL", "XDELEX", "XACKDEL"],
+        "single messages can't be removed; XTRIM removes the oldest, and the setting retain-consumed those that all groups have confirmed",
     ),
-    (&["XREVRANGE"], "messages are read in their order; use XRANGE"),
+    (
+        &["EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "SCRIPT", "FCALL", "FCALL_RO", "FUNCTION"],
+        "there is no Lua; MULTI and EXEC make XADD and XACK atomic",
+    ),
     (&["XSETID", "XCFGSET"], "the broker gives each message its number"),
     (&["PUBN"], "use PUB, which takes any bytes, a key and headers"),
     (&["READRAW"], "it needs the line protocol; use READ"),
@@ -100,12 +106,12 @@ const XADD: &str = "XADD";
 type ReadPublish = fn(&mut Vec<u8>, &Bytes, Strings<'_>) -> Result<Body, RequestError>;
 
 /// The verbs that publish. Here they have another usage than in the line protocol, because an argument can hold any bytes.
-static PUBLISHES: [(Verb, ReadPublish); 3] = [
+static PUBLISHES: [(Verb, ReadPublish); 2] = [
     (
         Verb {
             name: "PUB",
             usage: "PUB [topic] <level> <value> [key=<key>] [id=<producer>:<sequence>] [sent=<ms since 1970>] \
-                    [h.<name>=<value>]…",
+                    [h.<name>=<value>]… [null=<parts>]",
         },
         message,
     ),
@@ -117,7 +123,6 @@ static PUBLISHES: [(Verb, ReadPublish); 3] = [
         },
         batch,
     ),
-    (Verb { name: XADD, usage: "XADD <stream> * <field> <value> [<field> <value>]…" }, streams::entry),
 ];
 
 /// Answers as Redis does, because some clients look at the text.
@@ -134,6 +139,8 @@ pub(super) struct Commands {
     pub(super) dialect: Dialect,
     pub(super) features: Features,
     pub(super) multi: Multi,
+    /// For the last command, until the session takes it.
+    pub(super) script: Option<Script>,
     /// What the client calls itself.
     name: Vec<u8>,
     last_topic: LastTopic,
@@ -149,6 +156,7 @@ impl Commands {
             dialect,
             features: Features::default(),
             multi: Multi::default(),
+            script: None,
             name: Vec::new(),
             last_topic: LastTopic::default(),
             line: Vec::new(),
@@ -165,18 +173,21 @@ impl Commands {
             Step::Done(_) if is_quiet => return None,
             Step::Run => self.meaning(command, name, strings),
             Step::Queue => {
-                let checked = self.meaning(command, name, strings);
+                let checked = self.part(command).map(drop);
                 self.multi.queue(command, checked, &self.limits)
             }
-            Step::Execute(commands) => Ok(multi::transaction(commands.iter().map(|command| {
-                let mut strings = Strings::of(command);
-                self.meaning(command, strings.next().unwrap_or_default(), strings)
-            }))),
+            Step::Execute(commands) => {
+                Ok(multi::transaction(self.setup(), commands.iter().map(|command| self.part(command))))
+            }
             Step::Done(meaning) => meaning,
         };
         Some(match meaning {
             Ok(Meaning::Request(request)) => Next::Request(request),
             Ok(Meaning::InForm(request, form)) => Next::InForm(request, form),
+            Ok(Meaning::Script(script)) => {
+                self.script = Some(script);
+                Next::Answered(Vec::new())
+            }
             Ok(Meaning::Reply(reply)) => Next::Answered(reply),
             Err(error) => Next::Refused(error),
         })
@@ -186,15 +197,14 @@ impl Commands {
     #[inline]
     fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestError> {
         let is_name = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
-        if let Some(published) = self.publish(command, name, strings.clone()) {
-            match is_name(XADD) {
-                true => published.map(|request| Meaning::InForm(request, Form::Stream(Box::new(StreamForm::Id)))),
-                false => published.map(Meaning::Request),
-            }
+        if is_name(XADD) {
+            Add::parse(command, strings, &self.limits, &mut self.last_topic).map(|add| add.meaning(self.setup()))
+        } else if let Some(published) = self.publish(command, name, strings.clone()) {
+            published.map(Meaning::Request)
         } else if let Some((_, read)) = COMMANDS.iter().find(|(name, _)| is_name(name)) {
             read(self, strings)
-        } else if let Some((_, read)) = streams::COMMANDS.iter().find(|(name, _)| is_name(name)) {
-            streams::read(*read, self.limits.lease_ms_max, strings)
+        } else if let Some(meaning) = streams::read(self.setup(), name, strings.clone()) {
+            meaning
         } else if let Some((_, reason)) = REFUSED.iter().find(|(names, _)| names.iter().any(|name| is_name(name))) {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
             Err(RequestError::new(Code::BadRequest, format!("{name} is not supported: {reason}")))
@@ -205,10 +215,37 @@ impl Commands {
         }
     }
 
+    fn setup(&self) -> Setup {
+        Setup { dialect: self.dialect, lease_ms: self.limits.lease_ms_max }
+    }
+
+    /// What an XADD or XACK means in a transaction.
+    fn part(&mut self, command: &Bytes) -> Result<Part, RequestError> {
+        let mut strings = Strings::of(command);
+        let name = strings.next().unwrap_or_default();
+        if !name.eq_ignore_ascii_case(XADD.as_bytes()) {
+            return Ok(match self.meaning(command, name, strings)? {
+                Meaning::InForm(confirm, _) => Part::Request(confirm, None),
+                _ => Part::NoSuchMessage,
+            });
+        }
+        match Add::parse(command, strings, &self.limits, &mut self.last_topic)? {
+            Add { publish, trim, creates: true } => Ok(Part::Request(Request::Publish(publish), trim)),
+            _ => Err(RequestError::new(Code::BadRequest, "NOMKSTREAM is not supported after MULTI: ask EXISTS before")),
+        }
+    }
+
     /// A publish without a reply. If it is refused, there is no reply either.
     fn quiet(&mut self, command: &Bytes, mut strings: Strings<'_>) -> Option<Next> {
         let name = strings.next().unwrap_or_default();
-        match self.publish(command, name, strings) {
+        let published = match name.eq_ignore_ascii_case(XADD.as_bytes()) {
+            true => match Add::parse(command, strings, &self.limits, &mut self.last_topic) {
+                Ok(Add { trim: Some(_), .. }) => None,
+                add => Some(add.map(|add| Request::Publish(add.publish))),
+            },
+            false => self.publish(command, name, strings),
+        };
+        match published {
             Some(published) => published.ok().map(|publish| Next::InForm(publish, Form::Nothing)),
             None => {
                 let sentence = "QUIET can stand before PUB and PUBB; nothing was done";
@@ -223,16 +260,17 @@ impl Commands {
         if name.len() == PUBLISHES[0].0.name.len()
             && let Some(ValueAlone { topic, level, value }) = value_alone(strings.clone())
         {
-            let message = (Attributes::default(), Body::from(command.slice_ref(value)));
-            return Some(line::publish_value(topic, level, message, &self.limits, &mut self.last_topic));
-        }
-        // An error is found again below, in the words that every XADD gets.
-        if verb.name == XADD
-            && let Some((topic, message)) = streams::entry_of_one_field(command, strings.clone())
-            && let Ok(request) =
-                line::publish_value(Some(topic), Level::Durable, message, &self.limits, &mut self.last_topic)
-        {
-            return Some(Ok(request));
+            let topic = topic.map_or(Ok(None), |name| self.last_topic.or_new(name, names::Form::Raw));
+            return Some(topic.and_then(|topic| {
+                let (attributes, value) = (Attributes::default(), Body::from(command.slice_ref(value)));
+                line::check_size(&attributes, value.len(), &self.limits)?;
+                Ok(Request::Publish(Publish {
+                    topic,
+                    level,
+                    id: None,
+                    content: Content::Message { attributes, value },
+                }))
+            }));
         }
         self.line.clear();
         let published = read(&mut self.line, command, strings)
@@ -352,12 +390,13 @@ fn message(line: &mut Vec<u8>, command: &Bytes, mut strings: Strings<'_>) -> Res
     let value = strings.next().unwrap_or_default();
     number(line, value.len());
     for attribute in strings {
-        let name = memchr::memchr(b'=', attribute).map_or(attribute.len(), |equals| equals + 1);
-        line.extend_from_slice(as_word(&attribute[..name])?);
-        match &attribute[..name] {
-            b"id=" | b"sent=" => line.extend_from_slice(&attribute[name..]),
-            _ => percent::encode(line, &attribute[name..]),
-        }
+        let Some(equals) = memchr::memchr(b'=', attribute) else {
+            word(line, attribute)?;
+            continue;
+        };
+        percent::encode(line, &attribute[..equals]);
+        line.push(b'=');
+        percent::encode(line, &attribute[equals + 1..]);
         line.push(b' ');
     }
     Ok(if value.is_empty() { Body::default() } else { Body::from(command.slice_ref(value)) })

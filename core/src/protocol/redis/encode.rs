@@ -1,8 +1,8 @@
 //! Writes replies in the form of Redis. Where the line protocol has lines of `name=value`, there are maps with the same names.
 
 use crate::error::RequestError;
-use crate::format::layout;
 use crate::format::message::Message;
+use crate::format::{layout, names};
 use crate::protocol::line;
 use crate::protocol::{Item, Level, Reply, percent};
 use alloc::vec::Vec;
@@ -20,6 +20,16 @@ pub(super) trait Write {
 
     fn integer(&mut self, number: u64) {
         self.head(b':', number);
+    }
+
+    /// The id of a message.
+    fn id(&mut self, offset: u64) {
+        let mut buffer = itoa::Buffer::new();
+        let digits = buffer.format(offset).as_bytes();
+        let mut id = [0; 22];
+        id[..digits.len()].copy_from_slice(digits);
+        id[digits.len()..][..2].copy_from_slice(b"-1");
+        self.bulk(&id[..digits.len() + 2]);
     }
 
     /// The reply to an EXEC of which nothing was done.
@@ -57,12 +67,15 @@ impl Write for Vec<u8> {
     }
 }
 
+/// An error whose sentence begins with one of these is in the words of Redis, and is written without its code.
+pub(super) const WORDS: [&str; 2] = ["ERR", "NOGROUP"];
+
 /// The names of the words in a line that have none there.
 static UNNAMED: [(&[u8], &[&str]); 3] =
     [(b"METRIC", &["kind"]), (b"PENDING", &["offset"]), (b"SETTING", &["name", "value", "origin"])];
 
 /// How a connection wants its replies.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Dialect {
     /// The version of the protocol, 2 or 3. The client chooses it with HELLO.
     pub(super) version: u8,
@@ -77,7 +90,10 @@ impl Dialect {
     pub(super) fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
         match reply {
             Reply::Published { offset, level, batch } => published(out, *offset, *level, *batch, false),
-            Reply::Error(error) => out.error(error.code.as_str(), &error.sentence),
+            Reply::Error(error) => match error.sentence.split_once(' ').filter(|(word, _)| WORDS.contains(word)) {
+                Some((word, rest)) => out.error(word, rest),
+                None => out.error(error.code.as_str(), &error.sentence),
+            },
             Reply::Acked { committed: number, level: Some(level) }
             | Reply::Confirmed { count: number, level: Some(level) } => {
                 out.array(2);
@@ -112,6 +128,9 @@ impl Dialect {
             | Reply::SnapshotEnded
             | Reply::Authenticated { .. }
             | Reply::Consuming { .. }
+            | Reply::Ready(_)
+            | Reply::Reassigned(_)
+            | Reply::Member { .. }
             | Reply::Bye => out.simple("OK"),
             Reply::Reset => out.simple("RESET"),
             Reply::Pong => out.simple("PONG"),
@@ -167,13 +186,23 @@ impl Dialect {
         if self.version == 3 { out.head(b'%', length) } else { out.array(2 * length) }
     }
 
+    /// A string that is not there.
+    pub(super) fn null(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(if self.version == 3 { b"_\r\n" } else { b"$-1\r\n" });
+    }
+
+    /// An array that is not there.
+    pub(super) fn nothing(&self, out: &mut Vec<u8>) {
+        out.extend_from_slice(if self.version == 3 { b"_\r\n" } else { b"*-1\r\n" });
+    }
+
     /// An entry of a reply: `MSG <offset> <value>`, with META also a map of attributes; `GAP <first> <next>`; `FROM <topic>`.
     fn item(&self, out: &mut Vec<u8>, item: Item<'_>, meta: bool) {
         match item {
             Item::Topic(name) => {
                 out.array(2);
                 out.bulk(b"FROM");
-                out.bulk(name.as_bytes());
+                out.bulk(names::unescape(name).as_bytes());
             }
             Item::Gap { first, next } => {
                 out.array(3);
@@ -194,8 +223,14 @@ impl Dialect {
     }
 
     fn attributes(&self, out: &mut Vec<u8>, message: &Message<'_>, deliveries: Option<u32>) {
-        let parts =
-            [message.producer.is_some(), message.sent_ms.is_some(), message.key.is_some(), deliveries.is_some()];
+        let nulls = message.nulls();
+        let parts = [
+            message.producer.is_some(),
+            message.sent_ms.is_some(),
+            message.key.is_some(),
+            deliveries.is_some(),
+            !nulls.is_empty(),
+        ];
         self.map(out, 2 + parts.iter().filter(|is_there| **is_there).count() as u64);
         out.bulk(b"time");
         out.head(b':', message.timestamp_ms);
@@ -214,6 +249,10 @@ impl Dialect {
         if let Some(deliveries) = deliveries {
             out.bulk(b"deliveries");
             out.integer(deliveries.into());
+        }
+        if !nulls.is_empty() {
+            out.bulk(b"null");
+            out.bulk(line::null_list(&nulls).as_bytes());
         }
         out.bulk(b"headers");
         self.map(out, message.headers().count() as u64);

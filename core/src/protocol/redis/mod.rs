@@ -10,6 +10,9 @@ mod arguments;
 mod commands;
 mod encode;
 mod entries;
+mod fields;
+mod glob;
+mod inline;
 mod multi;
 mod streams;
 #[cfg(test)]
@@ -17,7 +20,7 @@ mod tests;
 
 use crate::error::{Code, RequestError};
 use crate::protocol::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
-use crate::protocol::{Codec, Form, Input, Limits, Next, Reply};
+use crate::protocol::{Codec, Form, Input, Limits, Next, Reply, Script};
 use alloc::format;
 use alloc::vec::Vec;
 use arguments::{Strings, short_head};
@@ -41,6 +44,8 @@ pub struct RedisCodec {
 enum State {
     /// The head of an array.
     Array,
+    /// A command that is written as a line. Its first `scanned` bytes contain no newline.
+    Inline { scanned: usize },
     /// An array of `count` strings. All but `left` of them have arrived. They end at `end`.
     Strings { count: usize, left: usize, end: usize },
     /// The rest of a refused command: `bytes`, and then `strings`.
@@ -61,6 +66,10 @@ impl Codec for RedisCodec {
                 }
             }
         }
+    }
+
+    fn script(&mut self) -> Option<Script> {
+        self.commands.script.take()
     }
 
     fn unfinished_bytes(&self) -> Option<u64> {
@@ -110,10 +119,33 @@ impl RedisCodec {
                 if let Some(end) = self.whole_command(input.first_piece()) {
                     return Ok(self.commands.read(&input.take_joined(end)));
                 }
+                // `redis-cli --pipe` sends an empty line before its last command.
+                match input.first_piece().first() {
+                    Some(b'\r' | b'\n') => {
+                        input.skip(1);
+                        return Ok(None);
+                    }
+                    Some(b'X' | b'x') => {
+                        self.state = State::Inline { scanned: 0 };
+                        return Ok(None);
+                    }
+                    _ => {}
+                }
                 let Some((count, head)) = head(input, 0, b'*')? else { return NEED_MORE };
                 self.state = State::Strings { count, left: count, end: head };
                 Ok(None)
             }
+            State::Inline { scanned } => match input.find(b'\n', scanned) {
+                Some(end) if end <= self.bytes_max(0) => {
+                    self.state = State::Array;
+                    Ok(self.commands.read(&inline::to_array(&input.take_joined(end + 1))?.into()))
+                }
+                None if input.len() <= self.bytes_max(0) => {
+                    self.state = State::Inline { scanned: input.len() };
+                    NEED_MORE
+                }
+                _ => Err(RequestError::new(Code::BadRequest, "ERR Protocol error: too big inline request")),
+            },
             State::Strings { left: 0, end, .. } => {
                 self.state = State::Array;
                 Ok(self.commands.read(&input.take_joined(end)))

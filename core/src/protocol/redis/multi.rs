@@ -5,10 +5,11 @@
 
 use super::arguments::{Meaning, Strings, answer};
 use super::encode::Write;
-use super::streams::StreamForm;
+use super::streams::{Setup, StreamForm, Trim, in_form, script_in};
 use crate::error::{Code, RequestError};
 use crate::protocol::line::quoted;
-use crate::protocol::{Form, Level, Limits, Request, Transaction};
+use crate::protocol::script::Order;
+use crate::protocol::{Level, Limits, Reply, Request, Transaction};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -90,10 +91,10 @@ impl Multi {
     pub(super) fn queue(
         &mut self,
         command: &[u8],
-        checked: Result<Meaning, RequestError>,
+        checked: Result<(), RequestError>,
         limits: &Limits,
     ) -> Result<Meaning, RequestError> {
-        let kept = checked.and_then(|_| {
+        let kept = checked.and_then(|()| {
             if let Multi::Open { commands, ends } = self {
                 Transaction::check_count(ends.len() + 1)?;
                 Transaction::check_size(commands.len() + command.len(), limits.batch_bytes_max)?;
@@ -126,27 +127,61 @@ impl Multi {
     }
 }
 
-/// What `EXEC` means, from what its commands mean.
-pub(super) fn transaction(commands: impl ExactSizeIterator<Item = Result<Meaning, RequestError>>) -> Meaning {
+/// A queued command.
+pub(super) enum Part {
+    /// With what is to be removed after it.
+    Request(Request, Option<Trim>),
+    /// An XACK of ids that no message can have.
+    NoSuchMessage,
+}
+
+/// What `EXEC` means. An error of a command: the limits were lowered since it was queued.
+pub(super) fn transaction(
+    setup: Setup,
+    commands: impl ExactSizeIterator<Item = Result<Part, RequestError>>,
+) -> Meaning {
     if commands.len() == 0 {
         return answer(|out| out.array(0));
     }
-    let parts = commands.enumerate().map(|(index, meaning)| {
-        let error = match meaning {
-            Ok(Meaning::Request(request) | Meaning::InForm(request, _)) => return Ok(request),
-            // Only an XACK is answered without the broker.
-            Ok(Meaning::Reply(_)) => RequestError::new(Code::NotReserved, "no message has one of these ids"),
-            // The limits were lowered since it was queued.
+    let mut trims = Vec::new();
+    let parts = commands.enumerate().map(|(index, part)| {
+        let error = match part {
+            Ok(Part::Request(request, trim)) => {
+                if let (Request::Publish(publish), Some(trim)) = (&request, trim) {
+                    trims.push((index, publish.topic.clone(), trim));
+                }
+                return Ok(request);
+            }
+            Ok(Part::NoSuchMessage) => RequestError::new(Code::NotReserved, "no message has one of these ids"),
             Err(error) => error,
         };
         Err(Transaction::unreadable(index, &error))
     });
-    match parts.collect::<Result<_, _>>().and_then(|parts| Transaction::new(Level::Durable, parts)) {
-        Ok(transaction) => {
-            let adds = transaction.parts.iter().map(|part| matches!(part, Request::Publish(_))).collect();
-            let form = Form::Stream(Box::new(StreamForm::Executed(adds)));
-            Meaning::InForm(Request::Transaction(Box::new(transaction)), form)
-        }
-        Err(error) => answer(|out| out.aborted(&error)),
+    let transaction = match parts.collect::<Result<_, _>>().and_then(|parts| Transaction::new(Level::Durable, parts)) {
+        Ok(transaction) => transaction,
+        Err(error) => return answer(|out| out.aborted(&error)),
+    };
+    let form = StreamForm::Executed(transaction.parts.iter().map(|part| matches!(part, Request::Publish(_))).collect());
+    let request = Request::Transaction(Box::new(transaction));
+    if trims.is_empty() {
+        return in_form(request, form);
     }
+    script_in(Order::Alone, setup, async move |run, out| {
+        run.client.keep(request.memory() as usize);
+        let commit = async {
+            for (_, topic, _) in &trims {
+                Trim::check_right(run, topic).await?;
+            }
+            run.client.call(request).await
+        };
+        let reply = commit.await.unwrap_or_else(Reply::Error);
+        if let Reply::Committed { results: Some(results), .. } = &reply {
+            // The last one of a stream usually leaves nothing for the others to do.
+            for (index, topic, trim) in trims.iter().rev() {
+                trim.after(run, topic, results[*index]).await;
+            }
+        }
+        run.dialect.encode_for_stream(out, &reply, &form);
+        Ok(())
+    })
 }

@@ -3,12 +3,8 @@ mod multi;
 use super::*;
 use crate::format::frame;
 use crate::protocol::line::LineCodec;
-use crate::protocol::{
-    ByLevel, ConsumerStatus, Form, GroupStatus, Level, Messages, PendingState, PendingStatus, QueueStatus, Request,
-    ScrubStatus, TopicStatus, decoding,
-};
+use crate::protocol::{Form, GroupStatus, Level, Messages, Request, ScrubStatus, TopicStatus, decoding};
 use crate::settings::{Origin, SETTINGS};
-use alloc::boxed::Box;
 use alloc::string::{String, ToString};
 use alloc::vec;
 use bytes::Bytes;
@@ -78,6 +74,8 @@ fn a_command_means_what_the_line_means() {
         (words("QUIET PUB ACCEPTED x"), b"QUIET PUBN ACCEPTED 1\nx\n"),
         (words("FETCH @orders billing 10 1000 META"), b"FETCH @orders billing 10 1000 META\n"),
         (words("reserve jobs 1 0 30000"), b"RESERVE jobs 1 0 30000\n"),
+        (command(&[b"FETCH", b"@a b", b"5%", b"1", b"0"]), b"FETCH @a%20b 5%25 1 0\n"),
+        (command(&[b"PUB", b"DURABLE", b"", b"h.a b=", b"null=0,value"]), b"PUBN DURABLE 0 h.a%20b= null=value,0\n\n"),
         (words("CONFIRM jobs 1 2 3"), b"CONFIRM jobs 1 2 3\n"),
         (words("CREATE @orders retain-ms=5"), b"CREATE @orders retain-ms=5\n"),
         (command(&[b"AUTH", b"anna", b"correct horse"]), b"AUTH anna correct horse\n"),
@@ -128,36 +126,28 @@ fn what_concerns_the_connection_is_answered_as_redis_does() {
 #[test]
 fn errors_say_what_to_do() {
     for (command, expected) in [
-        (words("WATCH k"), "BAD_REQUEST WATCH is not supported: there are no keys"),
+        (words("WATCH k"), "BAD_REQUEST WATCH is not supported: an XACK after MULTI"),
         (words("TX DURABLE 5"), "BAD_REQUEST TX is not supported: it needs the line protocol; use MULTI"),
         (words("xadd s 5-1 a b"), "BAD_REQUEST an id of your own is not supported: the broker gives each message"),
-        (words("XADD s MAXLEN ~ 5 * a b"), "BAD_REQUEST 'MAXLEN' in XADD is not supported: use * as the id; how much"),
-        (words("XADD s * a"), "BAD_REQUEST the field 'a' has no value"),
-        (command(&[b"XADD", b"s", b"*", b"a", b""]), "EMPTY a message has at least one byte"),
-        (words("XADD s * a b c:d e"), "BAD_NAME a header's name is 1 to 100 of"),
-        (words("XREADGROUP GROUP g c STREAMS a b > >"), "BAD_REQUEST XREADGROUP with several streams is not supported"),
-        (words("XREAD STREAMS a b 0"), "BAD_REQUEST expected STREAMS, the names of 1 to 100 streams, and as many ids"),
-        (words("XREAD STREAMS a x"), "BAD_REQUEST 'x' is no id; an id is <offset>-1"),
-        (words("XCLAIM s g c 5 7-1 JUSTID"), "BAD_REQUEST 'JUSTID' is no id"),
-        (words("XINFO STREAM s FULL"), "BAD_REQUEST 'FULL' is not supported"),
+        (words("XADD s * a"), "BAD_REQUEST ERR wrong number of arguments for 'xadd' command"),
+        (words("XADD s * redis-field b"), "BAD_REQUEST a field 'redis-field' is not supported"),
+        (words("XREAD STREAMS a b 0"), "BAD_REQUEST ERR Unbalanced list of streams: name 1 to 100 streams"),
+        (words("XREAD STREAMS a x"), "BAD_REQUEST ERR Invalid stream ID specified as stream command argument: 'x'"),
+        (words("XCLAIM s g c 5 7-1 IDLE 5"), "BAD_REQUEST IDLE in XCLAIM is not supported"),
+        (words("EVAL x 0"), "BAD_REQUEST EVAL is not supported: there is no Lua"),
         (words("WAITAOF 1 1 0"), "BAD_REQUEST WAITAOF with replicas is not supported: use FORCE REPLICATED"),
         (words("XDEL s 5-1"), "BAD_REQUEST XDEL is not supported: single messages can't be removed"),
         (
             words("PUB orders safe x"),
             "BAD_REQUEST the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not 'safe'; expected PUB [topic] <level> <value>",
         ),
-        (words("PUB"), "BAD_REQUEST '' can't be an argument here"),
-        (command(&[b"PUB", b"DURABLE", b""]), "EMPTY a message has at least one byte"),
+        (words("PUB"), "BAD_REQUEST an argument is missing, or is empty"),
         (
             command(&[b"PUB", b"DURABLE", &[b'x'; 101]]),
             "TOO_LARGE key, headers and value have 101 bytes, over the limit of 100",
         ),
         (words("PUBB DURABLE 3 a b"), "BAD_REQUEST 3 messages are announced, and there are 2"),
         (words("PUBB DURABLE 18446744073709551615 a"), "BAD_REQUEST 18446744073709551615 messages are announced"),
-        (
-            command(&[b"FETCH", b"a b", b"1", b"0"]),
-            "BAD_REQUEST 'a b' can't be an argument here: it is empty, or has a space",
-        ),
         (words("FETCH g"), "BAD_REQUEST the number of messages is missing; expected FETCH [@topic] <group>"),
         (words("AUTH"), "BAD_REQUEST expected AUTH [<user>] <password>"),
         (words("QUIET PING"), "BAD_REQUEST QUIET can stand before PUB and PUBB"),
@@ -264,28 +254,17 @@ fn messages_are_entries() {
     assert_eq!(encoded("3", &reply(true)), format!("{head}{}{}", with(3, 2), with(4, 1)));
 }
 
-/// A command for streams asks for the same as these lines.
+/// tests/tests/like_redis.rs compares the other commands for streams with Redis.
 #[test]
-fn commands_for_streams_are_requests() {
+fn the_fields_of_an_entry_are_the_parts_of_a_message() {
     for (line, expected) in [
         ("XADD s * value v", &b"PUBN @s DURABLE 1\nv\n"[..]),
+        ("XADD @s * value v key k a b", b"PUBN @s DURABLE 1 key=k h.a=b\nv\n"),
         ("XADD s * order 17 key k customer 7", b"PUBN @s DURABLE 2 key=k h.redis-field=order h.customer=7\n17\n"),
-        ("XADD s * a b value v", b"PUBN @s DURABLE 1 h.a=b\nv\n"),
-        ("XLEN s", b"STATUS @s\n"),
-        ("XRANGE s 5 9", b"READ @s 5 5 META\n"),
-        ("XRANGE s (5-1 9-0", b"READ @s 6 3 META\n"),
-        ("XRANGE s (5 (9-1 COUNT 2", b"READ @s 5 2 META\n"),
-        ("XRANGE s - +", b"READ @s 0 18446744073709551615 META\n"),
-        ("XREAD COUNT 2 BLOCK 50 STREAMS s t 0 5-1", b"READ @s 0 @t 6 2 50 META\n"),
-        ("XREAD COUNT 1 STREAMS s $", b"READ @s end 1 META\n"),
-        ("XGROUP CREATE s g $", b"OPEN @s g end\n"),
-        ("XGROUP CREATE s g 0", b"OPEN @s g 0\n"),
-        ("XGROUP DESTROY s g", b"DELETE @s g\n"),
+        ("XADD s * a b value v", b"PUBN @s DURABLE 1 h.a=b h.redis-field=value\nv\n"),
+        ("XADD s * key k value v", b"PUBN @s DURABLE 1 key=k h.redis-field=key h.redis-field=value\nv\n"),
+        ("XADD a:50% * value ", b"PUBN @a:50%25 DURABLE 0\n\n"),
         ("XACK s g 7-1 5-1 6-0", b"CONFIRM @s g 5 7 any\n"),
-        ("XPENDING s g", b"CONSUMERS @s g\n"),
-        ("XPENDING s g IDLE 9 - + 10", b"PENDING @s g 0 10 9\n"),
-        ("XINFO GROUPS s", b"QUEUES @s\n"),
-        ("XINFO CONSUMERS s g", b"CONSUMERS @s g\n"),
         ("WAITAOF 1 0 0", b"FORCE\n"),
     ] {
         let found = decode(&words(line));
@@ -293,134 +272,13 @@ fn commands_for_streams_are_requests() {
         let expected = decode_with(&mut LineCodec::new(LIMITS), [expected]);
         assert_eq!([Next::Request(request.clone())], expected[..], "{line}");
     }
-    // These name their consumer.
-    for (line, expected) in [
-        ("XREADGROUP GROUP g c COUNT 5 BLOCK 20 STREAMS s >", "RESERVE @s g 5 20 60000 META\n"),
-        ("XREADGROUP GROUP g c COUNT 5 STREAMS s 6-1", "CLAIM @s g 5 own 60000 7 META\n"),
-        ("XAUTOCLAIM s g c 9 0-0 COUNT 5", "CLAIM @s g 5 9 60000 META\n"),
-    ] {
-        let found = decode(&words(line));
-        let [Next::InForm(Request::As { consumer, request }, _)] = &found[..] else { panic!("{line}: {found:?}") };
-        let mut expected = decode_with(&mut LineCodec::new(LIMITS), [expected.as_bytes()]);
-        if let Next::Request(Request::Reserve { makes, .. }) = &mut expected[0] {
-            *makes = false;
-        }
-        assert_eq!((consumer.as_str(), [Next::Request((**request).clone())]), ("c", [expected.remove(0)]), "{line}");
-    }
-    for (line, expected) in [("XRANGE s 9 5", "*0\r\n"), ("XACK s g 7-0", ":0\r\n"), ("XPENDING s g - + 0", "*0\r\n")] {
-        assert_eq!(decode(&words(line)), [Next::Answered(expected.into())], "{line}");
-    }
-}
-
-/// The reply to a command for streams, in both versions.
-fn replied(line: &str, reply: &Reply) -> [String; 2] {
-    let found = decode(&words(line));
-    let [Next::InForm(_, form)] = &found[..] else { panic!("{line}: {found:?}") };
-    ["2", "3"].map(|version| {
-        let mut codec = RedisCodec::new(LIMITS, 7);
-        decode_with(&mut codec, [&words(&format!("HELLO {version}"))[..]]);
-        let mut out = Vec::new();
-        codec.encode_as(&mut out, reply, form);
-        String::from_utf8(out).unwrap().replace("\r\n", " ")
-    })
 }
 
 #[test]
-fn replies_to_commands_for_streams_are_those_of_redis() {
-    let entry = |message: &[u8], publish: &[u8]| {
-        // The stored message of a publish.
-        let Next::InForm(Request::Publish(publish), _) = decode(publish).remove(0) else { panic!("a publish") };
-        let crate::protocol::Content::Message { attributes, value } = &publish.content else { panic!("one message") };
-        assert_eq!(value.reader().joined(9), message);
-        let mut frames = Vec::new();
-        let head = attributes.head(None);
-        frame::encode(&mut frames, frame::Salt(1), 4, 0, head.kind_byte(), 9, |out| {
-            head.encode(out);
-            out.extend_from_slice(message);
-        });
-        let mut messages = Messages::default();
-        messages.push_gap(0..4);
-        messages.push_frames(Bytes::from(frames), 4..5);
-        messages
-    };
-    let messages = entry(b"17", &words("XADD s * order 17 customer 7"));
-    let reply = Reply::Messages { messages: messages.clone(), meta: true };
-    let entries = "*1 *2 $3 4-1 *4 $5 order $2 17 $8 customer $1 7 ";
-    let streams = [format!("*1 *2 $1 s {entries}"), format!("%1 $1 s {entries}")];
-    let (none, nil) = (Reply::nothing(), ["*-1 ".into(), "_ ".into()]);
-    let both = |text: &str| [String::from(text), String::from(text)];
-    let error = |code| Reply::Error(RequestError::new(code, "no"));
-    let stored = messages.clone();
-    let mut cut = messages;
-    cut.cut();
-    let cut = Reply::Messages { messages: cut, meta: true };
-    let pending = |offset, state| PendingStatus { offset, deliveries: 2, idle_ms: 9, state };
-    let reserved = PendingState::Reserved { connection: 0, peer: "c".into(), left_ms: 5 };
-    let consumer = |name: &str, first| ConsumerStatus {
-        name: name.into(),
-        reserved: 2,
-        idle_ms: 9,
-        first,
-        last: 8,
-        connection: 0,
-    };
-    let status = TopicStatus { start: 2, marks: ByLevel::from_fn(|_| 5), ..TopicStatus::default() };
-    let queue = QueueStatus { group: "g".into(), next: 5, pending: 2, consumers: 1, ..QueueStatus::default() };
-    for (line, reply, expected) in [
-        ("XADD s * a b", Reply::Published { offset: 4, level: Level::Durable, batch: None }, both("$3 4-1 ")),
-        ("XLEN s", Reply::Status(Box::new(status.clone())), both(":3 ")),
-        ("XRANGE s 0 9", reply.clone(), both(entries)),
-        ("XRANGE s 0 3", reply.clone(), both("*0 ")),
-        ("XRANGE s 0 9", cut.clone(), both("-TOO_LARGE only 1 of these messages fit into one reply; ask for fewer with COUNT ")),
-        ("XRANGE s 0 4", cut, both(entries)),
-        ("XRANGE s 7 9", error(Code::OutOfRange), both("*0 ")),
-        ("XREAD STREAMS s 0", reply.clone(), streams.clone()),
-        ("XREAD STREAMS s 0", none.clone(), nil.clone()),
-        ("XREAD STREAMS s 0", error(Code::NoTopic), both("-NO_TOPIC no ")),
-        ("XREADGROUP GROUP g c STREAMS s >", reply.clone(), streams),
-        ("XREADGROUP GROUP g c STREAMS s >", none.clone(), nil),
-        ("XREADGROUP GROUP g c STREAMS s >", error(Code::NoGroup), both("-NOGROUP no ")),
-        ("XREADGROUP GROUP g c STREAMS s 0", none.clone(), ["*1 *2 $1 s *0 ".into(), "%1 $1 s *0 ".into()]),
-        ("XGROUP CREATE s g 0", Reply::Opened { next: 0, is_new: true }, both("+OK ")),
-        ("XGROUP CREATE s g 0", Reply::Opened { next: 0, is_new: false }, both("-BUSYGROUP Consumer Group name already exists ")),
-        ("XGROUP DESTROY s g", Reply::Deleted { topic: "s".into(), group: Some("g".into()) }, both(":1 ")),
-        ("XGROUP DESTROY s g", error(Code::NoGroup), both(":0 ")),
-        ("XACK s g 5-1", Reply::Confirmed { count: 1, level: None }, both(":1 ")),
-        ("XPENDING s g", Reply::Consumers(vec![consumer("", 3), consumer("c", 5)]), both("*4 :4 $3 3-1 $3 8-1 *1 *2 $1 c $1 2 ")),
-        ("XPENDING s g", Reply::Consumers(vec![]), ["*4 :0 *-1 *-1 *-1 ".into(), "*4 :0 _ _ _ ".into()]),
-        (
-            "XPENDING s g - 6 10",
-            Reply::Pending(vec![pending(5, reserved), pending(6, PendingState::Ready { due_ms: 0 }), pending(7, PendingState::Dying)]),
-            both("*2 *4 $3 5-1 $1 c :9 :2 *4 $3 6-1 $0  :9 :2 "),
-        ),
-        ("XCLAIM s g c 0 4-1", reply.clone(), both(entries)),
-        ("XAUTOCLAIM s g c 0 0", reply, both(&format!("*3 $3 5-0 {entries}*0 "))),
-        ("XAUTOCLAIM s g c 0 0", none, both("*3 $3 0-0 *0 *0 ")),
-        (
-            "XINFO STREAM s",
-            Reply::Description { status: Box::new(status), first: stored, last: Messages::default() },
-            [("*12", "*-1"), ("%6", "_")].map(|(head, nil)| {
-                format!(
-                    "{head} $6 length :3 $17 last-generated-id $3 4-1 $13 entries-added :5 $23 recorded-first-entry-id $3 2-1 \
-                     $11 first-entry {} $10 last-entry {nil} ",
-                    entries.strip_prefix("*1 ").expect("one entry").trim_end()
-                )
-            }),
-        ),
-        (
-            "XINFO GROUPS s",
-            Reply::Queues(vec![queue]),
-            ["*1 *8", "*1 %4"].map(|head| format!("{head} $4 name $1 g $9 consumers :1 $7 pending :2 $17 last-delivered-id $3 4-1 ")),
-        ),
-        (
-            "XINFO CONSUMERS s g",
-            Reply::Consumers(vec![consumer("", 3), consumer("c", 5)]),
-            ["*1 *6", "*1 %3"].map(|head| format!("{head} $4 name $1 c $7 pending :2 $4 idle :9 ")),
-        ),
-        ("WAITAOF 1 0 0", Reply::Forced { level: Level::Durable }, both("*2 :1 :0 ")),
-    ] {
-        assert_eq!(replied(line, &reply), expected, "{line}");
-    }
+fn a_command_for_streams_can_be_a_line() {
+    let line = b"XADD s * \"a b\" \"\\xff\\n\" 'it\\'s' \"\"\r\n\r\n";
+    assert_eq!(decode(line), decode(&command(&[b"XADD", b"s", b"*", b"a b", b"\xff\n", b"it's", b""])));
+    assert!(matches!(decode(b"XADD s * a \"b\nXLEN s\n")[..], [Next::Broken(_)]));
 }
 
 /// Parts of streams: valid commands, invalid ones, and random bytes.

@@ -9,6 +9,7 @@
 `AsyncClient` has the same methods for asyncio. Threads can share a `Client`, and tasks an `AsyncClient`. See docs/python.md.
 """
 
+from ._arguments import NULL
 from ._asynchronous import AsyncClient
 from ._client import Client
 from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Unpublished
@@ -16,6 +17,7 @@ from ._protocol import Gap, Level, Message, Publication, Published
 from ._transaction import Committed, Transaction
 
 __all__ = [
+    "NULL",
     "AsyncClient",
     "CannotConnect",
     "Client",

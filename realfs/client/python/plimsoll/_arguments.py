@@ -7,9 +7,22 @@ import re
 import reprlib
 from collections.abc import Iterable, Mapping
 from typing import Any
+from urllib.parse import quote
 
 _INTEGER = re.compile(r"[-+]?[0-9]+")
 _WORD = re.compile(r"[^\x00-\x20\x7f]+")
+_MARKED = re.compile(r"@[A-Za-z0-9_-][A-Za-z0-9._-]{0,99}")
+
+
+class Null:
+    """The type of `NULL`."""
+
+    def __repr__(self) -> str:
+        return "NULL"
+
+
+NULL = Null()
+"""A value that is null, and not only empty. `None` is refused, because it is more often a mistake."""
 
 
 def wrong(argument: str, expected: str, value: object) -> str:
@@ -36,22 +49,37 @@ def seconds(argument: str, value: object) -> float:
     return value
 
 
-def word(argument: str, value: object) -> str:
+def _text(argument: str, value: object) -> str:
     """Also accepts values such as numbers and UUIDs, whose text is a usable name."""
     if value is None or (not isinstance(value, str) and isinstance(value, Iterable)):
         raise TypeError(wrong(argument, "a str", value))
-    text = str(value)
+    return str(value)
+
+
+def word(argument: str, value: object) -> str:
+    text = _text(argument, value)
     if not _WORD.fullmatch(text):
         raise ValueError(wrong(argument, "one word without spaces or control characters", value))
     return text
 
 
 def name(argument: str, value: object) -> str:
-    """The broker would take a word that begins with @ for the topic."""
-    text = word(argument, value)
-    if text.startswith("@"):
+    text = _text(argument, value)
+    if not text:
+        raise ValueError(wrong(argument, "a name that is not empty", value))
+    if _MARKED.fullmatch(text):
         raise ValueError(wrong(argument, "a name without @", value))
     return text
+
+
+def escaped(text: str) -> str:
+    """A name as one word of a request."""
+    return quote(text, safe="")
+
+
+def consumer(value: object) -> str:
+    """An older broker takes these signs in the name of a consumer, but only as they are."""
+    return quote(_text("consumer", value), safe=":@#+")
 
 
 def field_name(argument: str, value: object) -> str:
@@ -95,12 +123,18 @@ def pair(argument: str, expected: str, value: object) -> tuple[Any, Any]:
     return parts[0], parts[1]
 
 
-def headers(value: Any) -> list[tuple[str, bytes]]:
+def _header_name(value: object) -> bytes:
+    """Bytes that are no UTF-8 are read as surrogates, as in `os.fsdecode`."""
+    return value if isinstance(value, bytes) else _text("a header name", formatted(value)).encode("utf-8", "surrogateescape")
+
+
+def headers(value: Any) -> list[tuple[bytes, bytes | None]]:
+    """`None` stands for `NULL`."""
     if value is None:
         return []
     given = value.items() if hasattr(value, "items") else items("headers", "a mapping or a list of pairs", value)
     pairs = (pair("each of the headers", "a pair (name, value)", header) for header in given)
-    return [(field_name("a header name", key), data(f"header {key!r}", text)) for key, text in pairs]
+    return [(_header_name(key), None if isinstance(text, Null) else data(f"header {key!r}", text)) for key, text in pairs]
 
 
 def publish_id(value: object) -> tuple[int, int]:

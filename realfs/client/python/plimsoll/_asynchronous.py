@@ -9,7 +9,7 @@ from typing import TypeVar
 from . import _requests as requests
 from ._base import BaseClient
 from ._outcomes import AsyncOutcomes
-from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
+from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
 from ._requests import Setting
 from ._transaction import Committed, Transaction, commit
 from ._transports import TaskDriver
@@ -51,7 +51,7 @@ class AsyncClient(BaseClient[TaskDriver]):
 
     async def publish(
         self,
-        value: Text,
+        value: Value,
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
@@ -65,7 +65,7 @@ class AsyncClient(BaseClient[TaskDriver]):
 
     async def publish_batch(
         self,
-        messages: Sequence[Publication | Text],
+        messages: Sequence[Publication | Value],
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
@@ -76,7 +76,7 @@ class AsyncClient(BaseClient[TaskDriver]):
 
     def publish_all(
         self,
-        messages: Iterable[Publication | Text],
+        messages: Iterable[Publication | Value],
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,

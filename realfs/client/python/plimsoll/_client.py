@@ -9,7 +9,7 @@ from typing import TypeVar
 from . import _requests as requests
 from ._base import BaseClient
 from ._outcomes import Outcomes
-from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, publish, publish_batch
+from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
 from ._requests import Setting
 from ._sockets import ThreadDriver
 from ._transaction import Committed, Transaction, commit
@@ -64,7 +64,7 @@ class Client(BaseClient[ThreadDriver]):
 
     def publish(
         self,
-        value: Text,
+        value: Value,
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
@@ -79,7 +79,7 @@ class Client(BaseClient[ThreadDriver]):
 
     def publish_batch(
         self,
-        messages: Sequence[Publication | Text],
+        messages: Sequence[Publication | Value],
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
@@ -90,7 +90,7 @@ class Client(BaseClient[ThreadDriver]):
 
     def publish_all(
         self,
-        messages: Iterable[Publication | Text],
+        messages: Iterable[Publication | Value],
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,

@@ -71,7 +71,7 @@ class Options:
             data = signs_in.data[:-1] + b" " + password.encode() + b"\n"
             requests.append(Request(data, signs_in.read))
         if self.consumer is not None:
-            requests.append(ask("CONSUMER", None, [check.word("consumer", self.consumer)], "CONSUMING ", lambda _: None))
+            requests.append(ask("CONSUMER", None, [check.consumer(self.consumer)], "CONSUMING ", lambda _: None))
         return requests
 
 

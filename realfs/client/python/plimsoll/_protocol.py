@@ -10,11 +10,13 @@ from typing import Any, Callable, Generic, NamedTuple, TypeVar, Union
 from urllib.parse import quote_from_bytes, unquote, unquote_to_bytes
 
 from . import _arguments as check
+from ._arguments import Null
 from ._errors import PlimsollError, Refused
 
 T = TypeVar("T")
 Text = Union[str, bytes]
-Headers = Union[Mapping[str, Text], Sequence[tuple[str, Text]]]
+Value = Union[Text, Null]
+Headers = Union[Mapping[str, Value], Sequence[tuple[Text, Value]]]
 TEMPORARY = frozenset({"QUEUE_FULL", "OVER_MEMORY", "STARTING"})
 """After these refusals, the same request can succeed later."""
 
@@ -52,7 +54,7 @@ class Published:
 class Publication:
     """A message to publish. Text is sent as UTF-8."""
 
-    value: Text
+    value: Value
     key: Text | None = None
     headers: Headers = ()
     sent_ms: int | None = None
@@ -72,6 +74,10 @@ class Message:
     id: tuple[int, int] | None = None
     deliveries: int | None = None
     """How often a work queue has delivered it, this time included."""
+    is_null: bool = field(default=False, repr=False)
+    """The value is null, and not only empty."""
+    null_headers: tuple[int, ...] = field(default=(), repr=False)
+    """The indexes of the headers whose values are null."""
 
 
 @dataclass(frozen=True)
@@ -162,7 +168,7 @@ def topic_name(topic: str | None) -> str:
 
 def _line(verb: str, topic: str | None, words: Sequence[object]) -> bytes:
     """The caller has checked the words."""
-    parts = [verb, *([f"@{topic_name(topic)}"] if topic is not None else []), *map(str, words)]
+    parts = [verb, *([f"@{check.escaped(topic_name(topic))}"] if topic is not None else []), *map(str, words)]
     return " ".join(parts).encode() + b"\n"
 
 
@@ -231,20 +237,25 @@ def _message(offset: int, value: bytes, words: Sequence[str]) -> Message:
     pairs = [word.split("=", 1) for word in words]
     known = dict(pairs)
     producer, _, sequence = known.get("id", "").partition(":")
+    nulls = known["null"].split(",") if "null" in known else []
     return Message(
         offset,
         value,
         int(known["time"]),
         unquote_to_bytes(known["key"]) if "key" in known else None,
-        tuple((name[2:], unquote_to_bytes(text)) for name, text in pairs if name.startswith("h.")),
+        tuple((unquote(name[2:], errors="surrogateescape"), unquote_to_bytes(text)) for name, text in pairs if name.startswith("h.")),
         int(known["sent"]) if "sent" in known else None,
         (int(producer), int(sequence)) if producer else None,
         int(known["deliveries"]) if "deliveries" in known else None,
+        "value" in nulls,
+        tuple(int(index) for index in nulls if index.isdigit()),
     )
 
 
-def _encode(message: Publication | Text) -> tuple[list[str], bytes]:
+def _encode(message: Publication | Value) -> tuple[list[str], bytes]:
     """The attributes and the value."""
+    if isinstance(message, Null):
+        message = Publication(message)
     if not isinstance(message, Publication):
         return [], check.data("a message", message)
     words = []
@@ -252,18 +263,22 @@ def _encode(message: Publication | Text) -> tuple[list[str], bytes]:
         words.append("key=" + quote_from_bytes(check.data("key", message.key), safe=""))
     if message.sent_ms is not None:
         words.append(f"sent={check.integer('sent_ms', message.sent_ms, -(2**63), 2**63 - 1)}")
-    words += [f"h.{name}=" + quote_from_bytes(value, safe="") for name, value in check.headers(message.headers)]
-    return words, check.data("value", message.value)
+    headers, is_null = check.headers(message.headers), isinstance(message.value, Null)
+    words += [f"h.{quote_from_bytes(name, safe='')}={quote_from_bytes(value or b'', safe='')}" for name, value in headers]
+    nulls = ["value"] * is_null + [str(index) for index, (_, value) in enumerate(headers) if value is None]
+    if nulls:
+        words.append("null=" + ",".join(nulls))
+    return words, b"" if is_null else check.data("value", message.value)
 
 
-def publish(topic: str | None, level: Level, message: Publication | Text, id: tuple[int, int] | None) -> Request[Published]:
+def publish(topic: str | None, level: Level, message: Publication | Value, id: tuple[int, int] | None) -> Request[Published]:
     """Publishes one message."""
     attributes, value = _encode(message)
     return _publish("PUBN", topic, as_level(level), [len(value), *attributes, *_id(id)], value, id is not None)
 
 
 def publish_batch(
-    topic: str | None, level: Level, messages: Sequence[Publication | Text], id: tuple[int, int] | None
+    topic: str | None, level: Level, messages: Sequence[Publication | Value], id: tuple[int, int] | None
 ) -> Request[Published]:
     """Publishes messages of which all are stored or none."""
     messages = check.items("messages", "a list of messages", messages)

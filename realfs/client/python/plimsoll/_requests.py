@@ -6,7 +6,7 @@ from collections.abc import Generator, Mapping, Sequence
 from dataclasses import replace
 from typing import Callable, TypeVar, Union
 
-from ._arguments import field_name, formatted, integer, name, word
+from ._arguments import escaped, field_name, formatted, integer, name, word
 from ._errors import Refused
 from ._protocol import (
     Buffer,
@@ -41,11 +41,11 @@ def _ask_group(
 ) -> Request[T]:
     """The offsets that a request settles stand before its other words."""
     offsets = tuple(integer("offset", offset) for offset in settles)
-    return replace(ask(verb, group.topic, [group.name, *offsets, *words], start, read), group=group, settles=offsets)
+    return replace(ask(verb, group.topic, [escaped(group.name), *offsets, *words], start, read), group=group, settles=offsets)
 
 
 def _deliver(verb: str, group: Group, words: Sequence[object], wait_ms: int) -> Request[list[Message | Gap]]:
-    return replace(ask_messages(verb, group.topic, [group.name, *words], wait_ms), group=group)
+    return replace(ask_messages(verb, group.topic, [escaped(group.name), *words], wait_ms), group=group)
 
 
 def _position(argument: str, value: int | str) -> int | str:

@@ -7,7 +7,7 @@ from typing import Any
 
 from . import _arguments as check
 from . import _requests as requests
-from ._protocol import Headers, Level, Publication, Request, Text, as_level, ask, publish
+from ._protocol import Headers, Level, Publication, Request, Text, Value, as_level, ask, publish
 
 
 @dataclass(frozen=True)
@@ -35,7 +35,7 @@ class Transaction:
         self._has_publish = False
 
     def publish(
-        self, value: Text, *, topic: str | None = None, key: Text | None = None, headers: Headers = (), sent_ms: int | None = None
+        self, value: Value, *, topic: str | None = None, key: Text | None = None, headers: Headers = (), sent_ms: int | None = None
     ) -> Transaction:
         """Publishes a message."""
         id = None if self._has_publish else self._id

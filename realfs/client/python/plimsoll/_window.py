@@ -13,7 +13,7 @@ from ._connection import FULL_PAUSE
 from ._engine import Engine, in_doubt
 from ._errors import CannotConnect, ConnectionLost, Refused
 from ._link import Call
-from ._protocol import TEMPORARY, Level, Publication, Published, Request, Text, as_level, publish, topic_name
+from ._protocol import TEMPORARY, Level, Publication, Published, Request, Value, as_level, publish, topic_name
 from ._session import Session
 from ._steps import Invoke, Steps, sleep
 
@@ -26,7 +26,7 @@ def is_in_memory(messages: object) -> bool:
 
 
 def encode_all(
-    messages: Iterable[Publication | Text], topic: str | None, level: Level, producer: int | None, first: int
+    messages: Iterable[Publication | Value], topic: str | None, level: Level, producer: int | None, first: int
 ) -> Iterator[Request[Published]]:
     """Checks the arguments at once, and the messages too if they are in memory."""
     if isinstance(messages, (bytes, bytearray)) or not (isinstance(messages, Iterable) or hasattr(messages, "__getitem__")):

@@ -1,5 +1,6 @@
 //! Replies that hold messages: to FETCH, READ and RESERVE.
 
+use super::nulls::Nulls;
 use super::percent;
 use super::reply::{broker_error, digits, parse_number, unexpected, words};
 use crate::error::{BrokerError, Error};
@@ -30,7 +31,7 @@ pub enum Delivered<'a> {
 pub struct Message<'a> {
     /// Its offset.
     pub offset: u64,
-    /// The message itself.
+    /// The message itself. Empty if it is null: see [`Message::nulls`].
     pub value: &'a [u8],
     /// `time=… key=… h.…=…` as received. Empty unless the request asked for META.
     attributes: &'a [u8],
@@ -66,6 +67,16 @@ impl<'a> Message<'a> {
     }
 
     /// Its headers as (name, value), in the order in which they were published. None if the request didn't ask for META.
+    pub fn decoded_headers(&self) -> impl Iterator<Item = (Cow<'a, [u8]>, Cow<'a, [u8]>)> {
+        self.headers().map(|(name, value)| (decoded(name), value))
+    }
+
+    /// Which of its empty parts are null. None if the request didn't ask for META.
+    pub fn nulls(&self) -> Nulls {
+        self.attribute(b"null=").map(Nulls::parse).unwrap_or_default()
+    }
+
+    /// As [`Message::decoded_headers`], but in the names a space, `%`, `=` and what is not printable ASCII stay percent-encoded.
     pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], Cow<'a, [u8]>)> {
         words(self.attributes).filter_map(|word| {
             let header = word.strip_prefix(b"h.")?;

@@ -1,4 +1,4 @@
-//! Percent-encoding of keys and header values, so that any bytes fit into one word of a line.
+//! Percent-encoding of names, keys and headers, so that any bytes fit into one word of a line.
 
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode, percent_encode};
 
@@ -10,6 +10,12 @@ pub(super) fn encode(out: &mut Vec<u8>, bytes: &[u8]) {
     for part in percent_encode(bytes, ESCAPED) {
         out.extend_from_slice(part.as_bytes());
     }
+}
+
+/// The same for a name. With `@` at its beginning, that of a group would look like a topic.
+pub(super) fn encode_name(out: &mut Vec<u8>, name: &str) {
+    let rest = name.strip_prefix('@').inspect(|_| out.extend_from_slice(b"%40"));
+    encode(out, rest.unwrap_or(name).as_bytes());
 }
 
 /// The bytes that [`encode`] was given. `None` where a `%` is not followed by two hex digits.

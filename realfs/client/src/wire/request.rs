@@ -1,8 +1,9 @@
 //! Requests as bytes.
 //!
-//! Every function that writes a name checks it first. A name with a space or a line end in it would otherwise become another
-//! word, or another request.
+//! Names are escaped, and other text is checked. With a space or a line end in it, it would otherwise become another word, or
+//! another request.
 
+use super::nulls::Nulls;
 use super::percent;
 use crate::error::Error;
 use crate::level::Level;
@@ -12,7 +13,7 @@ use memchr::memchr;
 /// A message to publish.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Publication<'a> {
-    /// The message itself: any bytes, at least one.
+    /// The message itself: any bytes.
     pub value: &'a [u8],
     /// Its key: any bytes.
     pub key: Option<&'a [u8]>,
@@ -37,8 +38,10 @@ impl<'a> Publication<'a> {
 /// One word of a request line.
 #[derive(Clone, Copy, Debug)]
 pub enum Word<'a> {
-    /// A name, or anything else without spaces.
+    /// Text without spaces, as it is.
     Text(&'a str),
+    /// The name of a group or a consumer: any text.
+    Name(&'a str),
     /// A number.
     Number(u64),
     /// `META` if true, which asks for messages with their time, key and headers. No word if false.
@@ -57,6 +60,7 @@ pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words:
     for word in words {
         match word {
             Word::Text(text) => check_word(text)?,
+            Word::Name(name) => check_name(name)?,
             Word::Setting(name, value) => [name, value].into_iter().try_for_each(|text| check_word(text))?,
             Word::Number(_) | Word::Meta(_) | Word::Place(_) => {}
         }
@@ -65,6 +69,10 @@ pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words:
     for word in words {
         match word {
             Word::Text(text) => append_word(out, text.as_bytes()),
+            Word::Name(name) => {
+                out.push(b' ');
+                percent::encode_name(out, name);
+            }
             Word::Number(number) => append_number(out, *number),
             Word::Meta(true) => append_word(out, b"META"),
             Word::Meta(false) => {}
@@ -82,30 +90,44 @@ pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words:
 /// Appends the request that publishes a message: `PUB` if the message fits into a line, else `PUBN`.
 ///
 /// # Errors
-/// [`Error::Request`] where the topic's or a header's name can't stand in a request. Nothing is appended then.
+/// [`Error::Request`] where the topic's name is empty. Nothing is appended then.
 pub fn encode_publish(
     out: &mut Vec<u8>,
     topic: Option<&str>,
     level: Level,
     message: &Publication<'_>,
 ) -> Result<(), Error> {
+    encode_publish_with_nulls(out, topic, level, message, Nulls::NONE)
+}
+
+/// As [`encode_publish`], for a message with null parts.
+///
+/// # Errors
+/// As [`encode_publish`].
+pub fn encode_publish_with_nulls(
+    out: &mut Vec<u8>,
+    topic: Option<&str>,
+    level: Level,
+    message: &Publication<'_>,
+    nulls: &Nulls,
+) -> Result<(), Error> {
     let value = message.value;
     // The broker would take the space for a separator, and the carriage return for a part of the line end.
     let loses_an_end = value.first() == Some(&b' ') || value.last() == Some(&b'\r');
     let only_a_value =
         message.key.is_none() && message.headers.is_empty() && message.id.is_none() && message.sent_ms.is_none();
-    if only_a_value && !loses_an_end && memchr(b'\n', value).is_none() {
+    if only_a_value && nulls.is_empty() && !value.is_empty() && !loses_an_end && memchr(b'\n', value).is_none() {
         begin(out, "PUB", topic)?;
         append_word(out, level.as_str().as_bytes());
         append_word(out, value);
         out.push(b'\n');
         return Ok(());
     }
-    check_headers(message)?;
     begin(out, "PUBN", topic)?;
     append_word(out, level.as_str().as_bytes());
     append_number(out, value.len() as u64);
     append_attributes(out, message);
+    nulls.append(out);
     out.push(b'\n');
     out.extend_from_slice(value);
     out.push(b'\n');
@@ -117,16 +139,6 @@ pub(crate) fn has_id(request: &[u8]) -> bool {
     let head = || &request[..memchr(b'\n', request).unwrap_or(request.len())];
     // The rest of a `PUB` line is its value.
     !request.starts_with(b"PUB ") && head().split(|byte| *byte == b' ').any(|word| word.starts_with(b"id="))
-}
-
-fn check_headers(message: &Publication<'_>) -> Result<(), Error> {
-    match message.headers.iter().find(|(name, _)| !is_word(name) || name.contains(&b'=')) {
-        None => Ok(()),
-        Some((name, _)) => {
-            let name = name.escape_ascii();
-            Err(Error::Request(format!("\"{name}\" can't be a header's name: use A-Z a-z 0-9 . _ -")))
-        }
-    }
 }
 
 /// Appends everything but the value, each part behind a space.
@@ -141,7 +153,7 @@ fn append_attributes(out: &mut Vec<u8>, message: &Publication<'_>) {
     }
     for (name, value) in message.headers {
         out.extend_from_slice(b" h.");
-        out.extend_from_slice(name);
+        percent::encode(out, name);
         out.push(b'=');
         percent::encode(out, value);
     }
@@ -181,20 +193,36 @@ pub fn encode_publish_batch(
     id: Option<(u64, u32)>,
     messages: &[Publication<'_>],
 ) -> Result<(), Error> {
+    encode_publish_batch_with_nulls(out, topic, level, id, messages, &[])
+}
+
+/// As [`encode_publish_batch`]. `nulls` has the null parts of the first messages, in their order.
+///
+/// # Errors
+/// As [`encode_publish_batch`].
+pub fn encode_publish_batch_with_nulls(
+    out: &mut Vec<u8>,
+    topic: Option<&str>,
+    level: Level,
+    id: Option<(u64, u32)>,
+    messages: &[Publication<'_>],
+    nulls: &[Nulls],
+) -> Result<(), Error> {
     let count =
         u32::try_from(messages.len()).map_err(|_| Error::Request("a batch can't have so many messages".into()))?;
     if messages.iter().any(|message| message.id.is_some()) {
         return Err(Error::Request("the messages of a batch have no ids: the batch has one".into()));
     }
-    let has_attributes = messages
-        .iter()
-        .any(|message| message.key.is_some() || message.sent_ms.is_some() || !message.headers.is_empty());
+    let has_attributes = nulls.iter().any(|nulls| !nulls.is_empty())
+        || messages
+            .iter()
+            .any(|message| message.key.is_some() || message.sent_ms.is_some() || !message.headers.is_empty());
     let (mut body, mut attributes) = (Vec::new(), Vec::new());
-    for message in messages {
+    for (index, message) in messages.iter().enumerate() {
         if has_attributes {
-            check_headers(message)?;
             attributes.clear();
             append_attributes(&mut attributes, message);
+            nulls.get(index).unwrap_or(Nulls::NONE).append(&mut attributes);
             append_to_batch(&mut body, &attributes);
         }
         append_to_batch(&mut body, message.value);
@@ -226,11 +254,11 @@ fn append_batch(
 
 /// Appends the verb and, if one is named, the topic.
 fn begin(out: &mut Vec<u8>, verb: &str, topic: Option<&str>) -> Result<(), Error> {
-    topic.map_or(Ok(()), check_word)?;
+    topic.map_or(Ok(()), check_name)?;
     out.extend_from_slice(verb.as_bytes());
     if let Some(topic) = topic {
         out.extend_from_slice(b" @");
-        out.extend_from_slice(topic.as_bytes());
+        percent::encode_name(out, topic);
     }
     Ok(())
 }
@@ -253,11 +281,16 @@ fn append_id(out: &mut Vec<u8>, id: Option<(u64, u32)>) {
 fn check_word(text: &str) -> Result<(), Error> {
     match is_word(text.as_bytes()) {
         true => Ok(()),
-        false => Err(Error::Request(format!("{text:?} can't be a name: use A-Z a-z 0-9 . _ -"))),
+        false => Err(Error::Request(format!("{text:?} must be one word, without spaces"))),
     }
 }
 
-/// Whether these bytes stay one word of a line. Whether they are a valid name is for the broker to say.
+/// Whether it is a valid name is for the broker to say.
+fn check_name(name: &str) -> Result<(), Error> {
+    if name.is_empty() { Err(Error::Request("a name can't be empty".into())) } else { Ok(()) }
+}
+
+/// Whether these bytes stay one word of a line.
 fn is_word(bytes: &[u8]) -> bool {
     !bytes.is_empty() && bytes.iter().all(|byte| *byte > b' ' && *byte != 0x7f)
 }

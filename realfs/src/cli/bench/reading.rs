@@ -145,7 +145,7 @@ impl Reading {
         let mut next = self.base;
         loop {
             interrupt.check()?;
-            let raw = self.client.read_raw(Some(self.topic), next, RAW_BYTES)?;
+            let raw = self.client.read_raw_all(Some(self.topic), next, RAW_BYTES)?;
             if raw.bytes.is_empty() {
                 return Ok(());
             }
@@ -213,7 +213,7 @@ impl Reading {
             for &offset in &self.raw_requests {
                 interrupt.check()?;
                 let asked = Instant::now();
-                bytes += self.client.read_raw(Some(self.topic), offset, RAW_BYTES)?.bytes.len() as u64;
+                bytes += self.client.read_raw_all(Some(self.topic), offset, RAW_BYTES)?.bytes.len() as u64;
                 case.latency.saturating_record(asked.elapsed().as_nanos() as u64);
             }
             case.add(self.raw_messages, bytes, begun.elapsed(), bytes == self.raw_bytes, Some(raw_rate));

@@ -1,6 +1,7 @@
 //! How `consume` prints a message.
 
 use super::super::escape;
+use crate::json::Nulls;
 use clap::ValueEnum;
 use plimsoll_client::Message;
 use serde::Serialize;
@@ -44,6 +45,16 @@ struct Json {
     headers: Vec<Header>,
     #[serde(flatten)]
     value: Value,
+    #[serde(skip_serializing_if = "Nulls::is_empty")]
+    nulls: Nulls,
+}
+
+#[derive(Serialize)]
+enum Name {
+    #[serde(rename = "name")]
+    Text(String),
+    #[serde(rename = "name_hex")]
+    Hex(String),
 }
 
 #[derive(Serialize)]
@@ -64,7 +75,8 @@ enum Value {
 
 #[derive(Serialize)]
 struct Header {
-    name: String,
+    #[serde(flatten)]
+    name: Name,
     #[serde(flatten)]
     value: Value,
 }
@@ -77,10 +89,11 @@ impl Json {
             time_ms: message.time_ms(),
             key: message.key().map(|key| text_or_hex(&key, Key::Text, Key::Hex)),
             headers: message
-                .headers()
-                .map(|(name, bytes)| Header { name: String::from_utf8_lossy(name).into_owned(), value: value(&bytes) })
+                .decoded_headers()
+                .map(|(name, bytes)| Header { name: text_or_hex(&name, Name::Text, Name::Hex), value: value(&bytes) })
                 .collect(),
             value: value(message.value),
+            nulls: message.nulls().into(),
         }
     }
 }

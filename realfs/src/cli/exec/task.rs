@@ -29,8 +29,8 @@ pub(crate) struct Task {
 impl Task {
     pub(crate) fn new(topic: &str, group: Option<&str>, message: &Message<'_>) -> Task {
         let key = message.key().map(|key| ("PLIMSOLL_KEY".to_owned(), key.into_owned()));
-        let headers = message.headers().map(|(name, value)| {
-            let name = String::from_utf8_lossy(name).replace(['.', '-', '=', '\0'], "_");
+        let headers = message.decoded_headers().map(|(name, value)| {
+            let name = String::from_utf8_lossy(&name).replace(|c: char| !c.is_ascii_alphanumeric(), "_");
             (format!("PLIMSOLL_HEADER_{name}"), value.into_owned())
         });
         Task {

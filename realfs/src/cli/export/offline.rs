@@ -11,8 +11,8 @@ use crate::cli::segment::{self, PIECE};
 use crate::cli::verify::offline::{Access, open_unused};
 use plimsoll_client::SeekTo;
 use plimsoll_core::format::frame::{self, Frame, Kind, LogId, Salt};
-use plimsoll_core::format::layout;
 use plimsoll_core::format::message::Message;
+use plimsoll_core::format::{layout, names};
 use plimsoll_core::recovery::repair::Records;
 use plimsoll_core::recovery::salvage::{Piece, Salvage, Unreadable};
 use plimsoll_core::recovery::search;
@@ -132,12 +132,14 @@ impl Topic {
     pub(super) fn open(data: &Path, topic: &str) -> Result<Topic, String> {
         let advice = "leave out --data to export from this broker, or stop it first";
         let (_, lock) = open_unused(data, Access::Read, advice)?;
-        let dir = layout::topic(topic);
+        let folder = &*names::folder(&names::escape(topic)).into_owned();
+        let dir = layout::topic(folder);
         let path = data.join(&dir);
-        if !layout::is_topic_name(topic) || !path.is_dir() {
+        if !layout::is_topic_name(folder) || !path.is_dir() {
             let names = fs::read_dir(data.join(layout::TOPICS)).into_iter().flatten().flatten();
             let mut names: Vec<String> = names.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
             names.retain(|name| layout::is_topic_name(name));
+            names.iter_mut().for_each(|name| *name = names::unescape(name).into());
             names.sort();
             return Err(match names.is_empty() {
                 true => format!("{} is not a data directory: it has no topics", data.display()),

@@ -2,7 +2,7 @@
 
 use super::super::record::Content;
 use super::ids::{Id, Origin};
-use crate::json::{Headers, Payload};
+use crate::json::{Headers, Nulls, Payload};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
@@ -28,9 +28,8 @@ impl Line {
         let content = Content {
             key: bytes("key", fields.key, fields.key_base64, fields.key_hex)?,
             headers: fields.headers.map(headers).transpose()?.unwrap_or_default(),
-            value: value
-                .filter(|value| !value.is_empty())
-                .ok_or("a message needs a value or valueBase64 with at least one byte")?,
+            value: value.ok_or(r#"a message needs a value or valueBase64; an empty one is "value":"""#)?,
+            nulls: fields.nulls.for_client(),
         };
         let id = fields.id.as_ref().and_then(|id| id.split_once(':'));
         Ok(Line {
@@ -57,6 +56,8 @@ struct Fields<'a> {
     key_hex: Option<String>,
     #[serde(borrow)]
     headers: Option<&'a RawValue>,
+    #[serde(default)]
+    nulls: Nulls,
     #[serde(alias = "time_ms")]
     time: Option<i64>,
     #[serde(alias = "sent_ms")]
@@ -87,7 +88,10 @@ impl Fields<'_> {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NamedHeader {
-    name: String,
+    name: Option<Payload>,
+    #[serde(rename = "nameBase64")]
+    name_base64: Option<String>,
+    name_hex: Option<String>,
     value: Option<Payload>,
     #[serde(rename = "valueBase64")]
     value_base64: Option<String>,
@@ -101,10 +105,11 @@ fn headers(json: &RawValue) -> Result<Vec<Header>, String> {
         let form = r#"headers must look like {"source":"shop"} or [{"name":"source","value":"shop"}]"#;
         return serde_json::from_str(json.get()).map(|Headers(headers)| headers).map_err(|_| form.to_owned());
     };
-    let decode = |NamedHeader { name, value, value_base64, value_hex }| {
-        let value =
-            bytes("value", value, value_base64, value_hex)?.ok_or_else(|| format!("header {name:?} has no value"))?;
-        Ok((name.into_bytes(), value))
+    let decode = |NamedHeader { name, name_base64, name_hex, value, value_base64, value_hex }| {
+        let name = bytes("name", name, name_base64, name_hex)?.ok_or("a header has no name")?;
+        let missing = || format!("header {:?} has no value", String::from_utf8_lossy(&name));
+        let value = bytes("value", value, value_base64, value_hex)?.ok_or_else(missing)?;
+        Ok((name, value))
     };
     named.into_iter().map(decode).collect()
 }
@@ -139,7 +144,7 @@ mod tests {
             (r#"{"value":"x""#, "at column 12"),
             (r#"{"valu":"x"}"#, "unknown field `valu`"),
             ("{}", "needs a value"),
-            (r#"{"value":""}"#, "at least one byte"),
+            (r#"{"value":null}"#, "an empty one is"),
             (r#"{"value":"x","valueBase64":"eA=="}"#, "only one of value, valueBase64"),
             (r#"{"valueBase64":"?"}"#, "valueBase64 is not base64: "),
             (r#"{"value_hex":"f"}"#, "value_hex is not hex: "),
@@ -159,7 +164,7 @@ mod tests {
             r#"{"time_ms":5,"key_hex":"ff","headers":[{"name":"a","value_hex":"ff"}],"value_hex":"ff"}"#,
             r#"{"sent_ms":5,"key":{"base64":"/w=="},"headers":[["a",{"base64":"/w=="}]],"value":{"base64":"/w=="},"deliveries":1}"#,
         ] {
-            let Line { sent_ms, content: Content { key, headers, value }, .. } =
+            let Line { sent_ms, content: Content { key, headers, value, .. }, .. } =
                 Line::parse(1, line.as_bytes()).unwrap();
             assert_eq!(
                 (sent_ms, key, headers, value),

@@ -246,10 +246,12 @@ impl Topic {
         let variant = (0..=u8::MAX).find(is_free).ok_or_else(|| {
             Failure::Refused("256 other messages had the same log and offset; leave out both fields".into())
         })?;
-        let Content { key, headers, value } = &line.content;
+        let Content { key, headers, value, nulls } = &line.content;
         let id = origin.map(|origin| origin.id(variant));
         self.reader.publisher.label(line.number);
-        self.reader.publisher.push(&Publication { value, key: key.as_deref(), headers, sent_ms: line.sent_ms, id })?;
+        self.reader
+            .publisher
+            .push_with_nulls(&Publication { value, key: key.as_deref(), headers, sent_ms: line.sent_ms, id }, nulls)?;
         self.origins_in_flight.extend(origin);
         self.in_flight.insert(line.number, InFlight { line, variant, was_removed });
         Ok(())

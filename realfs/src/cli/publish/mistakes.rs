@@ -3,7 +3,7 @@
 use super::super::failure::complain;
 use super::Args;
 use plimsoll_client::Client;
-use plimsoll_core::format::layout::is_topic_name;
+use plimsoll_core::format::names::is_plain;
 use rustix::fs::{FileType, fstat};
 use std::io::{self, IsTerminal};
 use std::path::Path;
@@ -39,22 +39,20 @@ fn is_input_redirected() -> bool {
 /// The argument that was probably meant as the topic, as in `pub orders x`, `cat file | pub orders` or `pub x @orders`.
 fn misplaced_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a str> {
     let (None, [first, rest @ ..]) = (&args.topic, &args.payloads[..]) else { return None };
-    if let Some(marked) = rest.iter().find(|payload| payload.strip_prefix('@').is_some_and(is_topic_name)) {
+    if let Some(marked) = rest.iter().find(|payload| payload.strip_prefix('@').is_some_and(is_plain)) {
         return Some(marked);
     }
     // `pub one two` looks the same. A script that does this gets no warning unless there is such a topic.
-    let is_suspect =
-        !rest.is_empty() && (io::stderr().is_terminal() || !rest.iter().any(|payload| is_topic_name(payload)));
-    let is_likely = is_topic_name(first)
-        && (!rest.is_empty() || is_input_redirected())
-        && (is_suspect || client.topics().is_ok_and(|topics| topics.contains(first)));
+    let is_suspect = !rest.is_empty() && (io::stderr().is_terminal() || !rest.iter().any(|payload| is_plain(payload)));
+    let is_likely = (!rest.is_empty() || is_input_redirected())
+        && ((is_suspect && is_plain(first)) || client.topics().is_ok_and(|topics| topics.contains(first)));
     is_likely.then_some(first)
 }
 
 /// A message that names an existing topic though the topic is given, as in `pub @events @orders x`.
 fn second_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a String> {
     args.topic.as_ref()?;
-    let mut marked = args.payloads.iter().filter(|word| word.strip_prefix('@').is_some_and(is_topic_name)).peekable();
+    let mut marked = args.payloads.iter().filter(|word| word.strip_prefix('@').is_some_and(is_plain)).peekable();
     marked.peek()?;
     let topics = client.topics().ok()?;
     marked.find(|word| topics.iter().any(|topic| *topic == word[1..]))

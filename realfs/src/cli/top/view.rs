@@ -310,10 +310,10 @@ fn bar(topic: &Topic, width: u16) -> Line<'static> {
 
 /// A name that fits. If it is too long, `…` stands for its end.
 fn name(name: &str, width: u16) -> Line<'static> {
-    let width = usize::from(width);
+    let (name, width) = (crate::escape::text(name), usize::from(width));
     match name.chars().count() > width {
         true => name.chars().take(width.saturating_sub(1)).chain(['…']).collect::<String>().into(),
-        false => name.to_owned().into(),
+        false => name.into(),
     }
 }
 

@@ -7,6 +7,7 @@ use crate::http::{Gateway, body};
 use axum::extract::{FromRequestParts, Query};
 use hyper::StatusCode;
 use hyper::http::request::Parts;
+use percent_encoding::percent_decode_str;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -90,10 +91,16 @@ impl Call {
 }
 
 /// The names in a path that the router has matched: `/v1/topics/{name}/…/{name}/…`.
-///
-/// axum's `Path` would percent-decode them. No valid name needs that, and `a%20b` must reach the broker to get `BAD_NAME`.
+/// They are percent-encoded.
 pub(super) fn names(path: &str) -> Result<Vec<String>, Refusal> {
-    let names: Vec<String> = path.split('/').skip(3).step_by(2).map(str::to_owned).collect();
+    let decode = |name| percent_decode_str(name).decode_utf8().map(String::from);
+    let names: Vec<String> =
+        path.split('/').skip(3).step_by(2).map(decode).collect::<Result<_, _>>().map_err(|_| {
+            Refusal::new(
+                StatusCode::BAD_REQUEST,
+                "a name in the address is no UTF-8 text; write each of its bytes as %XX",
+            )
+        })?;
     // The router also matches an empty name.
     if names.iter().any(String::is_empty) { Err(not_found()) } else { Ok(names) }
 }
@@ -109,7 +116,7 @@ mod tests {
     #[test]
     fn a_path_has_the_names_of_its_pattern() {
         assert_eq!(names("/v1/topics/a/groups/b/ack").unwrap(), ["a", "b"]);
-        assert_eq!(names("/v1/topics/a/groups").unwrap(), ["a"]);
+        assert_eq!(names("/v1/topics/a%2Fb:%C3%BC/groups").unwrap(), ["a/b:ü"]);
         assert!(names("/v1/topics//groups/b").is_err() && names("/v1/topics/a/groups//ack").is_err());
     }
 }

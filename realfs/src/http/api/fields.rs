@@ -2,7 +2,7 @@
 
 use super::openapi::{NAME, reference, schema};
 use crate::http::body::INTEGER_MAX;
-use crate::json::{Headers, Payload};
+use crate::json::{Headers, Nulls, Payload};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 
@@ -83,19 +83,15 @@ schema!(Place as "Place", {"oneOf": [
     )),
 ]});
 
-/// The schema of a [`Payload`] that is the value of a message.
-pub(super) struct Given;
-
-schema!(Given as "Given", {
-    "description": "Text, bytes, or any other JSON. Not empty",
-    "anyOf": [
-        {"type": "string", "minLength": 1},
-        base64(&format!("([A-Za-z0-9+/]{{4}}|{PADDED})")),
-        reference::<OtherJson>(),
-    ],
+schema!(Nulls as "Nulls", {
+    "type": "object",
+    "description": "Which empty parts of the message are null: its value, and headers by their indexes",
+    "properties": {"value": {"type": "boolean"}, "headers": {"type": "array", "items": integer(0, 999, "The first header has 0")}},
+    "additionalProperties": false,
 });
 
-schema!(Payload as "GivenOrEmpty", {
+schema!(Payload as "Given", {
+    "description": "Text, bytes, or any other JSON",
     "anyOf": [{"type": "string"}, base64(&format!("({PADDED})?")), reference::<OtherJson>()],
 });
 
@@ -113,10 +109,10 @@ schema!(OtherJson as "OtherJson", {
 schema!(Headers as "Headers", headers());
 
 fn headers() -> Value {
-    let (name, value) = (json!({"type": "string", "pattern": "^[A-Za-z0-9._-]{1,100}$"}), reference::<Payload>());
-    let pair = json!({"type": "array", "description": "A name and a value", "minItems": 2, "maxItems": 2, "prefixItems": [name, value]});
+    let value = reference::<Payload>();
+    let pair = json!({"type": "array", "description": "A name and a value", "minItems": 2, "maxItems": 2, "prefixItems": [value, value]});
     json!({"anyOf": [
-        {"type": "object", "maxProperties": 1000, "propertyNames": name, "additionalProperties": value},
+        {"type": "object", "maxProperties": 1000, "additionalProperties": value},
         {"type": "array", "maxItems": 1000, "items": pair},
         {"type": "null"},
     ]})

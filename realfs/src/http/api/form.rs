@@ -1,5 +1,6 @@
 //! Messages as JSON. Text is a string. Bytes that are no UTF-8 text are `{"base64": "…"}`. So every message comes back as it was published.
 
+use crate::json::Nulls;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use plimsoll_client::{Batch, Delivered, Message};
@@ -46,7 +47,10 @@ pub(super) struct JsonMessage<'a> {
     #[schema(nullable = false)]
     key: Option<Shown<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    headers: Vec<(Cow<'a, str>, Shown<'a>)>,
+    headers: Vec<(Shown<'a>, Shown<'a>)>,
+    #[serde(skip_serializing_if = "Nulls::is_empty")]
+    #[schema(required = false)]
+    nulls: Nulls,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     sent_ms: Option<i64>,
@@ -66,10 +70,8 @@ impl<'a> From<&Message<'a>> for JsonMessage<'a> {
             time_ms: message.time_ms(),
             value: Shown::new(message.value.into()),
             key: message.key().map(Shown::new),
-            headers: message
-                .headers()
-                .map(|(name, value)| (String::from_utf8_lossy(name), Shown::new(value)))
-                .collect(),
+            headers: message.decoded_headers().map(|(name, value)| (Shown::new(name), Shown::new(value))).collect(),
+            nulls: message.nulls().into(),
             sent_ms: message.sent_ms(),
             id: message.id().map(|(producer, sequence)| format!("{producer}:{sequence}")),
             deliveries: message.deliveries(),

@@ -16,8 +16,8 @@ use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use utoipa::openapi::{Content, ObjectBuilder, OpenApi, Ref, RefOr, Required, Response, ResponseBuilder, Schema};
 use utoipa::{IntoResponses, PartialSchema, ToSchema};
 
-/// What a name of a topic, a group or a consumer looks like.
-pub(super) const NAME: &str = "^[A-Za-z0-9_-][A-Za-z0-9._-]{0,99}$";
+/// What a name of a topic, a group or a consumer looks like. A schema can't count bytes, so the broker refuses some long ones that match.
+pub(super) const NAME: &str = r"^(?!@[A-Za-z0-9_-][A-Za-z0-9._-]{0,99}$)[\s\S]{1,249}$";
 
 type Responses = BTreeMap<String, RefOr<Response>>;
 

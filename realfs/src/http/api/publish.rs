@@ -1,12 +1,13 @@
 //! Publishes one message, or several as one batch.
 
 use super::call::Call;
-use super::fields::{Given, TimeMs};
+use super::fields::TimeMs;
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, schema};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
-use crate::json::{Headers, Payload};
+use crate::json::{Headers, Nulls, Payload};
+use plimsoll_client::wire::{encode_publish_batch_with_nulls, encode_publish_with_nulls};
 use plimsoll_client::{Code, Error, Outcome, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
@@ -15,13 +16,14 @@ use utoipa::{PartialSchema, ToSchema};
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Message {
-    #[schema(value_type = Given)]
     value: Payload,
     /// null: no key
     #[schema(nullable = false)]
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
+    #[serde(default)]
+    nulls: Nulls,
     /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]
     #[schema(value_type = Option<TimeMs>)]
@@ -61,13 +63,15 @@ struct ToPublish {
     messages: Option<Vec<Object<Message>>>,
     // `Some(None)` is `null`: a value like any other, but beside `messages` it means that there is none.
     #[serde(default, deserialize_with = "present")]
-    #[schema(value_type = Given)]
+    #[schema(value_type = Payload)]
     value: Option<Option<Payload>>,
     /// null: no key
     #[schema(nullable = false)]
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
+    #[serde(default)]
+    nulls: Nulls,
     /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]
     #[schema(value_type = Option<TimeMs>)]
@@ -88,7 +92,7 @@ struct PublishOne;
 struct PublishSeveral;
 
 schema!(PublishOne as "PublishOne", shape("value", &["messages"]));
-schema!(PublishSeveral as "PublishSeveral", shape("messages", &["value", "key", "headers", "sent_ms"]));
+schema!(PublishSeveral as "PublishSeveral", shape("messages", &["value", "key", "headers", "nulls", "sent_ms"]));
 
 fn shape(required: &str, without: &[&str]) -> Value {
     let mut schema = json!(ToPublish::schema());
@@ -99,7 +103,7 @@ fn shape(required: &str, without: &[&str]) -> Value {
 
 impl ToPublish {
     fn into_messages(self) -> Result<Vec<Message>, Refusal> {
-        let ToPublish { messages, value, key, headers, sent_ms, .. } = self;
+        let ToPublish { messages, value, key, headers, nulls, sent_ms, .. } = self;
         let Some(messages) = messages else {
             let value =
                 value.ok_or_else(|| Refusal::invalid("value", "missing; send a value or a list of messages"))?;
@@ -107,6 +111,7 @@ impl ToPublish {
                 value: value.unwrap_or_else(|| Payload(b"null".into())),
                 key,
                 headers,
+                nulls,
                 sent_ms,
             }]);
         };
@@ -114,6 +119,7 @@ impl ToPublish {
             ("value", value.flatten().is_some()),
             ("key", key.is_some()),
             ("headers", !headers.0.is_empty()),
+            ("nulls", !nulls.is_empty()),
             ("sent_ms", sent_ms.is_some()),
         ];
         match beside.iter().find(|(_, is_given)| *is_given) {
@@ -162,12 +168,17 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
     let is_batch = request.messages.is_some();
     let messages = request.into_messages()?;
     let publications: Vec<_> = messages.iter().map(Message::publication).collect();
+    let (nulls, mut encoded): (Vec<_>, _) = (messages.iter().map(|it| it.nulls.for_client()).collect(), Vec::new());
+    match &publications[..] {
+        [one] if !is_batch => {
+            encode_publish_with_nulls(&mut encoded, call.topic(), level.0, &Publication { id, ..*one }, &nulls[0])
+        }
+        all => encode_publish_batch_with_nulls(&mut encoded, call.topic(), level.0, id, all, &nulls),
+    }?;
     let mut client = call.client().await?;
-    let outcome = match &publications[..] {
-        [one] if !is_batch => client.publish(call.topic(), level.0, &Publication { id, ..*one }).await,
-        all => client.publish_batch(call.topic(), level.0, id, all).await,
-    };
-    match outcome.map_err(|error| refusal(&error, &messages, is_batch))? {
+    client.publish_encoded(level.0, &encoded).await?;
+    drop(encoded);
+    match client.recv_reply().await.expect("one publish is in flight") {
         Outcome::Stored { offset, level: reached } => Ok(Json::new(&Published {
             offset,
             level: Level(reached),
@@ -175,24 +186,19 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
             duplicate: client.was_duplicate() == Some(true),
             count: is_batch.then_some(messages.len()),
         })),
-        Outcome::Refused(error) => Err(refusal(&Error::Broker(error), &messages, is_batch)),
+        Outcome::Refused(error) => Err(refusal(&Error::Broker(error), is_batch)),
         Outcome::Unknown => Err(Refusal::unknown()),
     }
 }
 
-/// Finds the field that the broker or the client library has refused.
-fn refusal(error: &Error, messages: &[Message], is_batch: bool) -> Refusal {
+/// Finds the field that the broker has refused.
+fn refusal(error: &Error, is_batch: bool) -> Refusal {
     let refusal = Refusal::of(error);
     // A bad topic has the same code as a bad header.
-    if refusal.sentence.contains("a header's name") {
-        return refusal.in_field(if is_batch { "messages" } else { "headers" });
-    }
-    if !error.is(Code::Empty) {
-        return refusal;
-    }
-    match messages.iter().position(|message| message.value.0.is_empty()) {
-        Some(index) if is_batch => refusal.in_field(&format!("messages[{index}].value")),
-        Some(_) => refusal.in_field("value"),
-        None => refusal.in_field("messages"),
+    let field = [("a header's name", "headers"), ("can be null", "nulls")];
+    match field.into_iter().find(|(words, _)| refusal.sentence.contains(words)) {
+        Some((_, field)) if !is_batch => refusal.in_field(field),
+        None if !error.is(Code::Empty) => refusal,
+        _ => refusal.in_field("messages"),
     }
 }

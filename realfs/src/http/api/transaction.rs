@@ -1,13 +1,13 @@
 //! Publishes, acknowledges and confirms, all or nothing (P21).
 
 use super::call::Call;
-use super::fields::{Consumer, Given, Name, Offset, TimeMs, only_field};
+use super::fields::{Consumer, Name, Offset, TimeMs, only_field};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, reference, schema};
 use super::publish::{id, publication};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
-use crate::json::{Headers, Payload};
+use crate::json::{Headers, Nulls, Payload};
 use plimsoll_client::{self as client, Error};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
@@ -61,13 +61,14 @@ schema!(Part as "Part", {"oneOf": [
 #[serde(deny_unknown_fields)]
 pub(super) struct PublishPart {
     topic: Name,
-    #[schema(value_type = Given)]
     value: Payload,
     /// null: no key
     #[schema(nullable = false)]
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
+    #[serde(default)]
+    nulls: Nulls,
     /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]
     #[schema(value_type = Option<TimeMs>)]
@@ -131,9 +132,12 @@ enum PartResult {
 impl Part {
     fn add_to(&self, transaction: &mut client::Transaction) {
         match self {
-            Part::Publish(Object(PublishPart { topic, value, key, headers, sent_ms })) => {
-                transaction.publish(Some(&topic.0), &publication(value, key.as_ref(), headers, *sent_ms))
-            }
+            Part::Publish(Object(PublishPart { topic, value, key, headers, nulls, sent_ms })) => transaction
+                .publish_with_nulls(
+                    Some(&topic.0),
+                    &publication(value, key.as_ref(), headers, *sent_ms),
+                    &nulls.for_client(),
+                ),
             Part::Confirm(Object(ConfirmPart { topic, queue, offsets })) => {
                 let offsets: Vec<u64> = offsets.iter().map(|offset| offset.0).collect();
                 transaction.confirm(Some(&topic.0), &queue.0, &offsets)

@@ -255,7 +255,7 @@ function overview() {
     show(numbers, figures());
     const found = status.topic.filter((one) => one.topic.includes(filter.value.trim()));
     show(list, found.slice(0, TOPICS_SHOWN).map((one) => el("li", null,
-      el("div", { class: "top" }, el("a", { class: "name", href: `#topic/${one.topic}`, "data-key": one.topic }, one.topic), el("span", { class: "soft" }, summary(one))),
+      el("div", { class: "top" }, el("a", { class: "name", href: `#topic/${encodeURIComponent(one.topic)}`, "data-key": one.topic }, one.topic), el("span", { class: "soft" }, summary(one))),
       bar(one), marks(one))));
     more.textContent = found.length > TOPICS_SHOWN ? `${count(found.length - TOPICS_SHOWN)} more topics are not shown. Enter a part of a name.` : found.length ? "" : "No topic has this name.";
     show(curve, [chart()]);
@@ -475,7 +475,7 @@ function topicView(name) {
 
 function open() {
   if (!status || !status.topic) return;
-  const [kind, name] = decodeURIComponent(location.hash.slice(1)).split("/");
+  const [kind, name] = location.hash.slice(1).split("/").map(decodeURIComponent);
   view = kind === "topic" && name ? topicView(name) : overview();
   document.title = name ? `${name} – Plimsoll` : "Plimsoll";
   byId("main").replaceChildren(...view.root);

@@ -1,0 +1,157 @@
+//! Names of topics and groups. A name is any UTF-8 text, and has three forms:
+//!
+//! | form | example | where |
+//! |---|---|---|
+//! | the name | `race:france` | what users write and see |
+//! | escaped | `race%3Afrance` | requests, replies and rights: one word of printable ASCII |
+//! | folder | the same, or shortened | the data directory, and the broker's tables |
+//!
+//! A name of `A-Z a-z 0-9 . _ -` is the same in all three. The folder follows from the name alone, so recovery, repair and copies
+//! never need more than the folder.
+
+use alloc::borrow::Cow;
+use alloc::format;
+use alloc::string::String;
+use core::hash::Hasher;
+use core::str;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use siphasher::sip128::{Hasher128, SipHasher24};
+
+/// The most bytes of a name, as in Kafka. The suffix of dead letters does not count, so that every topic can have them.
+pub const BYTES_MAX: usize = 249;
+/// The most bytes of an escaped name.
+pub(crate) const ESCAPED_BYTES_MAX: usize = 3 * BYTES_MAX + DEAD_SUFFIX.len();
+pub(super) const DEAD_SUFFIX: &str = ".dead";
+/// A file name has 255 bytes, with suffixes such as `.offset~heal.tmp`.
+const FOLDER_BYTES_MAX: usize = 200;
+/// A shortened folder has so much of the escaped name, `~` and a hash.
+const STEM_BYTES_MAX: usize = 150;
+const HASH_DIGITS: usize = 32;
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'-');
+
+/// Checks that these bytes are a name.
+///
+/// # Errors
+/// Half a sentence that says why they are none.
+pub fn check(name: &[u8]) -> Result<&str, &'static str> {
+    let name = str::from_utf8(name).map_err(|_| "a name is UTF-8 text")?;
+    if name.is_empty() || name.strip_suffix(DEAD_SUFFIX).unwrap_or(name).len() > BYTES_MAX {
+        return Err("a name has 1 to 249 bytes");
+    }
+    match name.strip_prefix('@') {
+        Some(rest) if is_plain(rest) => Err("leave out the @, which only marks a topic in a request"),
+        _ => Ok(name),
+    }
+}
+
+/// Whether it is a short word of `A-Z a-z 0-9 . _ -` that does not begin with a dot.
+pub fn is_plain(name: &str) -> bool {
+    (1..=100).contains(&name.len()) && needs_no_escape(name) && !name.ends_with(super::layout::TMP)
+}
+
+fn needs_no_escape(name: &str) -> bool {
+    !name.starts_with('.') && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}
+
+/// The escaped form. That of a name's beginning is the beginning of that of the name, so rights can compare escaped forms.
+pub fn escape(name: &str) -> Cow<'_, str> {
+    if needs_no_escape(name) {
+        return name.into();
+    }
+    // A shortened folder stands for its name, because a list may have nothing else to show.
+    let (stem, hash) = name.rfind('~').filter(|at| is_hash(&name[at + 1..])).map_or((name, ""), |at| name.split_at(at));
+    // Names that begin with a dot are the broker's own.
+    let (dot, stem) = stem.strip_prefix('.').map_or(("", stem), |stem| ("%2E", stem));
+    format!("{dot}{}{hash}", utf8_percent_encode(stem, ESCAPED)).into()
+}
+
+fn is_hash(text: &str) -> bool {
+    let digits = text.strip_suffix(DEAD_SUFFIX).unwrap_or(text);
+    digits.len() == HASH_DIGITS && digits.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+}
+
+/// Reverses [`escape`].
+pub fn unescape(escaped: &str) -> Cow<'_, str> {
+    percent_decode_str(escaped).decode_utf8_lossy()
+}
+
+/// The folder of an escaped name. That of a folder is the folder itself.
+#[inline]
+pub fn folder(escaped: &str) -> Cow<'_, str> {
+    // A start removes what ends in `.tmp`.
+    match escaped.len() > FOLDER_BYTES_MAX || escaped.ends_with(super::layout::TMP) {
+        true => shorten(escaped).into(),
+        false => escaped.into(),
+    }
+}
+
+fn shorten(escaped: &str) -> String {
+    let mut stem = String::new();
+    for character in unescape(escaped).chars() {
+        stem.push(character);
+        if escape(&stem).len() > STEM_BYTES_MAX {
+            stem.pop();
+            break;
+        }
+    }
+    let mut hasher = SipHasher24::new();
+    hasher.write(escaped.as_bytes());
+    let suffix = if escaped.ends_with(DEAD_SUFFIX) { DEAD_SUFFIX } else { "" };
+    escape(&format!("{stem}~{:032x}{suffix}", hasher.finish128().as_u128())).into()
+}
+
+/// Whether this is what [`escape`] makes of a name.
+pub(crate) fn is_escaped(text: &str) -> bool {
+    check(unescape(text).as_bytes()).is_ok_and(|name| escape(name) == text)
+}
+
+/// Whether this is the folder of a name.
+pub(super) fn is_folder(text: &str) -> bool {
+    is_escaped(text) && folder(text) == text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    /// The folders are part of the format.
+    #[test]
+    fn folders_never_change() {
+        for (name, expected) in [
+            ("orders.eu-1_a", "orders.eu-1_a"),
+            ("race:france", "race%3Afrance"),
+            ("../a b", "%2E.%2Fa%20b"),
+            (".commit", "%2Ecommit"),
+            ("ü%", "%C3%BC%25"),
+            ("a.tmp", "a.tmp~HASH"),
+        ] {
+            assert_eq!(folder(&escape(name)), expected);
+        }
+    }
+
+    #[test]
+    fn what_is_no_name_is_refused() {
+        let long = "é".repeat(125);
+        for wrong in [&b""[..], b"\xff", b"@orders", long.as_bytes()] {
+            assert!(check(wrong).is_err(), "{wrong:?}");
+        }
+        assert!(check(format!("{}.dead", "x".repeat(249)).as_bytes()).is_ok() && check(b"@a b").is_ok());
+    }
+
+    proptest! {
+        #[test]
+        fn every_name_has_a_safe_folder(name in "(.|[./~%@\0]|.tmp|.dead|[a-z]{30}){1,60}", cut: prop::sample::Index) {
+            if check(name.as_bytes()).is_ok() {
+                let escaped = escape(&name);
+                let its = folder(&escaped);
+                prop_assert_eq!(unescape(&escaped), &name[..]);
+                prop_assert!(is_folder(&its) && its.len() <= FOLDER_BYTES_MAX && escaped.len() <= ESCAPED_BYTES_MAX);
+                prop_assert!(its.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'/') && !its.starts_with('.'));
+                prop_assert_eq!(its.ends_with(DEAD_SUFFIX), name.ends_with(DEAD_SUFFIX));
+                let beginning: String = name.chars().take(cut.index(name.len())).collect();
+                prop_assert!(escaped.starts_with(&*escape(&beginning)));
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Changes to a work queue that deliver nothing, for the commands for streams: moving it, handing messages over, and naming consumers.
+
+use super::Queue;
+use super::share::Reader;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::journal::encode_checkpoint;
+use crate::log::admit::Appended;
+use crate::log::commit::Answer;
+use crate::meter;
+use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output};
+use crate::partition::topic::Topic;
+use crate::protocol::{Claim, Level, Reply};
+use crate::units::Offset;
+use alloc::format;
+
+impl Queue {
+    /// From now on the queue has delivered no message from `to` on. Unconfirmed ones before it stay, and others before it are skipped.
+    ///
+    /// One checkpoint records that, so a crash leaves the old state or the new one. The reply waits for its force.
+    pub(in crate::partition) fn move_to(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        to: Offset,
+    ) -> HandlerResult {
+        if self.share.dying().any(|(offset, _)| offset >= to) {
+            let message = format!("work queue {} is moving dead letters; nothing was changed; try again", self.name);
+            return Err(RequestError::new(Code::GroupBusy, message));
+        }
+        if self.share.is_reading_from(to) {
+            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+        }
+        self.journal.flush(cx, &self.share);
+        cx.io.spend(self.share.pending() * meter::PENDING);
+        let mut state = self.share.checkpoint(cx.io.now());
+        state.pending.retain(|offset, _| *offset < to.0);
+        state.next = to.0;
+        let at = match self.journal.append(cx, &encode_checkpoint(&state)) {
+            Appended::At(at) => Offset(at),
+            Appended::Later => return Ok(self.journal.wait_for_room(cx)),
+            Appended::Full => {
+                let message = format!("no room to record where work queue {} is; it stays; try again", self.name);
+                return Err(RequestError::new(Code::DiskFull, message));
+            }
+        };
+        self.share.move_to(to);
+        // Retention and packing must spare at once what is to be delivered again.
+        self.journal.unconfirm_from(self.share.floor());
+        self.journal.confirmed_below(self.share.floor(), at);
+        topic.log.borrow_mut().cancel_packing();
+        cx.recount_soon(topic.id());
+        cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
+        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.changed(cx, topic);
+        Ok(Outcome::Pending)
+    }
+
+    /// Gives the caller new leases as a CLAIM does. The messages are not read, so that is no delivery.
+    pub(in crate::partition) fn reassign(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        (claim, lease_ms): (&Claim, u64),
+    ) -> Reply {
+        if topic.is_paused(&self.name) {
+            return Reply::Reassigned(alloc::vec::Vec::new());
+        }
+        let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
+        let taken = self.share.claim(claim, None, reader, cx.now()..cx.now().after_ms(lease_ms));
+        taken.iter().for_each(|taken| self.share.lease(taken.offset, cx.now(), 0));
+        if !taken.is_empty() {
+            self.note_member(cx, op);
+        }
+        self.changed(cx, topic);
+        Reply::Reassigned(taken.iter().map(|taken| taken.offset.0).collect())
+    }
+
+    /// Lists the consumer of this name from now on, or no longer. Returns whether it was listed.
+    pub(in crate::partition) fn set_member(&mut self, cx: &Context, op: &Operation, name: &str, is_one: bool) -> bool {
+        let name = op.caller.full_name(name);
+        let was_one = self.members.has(&name) || self.share.reserved_by(&Consumer::Named(name.clone())) > 0;
+        match is_one {
+            true if was_one => {}
+            true => self.members.see(cx, name),
+            false => self.members.forget(&name),
+        }
+        was_one
+    }
+
+    pub(super) fn note_member(&mut self, cx: &Context, op: &Operation) {
+        if let (true, Consumer::Named(name)) = (op.is_for_streams, op.caller.consumer()) {
+            self.members.see(cx, name);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! The fields of an entry as the parts of a message, and back.
+//!
+//! The value of the message is the field `value`, or else the first one that is not empty. The field `key` is its key, and all others are
+//! headers. They are read as value, key and headers. For any other order, and another name of the value, a header [`FIELD`] with the name
+//! of the field stands in the place of the value. If the key does not follow it, a second one stands in the place of the key.
+
+use super::arguments::Strings;
+use crate::error::{Code, RequestError};
+use crate::format::message::Message;
+use crate::protocol::Attributes;
+use crate::protocol::line::add_header;
+use alloc::vec::Vec;
+
+const VALUE: &[u8] = b"value";
+const KEY: &[u8] = b"key";
+const FIELD: &[u8] = b"redis-field";
+
+/// The attributes and the value. `None`: the strings are not pairs.
+#[inline]
+pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes, &[u8])>, RequestError> {
+    let Some(first) = strings.next().zip(strings.next()) else { return Ok(None) };
+    // Most entries have one field, and need no list.
+    let (one, mut many) = ([first], Vec::new());
+    while let Some(name) = strings.next() {
+        let Some(content) = strings.next() else { return Ok(None) };
+        many.extend(many.is_empty().then_some(first));
+        many.push((name, content));
+    }
+    let fields = if many.is_empty() { &one[..] } else { &many[..] };
+    let named_value = fields.iter().position(|(name, content)| *name == VALUE && !content.is_empty());
+    let value = named_value.or_else(|| fields.iter().position(|(_, content)| !content.is_empty())).unwrap_or(0);
+    let key = (0..fields.len()).find(|at| *at != value && fields[*at].0 == KEY);
+    let marks_key = key.is_some_and(|key| key != value + 1);
+    let marks_value = marks_key || value > 0 || fields[value].0 != VALUE;
+    let mut attributes = Attributes { key: key.map(|key| fields[key].1.into()), ..Attributes::default() };
+    for (at, (name, content)) in fields.iter().copied().enumerate() {
+        if name == FIELD {
+            let sentence = "a field 'redis-field' is not supported: it says which field is the value of the message";
+            return Err(RequestError::new(Code::BadRequest, sentence));
+        }
+        match (at == value, Some(at) == key) {
+            (false, false) => add_header(&mut attributes, name.into(), content.into())?,
+            (is_value, is_key) if (is_value && marks_value) || (is_key && marks_key) => {
+                add_header(&mut attributes, FIELD.into(), name.into())?;
+            }
+            _ => {}
+        }
+    }
+    Ok(Some((attributes, fields[value].1)))
+}
+
+/// Calls `visit` with the name and the content of each field. Any message has such fields, whoever has published it.
+pub(super) fn of_message(message: &Message<'_>, mut visit: impl FnMut(&[u8], &[u8])) {
+    let marks = || message.headers().enumerate().filter(|(_, (name, _))| *name == FIELD);
+    let has_key_mark = message.key.is_some() && marks().nth(1).is_some();
+    let key_mark = marks().filter(|(_, (_, name))| has_key_mark && *name == KEY).map(|(at, _)| at).last();
+    let value_mark = marks().map(|(at, _)| at).find(|at| Some(*at) != key_mark);
+    let following_key = message.key.filter(|_| key_mark.is_none());
+    if value_mark.is_none() {
+        visit(VALUE, message.value);
+        following_key.into_iter().for_each(|key| visit(KEY, key));
+    }
+    for (at, (name, content)) in message.headers().enumerate() {
+        if Some(at) == value_mark {
+            visit(content, message.value);
+            following_key.into_iter().for_each(|key| visit(KEY, key));
+        } else if Some(at) == key_mark {
+            visit(KEY, message.key.unwrap_or_default());
+        } else {
+            visit(name, content);
+        }
+    }
+}

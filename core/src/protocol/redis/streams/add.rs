@@ -1,0 +1,157 @@
+//! XADD and XTRIM.
+
+use super::ids::Place;
+use super::words::{Key, Words, without_at};
+use super::{Parsed, Run, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_in, unless};
+use crate::error::{Code, RequestError};
+use crate::format::message::Nulls;
+use crate::protocol::line::names::Form;
+use crate::protocol::line::{LastTopic, check_size};
+use crate::protocol::redis::arguments::{Meaning, Strings};
+use crate::protocol::redis::encode::Write;
+use crate::protocol::redis::fields;
+use crate::protocol::script::Order;
+use crate::protocol::{Body, Content, Level, Limits, Publish, Reply, Request, TopicRef};
+use bytes::Bytes;
+
+/// With `~` messages are removed in steps of so many, as in Redis. Each step takes several forces.
+const STEP: u64 = 100;
+
+/// An XADD.
+pub(in crate::protocol::redis) struct Add {
+    pub(in crate::protocol::redis) publish: Publish,
+    pub(in crate::protocol::redis) trim: Option<Trim>,
+    /// `false`: NOMKSTREAM.
+    pub(in crate::protocol::redis) creates: bool,
+}
+
+impl Add {
+    /// `XADD <stream> [NOMKSTREAM] [MAXLEN|MINID [=|~] <threshold> [LIMIT <count>]] * <field> <value>…`
+    #[inline]
+    pub(in crate::protocol::redis) fn parse(
+        command: &Bytes,
+        strings: Strings<'_>,
+        limits: &Limits,
+        last_topic: &mut LastTopic,
+    ) -> Result<Add, RequestError> {
+        let mut words = Words::new("XADD", strings);
+        let topic = last_topic.or_new(without_at(words.next()?), Form::Raw)?;
+        let (mut trim, mut creates) = (None, true);
+        loop {
+            let before = words.clone();
+            match words.next()? {
+                b"*" => break,
+                word if word.eq_ignore_ascii_case(b"NOMKSTREAM") => creates = false,
+                [b'0'..=b'9', ..] => {
+                    return refuse("an id of your own", "the broker gives each message its number; use *");
+                }
+                _ if trim.is_some() => return Err(before.end().expect_err("there is a word")),
+                _ => {
+                    words = before;
+                    trim = Some(Trim::parse(&mut words)?);
+                }
+            }
+        }
+        let (attributes, value) = fields::to_message(words.rest.clone())?.ok_or_else(|| words.wrong_number())?;
+        check_size(&attributes, value.len(), limits)?;
+        let value = if value.is_empty() { Body::default() } else { Body::from(command.slice_ref(value)) };
+        let content = Content::message(attributes, &Nulls::NONE, value, None);
+        Ok(Add { publish: Publish { topic, level: Level::Durable, id: None, content }, trim, creates })
+    }
+
+    #[inline]
+    pub(in crate::protocol::redis) fn meaning(self, setup: Setup) -> Meaning {
+        let Add { publish, trim, creates } = self;
+        if trim.is_none() && creates {
+            return in_form(Request::Publish(publish), StreamForm::Id);
+        }
+        script_in(Order::Pipelined, setup, async move |run, out| {
+            let topic = publish.topic.clone();
+            if !creates && run.extent(&Key::of_topic(&topic)).await?.is_none() {
+                run.dialect.null(out);
+                return Ok(());
+            }
+            if trim.is_some() {
+                Trim::check_right(run, &topic).await?;
+            }
+            let reply = run.client.call(Request::Publish(publish)).await?;
+            if let (Some(trim), Reply::Published { offset, .. }) = (trim, &reply) {
+                trim.after(run, &topic, *offset).await;
+            }
+            run.dialect.encode_for_stream(out, &reply, &StreamForm::Id);
+            Ok(())
+        })
+    }
+}
+
+/// Which messages are to be removed.
+#[derive(Clone, Copy)]
+pub(in crate::protocol::redis) struct Trim {
+    keep: Keep,
+    is_exact: bool,
+    /// The most messages to remove.
+    limit: u64,
+}
+
+#[derive(Clone, Copy)]
+enum Keep {
+    Last(u64),
+    From(Place),
+}
+
+impl Trim {
+    fn parse(words: &mut Words<'_>) -> Result<Trim, RequestError> {
+        let by_length = words.takes("MAXLEN");
+        if !by_length && !words.takes("MINID") {
+            words.end()?;
+        }
+        let is_exact = words.takes("=") || !words.takes("~");
+        let keep = if by_length { Keep::Last(words.number()?) } else { Keep::From(Place::before(words.next()?)?) };
+        let limit = if words.takes("LIMIT") { Some(words.number()?) } else { None };
+        if limit.is_some() && is_exact {
+            return Err(error_of_redis("ERR syntax error, LIMIT cannot be used without the special ~ option"));
+        }
+        Ok(Trim { keep, is_exact, limit: limit.filter(|limit| *limit > 0).unwrap_or(u64::MAX) })
+    }
+
+    /// The log start that there is, and the one that it wants. It leaves out what was published from `end` on.
+    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(u64, u64), RequestError> {
+        let extent = run.extent(key).await?.unwrap_or_default();
+        let end = end.min(extent.end);
+        let wanted = match self.keep {
+            Keep::Last(count) => end.saturating_sub(count),
+            Keep::From(place) => run.offset(key, place).await?,
+        };
+        let wanted = wanted.min(end).min(extent.start.saturating_add(self.limit));
+        let wanted = if self.is_exact || wanted == end { wanted } else { wanted - wanted % STEP };
+        Ok((extent.start, wanted.max(extent.start)))
+    }
+
+    /// Fails if the user may not remove messages. Then the XADD must not store one either.
+    pub(in crate::protocol::redis) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+        unless(Code::NoTopic, run.client.call(Request::Trim { topic: topic.clone(), before: 0 }).await).map(drop)
+    }
+
+    /// Trims after the message with this offset was stored. The client has to get its id whatever happens here, or it would publish
+    /// the message again. The next XADD makes up for a failure.
+    pub(in crate::protocol::redis) async fn after(self, run: &Run, topic: &TopicRef, offset: u64) {
+        if let Ok((start, before)) = self.starts(run, &Key::of_topic(topic), offset + 1).await
+            && start < before
+        {
+            let _ = run.client.call(Request::Trim { topic: topic.clone(), before }).await;
+        }
+    }
+}
+
+pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
+    let (key, trim) = (words.key()?, Trim::parse(words)?);
+    script(setup, async move |run, out| {
+        Trim::check_right(run, &key.topic).await?;
+        let (start, before) = trim.starts(run, &key, u64::MAX).await?;
+        if start < before {
+            run.client.call(Request::Purge { topic: key.topic, before }).await?;
+        }
+        out.integer(before - start);
+        Ok(())
+    })
+}

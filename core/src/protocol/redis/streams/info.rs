@@ -1,0 +1,220 @@
+//! XLEN and XINFO, with the fields of Redis 7.0.
+
+use super::groups::without_group;
+use super::pending::holder;
+use super::words::{Group, Key, Words};
+use super::{Extent, Parsed, Run, Setup, error_of_redis, script};
+use crate::error::{Code, RequestError};
+use crate::format::names::unescape;
+use crate::protocol::line::quoted;
+use crate::protocol::redis::encode::Write;
+use crate::protocol::redis::entries::Entries;
+use crate::protocol::{ConsumerStatus, QueueStatus, Reply, Request, TopicStatus};
+use alloc::format;
+use alloc::vec::Vec;
+
+pub(super) fn xlen(setup: Setup, words: &mut Words<'_>) -> Parsed {
+    let key = words.key()?;
+    script(setup, async move |run, out| {
+        let Extent { start, end } = run.extent(&key).await?.unwrap_or_default();
+        out.integer(end - start);
+        Ok(())
+    })
+}
+
+pub(super) fn xinfo(setup: Setup, words: &mut Words<'_>) -> Parsed {
+    /// As in Redis.
+    const FULL_MAX: u64 = 10;
+    let subcommand = words.next()?;
+    match &subcommand.to_ascii_uppercase()[..] {
+        b"STREAM" => {
+            let (key, is_full) = (words.key()?, words.takes("FULL"));
+            let max = if is_full && words.takes("COUNT") { words.count()? } else { FULL_MAX };
+            script(setup, async move |run, out| match is_full {
+                true => run.full(out, &key, if max == 0 { u64::MAX } else { max }).await,
+                false => run.stream(out, &key).await,
+            })
+        }
+        b"GROUPS" => {
+            let key = words.key()?;
+            script(setup, async move |run, out| run.groups(out, &key).await)
+        }
+        b"CONSUMERS" => {
+            let group = words.group()?;
+            script(setup, async move |run, out| {
+                run.status(&group.key).await?;
+                let consumers = run.named_consumers(&group).await?;
+                out.array(consumers.len() as u64);
+                for consumer in consumers {
+                    run.dialect.map(out, 3);
+                    out.text("name", &consumer.name);
+                    out.number("pending", consumer.reserved);
+                    out.number("idle", consumer.idle_ms);
+                }
+                Ok(())
+            })
+        }
+        _ => {
+            let subcommand = quoted(subcommand);
+            Err(error_of_redis(format!("ERR unknown subcommand {subcommand}; XINFO has STREAM, GROUPS and CONSUMERS")))
+        }
+    }
+}
+
+/// Appends the entries of a map.
+trait Fields: Write {
+    fn number(&mut self, name: &str, number: u64) {
+        self.bulk(name.as_bytes());
+        self.integer(number);
+    }
+
+    fn text(&mut self, name: &str, text: &str) {
+        self.bulk(name.as_bytes());
+        self.bulk(text.as_bytes());
+    }
+
+    fn id_or_zero(&mut self, name: &str, offset: Option<u64>) {
+        self.bulk(name.as_bytes());
+        match offset {
+            Some(offset) => self.id(offset),
+            None => self.bulk(b"0-0"),
+        }
+    }
+
+    /// Seven fields.
+    fn of_stream(&mut self, status: &TopicStatus) {
+        let Extent { start, end } = Extent::of(status);
+        self.number("length", end - start);
+        // Clients expect these. The nearest thing is the number of files.
+        self.number("radix-tree-keys", status.segments);
+        self.number("radix-tree-nodes", status.segments);
+        self.id_or_zero("last-generated-id", end.checked_sub(1));
+        self.id_or_zero("max-deleted-entry-id", None);
+        self.number("entries-added", end);
+        self.id_or_zero("recorded-first-entry-id", (start < end).then_some(start));
+    }
+
+    /// Three fields.
+    fn of_progress(&mut self, queue: &QueueStatus, Extent { start, end }: Extent) {
+        self.id_or_zero("last-delivered-id", queue.next.checked_sub(1));
+        self.number("entries-read", queue.next);
+        self.number("lag", end.saturating_sub(queue.next.max(start)));
+    }
+}
+
+impl Fields for Vec<u8> {}
+
+impl Run {
+    /// Runs a request about a stream that has to exist.
+    async fn about(&self, request: Request) -> Result<Reply, RequestError> {
+        let missing =
+            |error: RequestError| if error.code == Code::NoTopic { error_of_redis("ERR no such key") } else { error };
+        self.client.call(request).await.map_err(missing)
+    }
+
+    async fn status(&self, key: &Key) -> Result<TopicStatus, RequestError> {
+        let Reply::Status(status) = self.about(Request::Status { topic: key.topic.clone() }).await? else {
+            unreachable!("its reply")
+        };
+        Ok(*status)
+    }
+
+    async fn queues(&self, key: &Key) -> Result<Vec<QueueStatus>, RequestError> {
+        let Reply::Queues(mut queues) = self.about(Request::Queues { topic: key.topic.clone() }).await? else {
+            unreachable!("its reply")
+        };
+        queues.sort_by_cached_key(|queue| unescape(&queue.group).into_owned());
+        Ok(queues)
+    }
+
+    async fn named_consumers(&self, group: &Group) -> Result<Vec<ConsumerStatus>, RequestError> {
+        let mut consumers = self.consumers(group).await.map_err(|error| without_group(group, error))?;
+        consumers.retain(|consumer| !consumer.name.is_empty());
+        Ok(consumers)
+    }
+
+    async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
+        let groups = self.queues(key).await?.len() as u64;
+        let request = Request::Describe { topic: key.topic.clone() };
+        let Reply::Description { status, first, last } = self.about(request).await? else { unreachable!("its reply") };
+        self.dialect.map(out, 10);
+        out.of_stream(&status);
+        out.number("groups", groups);
+        for (name, messages) in [("first-entry", first), ("last-entry", last)] {
+            let mut entries = Entries::default();
+            entries.add(&messages, u64::MAX);
+            out.bulk(name.as_bytes());
+            if entries.count() == 0 { self.dialect.null(out) } else { entries.write_each(out) }
+        }
+        Ok(())
+    }
+
+    async fn groups(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
+        let (extent, queues) = (Extent::of(&self.status(key).await?), self.queues(key).await?);
+        out.array(queues.len() as u64);
+        for queue in queues {
+            let consumers = self.named_consumers(&Group { key: key.clone(), name: queue.group.clone() }).await?;
+            self.dialect.map(out, 6);
+            out.text("name", &unescape(&queue.group));
+            out.number("consumers", consumers.len() as u64);
+            out.number("pending", queue.pending);
+            out.of_progress(&queue, extent);
+        }
+        Ok(())
+    }
+
+    /// Each of its lists of messages has at most `max`.
+    async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestError> {
+        let (status, queues, mut entries) = (self.status(key).await?, self.queues(key).await?, Entries::default());
+        let extent = Extent::of(&status);
+        self.range(key, extent.start..extent.end, max, &mut entries).await?;
+        self.dialect.map(out, 9);
+        out.of_stream(&status);
+        out.bulk(b"entries");
+        entries.write(out);
+        out.bulk(b"groups");
+        out.array(queues.len() as u64);
+        for queue in queues {
+            let (group, before) = (Group { key: key.clone(), name: queue.group.clone() }, out.len());
+            self.dialect.map(out, 7);
+            out.text("name", &unescape(&queue.group));
+            out.of_progress(&queue, extent);
+            self.full_pending(out, &group, (queue.pending, max), None).await?;
+            let consumers = self.named_consumers(&group).await?;
+            out.bulk(b"consumers");
+            out.array(consumers.len() as u64);
+            for consumer in consumers {
+                self.dialect.map(out, 4);
+                out.text("name", &consumer.name);
+                out.number("seen-time", self.client.wall_ms().saturating_sub(consumer.idle_ms));
+                self.full_pending(out, &group, (consumer.reserved, max), Some(&consumer.name)).await?;
+            }
+            self.client.keep(out.len() - before);
+        }
+        Ok(())
+    }
+
+    /// Two fields: how many messages a group or one of its consumers has, and the first of them.
+    async fn full_pending(
+        &self,
+        out: &mut Vec<u8>,
+        group: &Group,
+        (count, max): (u64, u64),
+        consumer: Option<&str>,
+    ) -> Result<(), RequestError> {
+        let pending = self.pending(group, (0, max), (0, consumer)).await?;
+        out.number("pel-count", count);
+        out.bulk(b"pending");
+        out.array(pending.len() as u64);
+        for pending in pending {
+            out.array(if consumer.is_some() { 3 } else { 4 });
+            out.id(pending.offset);
+            if consumer.is_none() {
+                out.bulk(holder(&pending).as_bytes());
+            }
+            out.integer(self.client.wall_ms().saturating_sub(pending.idle_ms));
+            out.integer(pending.deliveries.into());
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,294 @@
+//! XRANGE, XREVRANGE, XREAD and XREADGROUP.
+
+use super::ids::Place;
+use super::words::{Group, Key, Words};
+use super::{Parsed, Run, Setup, error_of_redis, script, unless};
+use crate::error::{Code, RequestError};
+use crate::protocol::line::TOPICS_MAX;
+use crate::protocol::redis::encode::Write;
+use crate::protocol::redis::entries::Entries;
+use crate::protocol::{Awaited, Messages, ReadFrom, Reply, Request};
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+/// A reply is made in memory (P13). Beyond this a range is refused, and each further stream of a read gives one message.
+const REPLY_BYTES_MAX: u64 = 32 << 20;
+
+impl Run {
+    /// Runs a request for messages, and adds those below `end`. Returns the offset behind what was read. `None`: nothing.
+    pub(super) async fn collect(
+        &self,
+        request: Request,
+        entries: &mut Entries,
+        end: u64,
+    ) -> Result<Option<u64>, RequestError> {
+        let messages = match self.client.call(request).await? {
+            Reply::Messages { messages, .. } => messages,
+            _ => Messages::default(),
+        };
+        let before = entries.memory();
+        let behind = entries.add(&messages, end);
+        self.client.keep(entries.memory() - before);
+        Ok(behind)
+    }
+
+    fn is_full(&self) -> bool {
+        self.client.keep(0) > REPLY_BYTES_MAX
+    }
+
+    /// Adds the messages with these offsets, until there are `max` entries.
+    pub(super) async fn range(
+        &self,
+        key: &Key,
+        mut offsets: Range<u64>,
+        max: u64,
+        entries: &mut Entries,
+    ) -> Result<(), RequestError> {
+        while !offsets.is_empty() && entries.count() < max {
+            if self.is_full() {
+                let sentence =
+                    format!("only {} of these messages fit into one reply; ask for fewer with COUNT", entries.count());
+                return Err(RequestError::new(Code::TooLarge, sentence));
+            }
+            let request = read(key, offsets.start, (max - entries.count()).min(offsets.end - offsets.start));
+            offsets.start = self.collect(request, entries, offsets.end).await?.unwrap_or(offsets.end);
+        }
+        Ok(())
+    }
+}
+
+fn read(key: &Key, from: u64, max: u64) -> Request {
+    Request::Read { from: Vec::from([(key.topic.clone(), ReadFrom::Offset(from))]), max, wait_ms: 0, meta: true }
+}
+
+/// `XRANGE <stream> <first> <last> [COUNT <count>]`, and `XREVRANGE` with the last one first.
+pub(super) fn xrange(setup: Setup, words: &mut Words<'_>, is_reverse: bool) -> Parsed {
+    let (key, one, other) = (words.key()?, words.next()?, words.next()?);
+    let (first, last) = if is_reverse { (other, one) } else { (one, other) };
+    let (first, last) = (Place::first(first)?, Place::last(last)?);
+    let max = if words.takes("COUNT") { words.count()? } else { u64::MAX };
+    script(setup, async move |run, out| {
+        let mut entries = Entries::default();
+        if let Some(extent) = run.extent(&key).await? {
+            if max == 0 {
+                run.dialect.nothing(out);
+                return Ok(());
+            }
+            let start = run.offset(&key, first).await?.max(extent.start);
+            let mut end = run.offset(&key, last).await?.min(extent.end);
+            // Backwards it takes more than one window only if packing has left gaps.
+            while start < end && entries.count() < max {
+                let from = if is_reverse { start.max(end.saturating_sub(max - entries.count())) } else { start };
+                run.range(&key, from..end, max, &mut entries).await?;
+                end = from;
+            }
+        }
+        if is_reverse {
+            entries.reverse();
+        }
+        entries.write(out);
+        Ok(())
+    })
+}
+
+/// `[COUNT <count>] [BLOCK <ms>] [NOACK] STREAMS <stream>… <id>…`
+struct Options<'a> {
+    max: u64,
+    /// `u64::MAX`: for ever.
+    wait_ms: u64,
+    confirms: bool,
+    streams: Vec<(Key, &'a [u8])>,
+}
+
+impl<'a> Options<'a> {
+    fn parse(words: &mut Words<'a>, is_of_group: bool) -> Result<Options<'a>, RequestError> {
+        let unlimited = |number| if number == 0 { u64::MAX } else { number };
+        let (mut max, mut wait_ms, mut confirms) = (u64::MAX, 0, false);
+        while !words.takes("STREAMS") {
+            if words.takes("COUNT") {
+                max = unlimited(words.count()?);
+            } else if words.takes("BLOCK") {
+                wait_ms = unlimited(words.number()?);
+            } else if is_of_group && words.takes("NOACK") {
+                confirms = true;
+            } else {
+                return Err(words
+                    .end()
+                    .err()
+                    .unwrap_or_else(|| error_of_redis("ERR syntax error: STREAMS is missing")));
+            }
+        }
+        let all: Vec<&[u8]> = words.rest.by_ref().collect();
+        let (names, ids) = all.split_at(all.len() / 2);
+        if names.is_empty() || names.len() != ids.len() || names.len() > TOPICS_MAX {
+            let sentence =
+                format!("ERR Unbalanced list of streams: name 1 to {TOPICS_MAX} streams, and then as many ids");
+            return Err(error_of_redis(sentence));
+        }
+        let streams = names.iter().zip(ids).map(|(name, id)| Ok((Key::of(name)?, *id)));
+        Ok(Options { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestError>>()? })
+    }
+}
+
+/// The rest of a wait.
+struct Patience {
+    until_ms: Option<u64>,
+}
+
+impl Patience {
+    fn new(run: &Run, wait_ms: u64) -> Patience {
+        Patience { until_ms: (wait_ms < u64::MAX).then(|| run.client.now_ms().saturating_add(wait_ms)) }
+    }
+
+    fn left_ms(&self, run: &Run) -> u64 {
+        self.until_ms.map_or(u64::MAX, |until| until.saturating_sub(run.client.now_ms()))
+    }
+}
+
+/// Writes the streams that have something to show, or that there are none.
+fn write_streams(run: &Run, out: &mut Vec<u8>, streams: &[(&Key, Entries)]) {
+    if streams.is_empty() {
+        return run.dialect.nothing(out);
+    }
+    // In version 2 it is an array of pairs.
+    out.head(if run.dialect.version == 3 { b'%' } else { b'*' }, streams.len());
+    for (key, entries) in streams {
+        if run.dialect.version == 2 {
+            out.array(2);
+        }
+        out.bulk(&key.name);
+        entries.write(out);
+    }
+}
+
+/// Where XREAD begins in a stream.
+enum Begin {
+    At(Place),
+    /// So many messages before its end: `$` and `+`.
+    BeforeEnd(u64),
+}
+
+pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
+    let Options { max, wait_ms, streams, .. } = Options::parse(words, false)?;
+    let begin = |(key, id): (Key, &[u8])| match id {
+        b"$" => Ok((key, Begin::BeforeEnd(0))),
+        b"+" => Ok((key, Begin::BeforeEnd(1))),
+        id => Place::behind(id).map(|place| (key, Begin::At(place))),
+    };
+    let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
+    script(setup, async move |run, out| {
+        let (patience, mut nexts, mut found) = (Patience::new(run, wait_ms), Vec::new(), Vec::new());
+        for (key, begin) in &streams {
+            nexts.push(match *begin {
+                Begin::At(place) => run.offset(key, place).await?,
+                Begin::BeforeEnd(count) => run.extent(key).await?.unwrap_or_default().end.saturating_sub(count),
+            });
+        }
+        while found.is_empty() {
+            let awaited =
+                streams.iter().zip(&nexts).map(|((key, _), next)| (key.topic.clone(), Awaited::Offset(*next)));
+            let request = Request::Await { awaited: awaited.collect(), wait_ms: patience.left_ms(run) };
+            let Reply::Ready(ready) = run.client.call(request).await? else { break };
+            for index in ready {
+                let (key, mut entries) = (&streams[index].0, Entries::default());
+                let request = read(key, nexts[index], if run.is_full() { 1 } else { max });
+                // It can have been deleted meanwhile, and perhaps created again.
+                let behind = unless(Code::NoTopic, run.collect(request, &mut entries, u64::MAX).await);
+                nexts[index] = unless(Code::OutOfRange, behind)?.flatten().flatten().unwrap_or(nexts[index]);
+                found.extend((entries.count() > 0).then_some((key, entries)));
+            }
+        }
+        write_streams(run, out, &found);
+        Ok(())
+    })
+}
+
+/// An XREADGROUP.
+struct GroupRead {
+    consumer: alloc::string::String,
+    max: u64,
+    confirms: bool,
+    /// `None`: new messages. Otherwise those that the consumer has, from here on.
+    streams: Vec<(Group, Option<Place>)>,
+}
+
+pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
+    if !words.takes("GROUP") {
+        return Err(error_of_redis("ERR Missing GROUP option for XREADGROUP"));
+    }
+    let (name, consumer) = (words.group_name()?, words.consumer()?);
+    let Options { max, wait_ms, confirms, streams } = Options::parse(words, true)?;
+    let stream = |(key, id): (Key, &[u8])| {
+        let place = if id == b">" { None } else { Some(Place::behind(id)?) };
+        Ok((Group { key, name: name.clone() }, place))
+    };
+    let streams = streams.into_iter().map(stream).collect::<Result<_, RequestError>>()?;
+    let read = GroupRead { consumer, max, confirms, streams };
+    script(setup, async move |run, out| {
+        let patience = Patience::new(run, wait_ms);
+        // A missing group must fail before another one delivers.
+        for (group, _) in read.streams.iter().skip(1) {
+            run.await_groups([group], 0).await?;
+        }
+        // Of consumers that wait in a RESERVE only one is woken up for a message, but its time has a limit.
+        let reserve_wait_ms = || if read.streams.len() == 1 { patience.left_ms(run) } else { 0 };
+        let mut found = read.once(run, reserve_wait_ms()).await?;
+        while found.is_empty()
+            && run.await_groups(read.streams.iter().map(|(group, _)| group), patience.left_ms(run)).await?
+        {
+            found = read.once(run, reserve_wait_ms()).await?;
+        }
+        write_streams(run, out, &found);
+        Ok(())
+    })
+}
+
+impl Run {
+    /// Whether one of the groups has a message within this time.
+    async fn await_groups(&self, groups: impl IntoIterator<Item = &Group>, wait_ms: u64) -> Result<bool, RequestError> {
+        let groups: Vec<&Group> = groups.into_iter().collect();
+        let awaited =
+            groups.iter().map(|group| (group.key.topic.clone(), Awaited::Queue(group.name.clone()))).collect();
+        let reply = self.client.call(Request::Await { awaited, wait_ms }).await;
+        Ok(matches!(reply.map_err(|error| groups[0].error(error))?, Reply::Ready(_)))
+    }
+}
+
+impl GroupRead {
+    async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
+        let mut found = Vec::new();
+        for (group, place) in &self.streams {
+            let max = if run.is_full() { 1 } else { self.max };
+            let entries = match place {
+                None => self.reserve(run, group, max, wait_ms).await,
+                Some(place) => run.history(group, &self.consumer, *place, max).await,
+            };
+            match entries {
+                Ok(entries) if entries.count() > 0 || place.is_some() => found.push((&group.key, entries)),
+                Ok(_) => {}
+                // What the others have delivered must reach the client. Its next command gets the error.
+                Err(_) if found.iter().any(|(_, entries)| entries.count() > 0) => {}
+                Err(error) => return Err(group.error(error)),
+            }
+        }
+        Ok(found)
+    }
+
+    async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestError> {
+        let ((topic, group), mut entries) = (of.parts(), Entries::default());
+        let reserve = Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: run.lease_ms, meta: true };
+        run.collect(
+            Request::As { consumer: self.consumer.clone(), request: Box::new(reserve) },
+            &mut entries,
+            u64::MAX,
+        )
+        .await?;
+        if self.confirms {
+            // If this fails the messages stay pending, which loses nothing.
+            let _ = run.confirm(of, entries.offsets().collect()).await;
+        }
+        Ok(entries)
+    }
+}

@@ -1,0 +1,240 @@
+//! The commands for streams, and any name and any message. `tests/tests/like_redis.rs` compares replies with those of Redis; here is what
+//! depends on time, on crashes, on rights, and on the other protocol.
+
+use crate::common;
+
+use common::*;
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::format::names;
+use plimsoll_core::settings::Setting;
+use plimsoll_sim::harness::Harness;
+
+/// Commands with `; ` between them.
+fn resp(commands: &str) -> Vec<u8> {
+    let command = |line: &str| {
+        let strings: Vec<_> = line.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+        format!("*{}\r\n{}", strings.len(), strings.concat())
+    };
+    commands.split("; ").map(command).collect::<String>().into_bytes()
+}
+
+/// The replies without the lengths of strings and arrays.
+fn told(replies: &str) -> String {
+    let is_head = |line: &str| line.starts_with(['$', '*']) && line[1..].parse::<u64>().is_ok();
+    replies.split_terminator("\r\n").filter(|line| !is_head(line)).collect::<Vec<_>>().join(" ")
+}
+
+fn ask(h: &mut Harness, client: ConnectionId, commands: &str) -> String {
+    told(&h.ask(client, &resp(commands)))
+}
+
+fn connected(config: Config) -> (Harness, [ConnectionId; 3]) {
+    let mut h = started(config);
+    let clients = [h.connect(), h.connect(), h.connect()];
+    (h, clients)
+}
+
+#[test]
+fn promises_hold_under_crashes() {
+    let mut delivered = 0;
+    for seed in 0..40 {
+        let counts = plimsoll_sim::streams::run(seed, &|_| {}, &|_| {});
+        delivered +=
+            counts.unwrap_or_else(|broken| panic!("plimsoll-sim streams --seed {seed} -v: {broken:?}")).delivered;
+    }
+    assert!(delivered > 1000, "{delivered}");
+}
+
+#[test]
+fn block_0_waits_for_a_stream_that_is_not_there_yet() {
+    let (mut h, [a, b, _]) = connected(plain());
+    assert_eq!(ask(&mut h, a, "XREAD BLOCK 0 STREAMS s t $ $; PING"), "");
+    h.advance_ms(10 * plain().fetch_wait_ms_max);
+    assert_eq!((ask(&mut h, b, "XADD t * a 1"), told(&h.replies(a))), ("0-1".into(), "t 0-1 a 1 +PONG".into()));
+    assert_eq!(ask(&mut h, a, "XREAD BLOCK 70000 STREAMS t 5"), "");
+    h.advance_ms(69_999);
+    assert_eq!((ask(&mut h, b, "XADD t * a 2"), h.replies(a)), ("1-1".into(), String::new()));
+    h.advance_ms(1);
+    assert_eq!(h.replies(a), "*-1\r\n");
+}
+
+#[test]
+fn a_group_waits_on_several_streams_and_beyond_the_longest_wait() {
+    let (mut h, [a, b, c]) = connected(plain());
+    ask(&mut h, c, "XGROUP CREATE s g $ MKSTREAM; XGROUP CREATE t g $ MKSTREAM");
+    ask(&mut h, a, "XREADGROUP GROUP g a BLOCK 0 STREAMS s t > >");
+    ask(&mut h, b, "XREADGROUP GROUP g b BLOCK 0 STREAMS t >");
+    h.advance_ms(10 * plain().fetch_wait_ms_max);
+    ask(&mut h, c, "XADD t * n 1");
+    assert_eq!((told(&h.replies(a)), h.replies(b)), ("t 0-1 n 1".into(), String::new()));
+    ask(&mut h, c, "XGROUP DESTROY t g");
+    assert!(h.replies(b).starts_with("-NOGROUP "));
+}
+
+#[test]
+fn p13_a_wait_without_a_limit_ends_with_its_client_or_the_broker() {
+    let (mut h, [a, b, _]) = connected(plain());
+    [a, b].into_iter().for_each(|client| drop(ask(&mut h, client, "XREAD BLOCK 0 STREAMS default $")));
+    h.end_input(a);
+    assert!(h.replies(a) == "*-1\r\n" && !h.is_connected(a));
+    h.stop();
+    assert_eq!(h.replies(b), "*-1\r\n");
+}
+
+#[test]
+fn a_bound_that_can_only_be_a_time_is_one() {
+    let (mut h, [a, ..]) = connected(plain());
+    let mut times = Vec::new();
+    for n in 0..3 {
+        h.advance_ms(1000);
+        times.push(h.now().wall_ms);
+        ask(&mut h, a, &format!("XADD s * n {n}"));
+    }
+    let (early, middle) = (times[0] - 3_600_000, times[1]);
+    for (command, expected) in [
+        (format!("XRANGE s {early} + COUNT 1"), "0-1 n 0"),
+        (format!("XRANGE s {middle} {middle}"), "1-1 n 1"),
+        (format!("XREVRANGE s ({middle}-0 -"), "0-1 n 0"),
+        (format!("XREAD STREAMS s {}-0", middle + 1), "s 2-1 n 2"),
+        (format!("XGROUP CREATE s g {middle}; XREADGROUP GROUP g c COUNT 1 STREAMS s >"), "+OK s 1-1 n 1"),
+        (format!("XTRIM s MINID {middle}; XLEN s"), ":1 :2"),
+    ] {
+        assert_eq!(ask(&mut h, a, &command), expected, "{command}");
+    }
+}
+
+#[test]
+fn a_consumer_can_have_more_than_max_reserved_and_a_range_more_than_one_read() {
+    let (mut h, [a, ..]) = connected(Config { reserved_max: 2, fetch_bytes_max: 1, ..plain() });
+    ask(
+        &mut h,
+        a,
+        &format!("XGROUP CREATE s g 0 MKSTREAM{}", "; XADD s * n 1; XREADGROUP GROUP g c STREAMS s >".repeat(4)),
+    );
+    assert_eq!(ask(&mut h, a, "XPENDING s g"), ":4 0-1 3-1 c 4");
+    assert_eq!(ask(&mut h, a, "XREVRANGE s + - COUNT 3"), "3-1 n 1 2-1 n 1 1-1 n 1");
+    assert_eq!(ask(&mut h, a, "XAUTOCLAIM s g d 0 0"), "1-1 0-1 n 1");
+}
+
+#[test]
+fn an_approximate_length_is_kept_in_steps() {
+    let (mut h, [a, ..]) = connected(plain());
+    ask(&mut h, a, &"XADD s MAXLEN ~ 50 * n 1; ".repeat(260).trim_end_matches("; ").to_owned());
+    assert_eq!((ask(&mut h, a, "XLEN s"), reports(&h, "AUDIT")), (":60".into(), Vec::new()));
+}
+
+#[test]
+fn xadd_creates_and_trims_only_for_a_user_who_may() {
+    let users = Users::parse("anna $x publish=shop:* consume=shop:* manage=shop:own%20*").ok();
+    let mut h = started(Config { users, ..plain() });
+    let (a, operator) = (h.connect_as("a", Identity::Named("anna".into())), h.connect_as("o", Identity::Operator));
+    h.ask(operator, b"CREATE @shop:old\n");
+    for command in ["XADD shop:new * a 1", "XADD shop:old MAXLEN 0 * a 1", "XTRIM shop:old MAXLEN 0", "XLEN other"] {
+        assert!(ask(&mut h, a, command).starts_with("-DENIED "), "{command}");
+    }
+    assert_eq!(
+        told(&h.ask(a, &[&b"XADD 'shop:own 1' * a 1\r\n"[..], &resp("XLEN shop:old; KEYS *")].concat())),
+        "0-1 :0 shop:old shop:own 1"
+    );
+    let own =
+        "XGROUP CREATE shop:old g 0; XADD shop:old * a 1; XREADGROUP GROUP g c STREAMS shop:old >; XPENDING shop:old g";
+    assert!(ask(&mut h, a, own).ends_with(":1 0-1 0-1 c 1"));
+
+    let (mut h, [a, b, _]) = connected(Config { auto_create_streams: false, ..plain() });
+    assert!(ask(&mut h, a, "XADD s * a 1").starts_with("-NO_TOPIC "));
+    h.reconfigure(plain());
+    assert!(h.ask(b, b"PUB @s DURABLE x\n").starts_with("ERR NO_TOPIC ") && ask(&mut h, a, "XADD s * a 1") == "0-1");
+}
+
+#[test]
+fn a_busy_topic_starves_no_other() {
+    let (mut h, [a, ..]) = connected(Config { auto_create: true, ..plain() });
+    h.ask(a, format!("{}PUB @quiet DURABLE q\n", "PUB @busy DURABLE b\n".repeat(20)).as_bytes());
+    let expected = "FROM busy\nMSG 0 b\nMSG 1 b\nMSG 2 b\nFROM quiet\nMSG 0 q\nEND 4\n";
+    assert_eq!(h.ask(a, b"READ @busy 0 @quiet 0 4\n"), expected);
+    assert!(
+        (0..10).any(|next| h.ask(a, format!("READ @busy {next} @quiet 0 1\n").as_bytes()).starts_with("FROM quiet\n"))
+    );
+}
+
+#[test]
+fn any_name_has_its_groups_and_its_dead_letters_after_a_restart() {
+    for name in ["race:france", "../a b\n", ".commit", "a.tmp", &"é/".repeat(83), &"x".repeat(249)] {
+        let mut config = plain();
+        config.topic_defaults.set(Setting::MaxDeliveries, Some(1));
+        let ((mut h, [a, ..]), word) = (connected(config.clone()), names::escape(name));
+        h.ask(a, format!("CREATE @{word}\nPUB @{word} DURABLE x\nCREATE @other\nPUB @other DURABLE y\n").as_bytes());
+        h.ask(a, format!("RESERVE @{word} {word} 1 0 9\nABORT @{word} {word} 0\n").as_bytes());
+        assert!(h.ask(a, format!("FETCH @other {word} 1 0\nACK @other {word} 0\n").as_bytes()).ends_with("ACKED 1\n"));
+        h.kill_and_restart(config);
+        let a = h.connect();
+        let topics = h.ask(a, b"TOPICS\n");
+        assert!(
+            topics.contains(&format!("name={word} ")) && topics.contains(&format!("name={word}.dead ")),
+            "{topics}"
+        );
+        assert!(
+            h.ask(a, format!("QUEUES @{word}\n").as_bytes()).starts_with(&format!("QUEUE name={word} confirmed=1 "))
+        );
+        assert_eq!(
+            h.ask(a, format!("READ @{word}.dead 0 1\nFETCH @other {word} 1 0\n").as_bytes()),
+            "MSG 0 x\nEND 1\nEND 0\n"
+        );
+        let listed = h.ask(a, b"GROUPS @other\n").split(['=', ' ']).nth(2).unwrap().to_owned();
+        let deleted = h.ask(a, format!("DELETE @other {listed}\nDELETE @{word}.dead\nDELETE @{word}\n").as_bytes());
+        assert_eq!(deleted.matches("DELETED ").count(), 3, "{deleted}");
+        assert!(h.disk.files().keys().all(|path| !path.contains(&*names::folder(&word)) || name == ".commit"));
+    }
+}
+
+#[test]
+fn empty_and_null_values_come_back_also_as_dead_letters() {
+    let mut config = plain();
+    config.topic_defaults.set(Setting::MaxDeliveries, Some(1));
+    let (mut h, [a, ..]) = connected(config.clone());
+    h.ask(a, b"PUBN DURABLE 0 key= h.dead-x=1 h.=a h.%FF%20= h.=a null=2,value\n\nPUBN DURABLE 0\n\n");
+    for wrong in ["PUBN DURABLE 1 null=value\nx\n", "PUBN DURABLE 0 h.a=b null=0\n\n", "PUBN DURABLE 0 null=0\n\n"] {
+        assert!(h.ask(a, wrong.as_bytes()).starts_with("ERR BAD_REQUEST only an empty value"), "{wrong}");
+    }
+    h.ask(a, b"RESERVE q 1 0 9\nABORT q 0\n");
+    h.kill_and_restart(config);
+    let a = h.connect();
+    assert_eq!(h.ask(a, b"READ 0 9\n"), "MSGN 0 0\n\nMSGN 1 0\n\nEND 2\n");
+    assert!(h.ask(a, b"READ 0 1 META\n").ends_with(" key= h.dead-x=1 h.=a h.%FF%20= h.=a null=value,2\n\nEND 1\n"));
+    let letter = h.ask(a, b"READ @default.dead 0 1 META\n");
+    assert!(
+        letter.contains(" key= h.=a h.%FF%20= h.=a h.dead-topic=") && letter.contains(" null=value,1\n"),
+        "{letter}"
+    );
+}
+
+#[test]
+fn readraw_sends_an_empty_value_only_to_a_client_that_asks_for_all() {
+    let (mut h, [a, ..]) = connected(Config { segment_bytes: 512, ..plain() });
+    h.ask(a, b"PUB DURABLE x\nPUBB DURABLE 2 9\n\0\0\0\x01y\0\0\0\0\nPUB DURABLE z\n");
+    h.ask(a, format!("PUB DURABLE {}\n", HUNDRED.repeat(5)).as_bytes());
+    let mut head = |request: &str| h.ask(a, request.as_bytes()).split(' ').take(3).collect::<Vec<_>>().join(" ");
+    let found = ["READRAW 0 999\n", "READRAW 2 999\n", "READRAW 3 999\n", "READRAW 0 999 ALL\n"].map(&mut head);
+    assert_eq!(found, ["FRAMES 0 30", "FRAMES 2 0", "FRAMES 3 30", "FRAMES 0 105"]);
+}
+
+#[test]
+fn each_topic_has_its_own_largest_message() {
+    let (mut h, [a, b, _]) = connected(Config { payload_bytes_max: 10, ..plain() });
+    h.ask(b, b"PING\n");
+    h.ask(a, b"CREATE @large max-message-bytes=100\nCREATE @small max-message-bytes=2\n");
+    assert!(h.ask(b, b"HELLO\n").contains(" maxPayload=100 "));
+    for (topic, max) in [("large", 100), ("default", 10), ("small", 2)] {
+        for (bytes, reply) in [(max, ["OK ", "OK ", "COMMITTED "]), (max + 1, ["ERR TOO_LARGE "; 3])] {
+            let (value, length) = ("x".repeat(bytes), char::from(bytes as u8));
+            let one = format!("PUB @{topic} DURABLE {value}\n");
+            let batch = format!("PUBB @{topic} DURABLE 1 {}\n\0\0\0{length}{value}\n", bytes + 4);
+            for (request, reply) in [one.clone(), batch, format!("TX DURABLE {}\n{one}\n", one.len())].iter().zip(reply)
+            {
+                assert!(h.ask(b, request.as_bytes()).starts_with(reply), "{request}");
+            }
+        }
+    }
+}
