@@ -10,23 +10,28 @@
 //! | a whole record or small file | is damaged there | the copy stays as it is, until the primary is healed |
 //! | a log | lacks it, and would know of its removal | the same |
 //! | anything else | has another message there, or nothing | the file is kept aside |
+//!
+//! That holds for the frames in its commit log too, which its segments may lack.
 
 use crate::format::frame::{Kind, LogId};
 use crate::format::history::Removal;
 use crate::format::layout;
+use crate::heal::freed::Freed;
 use crate::heal::records::{self, Records};
 use crate::heal::small::{self, SmallFile, Target};
 use crate::heal::source::Source;
 use crate::history::Recorder;
 use crate::io::{Io, IoResult, side_by_side};
 use crate::recovery::reading::list_or_nothing;
-use alloc::collections::BTreeSet;
+use crate::recovery::redo::Pending;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
 const TOPICS_AT_ONCE: usize = 8;
 
 /// Why an old file can't simply go.
+#[derive(PartialEq)]
 pub(super) enum Objection {
     /// The primary lacks something of the log in this directory. `None`: all of it.
     Lacks(String, Option<Target>),
@@ -34,6 +39,14 @@ pub(super) enum Objection {
     Differs(String),
     /// It is damaged.
     Damaged(String),
+}
+
+/// What the primary has of the frames that the commit log of a copy has for one log.
+enum Frames {
+    Superseded,
+    /// The log in this directory has lost this offset.
+    Lacking(String, u64),
+    Different,
 }
 
 /// The comparison of one copy with the primary.
@@ -56,7 +69,51 @@ impl Comparison<'_> {
         let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
             Comparison { copy: self.copy.beside(&lane), primary: lane, ..self.clone() }.topic(&topic).await
         });
-        Ok(all.await?.into_iter().flatten().collect())
+        let mut objections: Vec<Objection> = all.await?.into_iter().flatten().collect();
+        // Last, because the primary frees more records meanwhile.
+        for objection in self.freed_records().await? {
+            objections.extend((!objections.contains(&objection)).then_some(objection));
+        }
+        Ok(objections)
+    }
+
+    /// Compares the records that the primary has freed with the logs that they were for.
+    async fn freed_records(&self) -> IoResult<Vec<Objection>> {
+        let shared_end = |log: &LogId| self.source.shared_end(&self.recorder.get(), log);
+        let Freed { redo, has_failed } = &Freed::read(&self.primary, &self.copy, shared_end).await;
+        if redo.logs().next().is_none() && !has_failed {
+            return Ok(Vec::new());
+        }
+        let topics = small::topic_dirs(&self.primary).await?;
+        let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
+            let mut compared = Vec::new();
+            for dir in small::queue_dirs(&lane, &topic).await?.into_iter().chain([topic]) {
+                let Some(id) = small::log_id(&lane, &dir).await else { continue };
+                if let Some(pending) = redo.get(&id) {
+                    compared.push((id, compare_frames(&lane, dir, id, pending, shared_end(&id)).await));
+                }
+            }
+            Ok(compared)
+        });
+        let mut compared: BTreeMap<LogId, Frames> = all.await?.into_iter().flatten().collect();
+        // What could not be read may be whole.
+        let (mut objections, mut differs) = (Vec::new(), *has_failed);
+        let is_removed = |id: &LogId| self.recorder.get().is_removed(&Removal::of_log(*id));
+        for id in redo.logs().filter(|id| !is_removed(id) && redo.get(id).is_some_and(|pending| pending.end > 0)) {
+            match compared.remove(&id) {
+                Some(Frames::Superseded) => {}
+                Some(Frames::Lacking(dir, offset)) => {
+                    objections.push(Objection::Lacks(dir, Some(Target::Segment(offset))))
+                }
+                Some(Frames::Different) | None => differs = true,
+            }
+        }
+        if differs {
+            let dir = layout::topic(layout::COMMIT_LOG);
+            let bases = records::bases(&self.copy, &dir).await?;
+            objections.extend(bases.into_iter().map(|base| Objection::Differs(layout::segment(&dir, base))));
+        }
+        Ok(objections)
     }
 
     async fn topic(&self, topic: &str) -> IoResult<Vec<Objection>> {
@@ -134,7 +191,7 @@ impl Comparison<'_> {
     }
 
     async fn segment(&self, dir: &str, id: LogId, base: u64, next: Option<u64>) -> Option<Objection> {
-        let marks = async |io| small::slot(io, dir, &id).await.map_or((0, 0), |slot| (slot.start, slot.durable));
+        let (path, marks) = (layout::segment(dir, base), async |io| marks(io, dir, &id).await);
         let (mut start, line) = marks(&self.primary).await;
         let shared_end = self.source.shared_end(&self.recorder.get(), &id);
         let forced = match next {
@@ -148,6 +205,12 @@ impl Comparison<'_> {
             // The primary has freed other records at these offsets. The old ones may be all there is of some messages (P18).
             let mut unshared = Records::of_segment(&self.copy, dir, id, base, next);
             differs = unshared.seek(shared_end.max(base).max(marks(&self.copy).await.0)).await.is_some();
+        }
+        if base < start && layout::is_of_topic(&path) && self.source.has_missed_repair(&self.recorder.get()) {
+            // A repair that finds no watermark lets the log start at its oldest segment. That is no record of a removal.
+            let first = base.max(marks(&self.copy).await.0);
+            let mut below = Records::of_segment(&self.copy, dir, id, base, next);
+            differs |= first < start && below.seek(first).await.is_some_and(|record| record.offsets.start < start);
         }
         while next.is_none_or(|next| offset < next) {
             old.seek(offset).await;
@@ -182,7 +245,36 @@ impl Comparison<'_> {
             }
             offset = record.or(ours).map_or(offset + 1, |passed| passed.offsets.end).max(start);
         }
-        let path = layout::segment(dir, base);
         if differs { Some(Objection::Differs(path)) } else { is_damaged.then_some(Objection::Damaged(path)) }
     }
+}
+
+/// The start and the persisted line of a log.
+async fn marks(io: &Io, dir: &str, id: &LogId) -> (u64, u64) {
+    small::slot(io, dir, id).await.map_or((0, 0), |slot| (slot.start, slot.durable))
+}
+
+async fn compare_frames(primary: &Io, dir: String, id: LogId, pending: &Pending, shared_end: u64) -> Frames {
+    let (mut start, line) = marks(primary, &dir, &id).await;
+    let (mut own, mut found) = (Records::open(primary, &dir, id).await, Frames::Superseded);
+    for frame in pending.frames() {
+        let offset = frame.offset.max(start);
+        if offset >= frame.offset + frame.count {
+            continue;
+        }
+        let ours = own.seek(offset).await.filter(|ours| ours.offsets.start <= offset);
+        if ours.is_some_and(|ours| ours.kind == Kind::RemovedRun || ours.payload == frame.payload) {
+            continue;
+        }
+        // Retention may have removed it meanwhile.
+        start = marks(primary, &dir, &id).await.0;
+        if start >= frame.offset + frame.count {
+            continue;
+        }
+        if offset < shared_end && ours.map_or(offset < line, |ours| ours.kind == Kind::LostRun) {
+            return Frames::Lacking(dir, offset);
+        }
+        found = Frames::Different;
+    }
+    found
 }

@@ -17,11 +17,13 @@ use super::source::Source;
 use crate::format::frame::{LogId, Salt};
 use crate::format::history::History;
 use crate::format::layout;
+use crate::format::topic_file::TopicToml;
 use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::io::Io;
 use crate::log::index::Index;
 use crate::log::{Trouble, files};
 use crate::recovery::reading::list_or_nothing;
+use crate::settings::Settings;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -52,6 +54,8 @@ pub(super) struct Plan<'a> {
     small: Vec<(SmallFile, Vec<u8>, &'a Source)>,
     /// Where the watermark comes from, if the primary's is damaged.
     slot_from: Option<&'a Source>,
+    /// The highest log start that a copy of this history has recorded.
+    start_in_copies: u64,
     /// Everything below this offset is known to have been durable.
     evidence: u64,
     /// The first durable offset that is whole nowhere.
@@ -100,6 +104,7 @@ impl<'a> Suspect<'a> {
             segments: Vec::new(),
             small: Vec::new(),
             slot_from: None,
+            start_in_copies: 0,
             evidence: slot.map_or(0, |slot| slot.durable).max(self.forced_end),
             hole: None,
             lacks_small: false,
@@ -116,6 +121,8 @@ impl<'a> Suspect<'a> {
             plan.sources.push(source);
             let line = other.map_or(0, |other| other.durable);
             plan.evidence = plan.evidence.max(line.min(source.shared_end(history, &id)));
+            let start = other.filter(|_| source.ancestor(history).is_some()).map_or(0, |other| other.start);
+            plan.start_in_copies = plan.start_in_copies.max(start);
             let is_trusted =
                 source.is_current(history, &id) || (self.takes_stale && source.ancestor(history).is_some());
             if is_trusted && (other.is_some() || small::log_id(&source.io, dir).await == Some(id)) {
@@ -139,8 +146,9 @@ impl<'a> Suspect<'a> {
     async fn plan_segments(&self, plan: &mut Plan<'a>) -> Result<(), Trouble> {
         let mut merger = Merger::open(self.io, self.history, &plan.sources, self.dir, self.id).await;
         let own = merger.own_bases().to_vec();
-        // Without a watermark the oldest segment is the only record of what was removed.
-        let oldest = if self.takes_stale { merger.first_base() } else { own.first().copied() };
+        // Without its watermark the primary can't tell a segment that was removed from one that has vanished.
+        let in_copies = merger.first_base().map(|first| first.max(plan.start_in_copies));
+        let oldest = in_copies.into_iter().chain(own.first().copied()).min();
         let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(()) };
         let mut bases = merger.bases(start);
         if let [base] = &mut bases[..]
@@ -164,7 +172,7 @@ impl<'a> Suspect<'a> {
             }
             // Recovery can't judge a last segment that has a run.
             let removed_below = if next.is_some() { start } else { 0 };
-            merger.removed_below = removed_below;
+            (merger.removed_below, merger.durable_end) = (removed_below, plan.evidence);
             let merged = merger.merge(base..next.unwrap_or(u64::MAX), None).await?;
             plan.evidence = plan.evidence.max(merged.evidence).max(next.unwrap_or(base));
             let hole = merged.hole.filter(|hole| *hole < plan.evidence);
@@ -219,6 +227,13 @@ impl<'a> Suspect<'a> {
                     plan.small.push((file, content, source));
                     continue 'files;
                 }
+            }
+            // That of the commit log has no settings, and the watermark has its id.
+            let is_derived =
+                file == SmallFile::Toml && dir == layout::topic(layout::COMMIT_LOG) && !own.contains(&file);
+            if let Some(source) = current.first().filter(|_| is_derived && plan.slot.is_some()) {
+                plan.small.push((file, TopicToml::new(id, io.now().wall_ms, Settings::NONE).render().into(), source));
+                continue;
             }
             plan.lacks_small |= file == SmallFile::Toml || own.contains(&file);
             if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {

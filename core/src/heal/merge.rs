@@ -1,10 +1,12 @@
 //! Builds a segment from the whole records of the primary and of its copies. Each can be damaged in another place.
 
+use super::freed::Freed;
 use super::records::{Record, Records};
 use super::small;
 use super::source::Source;
 use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::history::History;
+use crate::format::layout;
 use crate::io::Io;
 use crate::log::Trouble;
 use crate::log::index::Index;
@@ -18,7 +20,14 @@ use core::ops::Range;
 const WRITE_BYTES: u64 = 256 << 10;
 
 /// The records of one log in the primary and in its copies. Segments are merged in ascending order.
-pub(crate) struct Merger {
+pub(crate) struct Merger<'a> {
+    io: &'a Io,
+    history: &'a History,
+    id: LogId,
+    /// The copies whose commit logs are no donors yet. Such a log is large, so it is read only if a record is missed.
+    unread: Vec<&'a Source>,
+    /// A record below this offset is missed even if nothing follows it.
+    pub(super) durable_end: u64,
     /// The primary first. A copy is read only where those before it have nothing.
     donors: Vec<Donor>,
     /// A run takes the place of what nobody has below this offset, the log start. A start reads these records too, and would
@@ -51,8 +60,8 @@ pub(crate) struct Merged {
     pub(crate) evidence: u64,
 }
 
-impl Merger {
-    pub(crate) async fn open(io: &Io, history: &History, sources: &[&Source], dir: &str, id: LogId) -> Merger {
+impl<'a> Merger<'a> {
+    pub(crate) async fn open(io: &'a Io, history: &'a History, sources: &[&'a Source], dir: &str, id: LogId) -> Self {
         let records = Records::open(io, dir, id).await;
         let mut donors = Vec::from([Donor { name: String::new(), records, shared_end: u64::MAX, is_ancestor: true }]);
         for source in sources {
@@ -69,7 +78,18 @@ impl Merger {
         }
         // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
         donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
-        Merger { donors, removed_below: small::slot(io, dir, &id).await.map_or(0, |slot| slot.start) }
+        let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
+        let removed_below = small::slot(io, dir, &id).await.map_or(0, |slot| slot.start);
+        Merger { io, history, id, unread, durable_end: 0, donors, removed_below }
+    }
+
+    async fn add_commit_logs(&mut self) {
+        for source in core::mem::take(&mut self.unread) {
+            let shared_end = |log: &LogId| source.shared_end(self.history, log);
+            let records = Records::of_freed(&source.io, self.id, &Freed::read(self.io, &source.io, shared_end).await);
+            let (name, shared_end) = (source.name.clone(), shared_end(&self.id));
+            self.donors.push(Donor { name, records, shared_end, is_ancestor: false });
+        }
     }
 
     /// The base offsets of the primary's segments.
@@ -108,6 +128,14 @@ impl Merger {
         self.donors[0].records.has_failed = false;
         while offset < offsets.end {
             let (donor, end) = self.find(offset..offsets.end).await;
+            let is_missed = match donor {
+                Some(donor) => self.donors[donor].records.current().is_some_and(|it| it.kind == Kind::LostRun),
+                None => offset >= self.removed_below && (end < u64::MAX || offset < self.durable_end),
+            };
+            if is_missed && !self.unread.is_empty() {
+                self.add_commit_logs().await;
+                continue;
+            }
             if donor.is_none() && offset < self.removed_below {
                 let removed = offset..end.min(self.removed_below);
                 if let Some(out) = &mut out {

@@ -3,14 +3,15 @@
 //! Two copies can have a record at different positions or in different segments: recovery divides segments, and
 //! packing shortens them.
 
-use crate::format::frame::{Kind, LogId, Salt};
+use super::freed::Freed;
+use crate::format::frame::{Frame, Kind, LogId, Salt};
 use crate::format::layout;
 use crate::io::{Io, IoResult};
 use crate::opened::Opened;
 use crate::recovery::reading::list_or_nothing;
 use crate::recovery::salvage::{Piece, Salvage, Unreadable};
 use alloc::borrow::ToOwned;
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -27,6 +28,13 @@ pub(crate) struct Record {
 }
 
 impl Record {
+    /// `payload`: a buffer to use again.
+    fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> Record {
+        frame.payload.clone_into(&mut payload);
+        let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
+        Record { offsets, kind: frame.kind, payload, evidence }
+    }
+
     /// Whether it only stands for messages that are gone.
     pub(crate) fn is_run(&self) -> bool {
         matches!(self.kind, Kind::LostRun | Kind::RemovedRun)
@@ -46,6 +54,8 @@ pub(crate) struct Records {
     at: usize,
     reading: Option<(Opened, u64, Salvage)>,
     record: Option<Record>,
+    /// What follows behind the segments.
+    in_memory: VecDeque<Record>,
     /// The segments in which it has passed over something that is no frame.
     pub(crate) flawed: BTreeSet<u64>,
     /// An effect has failed, so there may be records that it has not seen.
@@ -77,7 +87,20 @@ impl Records {
             at: 0,
             reading: None,
             record: None,
+            in_memory: VecDeque::new(),
             flawed: BTreeSet::new(),
+        }
+    }
+
+    /// The frames of a log in the commit log of a copy. These are all in memory.
+    pub(super) fn of_freed(io: &Io, id: LogId, freed: &Freed) -> Records {
+        let frames = freed.redo.get(&id).into_iter().flat_map(|pending| pending.frames());
+        let in_memory = frames.map(|frame| Record::new(&frame, Vec::new())).collect();
+        Records {
+            bases: Vec::new(),
+            in_memory,
+            has_failed: freed.has_failed,
+            ..Records::of_segment(io, "", id, 0, None)
         }
     }
 
@@ -87,8 +110,10 @@ impl Records {
             self.next_segment();
         }
         while self.record.as_ref().is_none_or(|record| record.offsets.end <= offset) {
-            let base = *self.bases.get(self.at)?;
-            self.step(base).await;
+            match self.bases.get(self.at) {
+                Some(&base) => self.step(base).await,
+                None => self.record = Some(self.in_memory.pop_front()?),
+            }
         }
         self.record.as_ref()
     }
@@ -114,10 +139,8 @@ impl Records {
         match salvage.next() {
             Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
             Piece::Frame { frame, .. } => {
-                let mut payload = self.record.take().map_or_else(Vec::new, |record| record.payload);
-                frame.payload.clone_into(&mut payload);
-                let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
-                self.record = Some(Record { offsets, kind: frame.kind, payload, evidence });
+                let payload = self.record.take().map_or_else(Vec::new, |record| record.payload);
+                self.record = Some(Record::new(&frame, payload));
             }
             Piece::Unreadable(Unreadable { next, .. }) => self.flawed.extend(next.map(|_| base)),
             Piece::NeedBytes { position } => {

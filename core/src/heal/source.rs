@@ -63,6 +63,12 @@ impl Source {
         })
     }
 
+    /// Whether the primary was repaired since they had the same epoch.
+    pub(crate) fn has_missed_repair(&self, own: &History) -> bool {
+        let common = self.common(own).map_or(0, |epoch| epoch.number);
+        own.epochs.iter().any(|epoch| epoch.is_repair && epoch.number > common)
+    }
+
     /// Whether the primary has a record of every removal that this copy can have missed.
     pub(crate) fn has_known_removals(&self, own: &History) -> bool {
         self.ancestor(own).is_some_and(|epoch| epoch.number >= own.removals_since)

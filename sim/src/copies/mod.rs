@@ -27,8 +27,9 @@ use crate::promise::{Check, broken};
 use crate::trace::{Lane, Trace};
 use crate::world::Verdict;
 use plimsoll_core::config::Config;
-use plimsoll_core::copies::{Choice, Needed};
+use plimsoll_core::copies::{Choice, Needed, StartOfCopy};
 use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_core::format::layout;
 use plimsoll_core::protocol::Level;
 use plimsoll_core::settings::Settings;
 use std::collections::{BTreeMap, BTreeSet};
@@ -129,6 +130,7 @@ struct World {
     quiet_steps: u64,
     /// How many reports of the broker are in the trace.
     noted: usize,
+    was_repaired: bool,
     stats: Stats,
 }
 
@@ -187,6 +189,7 @@ impl World {
             trouble,
             quiet_steps: 0,
             noted: 0,
+            was_repaired: false,
             stats: Stats::default(),
         };
         world.machine.mutant = mutant.and_then(Mutant::of_copies);
@@ -492,8 +495,34 @@ impl World {
             // A person has to look at the directories that were left out first.
             return Ok(());
         }
-        self.copies_become_equal(choice.first, &others, choice.membership.needed)?;
+        let equal = self.copies_become_equal(choice.first, &others, choice.membership.needed);
+        if !self.was_repaired && self.misses_a_log_of_an_incomplete_copy(&choice) {
+            let repaired = self.machine.repair(choice.first, &Vec::from_iter(others), u64::MAX);
+            self.note(&format!("a repair: {repaired:?}"));
+            if !repaired.is_some_and(|repaired| repaired.is_ok_and(|repair| repair.hurts.is_empty())) {
+                return Ok(broken("P20", "a repair does not fetch the log that only an incomplete copy has")?);
+            }
+            self.was_repaired = true;
+            return self.calm_down();
+        }
+        equal?;
         self.a_disk_is_lost_behind_a_clean_stop(choice.first)
+    }
+
+    /// Another directory serves, and the start was refused for a log that no copy of the last run has. It can't know whether the
+    /// copy that has it was ahead or stale, so it leaves that to a repair (P20).
+    fn misses_a_log_of_an_incomplete_copy(&self, choice: &Choice) -> bool {
+        let Some(Ended::Halted(reason)) = &self.machine.ended else { return false };
+        let topic = reason.strip_prefix("topic ").and_then(|reason| reason.strip_suffix(": missing-log"));
+        let Some(topic) = topic.filter(|_| self.stats.changes > 0).map(layout::topic) else { return false };
+        let own = self.machine.content_of(choice.first).tree();
+        let has_more = |copy: &&StartOfCopy| {
+            let is_log =
+                |path: &&String| layout::is_in(path, &topic) && path.ends_with(".toml") && !path.contains(layout::TMP);
+            self.machine.content_of(copy.copy).tree().keys().filter(is_log).any(|path| !own.contains_key(path))
+        };
+        let newest = choice.copies.iter().filter(has_more).map(|copy| copy.membership.run).max();
+        newest.is_some_and(|run| run < choice.membership.begun)
     }
 
     fn copies_become_equal(&mut self, first: CopyId, others: &BTreeSet<CopyId>, needed: u64) -> Flow {

@@ -170,6 +170,87 @@ fn p20_a_topic_that_only_a_stale_copy_has_is_left_to_a_repair() {
     is_left_to_a_repair(&["topics/t/watermark", FIRST, LAST], "topic t: watermark-unreadable");
 }
 
+#[test]
+fn p20_without_a_watermark_a_segment_that_has_vanished_does_not_count_as_removed() {
+    is_left_to_a_repair(&["topics/t/watermark", FIRST], "topic t: watermark-unreadable");
+}
+
+#[test]
+fn p20_what_is_below_the_start_that_a_repair_has_guessed_is_kept() {
+    let mut machine = with_store(&Store::new(&Options::new(&POSIX)), 1);
+    let client = started_with_store(&mut machine);
+    fill(&mut machine, client);
+    machine.kill(&mut Replay::default());
+    let first = machine.content_of(CopyId(0)).read_file(FIRST);
+    ["topics/t/watermark", FIRST].iter().for_each(|path| machine.remove_tree(CopyId(0), path));
+    machine.repair(CopyId(0), &[], u64::MAX).unwrap().unwrap();
+    machine.kill(&mut Replay::default());
+    started_with_store(&mut machine);
+    assert_eq!(machine.content_of(CopyId(0)).read_file(&format!("damaged/2/{FIRST}")), first);
+}
+
+const TRANSACTION: &str = "TX REPLICATED 39\nPUB @t DURABLE last\nPUB DURABLE second\n\n";
+
+/// The copy has missed a checkpoint, and has message 10 only in its commit log. The primary has lost that message.
+/// `shows`: its watermark says so.
+fn only_in_a_freed_record(mut machine: Machine, client: ConnectionId, shows: bool) -> Machine {
+    fill(&mut machine, client);
+    let before = machine.content_of(CopyId(0));
+    assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
+    let set_copy = |machine: &mut Machine, condition| match &mut machine.store {
+        Some(store) => store.condition = condition,
+        None => set(machine, 1, condition),
+    };
+    set_copy(&mut machine, Condition::Fails);
+    machine.stop();
+    machine.run_until(|machine| !machine.is_running());
+    machine.kill(&mut Replay::default());
+    set_copy(&mut machine, Condition::Works);
+    for place in machine.places() {
+        machine.tamper(place, &|disk| Vandal::new(disk).restore_file(&before, LAST));
+        if !shows {
+            machine.tamper(place, &|disk| Vandal::new(disk).restore_file(&before, "topics/t/watermark"));
+        }
+    }
+    machine
+}
+
+#[test]
+fn p20_a_message_that_a_copy_has_only_in_its_commit_log_is_fetched_or_kept() {
+    for shows in [true, false] {
+        let mut machine = machine(2);
+        let client = started(&mut machine);
+        let mut machine = only_in_a_freed_record(machine, client, shows);
+        let client = started(&mut machine);
+        if shows {
+            assert_eq!(machine.ask(client, "READ @t 10 1\n"), "MSG 10 last\nEND 1\n");
+        }
+        assert_eq!(told(&machine, "COPY_DIFFERED file=topics/.commit/log/"), !shows);
+    }
+}
+
+#[test]
+fn p20_a_message_that_a_repair_has_given_up_comes_back_from_the_commit_log_of_the_store() {
+    let mut machine = with_store(&Store::new(&Options::new(&POSIX)), 1);
+    let client = started_with_store(&mut machine);
+    let mut machine = only_in_a_freed_record(machine, client, true);
+    assert_eq!(machine.repair(CopyId(0), &[], u64::MAX).unwrap().unwrap().hurts[0].lost, 10..11);
+    machine.kill(&mut Replay::default());
+    let client = started_with_store(&mut machine);
+    assert_eq!(machine.ask(client, "READ @t 10 1\n"), "MSG 10 last\nEND 1\n");
+}
+
+#[test]
+fn p20_a_missing_commit_log_is_fetched_from_a_copy_that_has_lost_its_toml() {
+    let (mut machine, client) = serving();
+    assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
+    machine.kill(&mut Replay::default());
+    machine.remove_tree(CopyId(0), "topics/.commit");
+    machine.remove_tree(CopyId(1), "topics/.commit/topic.toml");
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "READ @t 10 1\n"), "MSG 10 last\nEND 1\n");
+}
+
 fn is_left_to_a_repair(gone: &[&str], refusal: &str) {
     let (mut machine, client) = serving();
     set(&mut machine, 1, Condition::Fails);
@@ -448,13 +529,16 @@ fn p20_a_takeover_replaces_a_longer_file_that_was_copied_ahead() {
 }
 
 /// In these the commit log has the evidence for a damaged topic, has lost its empty segment, has all that is left of a topic, and is
-/// damaged in a closed segment. In the last one the primary has fallen behind during a CREATE.
+/// damaged in a closed segment. Then it is missing with a damaged `topic.toml` in the copy, and a copy has messages only there. The
+/// last one has lost a watermark and the oldest segment. In the plain seeds the primary has fallen behind during a CREATE.
 #[test]
 fn p20_seeds_that_have_met_the_commit_log() {
-    for seed in [123_000_111, 123_000_397, 123_000_413, 123_001_479] {
+    for seed in [123_000_111, 123_000_397, 123_000_413, 123_001_479, 123_002_412, 123_002_735, 124_000_105] {
         assert_eq!(damage::run(seed, None, false).verdict, Verdict::Clean, "{seed}");
     }
-    assert_eq!(copies::run(123_001_539, None, false).verdict, Verdict::Clean);
+    for seed in [123_001_539, 123_000_667] {
+        assert_eq!(copies::run(seed, None, false).verdict, Verdict::Clean, "{seed}");
+    }
 }
 
 #[test]
