@@ -12,6 +12,7 @@ use crate::format::frame::Salt;
 use crate::format::{layout, topic_file};
 use crate::heal::aside::{Aside, HealedFile, joined, report};
 use crate::heal::merge::{Merger, Writer};
+use crate::heal::records::Records;
 use crate::heal::small::SmallFile;
 use crate::heal::source::Source;
 use crate::io::Io;
@@ -58,10 +59,17 @@ impl Mend {
         let (sources, history): (Vec<&Source>, _) =
             (sources.iter().collect(), copies.borrow().recorder().get().clone());
         let no_copy = |hole| Mended::Failed(format!("no copy that can be read has offset {hole} whole"));
+        let open_merger = async || {
+            let mut merger = Merger::open(io, &history, &sources, &dir, id).await;
+            // A checkpoint also writes into a file that was unlinked, and then frees the only other record of these frames.
+            let open = log.borrow().segment_of(offsets.start).map(|segment| (segment.file, segment.end));
+            if let Some((file, length)) = open {
+                merger.add_own("memory", Records::of_open_file(io, id, offsets.clone(), file, length));
+            }
+            merger
+        };
         // First without writing: damage that can't be healed is met again and again.
-        if let Some(hole) =
-            Merger::open(io, &history, &sources, &dir, id).await.merge(offsets.clone(), None).await?.hole
-        {
+        if let Some(hole) = open_merger().await.merge(offsets.clone(), None).await?.hole {
             return Ok(no_copy(hole));
         }
         clean::clear(io, log).await?;
@@ -70,8 +78,7 @@ impl Mend {
         let index = log.borrow().new_index();
         let replaced = async {
             let mut out = Writer::create(io, &tmp, salt, index).await?;
-            let mut merger = Merger::open(io, &history, &sources, &dir, id).await;
-            let merged = merger.merge(offsets.clone(), Some(&mut out)).await?;
+            let merged = open_merger().await.merge(offsets.clone(), Some(&mut out)).await?;
             if let Some(hole) = merged.hole {
                 return Ok(no_copy(hole));
             }

@@ -83,6 +83,11 @@ impl<'a> Merger<'a> {
         Merger { io, history, id, unread, durable_end: 0, donors, removed_below }
     }
 
+    /// Adds records that the primary has outside of its directory. They are used where no copy has any.
+    pub(crate) fn add_own(&mut self, name: &str, records: Records) {
+        self.donors.push(Donor { name: name.into(), records, shared_end: u64::MAX, is_ancestor: true });
+    }
+
     async fn add_commit_logs(&mut self) {
         for source in core::mem::take(&mut self.unread) {
             let shared_end = |log: &LogId| source.shared_end(self.history, log);

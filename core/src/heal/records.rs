@@ -4,6 +4,7 @@
 //! packing shortens them.
 
 use super::freed::Freed;
+use crate::effect::FileId;
 use crate::format::frame::{Frame, Kind, LogId, Salt};
 use crate::format::layout;
 use crate::io::{Io, IoResult};
@@ -41,6 +42,13 @@ impl Record {
     }
 }
 
+/// The segment that is being read.
+enum File {
+    Own(Opened),
+    /// A log has opened it, and closes it.
+    Lent(FileId),
+}
+
 /// A cursor that moves forward through one log. Its memory is that of one read and a few frames.
 pub(crate) struct Records {
     io: Io,
@@ -52,7 +60,7 @@ pub(crate) struct Records {
     end: Option<u64>,
     /// Which of them is being read.
     at: usize,
-    reading: Option<(Opened, u64, Salvage)>,
+    reading: Option<(File, u64, Salvage)>,
     record: Option<Record>,
     /// What follows behind the segments.
     in_memory: VecDeque<Record>,
@@ -90,6 +98,13 @@ impl Records {
             in_memory: VecDeque::new(),
             flawed: BTreeSet::new(),
         }
+    }
+
+    /// Reads a closed segment with these offsets through the file that a log has open. It may have lost its name.
+    pub(crate) fn of_open_file(io: &Io, id: LogId, offsets: Range<u64>, file: FileId, length: u64) -> Records {
+        let Range { start: base, end } = offsets;
+        let reading = Some((File::Lent(file), length, Salvage::new(Salt::new(&id, base), base, Some(end))));
+        Records { reading, ..Records::of_segment(io, "", id, base, Some(end)) }
     }
 
     /// The frames of a log in the commit log of a copy. These are all in memory.
@@ -133,7 +148,7 @@ impl Records {
             let opened = Opened::open(&self.io, &layout::segment(&self.dir, base)).await;
             self.has_failed |= opened.is_err();
             let Ok(Some((file, length))) = opened else { return self.next_segment() };
-            self.reading = Some((file, length, Salvage::new(Salt::new(&self.id, base), base, next_base)));
+            self.reading = Some((File::Own(file), length, Salvage::new(Salt::new(&self.id, base), base, next_base)));
             return;
         };
         match salvage.next() {
@@ -144,8 +159,15 @@ impl Records {
             }
             Piece::Unreadable(Unreadable { next, .. }) => self.flawed.extend(next.map(|_| base)),
             Piece::NeedBytes { position } => {
-                let (bytes, has_failed) =
-                    file.read_around_errors(position..(*length).min(position + self.io.scaled(READ_BYTES))).await;
+                let end = (*length).min(position + self.io.scaled(READ_BYTES));
+                let (bytes, has_failed) = match file {
+                    File::Own(file) => file.read_around_errors(position..end).await,
+                    File::Lent(_) if position >= end => Default::default(),
+                    File::Lent(file) => match self.io.read(*file, position, (end - position) as u32).await {
+                        Ok(bytes) => (bytes, false),
+                        Err(_) => (Default::default(), true),
+                    },
+                };
                 self.has_failed |= has_failed;
                 salvage.push(&bytes);
             }

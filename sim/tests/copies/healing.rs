@@ -376,6 +376,20 @@ fn p20_a_reader_has_damage_healed_also_in_the_active_segment() {
 }
 
 #[test]
+fn p20_a_segment_that_is_unlinked_everywhere_is_healed_from_the_open_file() {
+    let (mut machine, client) = serving();
+    assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
+    machine.places().into_iter().for_each(|place| machine.tamper(place, &|disk| Vandal::new(disk).delete(LAST)));
+    machine.ask(client, "SCRUB NOW\n");
+    assert!(machine.run_until(|machine| told(machine, "HEAL")));
+    assert!(told(&machine, &format!("HEALED file={LAST} from=memory")));
+    machine.lose_power(&mut Seeded::new(0, 0));
+    let client = started(&mut machine);
+    has_everything(&mut machine, client);
+    assert_eq!(machine.ask(client, "READ @t 10 1\n"), "MSG 10 last\nEND 1\n");
+}
+
+#[test]
 fn p20_an_offset_that_is_stored_during_the_heal_of_its_file_stays() {
     for effects in 0.. {
         let (mut machine, client) = serving();
