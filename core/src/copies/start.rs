@@ -13,7 +13,9 @@ use crate::effect::Halt;
 use crate::format::copies_file::Membership;
 use crate::format::history::{History, Removal};
 use crate::format::{layout, topic_file};
+use crate::heal::aside::{Aside, report};
 use crate::heal::directory::{Healing, Mode};
+use crate::heal::records;
 use crate::history::{self, Recorder};
 use crate::io::Io;
 use crate::log::create::new_log_id;
@@ -43,7 +45,7 @@ pub(crate) async fn start(
         let begun = Healing::begin(&io, Mode::Start, own, sources, new_id()).await;
         healing = Some(begun.map_err(|trouble| halt(trouble, "healing"))?);
     }
-    let mut unfinished = Vec::new();
+    let (mut unfinished, mut not_found) = (Vec::new(), Vec::new());
     let inspecting = async {
         let findings = match &mut healing {
             Some(healing) => healing.inspect(&config).await.map_err(Trouble::into_error)??,
@@ -51,6 +53,7 @@ pub(crate) async fn start(
         };
         let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
         unfinished.extend(logs.filter(|log| log.is_unfinished()).map(|log| Removal::of_log(log.toml.log_id)));
+        not_found.extend(findings.redo.logs_with_frames().map(Removal::of_log));
         Ok(findings)
     };
     let mut started = recovery::start(io.clone(), config.clone(), indexes, inspecting).await?;
@@ -61,6 +64,10 @@ pub(crate) async fn start(
     };
     history.epoch_mut().last_run = (own.set, own.served_run());
     unfinished.into_iter().for_each(|removal| history.add_removal(removal));
+    // While a topic is quarantined, all records without a log stay in the commit log.
+    if started.quarantined.is_empty() && !not_found.iter().all(|removal| history.is_removed(removal)) {
+        keep_commit_log(&io).await.or_else(Trouble::unless_full).map_err(|trouble| halt(trouble, "healing"))?;
+    }
     let logs = started.logs.iter().map(|found| found.log.borrow()).map(|log| (log.id(), log.dir().into(), log.next()));
     history.begin_epoch(new_id(), io.now().wall_ms, logs.collect());
     for found in &started.logs {
@@ -76,6 +83,17 @@ pub(crate) async fn start(
     let saved = save(&io, &mut started, &recorder, (served != own).then_some(served)).await;
     saved.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
     Ok((started, Some(recorder)))
+}
+
+/// The first checkpoint frees the records of a log that has vanished, and they may be all that is left of it (P20).
+async fn keep_commit_log(io: &Io) -> Result<(), Trouble> {
+    let (dir, mut aside) = (layout::topic(layout::COMMIT_LOG), Aside::new(io));
+    for base in records::bases(io, &dir).await.map_err(Trouble::Halt)? {
+        let path = layout::segment(&dir, base);
+        let kept = aside.keep(&path).await?;
+        report(io, "HEAL_FAILED", &path, kept.as_deref(), ("reason", "the commit log has messages of a missing log"));
+    }
+    Ok(())
 }
 
 /// A full disk must not prevent the start (P11). The space kept for it is used first. If that is not enough, the old history goes:

@@ -99,7 +99,7 @@ impl Comparison<'_> {
         // What could not be read may be whole.
         let (mut objections, mut differs) = (Vec::new(), *has_failed);
         let is_removed = |id: &LogId| self.recorder.get().is_removed(&Removal::of_log(*id));
-        for id in redo.logs().filter(|id| !is_removed(id) && redo.get(id).is_some_and(|pending| pending.end > 0)) {
+        for id in redo.logs_with_frames().filter(|id| !is_removed(id)) {
             match compared.remove(&id) {
                 Some(Frames::Superseded) => {}
                 Some(Frames::Lacking(dir, offset)) => {

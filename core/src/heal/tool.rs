@@ -1,6 +1,6 @@
 //! The first half of `plimsoll repair`: fetches from the copies what they have, so that less is given up.
 
-use super::aside::{Aside, HealedFile};
+use super::aside::HealedFile;
 use super::directory::{Healing, Mode, Unhealed};
 use super::source::Source;
 use crate::config::Config;
@@ -82,9 +82,6 @@ async fn heal(
     let config = Config { entropy, check_before_ready_bytes: 0, ..Config::default() };
     // What the device can't read is left to the repair.
     let findings = healing.inspect(&config).await?;
-    let commit_log = findings.as_ref().ok().and_then(|found| found.commit_log()).filter(|log| log.start < log.end);
-    let with_records: Vec<String> =
-        commit_log.iter().flat_map(|log| log.segments.iter().map(|it| layout::segment(&log.dir(), it.base))).collect();
     findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(io));
     for (dir, unhealed) in core::mem::take(&mut healing.unhealed) {
         match unhealed {
@@ -103,11 +100,6 @@ async fn heal(
     }
     let mut history = healing.history;
     if let Some(dir) = healed.missing.first() {
-        // The next start drops the records of these logs, which may be all that is left of them (P20).
-        let mut aside = Aside::new(io);
-        for segment in &with_records {
-            aside.keep(segment).await?;
-        }
         // The other directories still expect these logs, and only the epoch of a repair makes a start prefer this one (P20).
         // It is in the same write: if the power failed between two, the next repair would find nothing missing, and begin none.
         history.begin_epoch(new_log_id(io, &config, dir), io.now().wall_ms, Vec::new());

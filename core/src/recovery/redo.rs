@@ -56,6 +56,11 @@ impl Redo {
         self.0.keys().copied()
     }
 
+    /// The logs for which it has frames.
+    pub(crate) fn logs_with_frames(&self) -> impl Iterator<Item = LogId> {
+        self.0.iter().filter(|(_, pending)| pending.end > 0).map(|(log, _)| *log)
+    }
+
     /// What is there for this log.
     pub(crate) fn get(&self, log: &LogId) -> Option<&Pending> {
         self.0.get(log)

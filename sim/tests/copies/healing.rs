@@ -241,6 +241,43 @@ fn p20_a_message_that_a_repair_has_given_up_comes_back_from_the_commit_log_of_th
 }
 
 #[test]
+fn p20_the_records_of_a_topic_that_has_vanished_are_kept() {
+    for has_vanished in [true, false] {
+        let (mut machine, client) = serving();
+        assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
+        if !has_vanished {
+            assert_eq!(machine.ask(client, "DELETE @t\n"), "DELETED t\n");
+        }
+        machine.kill(&mut Replay::default());
+        machine.places().into_iter().for_each(|place| machine.remove_tree(place, "topics/t"));
+        started(&mut machine);
+        let kept = machine.content_of(CopyId(0)).read_file("damaged/1/topics/.commit/log/00000000000000000000.log");
+        assert_eq!(kept.is_some_and(|file| file.windows(4).any(|bytes| bytes == b"last")), has_vanished);
+    }
+}
+
+/// The watermark is too old to show that the tail was forced. Only the group does.
+#[test]
+fn p20_an_offset_for_lost_groups_does_not_let_a_repair_cut_off_whole_messages() {
+    let (mut machine, client) = serving();
+    assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
+    let before = machine.content_of(CopyId(0));
+    assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 11"));
+    assert_eq!(machine.ask(client, "SEEK @t g 11\n"), "SOUGHT 11\n");
+    machine.stop();
+    machine.run_until(|machine| !machine.is_running());
+    machine.kill(&mut Replay::default());
+    for place in machine.places() {
+        machine.tamper(place, &|disk| Vandal::new(disk).restore_file(&before, "topics/t/watermark"));
+        flip(&mut machine, place.0, LAST, 3 * FRAME + 20);
+    }
+    machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap();
+    machine.kill(&mut Replay::default());
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "READ @t 11 1\n"), "MSG 11 last\nEND 1\n");
+}
+
+#[test]
 fn p20_a_missing_commit_log_is_fetched_from_a_copy_that_has_lost_its_toml() {
     let (mut machine, client) = serving();
     assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));

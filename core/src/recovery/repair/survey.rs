@@ -61,7 +61,8 @@ impl Survey<'_> {
         }
         let found = segments::read(self.originals, &log, &mut |_| {}).await?;
         let end = segments::end_of(&found, log.start(), segments::needed(&log, &found, delivered));
-        let acknowledged = self.groups(&log, end.max(log.pending.end)).await?;
+        let written = found.last().map_or(0, |last| last.end);
+        let acknowledged = self.groups(&log, end.max(log.pending.end), written).await?;
         let known = segments::needed(&log, &found, delivered.max(acknowledged));
         let changes_before = self.plan.changes.len();
         let end = segments::plan(&mut self.plan, &log, &found, known);
@@ -181,8 +182,9 @@ impl Survey<'_> {
         self.plan.write(layout::segment(&log.dir, base), bytes);
     }
 
-    /// Checks the committed offsets. Returns the highest of those that stay.
-    async fn groups(&mut self, log: &FoundLog, end: u64) -> Result<u64, Obstacle> {
+    /// Checks the committed offsets. Returns the highest of those that stay. `written`: where the valid frames end, also those
+    /// behind what looks like a torn tail.
+    async fn groups(&mut self, log: &FoundLog, end: u64, written: u64) -> Result<u64, Obstacle> {
         let mut highest = 0;
         for entry in self.originals.list(&layout::groups(&log.dir)).await? {
             let Some(group) = layout::parse_group_offset(&entry.name) else { continue };
@@ -206,7 +208,8 @@ impl Survey<'_> {
                         self.plan.write(path, encode_offset(offset).into());
                     }
                 }
-                (Some(offset), None) => {
+                // Valid frames bear the offset out, so the tail is not torn. The option is for another group then.
+                (Some(offset), choice) if choice.is_none() || offset <= written => {
                     highest = highest.max(offset);
                     let note = format!(
                         "group {group} has acknowledged everything below {offset}, but the log ends at {end}; the \
