@@ -81,7 +81,7 @@ impl Scrub<'_> {
             let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.own_durable()]);
             log.segments().iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
         };
-        let active = log.borrow().active().base;
+        let (active, durable) = (log.borrow().active().base, log.borrow().durable());
         caught_up(self.copies).await;
         for file in small {
             self.rest(FILE_BYTES).await;
@@ -95,7 +95,9 @@ impl Scrub<'_> {
             let was_read = self.place.is_none() && base < active && layout::is_of_topic(&dir);
             self.rest(FILE_BYTES).await;
             let records = Records::of_segment(&self.io, &dir, id, base, None);
-            if !self.counts() || (self.drop_cache(&path).await && (was_read || self.has_all(records, offsets).await)) {
+            let has_unforced = base == active && offsets.end.max(base) < durable;
+            let is_whole = async |scrub: &mut Self| was_read || scrub.has_all(records, offsets, has_unforced).await;
+            if !self.counts() || (self.drop_cache(&path).await && is_whole(self).await) {
                 continue;
             }
             if log.borrow().segment_of(base).is_some_and(|segment| segment.file == file) {
@@ -124,7 +126,8 @@ impl Scrub<'_> {
         true
     }
 
-    async fn has_all(&mut self, mut records: Records, mut offsets: Range<u64>) -> bool {
+    /// `has_unforced`: more frames may follow. The commit log has them, but a start must be able to read their place.
+    async fn has_all(&mut self, mut records: Records, mut offsets: Range<u64>, has_unforced: bool) -> bool {
         while !offsets.is_empty() {
             let Some(record) = records.seek(offsets.start).await.filter(|it| it.offsets.start == offsets.start) else {
                 return false;
@@ -134,7 +137,7 @@ impl Scrub<'_> {
             self.pace.checked_bytes.update(|checked| checked + bytes);
             self.rest(bytes).await;
         }
-        records.flawed.is_empty()
+        records.flawed.is_empty() && !(has_unforced && records.seek(u64::MAX).await.is_none() && records.has_failed)
     }
 
     async fn rest(&mut self, bytes: u64) {

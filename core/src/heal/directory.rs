@@ -290,8 +290,9 @@ impl Healing {
         };
         let takes_stale = self.mode != Mode::Start && (!is_there || is_gone().await);
         let forced_end = log.map_or(0, |log| log.pending.forced_end());
-        let suspect =
-            Suspect { io: &self.io, history: &self.history, dir, id, end, forced_end, check_from, takes_stale };
+        let consumed_end = log.and_then(|log| log.damage.as_ref()?.group.as_ref()).map_or(0, |(_, offset)| *offset);
+        let (io, history) = (&self.io, &self.history);
+        let suspect = Suspect { io, history, dir, id, end, forced_end, consumed_end, check_from, takes_stale };
         let plan = suspect.plan(&self.sources).await.map_err(Trouble::into_error)?;
         let (files, before) = (plan.files(dir), self.healed.len());
         let is_wanted = match self.mode {

@@ -12,6 +12,7 @@
 
 use super::aside::{Aside, HealedFile, joined};
 use super::merge::{Merger, Writer};
+use super::records::Records;
 use super::small::{self, SmallFile};
 use super::source::Source;
 use crate::format::frame::{LogId, Salt};
@@ -40,6 +41,8 @@ pub(super) struct Suspect<'a> {
     pub(super) end: Option<u64>,
     /// The commit log shows that everything below this offset was forced in its files.
     pub(super) forced_end: u64,
+    /// A group or work queue has had everything below this offset, if its file is right.
+    pub(super) consumed_end: u64,
     /// Closed segments that end below this offset are not read.
     pub(super) check_from: u64,
     /// A person has asked for a repair: if the whole log is missing, any copy of it is better than none.
@@ -150,7 +153,7 @@ impl<'a> Suspect<'a> {
         let in_copies = merger.first_base().map(|first| first.max(plan.start_in_copies));
         let oldest = in_copies.into_iter().chain(own.first().copied()).min();
         let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(()) };
-        let mut bases = merger.bases(start);
+        let mut bases = self.undivided(merger.bases(start), &own).await;
         if let [base] = &mut bases[..]
             && *base < start
             && !own.contains(base)
@@ -175,6 +178,9 @@ impl<'a> Suspect<'a> {
             (merger.removed_below, merger.durable_end) = (removed_below, plan.evidence);
             let merged = merger.merge(base..next.unwrap_or(u64::MAX), None).await?;
             plan.evidence = plan.evidence.max(merged.evidence).max(next.unwrap_or(base));
+            if self.consumed_end <= merged.end {
+                plan.evidence = plan.evidence.max(self.consumed_end);
+            }
             let hole = merged.hole.filter(|hole| *hole < plan.evidence);
             plan.hole = plan.hole.or(hole);
             // Behind a torn tail nothing was durable.
@@ -194,6 +200,18 @@ impl<'a> Suspect<'a> {
         }
         plan.has_failed = merger.has_failed();
         Ok(())
+    }
+
+    /// Leaves out the segments of copies that begin inside a run of the primary. One run can stand for several segments.
+    async fn undivided(&self, bases: Vec<u64>, own: &[u64]) -> Vec<u64> {
+        let (mut records, mut kept) = (Records::open(self.io, self.dir, self.id).await, Vec::new());
+        for base in bases {
+            let is_between = own.binary_search(&base).is_err_and(|at| 0 < at && at < own.len()) && !kept.is_empty();
+            if !is_between || records.seek(base).await.is_none_or(|record| record.offsets.start >= base) {
+                kept.push(base);
+            }
+        }
+        kept
     }
 
     async fn plan_small(&self, plan: &mut Plan<'a>, current: Vec<&'a Source>) -> Result<(), Trouble> {

@@ -278,6 +278,37 @@ fn p20_an_offset_for_lost_groups_does_not_let_a_repair_cut_off_whole_messages() 
 }
 
 #[test]
+fn p20_a_segment_of_a_copy_does_not_divide_a_run_of_lost_messages() {
+    let (mut machine, client) = serving();
+    for number in 10..17 {
+        machine.ask(client, &format!("PUB @t REPLICATED {number:040}\n"));
+    }
+    machine.kill(&mut Replay::default());
+    machine.remove_tree(CopyId(0), LAST);
+    machine.tamper(CopyId(1), &|disk| Vandal::new(disk).zero(LAST));
+    for place in machine.places() {
+        machine.tamper(place, &|disk| Vandal::new(disk).truncate(FIRST, 5 * FRAME));
+    }
+    assert_eq!(machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap().hurts[0].lost, 5..14);
+    machine.kill(&mut Replay::default());
+    started(&mut machine);
+}
+
+#[test]
+fn p20_the_scrub_finds_a_bad_sector_under_frames_that_wait_for_a_checkpoint() {
+    const SEGMENT: &str = "topics/default/log/00000000000000000000.log";
+    let (mut machine, client) = serving();
+    assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
+    assert!(
+        machine.run_until(|machine| machine.content_of(CopyId(0)).read_file(SEGMENT).is_some_and(|it| !it.is_empty()))
+    );
+    machine.tamper(CopyId(0), &|disk| Vandal::new(disk).unreadable(SEGMENT, 0));
+    machine.ask(client, "SCRUB NOW\n");
+    assert!(machine.run_until(|machine| told(machine, "SCRUBBED")));
+    assert!(told(&machine, &format!("HEALED file={SEGMENT}")));
+}
+
+#[test]
 fn p20_a_missing_commit_log_is_fetched_from_a_copy_that_has_lost_its_toml() {
     let (mut machine, client) = serving();
     assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
@@ -589,6 +620,15 @@ fn p20_seeds_that_have_met_the_commit_log() {
     }
     for seed in [123_001_539, 123_000_667] {
         assert_eq!(copies::run(seed, None, false).verdict, Verdict::Clean, "{seed}");
+    }
+}
+
+/// An active segment is unlinked everywhere (three times); a topic vanishes; a group shows that a tail is not torn; a bad sector is
+/// under unforced frames; one run stands for two segments.
+#[test]
+fn p20_seeds_that_have_lost_the_last_trace_of_a_message() {
+    for seed in [47, 125_000_309, 125_004_357, 125_004_715, 125_004_259, 125_007_177, 125_008_017] {
+        assert_eq!(damage::run(seed, None, false).verdict, Verdict::Clean, "{seed}");
     }
 }
 
