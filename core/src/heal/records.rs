@@ -3,14 +3,16 @@
 //! Two copies can have a record at different positions or in different segments: recovery divides segments, and
 //! packing shortens them.
 
-use crate::format::frame::{Kind, LogId, Salt};
+use super::freed::Freed;
+use crate::effect::FileId;
+use crate::format::frame::{Frame, Kind, LogId, Salt};
 use crate::format::layout;
 use crate::io::{Io, IoResult};
 use crate::opened::Opened;
 use crate::recovery::reading::list_or_nothing;
 use crate::recovery::salvage::{Piece, Salvage, Unreadable};
 use alloc::borrow::ToOwned;
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -27,10 +29,24 @@ pub(crate) struct Record {
 }
 
 impl Record {
+    /// `payload`: a buffer to use again.
+    fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> Record {
+        frame.payload.clone_into(&mut payload);
+        let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
+        Record { offsets, kind: frame.kind, payload, evidence }
+    }
+
     /// Whether it only stands for messages that are gone.
     pub(crate) fn is_run(&self) -> bool {
         matches!(self.kind, Kind::LostRun | Kind::RemovedRun)
     }
+}
+
+/// The segment that is being read.
+enum File {
+    Own(Opened),
+    /// A log has opened it, and closes it.
+    Lent(FileId),
 }
 
 /// A cursor that moves forward through one log. Its memory is that of one read and a few frames.
@@ -44,8 +60,10 @@ pub(crate) struct Records {
     end: Option<u64>,
     /// Which of them is being read.
     at: usize,
-    reading: Option<(Opened, u64, Salvage)>,
+    reading: Option<(File, u64, Salvage)>,
     record: Option<Record>,
+    /// What follows behind the segments.
+    in_memory: VecDeque<Record>,
     /// The segments in which it has passed over something that is no frame.
     pub(crate) flawed: BTreeSet<u64>,
     /// An effect has failed, so there may be records that it has not seen.
@@ -77,7 +95,27 @@ impl Records {
             at: 0,
             reading: None,
             record: None,
+            in_memory: VecDeque::new(),
             flawed: BTreeSet::new(),
+        }
+    }
+
+    /// Reads a closed segment with these offsets through the file that a log has open. It may have lost its name.
+    pub(crate) fn of_open_file(io: &Io, id: LogId, offsets: Range<u64>, file: FileId, length: u64) -> Records {
+        let Range { start: base, end } = offsets;
+        let reading = Some((File::Lent(file), length, Salvage::new(Salt::new(&id, base), base, Some(end))));
+        Records { reading, ..Records::of_segment(io, "", id, base, Some(end)) }
+    }
+
+    /// The frames of a log in the commit log of a copy. These are all in memory.
+    pub(super) fn of_freed(io: &Io, id: LogId, freed: &Freed) -> Records {
+        let frames = freed.redo.get(&id).into_iter().flat_map(|pending| pending.frames());
+        let in_memory = frames.map(|frame| Record::new(&frame, Vec::new())).collect();
+        Records {
+            bases: Vec::new(),
+            in_memory,
+            has_failed: freed.has_failed,
+            ..Records::of_segment(io, "", id, 0, None)
         }
     }
 
@@ -87,8 +125,10 @@ impl Records {
             self.next_segment();
         }
         while self.record.as_ref().is_none_or(|record| record.offsets.end <= offset) {
-            let base = *self.bases.get(self.at)?;
-            self.step(base).await;
+            match self.bases.get(self.at) {
+                Some(&base) => self.step(base).await,
+                None => self.record = Some(self.in_memory.pop_front()?),
+            }
         }
         self.record.as_ref()
     }
@@ -108,21 +148,26 @@ impl Records {
             let opened = Opened::open(&self.io, &layout::segment(&self.dir, base)).await;
             self.has_failed |= opened.is_err();
             let Ok(Some((file, length))) = opened else { return self.next_segment() };
-            self.reading = Some((file, length, Salvage::new(Salt::new(&self.id, base), base, next_base)));
+            self.reading = Some((File::Own(file), length, Salvage::new(Salt::new(&self.id, base), base, next_base)));
             return;
         };
         match salvage.next() {
             Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
             Piece::Frame { frame, .. } => {
-                let mut payload = self.record.take().map_or_else(Vec::new, |record| record.payload);
-                frame.payload.clone_into(&mut payload);
-                let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
-                self.record = Some(Record { offsets, kind: frame.kind, payload, evidence });
+                let payload = self.record.take().map_or_else(Vec::new, |record| record.payload);
+                self.record = Some(Record::new(&frame, payload));
             }
             Piece::Unreadable(Unreadable { next, .. }) => self.flawed.extend(next.map(|_| base)),
             Piece::NeedBytes { position } => {
-                let (bytes, has_failed) =
-                    file.read_around_errors(position..(*length).min(position + self.io.scaled(READ_BYTES))).await;
+                let end = (*length).min(position + self.io.scaled(READ_BYTES));
+                let (bytes, has_failed) = match file {
+                    File::Own(file) => file.read_around_errors(position..end).await,
+                    File::Lent(_) if position >= end => Default::default(),
+                    File::Lent(file) => match self.io.read(*file, position, (end - position) as u32).await {
+                        Ok(bytes) => (bytes, false),
+                        Err(_) => (Default::default(), true),
+                    },
+                };
                 self.has_failed |= has_failed;
                 salvage.push(&bytes);
             }
