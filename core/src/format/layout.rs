@@ -380,16 +380,14 @@ mod tests {
 
     #[test]
     fn names_cannot_leave_their_directory() {
-        for good in ["default", "a", "orders.v2", "A_b-c", &"x".repeat(100)] {
+        for good in ["default", "a", "orders.v2", "A_b-c", "a%2Fb", "%2E.", &"x".repeat(200)] {
             assert!(is_topic_name(good), "{good}");
         }
-        for bad in ["", ".", "..", ".hidden", "a/b", "a b", "x.tmp", "ü", "a\0", &"x".repeat(101)] {
+        for bad in ["", ".", "..", ".hidden", "a/b", "a b", "x.tmp", "ü", "a\0", "a%2fb", &"x".repeat(201)] {
             assert!(!is_topic_name(bad), "{bad}");
             assert!(!is_group_name(bad), "{bad}");
         }
-        let longest = "x".repeat(100);
-        assert!(is_topic_name(&dead_letters(&longest)) && !is_topic_name(&dead_letters(&dead_letters(&longest))));
-        assert!(!is_topic_name(".dead") && !is_topic_name("x.tmp.dead") && !is_group_name(&dead_letters(&longest)));
+        assert!(is_topic_name(&dead_letters(&"x".repeat(100))) && !is_topic_name(".dead"));
         assert!(!is_group_name("g.offset"));
         assert_eq!(parse_group_offset("g.offset"), Some("g"));
         assert_eq!(parse_group_offset("g.offset.tmp"), None);

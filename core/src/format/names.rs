@@ -124,7 +124,7 @@ mod tests {
             ("../a b", "%2E.%2Fa%20b"),
             (".commit", "%2Ecommit"),
             ("ü%", "%C3%BC%25"),
-            ("a.tmp", "a.tmp~HASH"),
+            ("a.tmp", "a.tmp~244cc69f7292b67c6af764b9a11412b2"),
         ] {
             assert_eq!(folder(&escape(name)), expected);
         }

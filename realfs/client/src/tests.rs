@@ -166,7 +166,7 @@ fn values_that_a_line_would_change_go_with_their_length() {
         (b"a\r", b"PUBN WRITTEN 2\na\r\n"),
         (b" a", b"PUBN WRITTEN 2\n a\n"),
         (b"a\nPUB", b"PUBN WRITTEN 5\na\nPUB\n"),
-        (b"", b"PUB WRITTEN \n"),
+        (b"", b"PUBN WRITTEN 0\n\n"),
     ] {
         let mut out = Vec::new();
         encode_publish(&mut out, None, Level::Written, &Publication::new(value)).unwrap();
@@ -176,17 +176,18 @@ fn values_that_a_line_would_change_go_with_their_length() {
 
 #[test]
 fn a_name_cannot_add_a_word_or_a_request() {
+    let headers = [(b"a=\n".to_vec(), vec![])];
+    let message = Publication { headers: &headers, ..Publication::new(b"x") };
+    let mut out = Vec::new();
+    encode_publish(&mut out, Some("a b\nQUIT"), Level::Durable, &message).unwrap();
+    assert_eq!(out.escape_ascii().to_string(), "PUBN @a%20b%0AQUIT DURABLE 1 h.a%3D%0A=\\nx\\n");
+
     let (address, thread) = broker(vec![Silence]);
     let mut client = connect(&address);
-    let message = Publication::new(b"x");
-    assert!(matches!(client.publish(Some("a b"), Level::Durable, &message), Err(Error::Request(_))));
-    assert!(matches!(client.status(Some("a\nQUIT")), Err(Error::Request(_))));
+    assert!(matches!(client.status(Some("")), Err(Error::Request(_))));
     assert!(matches!(client.ack(None, "", 1), Err(Error::Request(_))));
-    let headers = [(b"a=\n".to_vec(), vec![])];
-    let message = Publication { headers: &headers, ..message };
-    assert!(matches!(client.publish(None, Level::Durable, &message), Err(Error::Request(_))));
     assert_eq!(client.in_flight(), 0);
-    let mut publisher = Publisher::new(client, Some("a\nQUIT"), Level::Durable, 1, false);
+    let mut publisher = Publisher::new(client, Some(""), Level::Durable, 1, false);
     assert!(matches!(publisher.push(&Publication::new(b"x")), Err(Error::Request(_))));
     drop(publisher);
     thread.join().unwrap();
@@ -516,7 +517,7 @@ fn every_request_to_a_work_queue_and_its_reply() {
     assert!(matches!(client.pending(None, "q", 0, 1), Err(Error::Protocol(_))), "an unknown state");
     assert!(matches!(client.steal(None, "q", 7), Err(Error::Protocol(_))), "another message");
     assert!(matches!(client.confirm(None, "q", &[7]), Err(Error::Protocol(_))), "more than were named");
-    assert!(matches!(client.reserve(None, "q q", 1, 0, 1, false), Err(Error::Request(_))));
+    assert!(matches!(client.reserve(None, "", 1, 0, 1, false), Err(Error::Request(_))));
     thread.join().unwrap();
 }
 

@@ -335,9 +335,8 @@ fn every_verb_is_understood() {
 #[test]
 fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
     use Code::{BadName, BadRequest, Empty, LineTooLong, TooLarge};
-    let long_name = "n".repeat(101);
+    let long_name = "n".repeat(250);
     let long_topic = format!("PUB @{long_name} DURABLE x\n");
-    let long_header = format!("PUBN DURABLE 1 h.{long_name}=v\nx\n");
     let (word, long_word) = (format!("{}\n", "W".repeat(40)), format!("{}\n", "W".repeat(200)));
     let quoted_word = format!("'{}' is not a verb", "W".repeat(40));
     let controls = format!("{}\n", "\x07".repeat(40));
@@ -373,9 +372,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
             "the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not 'SAFE'; expected PUB",
         ),
         ("PUB hello\n", BadRequest, "the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not 'hello'"),
-        ("PUB @a/b DURABLE x\n", BadName, "'a/b' can't be a topic: a name is 1 to 100 of A-Z a-z 0-9 . _ -"),
         ("PUB @ DURABLE x\n", BadName, "'' can't be a topic"),
-        ("PUB @.. DURABLE x\n", BadName, "'..' can't be a topic"),
         (&long_topic, BadName, "nnnn…' can't be a topic"),
         ("PUB DURABLE\n", Empty, "at least one byte"),
         ("PUB DURABLE \n", Empty, "at least one byte"),
@@ -396,18 +393,13 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
             BadRequest,
             "the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not 'SAFE'; expected PUBN",
         ),
-        ("PUBN @a/b DURABLE 1\nx\n", BadName, "'a/b' can't be a topic"),
-        ("PUBN DURABLE 0\n\n", Empty, "at least one byte"),
-        ("PUBN DURABLE 0 key=k\n\n", Empty, "at least one byte"),
+        ("PUBN @%FF DURABLE 1\nx\n", BadName, "a name is UTF-8 text"),
         ("PUBN DURABLE 17\n0123456789abcdefg\n", TooLarge, "17 bytes, over the limit of 16"),
         ("PUBN DURABLE 14 key=abc\n0123456789abcd\n", TooLarge, "17 bytes, over the limit of 16"),
         ("PUBN DURABLE 14 h.n=v%41\n0123456789abcd\n", TooLarge, "17 bytes, over the limit of 16"),
         ("PUBN DURABLE 1 key=a key=b\nx\n", BadRequest, "key= stands there twice"),
         ("PUBN DURABLE 1 key=%4\nx\n", BadRequest, "in 'key=%4' a % is not followed by two hex digits"),
         ("PUBN DURABLE 1 h.a=%zz\nx\n", BadRequest, "in 'h.a=%zz' a %"),
-        ("PUBN DURABLE 1 h.=v\nx\n", BadName, "a header's name is 1 to 100 of A-Z a-z 0-9 . _ -, not ''"),
-        (&long_header, BadName, "a header's name is 1 to 100 of"),
-        ("PUBN DURABLE 1 h.a/b=v\nx\n", BadName, "not 'a/b'"),
         ("PUBN DURABLE 1 Key=v\nx\n", BadRequest, "'Key=v' is not key=…, id=…, sent=… or h.<name>=…"),
         ("PUBN DURABLE 1 word\nx\n", BadRequest, "'word' is not key=…, id=…, sent=… or h.<name>=…"),
         (
@@ -443,9 +435,8 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ),
         ("FETCH g 1 1 mega\n", BadRequest, "'mega' is not META"),
         ("FETCH g 1 1 META x\n", BadRequest, "'x' is one word too many"),
-        ("FETCH g/h 1 1\n", BadName, "'g/h' can't be a group: a name is 1 to 100 of"),
-        ("FETCH g.offset 1 1\n", BadName, "'g.offset' can't be a group"),
-        ("FETCH @a/b g 1 1\n", BadName, "'a/b' can't be a topic"),
+        ("FETCH g%FF 1 1\n", BadName, "can't be a group: a name is UTF-8 text"),
+        ("FETCH @@a g 1 1\n", BadName, "can't be a topic: leave out the @"),
         ("ACK g\n", BadRequest, "the offset is missing; expected ACK"),
         ("ACK g -1\n", BadRequest, "the offset must be a whole number"),
         ("ACK g 1 2\n", BadRequest, "the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not '2'"),
@@ -466,10 +457,8 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("SEEK g time=9223372036854775808\n", BadRequest, "the place must be"),
         ("STATUS t\n", BadRequest, "'t' is one word too many; expected STATUS [@topic]"),
         ("TOPICS @t\n", BadRequest, "'@t' is one word too many; expected TOPICS"),
-        ("GROUPS @/\n", BadName, "'/' can't be a topic"),
         ("CREATE\n", BadRequest, "the topic is missing; expected CREATE @topic"),
         ("CREATE orders\n", BadRequest, "the topic is missing; expected CREATE @topic"),
-        ("CREATE @a.tmp\n", BadName, "'a.tmp' can't be a topic"),
         (
             "CREATE @a retention=1d\n",
             BadRequest,
@@ -495,7 +484,6 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("RESERVE g 1 1 0\n", BadRequest, "the lease in ms must be at least 1"),
         ("RESERVE g 1 1 1 mega\n", BadRequest, "'mega' is not META"),
         ("RESERVE g 1 1 1 META x\n", BadRequest, "'x' is one word too many"),
-        ("RESERVE ../g 1 1 1\n", BadName, "'../g' can't be a group"),
         ("CONFIRM\n", BadRequest, "the group is missing; expected CONFIRM [@topic] <group> <offset>…"),
         ("CONFIRM g\n", BadRequest, "the offset is missing"),
         ("CONFIRM g 1 x\n", BadRequest, "the offset must be a whole number"),
@@ -521,7 +509,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
             BadRequest,
             "the level must be ACCEPTED, WRITTEN, DURABLE or REPLICATED, not 'SAFE'; expected PUBB [@topic]",
         ),
-        ("PUBB @a/b DURABLE 1 5\nPING\n\n", BadName, "'a/b' can't be a topic"),
+        ("PUBB @ DURABLE 1 5\nPING\n\n", BadName, "'' can't be a topic"),
         ("PUBB DURABLE one 5\nPING\n\n", BadRequest, "the number of messages must be a whole number"),
         ("PUBB DURABLE 1 5 key=k\nPING\n\n", BadRequest, "'key=k' is not id=<producer>:<sequence> with whole numbers"),
         ("PUBB DURABLE 1 5 id=1:2 x\nPING\n\n", BadRequest, "'x' is not META; expected PUBB"),
@@ -541,11 +529,6 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
             &large_message,
             TooLarge,
             "message 2 of the batch: key, headers and value have 17 bytes, over the limit of 16; nothing was stored",
-        ),
-        (
-            "PUBB DURABLE 2 9\n\0\0\0\x01x\0\0\0\0\n",
-            Empty,
-            "message 2 of the batch: a message has at least one byte; nothing was stored",
         ),
         ("PUBB DURABLE 1 5\n\0\0\0\x02x\n", BadRequest, "message 1 of 1 does not end within the batch; expected PUBB"),
         ("PUBB DURABLE 1 3\n\0\0\0\n", BadRequest, "message 1 of 1 does not end within the batch"),
@@ -578,7 +561,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("PURGE @t 1 2\n", BadRequest, "'2' is one word too many"),
         ("DELETE g\n", BadRequest, "the topic is missing; expected DELETE @topic [<group>]"),
         ("DELETE @t g h\n", BadRequest, "'h' is one word too many"),
-        ("DELETE @t .g\n", BadName, "'.g' can't be a group"),
+        ("DELETE @t %FF\n", BadName, "can't be a group"),
     ];
     for (line, code, sentence) in cases {
         let error = refusal_of(line.as_bytes());
@@ -618,7 +601,7 @@ fn where_the_framing_is_lost_nothing_more_is_believed() {
     let found = decode_whole(b"PUBN DURABLE 1073741824\n");
     assert!(matches!(found.as_slice(), [Next::Refused(error)] if error.code == Code::TooLarge), "{found:?}");
     // The codec looks only at the first bytes of an overlong line. A number that is cut off there must not be used.
-    for line in [format!("PUBN {}DURABLE 12345", " ".repeat(112)), "PUBN DURABLE".to_string()] {
+    for line in [format!("PUBN {}DURABLE 12345", " ".repeat(HEAD_BYTES_MAX - 16)), "PUBN DURABLE".to_string()] {
         let found = decode_whole(format!("{line} {}\nPING\n", "x".repeat(5000)).as_bytes());
         assert!(matches!(found.as_slice(), [Next::Broken(_)]), "{found:?}");
     }

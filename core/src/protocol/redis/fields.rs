@@ -29,7 +29,9 @@ pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes,
     let fields = if many.is_empty() { &one[..] } else { &many[..] };
     let named_value = fields.iter().position(|(name, content)| *name == VALUE && !content.is_empty());
     let value = named_value.or_else(|| fields.iter().position(|(_, content)| !content.is_empty())).unwrap_or(0);
-    let key = (0..fields.len()).find(|at| *at != value && fields[*at].0 == KEY);
+    // Of two marks with the name of the key, the first is that of the value.
+    let first_key = if fields[value].0 == KEY { value } else { 0 };
+    let key = (first_key..fields.len()).find(|at| *at != value && fields[*at].0 == KEY);
     let marks_key = key.is_some_and(|key| key != value + 1);
     let marks_value = marks_key || value > 0 || fields[value].0 != VALUE;
     let mut attributes = Attributes { key: key.map(|key| fields[key].1.into()), ..Attributes::default() };

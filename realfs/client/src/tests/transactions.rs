@@ -56,7 +56,7 @@ fn p21_an_older_broker_gets_no_part_and_neither_does_a_mistake_send_one() {
     for (transaction, words) in [
         (&mut publishing(Transaction::new()), "has no transactions"),
         (&mut publishing(Transaction::with_id((7, 1))), "has no transactions"),
-        (publishing(Transaction::new()).ack(None, "a b", 1), "part 2: "),
+        (publishing(Transaction::new()).ack(None, "", 1), "part 2: "),
         (Transaction::new().publish(None, &with_id), "Transaction::with_id"),
         (Transaction::with_id((7, 1)).ack(None, "g", 1), "needs a publish"),
     ] {
