@@ -2,8 +2,8 @@
 //!
 //! A checkpoint is for the records that are durable when it begins. What is on disk if the power fails:
 //!
-//! 1. The logs force their own files, and the groups replace theirs. All records are still there, and a start applies
-//!    what the files lack.
+//! 1. The logs force their own files and are anchored, and the groups replace their files. All records are still there, and a start
+//!    applies what the files lack. Without the anchor, later damage to these messages could look like a torn tail.
 //! 2. The records for topics that are not served are appended once more. A start ignores what it finds twice.
 //! 3. The start of the commit log moves, as for a `PURGE`: it is anchored, never goes back, and only then are segments
 //!    removed (crash story: *freed too early*).
@@ -64,7 +64,7 @@ struct Checkpoint {
 
 #[derive(Clone, Copy)]
 enum Job {
-    /// A log forces its own file up to this offset.
+    /// A log forces its own file up to this offset, and is anchored.
     Force(LogKey, Offset),
     /// The groups of a partition replace their files.
     Groups(PartitionId),
@@ -222,7 +222,7 @@ impl Job {
 
     fn is_done(self, partitions: &Partitions) -> bool {
         match self {
-            Job::Force(key, end) => partitions.log(key).is_none_or(|log| log.forced() >= end),
+            Job::Force(key, end) => partitions.log(key).is_none_or(|log| log.forced() >= end && !log.owes_anchor()),
             Job::Groups(id) => partitions.get(id).is_none_or(|partition| !partition.is_writing_groups()),
         }
     }

@@ -146,7 +146,7 @@ pub(crate) struct Commit {
     pub(super) share: Share,
     slot: Option<u64>,
     slot_wanted: Option<u64>,
-    slot_failed: bool,
+    pub(super) slot_failed: bool,
     /// The requests that wait for the mark of a level.
     pub(crate) waiting: ByLevel<VecDeque<Waiter>>,
     /// The broker itself needs everything up to and including this offset to be forced.

@@ -81,6 +81,9 @@ impl Driver {
             self.tasks.spawn(cx, self.log.in_use(), |io| async move { Ended::Roll(roll::roll(io, log).await) });
         }
         self.retain(cx);
+        if self.log.borrow_mut().begin_wanted_anchor() {
+            self.anchor(cx, SlotRole::Running);
+        }
         self.arm_idle(cx);
     }
 

@@ -171,11 +171,16 @@ impl LogHandle {
         Offset(self.borrow().commit.forced)
     }
 
-    /// Asks for a force of its own file that covers everything below `end`.
+    /// Asks for a force of its own file that covers everything below `end`, and for an anchoring after it.
     pub(crate) fn want_own_force(&self, cx: &mut Context, end: Offset) {
-        let wanted = &mut self.borrow_mut().commit.share.own_wanted;
-        *wanted = end.0.max(*wanted);
+        let share = &mut self.borrow_mut().commit.share;
+        share.own_wanted = share.own_wanted.max(end.0);
+        share.anchor_wanted = share.anchor_wanted.max(end.0);
         cx.pump_soon(self.key);
+    }
+
+    pub(crate) fn owes_anchor(&self) -> bool {
+        self.borrow().owes_anchor()
     }
 
     // ---- retention and settings ----

@@ -77,6 +77,23 @@ impl Log {
             || commit.share.own_wanted.max(self.retention.wanted()) > commit.forced
     }
 
+    /// Whether the anchoring that a checkpoint waits for can begin. If so, it counts as begun.
+    pub(super) fn begin_wanted_anchor(&mut self) -> bool {
+        let begins = self.owes_anchor()
+            && self.own_durable() >= self.commit.share.anchor_wanted
+            && !self.anchoring
+            && self.roll != Roll::Running
+            && !self.commit.is_slot_in_flight();
+        self.anchoring |= begins;
+        begins
+    }
+
+    /// If the disk is too full to write a slot, a checkpoint goes on without: it is what makes room.
+    pub(super) fn owes_anchor(&self) -> bool {
+        let is_stuck = self.retention.blocked || self.commit.slot_failed;
+        self.anchored < self.commit.share.anchor_wanted && !is_stuck && !self.deleting
+    }
+
     /// Whether frames that the commit log covers, or is about to, may stay in memory.
     pub(super) fn may_hold(&self) -> bool {
         self.active().end - self.commit.queued_from() < self.io.scaled(HELD_BYTES_MAX)
