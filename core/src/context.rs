@@ -126,7 +126,14 @@ impl Context {
 
     /// Prints a line for the operator.
     pub(crate) fn report(&self, name: &'static str, fields: impl Into<Vec<(&'static str, FieldValue)>>) {
-        self.io.tell(Effect::Report(Report { name, fields: fields.into() }));
+        let mut fields = fields.into();
+        // Whoever prints a field escapes it.
+        for field in &mut fields {
+            if let ("topic" | "group", FieldValue::Text(text)) = field {
+                *text = crate::format::names::unescape(text).into_owned();
+            }
+        }
+        self.io.tell(Effect::Report(Report { name, fields }));
     }
 
     // ---- notices, and work for later in this event ----

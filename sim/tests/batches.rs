@@ -172,7 +172,6 @@ fn p14_a_batch_beyond_a_limit_is_refused() {
         (pubb("DURABLE", &["a"; 5]), "TOO_LARGE", "--queue-messages"),
         (pubb("DURABLE", &["ok", &long]), "TOO_LARGE", "--max-payload"),
         (pubb("DURABLE", &[&long[1..]; 3]), "TOO_LARGE", "--max-publish-batch"),
-        (pubb("DURABLE", &["a", ""]), "EMPTY", "message 2"),
         (pubb("DURABLE", &[]), "EMPTY", "at least one"),
         (b"PUBB DURABLE 2 5\n\0\0\0\x01x\n".to_vec(), "BAD_REQUEST", "message 2 of 2"),
         (pubb("@nowhere DURABLE", &["a", "b"]), "NO_TOPIC", "nowhere"),

@@ -173,7 +173,7 @@ fn readraw_returns_only_complete_frames() {
     ] {
         assert_eq!(raw(&mut h, c, offset, bytes_max), (offset, bytes), "{offset} {bytes_max}");
     }
-    let (_, seen) = reads(&mut h, c, "READRAW 0 140000");
+    let (_, seen) = reads(&mut h, c, "READRAW 0 140000 ALL");
     let read: u64 = seen.iter().map(|(_, length)| length).sum();
     assert!(read < 3 * 65_536, "both ends are looked up in the index: {seen:?}");
     assert_eq!(raw(&mut h, c, 1562, 1000), (1562, 0), "the active segment");
@@ -261,7 +261,7 @@ fn one_read_takes_from_several_topics() {
     h.ask(writer, b"CREATE @a\nCREATE @b\nCREATE @c\nPUB @a DURABLE a0\nPUB @b DURABLE b0\nPUB @b DURABLE b1\nPUB @c DURABLE c0\n");
     let all = "FROM a\nMSG 0 a0\nFROM b\nMSG 1 b1\nFROM c\nMSG 0 c0\nEND 3\n";
     assert_eq!(h.ask(reader, b"READ @a 0 @b 1 @c 0 10\n"), all);
-    assert_eq!(h.ask(reader, b"READ @a 1 @b 0 @c 0 2\n"), "FROM b\nMSG 0 b0\nMSG 1 b1\nEND 2\n");
+    assert_eq!(h.ask(reader, b"READ @a 1 @b 0 @c 0 2\n"), "FROM b\nMSG 0 b0\nFROM c\nMSG 0 c0\nEND 2\n");
     assert!(h.ask(reader, b"READ @a 0 @none 0 10\n").starts_with("ERR NO_TOPIC "));
     assert!(h.ask(reader, b"READ @a 0 @b 3 10\n").starts_with("ERR OUT_OF_RANGE "));
 

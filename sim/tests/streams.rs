@@ -61,6 +61,42 @@ fn block_0_waits_for_a_stream_that_is_not_there_yet() {
 }
 
 #[test]
+fn a_waiting_reader_gets_the_first_message_of_a_stream_that_was_deleted() {
+    let (mut h, [reader, writer, _]) = connected(Config::default());
+    ask(&mut h, writer, "XADD s * n old; XADD s * n old");
+    assert_eq!(ask(&mut h, reader, "XREAD BLOCK 0 STREAMS s $"), "");
+    assert_eq!(ask(&mut h, writer, "DEL s; XADD s * n new"), ":1 0-1");
+    assert_eq!(told(&h.replies(reader)), "s 0-1 n new");
+}
+
+#[test]
+fn a_minid_in_seconds_removes_and_stores_nothing() {
+    let (mut h, [client, ..]) = connected(Config::default());
+    ask(&mut h, client, "XADD s * n 1");
+    for commands in
+        ["XTRIM s MINID 1798251544", "XADD s MINID 1798251544 * n 2", "MULTI; XADD s MINID 1798251544 * n 2; EXEC"]
+    {
+        let replies = ask(&mut h, client, commands);
+        assert!(replies.contains("a time in milliseconds"), "{replies}");
+        assert_eq!(ask(&mut h, client, "XLEN s"), ":1");
+    }
+}
+
+#[test]
+fn a_file_of_lines_can_have_any_command_behind_one_for_streams() {
+    let (mut h, [client, ..]) = connected(Config::default());
+    let replies = h.ask(client, b"XADD s * a 1\nDEL s\nMULTI\nXADD s * a \"x y\"\nEXEC\nXRANGE s - +\n");
+    assert_eq!(told(&replies), "0-1 :1 +OK +QUEUED 0-1 0-1 a x y");
+}
+
+#[test]
+fn the_hint_for_a_missing_topic_makes_that_topic() {
+    let (mut h, [client, ..]) = connected(Config::default());
+    let reply = h.ask(client, b"STATUS @a:b\n");
+    assert!(reply.ends_with("CREATE @a%3Ab (plimsoll topic create 'a:b')\n"), "{reply}");
+}
+
+#[test]
 fn a_group_waits_on_several_streams_and_beyond_the_longest_wait() {
     let (mut h, [a, b, c]) = connected(plain());
     ask(&mut h, c, "XGROUP CREATE s g $ MKSTREAM; XGROUP CREATE t g $ MKSTREAM");

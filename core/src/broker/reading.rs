@@ -45,7 +45,7 @@ impl Broker {
             let cause = match self.partitions.find(name_of(topic)) {
                 Ok(partition) => partition.cause_of(&self.cx, what)?,
                 Err(error) if error.code == Code::NoTopic && matches!(what, Awaited::Offset(_)) => {
-                    Some(Cause::Topic(names::folder(name_of(topic)).into()))
+                    (*what == Awaited::Offset(0)).then(|| Cause::Topic(names::folder(name_of(topic)).into()))
                 }
                 Err(error) => return Err(error),
             };

@@ -388,7 +388,7 @@ mod tests {
             assert!(!is_group_name(bad), "{bad}");
         }
         assert!(is_topic_name(&dead_letters(&"x".repeat(100))) && !is_topic_name(".dead"));
-        assert!(!is_group_name("g.offset"));
+        assert_eq!(parse_group_offset("g.offset.offset"), Some("g.offset"));
         assert_eq!(parse_group_offset("g.offset"), Some("g"));
         assert_eq!(parse_group_offset("g.offset.tmp"), None);
     }

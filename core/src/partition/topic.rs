@@ -96,6 +96,12 @@ pub(super) fn report_damage(cx: &mut Context, damage: &RequestError) {
 }
 
 pub(crate) fn no_topic(name: &str) -> RequestError {
-    let message = format!("there is no topic {name}; make it with CREATE @{name} (plimsoll topic create {name})");
+    // The command line takes the name as it is.
+    let command = match names::unescape(name) {
+        raw if raw == name => format!(" (plimsoll topic create {name})"),
+        raw if raw.contains(|c: char| c == '\'' || c.is_control()) => String::new(),
+        raw => format!(" (plimsoll topic create '{raw}')"),
+    };
+    let message = format!("there is no topic {name}; make it with CREATE @{name}{command}");
     RequestError::new(Code::NoTopic, message)
 }

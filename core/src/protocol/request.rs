@@ -261,7 +261,7 @@ pub enum ReadFrom {
 /// What [`Request::Await`] waits for in a topic.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Awaited {
-    /// The message with this offset. The topic need not exist yet.
+    /// The message with this offset. For 0 the topic need not exist yet. Any other wait ends if it is missing.
     Offset(u64),
     /// A message that the work queue of this name can deliver.
     Queue(String),

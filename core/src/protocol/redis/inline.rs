@@ -1,5 +1,5 @@
-//! Commands that are written as a line, as in a file for `redis-cli --pipe`. Only those for streams can be: a line of an HTTP request must
-//! never run.
+//! Commands that are written as a line, as in a file for `redis-cli --pipe`. The first must be one for streams: a line of an HTTP request
+//! must never run.
 
 use super::encode::Write;
 use crate::error::{Code, RequestError};

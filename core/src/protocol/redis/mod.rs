@@ -37,6 +37,8 @@ const BESIDE_STRING: usize = 16;
 pub struct RedisCodec {
     state: State,
     commands: Commands,
+    /// A command has come as a line. From then on any command can.
+    has_lines: bool,
 }
 
 /// What the input begins with.
@@ -108,7 +110,7 @@ impl Codec for RedisCodec {
 impl RedisCodec {
     /// Creates the codec of a new connection, which has this number.
     pub fn new(limits: Limits, connection: u64) -> RedisCodec {
-        RedisCodec { state: State::Array, commands: Commands::new(limits, connection) }
+        RedisCodec { state: State::Array, commands: Commands::new(limits, connection), has_lines: false }
     }
 
     /// Reads the next part of the input. `None`: there is more to read.
@@ -125,8 +127,8 @@ impl RedisCodec {
                         input.skip(1);
                         return Ok(None);
                     }
-                    Some(b'X' | b'x') => {
-                        self.state = State::Inline { scanned: 0 };
+                    Some(first) if matches!(first, b'X' | b'x') || (self.has_lines && first.is_ascii_alphabetic()) => {
+                        (self.state, self.has_lines) = (State::Inline { scanned: 0 }, true);
                         return Ok(None);
                     }
                     _ => {}

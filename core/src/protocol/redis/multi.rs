@@ -56,7 +56,10 @@ impl Multi {
                 Step::Queue
             } else {
                 self.fail();
-                let sentence = format!("{} is not supported after MULTI: use XADD and XACK", quoted(name));
+                let sentence = format!(
+                    "{} is not supported after MULTI: use XADD and XACK, or a pipeline without a transaction",
+                    quoted(name)
+                );
                 Step::Done(Err(RequestError::new(Code::BadRequest, sentence)))
             };
         };
@@ -169,8 +172,8 @@ pub(super) fn transaction(
     script_in(Order::Alone, setup, async move |run, out| {
         run.client.keep(request.memory() as usize);
         let commit = async {
-            for (_, topic, _) in &trims {
-                Trim::check_right(run, topic).await?;
+            for (_, topic, trim) in &trims {
+                trim.check(run, topic).await?;
             }
             run.client.call(request).await
         };

@@ -379,7 +379,7 @@ impl World {
             (b"PUB NEVER x\n", &[Code::BadRequest]),
             (b"FETCH g 0 0\n", &[Code::BadRequest]),
             (b"READ x y\n", &[Code::BadRequest]),
-            (b"PUB @../etc DURABLE x\n", &[Code::BadName, Code::BadRequest]),
+            (b"PUB @%FF DURABLE x\n", &[Code::BadName, Code::BadRequest]),
             (b"PUB DURABLE \n", &[Code::Empty, Code::BadRequest]),
             (b"ACK g 99999999999999999999999\n", &[Code::BadRequest]),
             // The second message is missing. In some worlds a batch of two is too large anyway.

@@ -11,7 +11,8 @@ use crate::protocol::redis::arguments::{Meaning, Strings};
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::fields;
 use crate::protocol::script::Order;
-use crate::protocol::{Body, Content, Level, Limits, Publish, Reply, Request, TopicRef};
+use crate::protocol::{Body, Content, Level, Limits, Publish, Reply, Request, TopicRef, Transaction};
+use alloc::format;
 use bytes::Bytes;
 
 /// With `~` messages are removed in steps of so many, as in Redis. Each step takes several forces.
@@ -71,8 +72,8 @@ impl Add {
                 run.dialect.null(out);
                 return Ok(());
             }
-            if trim.is_some() {
-                Trim::check_right(run, &topic).await?;
+            if let Some(trim) = trim {
+                trim.check(run, &topic).await?;
             }
             let reply = run.client.call(Request::Publish(publish)).await?;
             if let (Some(trim), Reply::Published { offset, .. }) = (trim, &reply) {
@@ -127,9 +128,24 @@ impl Trim {
         Ok((extent.start, wanted.max(extent.start)))
     }
 
-    /// Fails if the user may not remove messages. Then the XADD must not store one either.
-    pub(in crate::protocol::redis) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+    pub(super) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
         unless(Code::NoTopic, run.client.call(Request::Trim { topic: topic.clone(), before: 0 }).await).map(drop)
+    }
+
+    /// Fails if the user may not remove messages, or can't have meant it. Then the XADD must not store one either.
+    pub(in crate::protocol::redis) async fn check(self, run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+        Trim::check_right(run, topic).await?;
+        let Keep::From(place) = self.keep else { return Ok(()) };
+        // A time in seconds removes nothing in Redis, and here it would remove everything. A transaction can name its own messages.
+        let key = Key::of_topic(topic);
+        let offset = run.offset(&key, place).await?;
+        let end = run.extent(&key).await?.unwrap_or_default().end;
+        if offset > end + Transaction::PARTS_MAX as u64 {
+            let sentence =
+                format!("MINID is far behind the last of {end} messages; give an id, or a time in milliseconds");
+            return Err(RequestError::new(Code::OutOfRange, sentence));
+        }
+        Ok(())
     }
 
     /// Trims after the message with this offset was stored. The client has to get its id whatever happens here, or it would publish
@@ -146,7 +162,7 @@ impl Trim {
 pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let (key, trim) = (words.key()?, Trim::parse(words)?);
     script(setup, async move |run, out| {
-        Trim::check_right(run, &key.topic).await?;
+        trim.check(run, &key.topic).await?;
         let (start, before) = trim.starts(run, &key, u64::MAX).await?;
         if start < before {
             run.client.call(Request::Purge { topic: key.topic, before }).await?;

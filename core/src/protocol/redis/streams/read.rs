@@ -194,9 +194,10 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
             for index in ready {
                 let (key, mut entries) = (&streams[index].0, Entries::default());
                 let request = read(key, nexts[index], if run.is_full() { 1 } else { max });
-                // It can have been deleted meanwhile, and perhaps created again.
+                // If it was deleted meanwhile, all messages of a stream with its name are new.
                 let behind = unless(Code::NoTopic, run.collect(request, &mut entries, u64::MAX).await);
-                nexts[index] = unless(Code::OutOfRange, behind)?.flatten().flatten().unwrap_or(nexts[index]);
+                let behind = unless(Code::OutOfRange, behind)?.flatten();
+                nexts[index] = behind.map_or(0, |behind| behind.unwrap_or(nexts[index]));
                 found.extend((entries.count() > 0).then_some((key, entries)));
             }
         }
