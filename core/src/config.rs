@@ -207,6 +207,8 @@ settings! {
         /// Maximum size of a message: of its key, headers and value together. A topic can have another (--max-message-bytes).
         payload_bytes_max: u32 = 1 << 20, "max-payload", Bytes, 1..=frame::PAYLOAD_BYTES_CEILING as u64,
             NeedsRestart("open connections have the old limit");
+        /// Take messages whose value is empty or null. `off` refuses them with EMPTY.
+        empty_values: bool = true, "empty-values", Words(&["off", "on"]), 0..=1, Applied;
         /// Maximum size of a batch that is published as one, and of a transaction. --queue-messages is also the maximum number
         /// of messages of a batch.
         publish_batch_bytes_max: u32 = 1 << 20, "max-publish-batch", Bytes, 1..=frame::BATCH_BYTES_CEILING as u64,

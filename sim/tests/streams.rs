@@ -247,6 +247,16 @@ fn empty_and_null_values_come_back_also_as_dead_letters() {
 }
 
 #[test]
+fn empty_values_can_be_refused_in_every_kind_of_publish() {
+    let (mut h, [client, redis, _]) = connected(Config { empty_values: false, ..plain() });
+    for request in [&b"PUBN DURABLE 0 key=k\n\n"[..], b"PUBB DURABLE 2 9\n\0\0\0\x01x\0\0\0\0\n"] {
+        assert!(h.ask(client, request).starts_with("ERR EMPTY "));
+    }
+    assert!(ask(&mut h, redis, "MULTI; XADD default * a 1; XADD default * a ; EXEC").contains("EMPTY"));
+    assert_eq!(ask(&mut h, redis, "XLEN default"), ":0");
+}
+
+#[test]
 fn readraw_sends_an_empty_value_only_to_a_client_that_asks_for_all() {
     let (mut h, [a, ..]) = connected(Config { segment_bytes: 512, ..plain() });
     h.ask(a, b"PUB DURABLE x\nPUBB DURABLE 2 9\n\0\0\0\x01y\0\0\0\0\nPUB DURABLE z\n");

@@ -250,6 +250,11 @@ impl Batch {
         core::iter::from_fn(|| rest.batched(0)).map(bytes).max().unwrap_or(0)
     }
 
+    pub(crate) fn has_empty_value(&self) -> bool {
+        let mut rest = Cursor(&self.bytes);
+        core::iter::from_fn(|| rest.batched(0)).any(|message| message.value.is_empty())
+    }
+
     /// Appends the batch to a frame, after the prefix.
     pub fn encode(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(&self.count.to_be_bytes());

@@ -73,12 +73,16 @@ impl Log {
         publish.id.and_then(|id| self.dedup.known(id, self.io.now().wall_ms, self.rules.dedup))
     }
 
-    /// The error if a message of this publish is too large, or there is no memory to remember it. `size`: its [`frame_bytes`].
+    /// The error if a message of this publish is too large or empty, or there is no memory to remember it. `size`: its [`frame_bytes`].
     #[inline]
     pub(crate) fn refuse(&self, publish: &Publish, size: u64) -> Option<RequestError> {
         let max = self.rules.message_bytes_max;
         if size > max && publish.content.largest() as u64 > max {
             return Some(too_large(&self.name, publish.content.largest(), max));
+        }
+        if !self.rules.takes_empty_values && publish.content.has_empty_value() {
+            let sentence = "a message has at least one byte, because of --empty-values off; nothing was stored";
+            return Some(RequestError::new(Code::Empty, sentence));
         }
         let id = publish.id?;
         self.weight.memory.check(Use::State).err().filter(|_| self.dedup.grows(id, self.rules.dedup))

@@ -34,6 +34,7 @@ pub(crate) struct Rules {
     pub(crate) visible: Level,
     /// The largest message that a client may publish, in bytes.
     pub(crate) message_bytes_max: u64,
+    pub(crate) takes_empty_values: bool,
 }
 
 /// Messages that no request waits for are forced when one of these limits is reached, or when the log is idle for a
@@ -68,6 +69,7 @@ impl Rules {
             dedup: Window::new(policy, config),
             visible: if policy.get(Setting::Visible) == 1 { Level::Replicated } else { Level::Durable },
             message_bytes_max: policy.bound(Setting::MaxMessageBytes).unwrap_or(config.payload_bytes_max.into()),
+            takes_empty_values: config.empty_values,
         }
     }
 
@@ -88,6 +90,7 @@ impl Rules {
             dedup: Window::NONE,
             visible: Level::Durable,
             message_bytes_max: 0,
+            takes_empty_values: false,
         }
     }
 

@@ -72,6 +72,10 @@ impl Content {
         Content::Single(single)
     }
 
+    pub(crate) fn has_empty_value(&self) -> bool {
+        matches!(self, Content::Batch(batch) | Content::Single(batch) if batch.has_empty_value())
+    }
+
     /// The bytes of its largest message, as limits count them.
     pub(crate) fn largest(&self) -> usize {
         match self {

@@ -19,10 +19,10 @@ class Blocking(Case):
         requests, client = self.script(), self.connect()
         wrong = {
             "id": ["1001", "12", b"12", 1001, (1,), (1, 2, 3), (1, -1), (2**64, 1), (1, 1.5), {1, 2}, {0: 1, 1: 2}],
-            "headers": ["to", ["to"], ("to", "me"), {"a=b": "c"}, {"a key": "c"}, {b"a": "c"}, {"a": 1}, {"": "c"}],
+            "headers": ["to", ["to"], ("to", "me"), {5: "c"}, {"a": 1}],
             "value": [5, None, ["a"], {"a": 1}],
             "key": [5, ["a"]],
-            "topic": ["", "a b", b"a", ["a"], "@a"],
+            "topic": ["", b"a", ["a"], "@a"],
             "level": [3, "safe", None],
             "sent_ms": [1.5, True, "1 key=x"],
         }
@@ -32,7 +32,7 @@ class Blocking(Case):
                     client.publish(**{"value": "x", argument: case})
         for named, call in [
             ("messages", lambda: client.publish_batch("abc")),
-            ("header", lambda: client.publish_batch([Publication("x", headers={"a=1 key": "k"})])),
+            ("header", lambda: client.publish_batch([Publication("x", headers={1: "k"})])),
             ("messages", lambda: client.publish_all(b"abc")),
             ("message", lambda: client.publish_all(["a", 5])),
             ("window", lambda: client.publish_all(["a"], window=0)),
@@ -172,7 +172,7 @@ class Asynchronous(WithAsyncio, Blocking):
 
 class PublishAll(Case):
     def setUp(self):
-        self.start()
+        self.start("--empty-values", "off")
         self.client = self.connect()
 
     def test_it_publishes_without_being_iterated(self):

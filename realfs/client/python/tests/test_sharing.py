@@ -115,7 +115,7 @@ class Threads(Case):
 
 class Tasks(Case, unittest.IsolatedAsyncioTestCase):
     def setUp(self):
-        self.start()
+        self.start("--empty-values", "off")
         self.client, self.other = AsyncClient(self.address), self.connect()
 
     async def asyncSetUp(self):

@@ -24,7 +24,7 @@ def handover(seconds):
 
 class Started(Case):
     def setUp(self):
-        self.start()
+        self.start("--empty-values", "off")
         self.client = self.connect()
         patch = handover(0)
         patch.start()
