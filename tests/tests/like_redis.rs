@@ -157,24 +157,6 @@ fn lags(reply: &Value) -> Vec<Option<&Value>> {
     groups.iter().map(lag).collect()
 }
 
-/// Only from that version on does a consumer exist that has asked for messages and got none.
-fn as_in_redis_7_2(redis: &mut Connection, command: &[Vec<u8>], reply: &Value) {
-    if matches!(reply, Value::Line(line) if line.starts_with('-')) {
-        return;
-    }
-    let (streams, group, consumer) = match command {
-        [name, _, group, consumer, rest @ ..] if name == b"XREADGROUP" => {
-            let streams = rest.split(|word| word == b"STREAMS").nth(1).unwrap();
-            (&streams[..streams.len() / 2], group, consumer)
-        }
-        [name, _, group, consumer, ..] if name.ends_with(b"CLAIM") => (&command[1..2], group, consumer),
-        _ => return,
-    };
-    for stream in streams {
-        call(redis, &[&b"XGROUP"[..], b"CREATECONSUMER", stream, group, consumer]);
-    }
-}
-
 /// Gives each XADD the id that it has got from Plimsoll.
 fn with_ids(commands: &mut [Words], replies: &[Value]) {
     let mut queued = Vec::new();
@@ -225,7 +207,6 @@ fn random_commands_get_the_replies_of_redis() {
                     continue;
                 }
                 let expected = call(&mut theirs, command);
-                as_in_redis_7_2(&mut theirs, command, &expected);
                 has_trimmed |= command.iter().any(|word| word == b"MAXLEN" || word == b"MINID");
                 if !has_trimmed && command.get(1).is_some_and(|word| word == b"GROUPS") {
                     for (own, lag) in lags(&reply).into_iter().zip(lags(&expected)).filter(|(_, lag)| lag.is_some()) {

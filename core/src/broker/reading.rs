@@ -40,14 +40,20 @@ impl Broker {
 
     /// See [`Request::Await`].
     pub(super) fn await_any(&mut self, op: &Operation, awaited: &[(TopicRef, Awaited)], wait_ms: u64) -> HandlerResult {
-        let (mut causes, mut ready) = (Vec::new(), Vec::new());
-        for (index, (topic, what)) in awaited.iter().enumerate() {
-            let cause = match self.partitions.find(name_of(topic)) {
-                Ok(partition) => partition.cause_of(&self.cx, what)?,
-                Err(error) if error.code == Code::NoTopic && matches!(what, Awaited::Offset(_)) => {
-                    (*what == Awaited::Offset(0)).then(|| Cause::Topic(names::folder(name_of(topic)).into()))
+        let (mut causes, mut ready, mut awaited) = (Vec::new(), Vec::new(), awaited.to_vec());
+        for (index, (topic, what)) in awaited.iter_mut().enumerate() {
+            let cause = match (self.partitions.find(name_of(topic)), &*what) {
+                (Ok(partition), _) => {
+                    if let Awaited::Offset(offset) = *what {
+                        *what = Awaited::OffsetOrDeletion(offset);
+                    }
+                    partition.cause_of(&self.cx, what)?
                 }
-                Err(error) => return Err(error),
+                (Err(error), Awaited::Offset(_)) if error.code == Code::NoTopic => {
+                    Some(Cause::Topic(names::folder(name_of(topic)).into()))
+                }
+                (Err(error), Awaited::OffsetOrDeletion(_)) if error.code == Code::NoTopic => None,
+                (Err(error), _) => return Err(error),
             };
             ready.extend(cause.is_none().then_some(index));
             causes.extend(cause);
@@ -60,6 +66,6 @@ impl Broker {
             return Ok(Outcome::Done(Reply::nothing()));
         }
         let deadline = (wait_ms < u64::MAX).then(|| self.cx.now().after_ms(wait_ms));
-        Ok(Outcome::Wait(Wait { causes, deadline, request: None }))
+        Ok(Outcome::Wait(Wait { causes, deadline, request: Some(Box::new(Request::Await { awaited, wait_ms })) }))
     }
 }

@@ -209,7 +209,7 @@ impl Partition {
     pub(crate) fn cause_of(&mut self, cx: &Context, awaited: &Awaited) -> Result<Option<Cause>, RequestError> {
         let visible = self.topic.visible(cx)?;
         match awaited {
-            Awaited::Offset(offset) => {
+            Awaited::Offset(offset) | Awaited::OffsetOrDeletion(offset) => {
                 Ok((self.log().start().max(Offset(*offset)) >= visible).then_some(Cause::Visible(self.id())))
             }
             Awaited::Queue(name) => {

@@ -265,8 +265,10 @@ pub enum ReadFrom {
 /// What [`Request::Await`] waits for in a topic.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Awaited {
-    /// The message with this offset. For 0 the topic need not exist yet. Any other wait ends if it is missing.
+    /// The message with this offset. The topic need not exist yet.
     Offset(u64),
+    /// The same in a topic that was there. The wait also ends when that is deleted.
+    OffsetOrDeletion(u64),
     /// A message that the work queue of this name can deliver.
     Queue(String),
 }

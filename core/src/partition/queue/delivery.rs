@@ -174,7 +174,9 @@ impl Queue {
         purpose: Purpose,
     ) -> Outcome {
         op.caller.usage().queues.insert(self.key());
-        self.note_member(cx, op);
+        if op.is_for_streams && taken.iter().any(|taken| taken.offset >= topic.log.start()) {
+            self.note_member(cx, op);
+        }
         self.callers.insert(op.id.connection, op.caller.clone());
         // Not the visible offset: a message that was delivered before may be above that after a restart.
         let (log, limit, reply_bytes, op) = (topic.log.shared(), topic.log.durable(), cx.reply_bytes_max(), op.clone());

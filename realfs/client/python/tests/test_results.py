@@ -19,7 +19,7 @@ class Blocking(Case):
         requests, client = self.script(), self.connect()
         wrong = {
             "id": ["1001", "12", b"12", 1001, (1,), (1, 2, 3), (1, -1), (2**64, 1), (1, 1.5), {1, 2}, {0: 1, 1: 2}],
-            "headers": ["to", ["to"], ("to", "me"), {5: "c"}, {"a": 1}],
+            "headers": ["to", ["to"], ("to", "me"), {None: "c"}, {"a": 1}],
             "value": [5, None, ["a"], {"a": 1}],
             "key": [5, ["a"]],
             "topic": ["", b"a", ["a"], "@a"],
@@ -32,7 +32,7 @@ class Blocking(Case):
                     client.publish(**{"value": "x", argument: case})
         for named, call in [
             ("messages", lambda: client.publish_batch("abc")),
-            ("header", lambda: client.publish_batch([Publication("x", headers={1: "k"})])),
+            ("header", lambda: client.publish_batch([Publication("x", headers={None: "k"})])),
             ("messages", lambda: client.publish_all(b"abc")),
             ("message", lambda: client.publish_all(["a", 5])),
             ("window", lambda: client.publish_all(["a"], window=0)),
