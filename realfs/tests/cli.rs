@@ -170,7 +170,7 @@ fn exit_codes_tell_what_happened() {
     assert!(error.starts_with("plimsoll pub: NO_TOPIC ") && error.lines().count() == 1, "{error}");
     assert_eq!(broker.run(&["seek", "g", "999", "--create"]).0, 1);
     assert_eq!(broker.run(&["seek", "g", "yesterday"]).0, 2);
-    assert_eq!(broker.run(&["status", "--topic", "a b"]).0, 2);
+    assert_eq!(broker.run(&["status", "--topic", ""]).0, 2);
     assert_eq!(broker.run(&["pub", "--file", "/nonexistent"]).0, 2);
 
     // Nobody there.
@@ -429,7 +429,7 @@ fn topics_are_made_and_told_how_they_are_kept() {
         (&["alter", "orders"][..], 2, "name a setting to change: --flush, --retain-age"),
         (&["alter", "orders", "--retain-age", "7"], 2, "--retain-age <TIME|off>"),
         (&["alter", "nowhere", "--capacity", "1GiB"], 1, "NO_TOPIC"),
-        (&["create", "../x"], 1, "BAD_NAME"),
+        (&["create", &"x".repeat(250)], 1, "BAD_NAME"),
         (&["delete", "orders"], 2, "this deletes topic orders with all its messages and groups; confirm with --yes"),
         (&["delete", "orders", "--group", "g"], 2, "confirm with --yes"),
         (&["purge", "orders", "yesterday"], 2, "write an offset, or end"),
@@ -527,7 +527,7 @@ fn a_command_works_on_each_message_of_a_queue() {
 /// What was not asked for is more than one connection may hold, and what the topic can't take is named: neither keeps the others away.
 #[test]
 fn dead_letters_come_back_from_behind_others() {
-    let broker = Broker::start(&["--max-deliveries", "1", "--max-reserved", "4"]);
+    let broker = Broker::start(&["--max-deliveries", "1", "--max-reserved", "4", "--max-payload", "64KiB"]);
     // The bytes of a header may stand for themselves, and come back with three for each.
     let long = format!("PUBN DURABLE 1 h.long={}\nx\n", "\u{e9}".repeat(25_000));
     let mut stream = std::net::TcpStream::connect(&broker.address).unwrap();

@@ -171,8 +171,6 @@ fn a_wrong_line_is_named_and_everything_before_it_is_stored() {
     for (at, (wrong, code, told)) in [
         ("{\"value\":".to_owned(), 2, "line 3: EOF while parsing a value"),
         (line(1000, &long), 1, "line 3: key, headers and value have 101 bytes, over the broker's limit of 100;"),
-        ("{\"value\":\"x\",\"headers\":[{\"name\":\"a b\",\"value\":\"\"}]}".into(), 2, "line 3: \"a b\" can't be"),
-        ("{\"value\":\"x\",\"headers\":[{\"name\":\"ü\",\"value\":\"\"}]}".into(), 1, "line 3: BAD_NAME"),
     ]
     .into_iter()
     .enumerate()

@@ -69,7 +69,7 @@ fn messages_come_back_as_they_were_published() {
 
 #[test]
 fn a_refusal_has_the_code_of_the_broker_and_its_sentence() {
-    let (_data, _broker, address) = started(&[]);
+    let (_data, _broker, address) = started(&["--max-payload", "64KiB", "--empty-values", "off"]);
     let cases = [
         ("POST /v1/topics/nowhere/messages", json!({"value": "x"}), 404, json!("NO_TOPIC")),
         ("POST /v1/topics/default/messages", json!({"value": "x".repeat(70_000)}), 413, json!("TOO_LARGE")),
@@ -109,7 +109,8 @@ fn odd_addresses_and_methods_keep_their_answers() {
         ("GET /v1/topics/default/groups/g/ack/x", 404, "NOT_FOUND"),
         ("GET /v1/topics//messages", 404, "NOT_FOUND"),
         ("PUT /v1/topics//messages", 404, "NOT_FOUND"),
-        ("PUT /v1/topics/a%20b", 400, "BAD_NAME"),
+        ("PUT /v1/topics/a%20b", 200, r#""created":"a b""#),
+        ("PUT /v1/topics/%40a", 400, "BAD_NAME"),
         ("GET /v1/topics/default/messages?max=1&max=2", 400, r#""field":"max""#),
         ("GET /v1/topics/default/messages?max=+1&&offset=0", 200, "messages"),
     ] {
@@ -288,19 +289,17 @@ fn a_400_names_the_field_and_stores_nothing() {
         (PUBLISH, r#"{"value": 1, "level": "SAFE"}"#, "level"),
         (PUBLISH, r#"{"value": 1, "headers": "to"}"#, "headers"),
         (PUBLISH, r#"{"value": 1, "headers": ["to"]}"#, "headers[0]"),
-        (PUBLISH, r#"{"value": 1, "headers": {"a b": 1}}"#, "headers"),
         (PUBLISH, r#"{"value": 1, "sent_ms": 0.5}"#, "sent_ms"),
         (PUBLISH, r#"{"messages": []}"#, "messages"),
         (PUBLISH, r#"{"messages": [[1, 2]]}"#, "messages[0]"),
         (PUBLISH, r#"{"messages": [{"value": 1}, {}]}"#, "messages[1].value"),
-        (PUBLISH, r#"{"messages": [{"value": 1}, {"value": ""}]}"#, "messages[1].value"),
         (PUBLISH, r#"{"messages": [{"value": 1}], "key": "k"}"#, "key"),
         (PUBLISH, r#"{"value": 1} {"value": 2}"#, ""),
         (PUBLISH, r#"[{"value": 1}]"#, ""),
         (&format!("{PUBLISH}?level=REPLICATED"), r#"{"value": 1}"#, "level"),
         (confirm, r#"{"offsets": []}"#, "offsets"),
         (confirm, r#"{"offsets": [1, 1.5]}"#, "offsets[1]"),
-        (confirm, r#"{"offsets": [1], "consumer": "a b"}"#, "consumer"),
+        (confirm, r#"{"offsets": [1], "consumer": ""}"#, "consumer"),
         ("GET /v1/topics/default/messages?max=0", "", "max"),
         ("PUT /v1/topics/new", r#"{"settings": {"fast": 1}}"#, "settings"),
         ("POST /api/publish", r#"{"value": "a"}"#, "topic"),

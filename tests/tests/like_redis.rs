@@ -13,6 +13,12 @@ type Words = Vec<Vec<u8>>;
 const REFUSALS: [&str; 4] =
     ["XDEL is not", "an id of your own is not", "FORCE in XCLAIM is not", "an id behind the last"];
 
+fn is_refusal(line: &str) -> bool {
+    // Redis does not look at the ids if the stream is missing.
+    let is_no_id = |word: &Vec<u8>| line.ends_with(&format!("command argument: '{}'", word.escape_ascii()));
+    REFUSALS.iter().any(|words| line.contains(words)) || choices("any").iter().any(is_no_id)
+}
+
 /// `{name}` is drawn from [`choices`], and `[…]` is there or not.
 const COMMANDS: [(u64, &str); 32] = [
     (24, "XADD {stream} * {field} {bytes} [{field} {bytes}] [{field} {bytes}] [{field} {bytes}]"),
@@ -202,7 +208,7 @@ fn random_commands_get_the_replies_of_redis() {
                 let shown: Vec<_> =
                     command.iter().take(12).map(|word| word[..word.len().min(16)].escape_ascii().to_string()).collect();
                 story += &format!("{} -> {reply:.300?}\n", shown.join(" "));
-                if matches!(&reply, Value::Line(line) if REFUSALS.iter().any(|words| line.contains(words))) {
+                if matches!(&reply, Value::Line(line) if is_refusal(line)) {
                     refused += 1;
                     continue;
                 }

@@ -21,7 +21,7 @@ fn garbage_harms_nobody_else() {
     let mut draws = Draws::new(14);
     let mut random: Vec<u8> = (0..100_000).map(|_| draws.below(256) as u8).collect();
     random.push(b'\n');
-    let endless = vec![b'x'; 10 << 20];
+    let endless = vec![b'y'; 10 << 20];
     let http = b"GET /metrics HTTP/1.1\r\nHost: localhost\r\nUser-Agent: curl/8\r\nAccept: */*\r\n\r\n";
     // The beginning of a TLS 1.3 ClientHello.
     let tls = b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\x52\x00\n";
@@ -306,7 +306,7 @@ fn limits_are_exact_and_named() {
     let reply = connection.ask(&format!("PUBN DURABLE 1000 key=k\n{exact}"));
     assert!(reply.starts_with("ERR TOO_LARGE "), "{reply}");
     assert_eq!(connection.ask(&format!("PUBN DURABLE 999 key=k\n{}", &exact[1..])), "OK 2 DURABLE");
-    let name = "n".repeat(100);
+    let name = "n".repeat(249);
     assert_eq!(connection.ask(&format!("CREATE @{name}")), format!("CREATED {name}"));
     assert!(connection.ask(&format!("CREATE @{name}n")).starts_with("ERR BAD_NAME "));
     // The next request is still understood.

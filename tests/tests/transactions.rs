@@ -136,8 +136,8 @@ fn p21_over_http_all_parts_are_done_or_none() {
         assert_eq!(commit(r#""consumer": "me", "id": "7:1""#), (200, expected));
     }
     for (parts, field) in [
-        (r#"{"publish": {"topic": "out", "value": "a"}}, {"publish": {"topic": "out", "value": ""}}"#, "parts[1]"),
-        (r#"{"publish": {"topic": "a b", "value": "a"}}"#, "parts[0]"),
+        (r#"{"publish": {"topic": "out", "value": "a"}}, {"publish": {"topic": "", "value": "a"}}"#, "parts[1]"),
+        (r#"{"publish": {"topic": "@a", "value": "a"}}"#, "parts[0]"),
         (r#"{"ack": {"topic": "jobs", "group": "g", "offset": -1}}"#, "parts[0].ack.offset"),
         (r#"{"publish": {"value": "a"}}"#, "parts[0].publish.topic"),
         (r#"{"publish": {"topic": "out", "value": "a"}, "ack": {}}"#, "parts[0]"),

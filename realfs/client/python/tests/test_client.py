@@ -108,7 +108,7 @@ class Blocking(unittest.TestCase):
         with self.assertRaises(Refused) as caught:
             client.read(0, topic="orders")
         self.assertEqual(caught.exception.code, "NO_TOPIC")
-        with self.assertRaises(ValueError):
+        with self.assertRaisesRegex(Refused, "no topic a%0AQUIT"):
             client.publish("x", topic="a\nQUIT")
 
     def test_a_group_goes_on_behind_the_last_acknowledged_message(self) -> None:
