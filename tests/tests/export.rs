@@ -182,7 +182,7 @@ fn a_wrong_line_is_named_and_everything_before_it_is_stored() {
         assert!(error.contains(told), "{error}");
         assert!(error.contains("2 messages imported, DURABLE, offsets "), "{error}");
     }
-    assert_eq!(broker.read_all(None).len(), 8);
+    assert_eq!(broker.read_all(None).len(), 4);
     let (code, _, error) = run(broker.address(), &["import", "--topic", "nowhere"], b"");
     assert!(code == 1 && error.contains("NO_TOPIC"), "{error}");
 }
