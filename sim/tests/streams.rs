@@ -157,7 +157,7 @@ fn a_consumer_can_have_more_than_max_reserved_and_a_range_more_than_one_read() {
 #[test]
 fn an_approximate_length_is_kept_in_steps() {
     let (mut h, [a, ..]) = connected(plain());
-    ask(&mut h, a, &"XADD s MAXLEN ~ 50 * n 1; ".repeat(260).trim_end_matches("; ").to_owned());
+    ask(&mut h, a, "XADD s MAXLEN ~ 50 * n 1; ".repeat(260).trim_end_matches("; "));
     assert_eq!((ask(&mut h, a, "XLEN s"), reports(&h, "AUDIT")), (":60".into(), Vec::new()));
 }
 

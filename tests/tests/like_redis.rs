@@ -154,12 +154,10 @@ fn comparable(command: &[Vec<u8>], reply: Value) -> Value {
 /// Where Redis knows the lag of a group of a stream that was never trimmed, it is the same.
 fn lags(reply: &Value) -> Vec<Option<&Value>> {
     let Value::List(_, groups) = reply else { return Vec::new() };
-    let lag = |group| match group {
-        &Value::List(_, ref fields) => {
-            fields.last().filter(|lag| matches!(lag, Value::Line(it) if it.starts_with(':')))
-        }
-        _ => None,
-    };
+    fn lag(group: &Value) -> Option<&Value> {
+        let Value::List(_, fields) = group else { return None };
+        fields.last().filter(|lag| matches!(lag, Value::Line(it) if it.starts_with(':')))
+    }
     groups.iter().map(lag).collect()
 }
 

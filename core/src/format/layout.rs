@@ -2,6 +2,7 @@
 //!
 //! All paths are relative to the data directory. Topics and groups are given by their [folders](names::folder). docs/file-format.md shows the tree.
 
+pub use super::names::TMP;
 use super::names::{self, DEAD_SUFFIX};
 use alloc::format;
 use alloc::string::String;
@@ -50,8 +51,6 @@ pub const DEFAULT_TOPIC: &str = "default";
 pub const DAMAGED: &str = "damaged";
 /// This file is there while a repair is not finished. No broker starts then.
 pub const REPAIRING: &str = "repairing";
-/// The suffix of a file or a directory that is not finished. If the start finds one, it is a leftover.
-pub const TMP: &str = ".tmp";
 /// Entries of a data directory that Plimsoll did not create but accepts.
 pub const FOREIGN_ALLOWED: [&str; 1] = ["lost+found"];
 

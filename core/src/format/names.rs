@@ -22,6 +22,8 @@ pub const BYTES_MAX: usize = 249;
 /// The most bytes of an escaped name.
 pub(crate) const ESCAPED_BYTES_MAX: usize = 3 * BYTES_MAX + DEAD_SUFFIX.len();
 pub(super) const DEAD_SUFFIX: &str = ".dead";
+/// The suffix of a file or a directory that is not finished. If the start finds one, it is a leftover.
+pub const TMP: &str = ".tmp";
 /// A file name has 255 bytes, with suffixes such as `.offset~heal.tmp`.
 const FOLDER_BYTES_MAX: usize = 200;
 /// A shortened folder has so much of the escaped name, `~` and a hash.
@@ -46,7 +48,7 @@ pub fn check(name: &[u8]) -> Result<&str, &'static str> {
 
 /// Whether it is a short word of `A-Z a-z 0-9 . _ -` that does not begin with a dot.
 pub fn is_plain(name: &str) -> bool {
-    (1..=100).contains(&name.len()) && needs_no_escape(name) && !name.ends_with(super::layout::TMP)
+    (1..=100).contains(&name.len()) && needs_no_escape(name) && !name.ends_with(TMP)
 }
 
 fn needs_no_escape(name: &str) -> bool {
@@ -79,7 +81,7 @@ pub fn unescape(escaped: &str) -> Cow<'_, str> {
 #[inline]
 pub fn folder(escaped: &str) -> Cow<'_, str> {
     // A start removes what ends in `.tmp`.
-    match escaped.len() > FOLDER_BYTES_MAX || escaped.ends_with(super::layout::TMP) {
+    match escaped.len() > FOLDER_BYTES_MAX || escaped.ends_with(TMP) {
         true => shorten(escaped).into(),
         false => escaped.into(),
     }

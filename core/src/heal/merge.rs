@@ -91,7 +91,8 @@ impl<'a> Merger<'a> {
     async fn add_commit_logs(&mut self) {
         for source in core::mem::take(&mut self.unread) {
             let shared_end = |log: &LogId| source.shared_end(self.history, log);
-            let records = Records::of_freed(&source.io, self.id, &Freed::read(self.io, &source.io, shared_end).await);
+            let Freed { redo, has_failed } = Freed::read(self.io, &source.io, shared_end).await;
+            let records = Records::of_freed(&source.io, self.id, &redo, has_failed);
             let (name, shared_end) = (source.name.clone(), shared_end(&self.id));
             self.donors.push(Donor { name, records, shared_end, is_ancestor: false });
         }

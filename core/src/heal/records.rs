@@ -3,13 +3,13 @@
 //! Two copies can have a record at different positions or in different segments: recovery divides segments, and
 //! packing shortens them.
 
-use super::freed::Freed;
 use crate::effect::FileId;
 use crate::format::frame::{Frame, Kind, LogId, Salt};
 use crate::format::layout;
 use crate::io::{Io, IoResult};
 use crate::opened::Opened;
 use crate::recovery::reading::list_or_nothing;
+use crate::recovery::redo::Redo;
 use crate::recovery::salvage::{Piece, Salvage, Unreadable};
 use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeSet, VecDeque};
@@ -108,15 +108,10 @@ impl Records {
     }
 
     /// The frames of a log in the commit log of a copy. These are all in memory.
-    pub(super) fn of_freed(io: &Io, id: LogId, freed: &Freed) -> Records {
-        let frames = freed.redo.get(&id).into_iter().flat_map(|pending| pending.frames());
+    pub(super) fn of_freed(io: &Io, id: LogId, redo: &Redo, has_failed: bool) -> Records {
+        let frames = redo.get(&id).into_iter().flat_map(|pending| pending.frames());
         let in_memory = frames.map(|frame| Record::new(&frame, Vec::new())).collect();
-        Records {
-            bases: Vec::new(),
-            in_memory,
-            has_failed: freed.has_failed,
-            ..Records::of_segment(io, "", id, 0, None)
-        }
+        Records { bases: Vec::new(), in_memory, has_failed, ..Records::of_segment(io, "", id, 0, None) }
     }
 
     /// The record with this offset, or else the next whole one. The offset must not go back between calls.

@@ -25,6 +25,7 @@ pub use messages::{Item, Messages};
 pub use reply::*;
 pub use request::*;
 pub use script::Script;
+pub(crate) use script::{Order, Step};
 
 use crate::effect::ConnectionId;
 use crate::error::RequestError;

@@ -460,7 +460,7 @@ pub enum Request {
         /// The most bytes to return. The reply has at least one frame.
         max_bytes: u64,
     },
-    /// `BLOCK` of Redis: waits until any of several topics has something. The reply is [`Reply::Ready`], or one without messages.
+    /// `BLOCK` of Redis: waits until any of several topics has something. The reply is [`super::Reply::Ready`], or one without messages.
     Await {
         /// At least one topic.
         awaited: Vec<(TopicRef, Awaited)>,

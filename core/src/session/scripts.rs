@@ -2,8 +2,7 @@
 
 use crate::event::Now;
 use crate::operation::Output;
-use crate::protocol::script::{Order, Step};
-use crate::protocol::{Reply, Script};
+use crate::protocol::{Order, Reply, Script, Step};
 use alloc::collections::{BTreeMap, VecDeque};
 
 /// The memory for the state of a script (P13).

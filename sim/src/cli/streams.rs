@@ -25,7 +25,7 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     const FAILURES_MAX: u64 = 10;
     let threads = if args.verbose { 1 } else { cores() };
     let batch = Batch { first: args.seed, count: args.count, threads, twice: false, mutant: None };
-    let tell = |line: &str| args.verbose.then(|| println!("{line}")).unwrap_or_default();
+    let tell = |line: &str| { if args.verbose { println!("{line}"); } };
     let one = |seed| (seed, std::panic::catch_unwind(|| streams::run(seed, &|_| {}, &tell)).ok());
     let (mut seeds, mut failures, mut exit, mut sum) = (0, 0, Exit::Clean, Counts::default());
     batch::in_order(&batch, &one, &mut |(seed, result)| {

@@ -300,15 +300,18 @@ impl Share {
 
     /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
     pub(super) fn deliver(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
-        self.lease(offset, now, lease_ms);
-        let pending = self.pending.get_mut(&offset).expect("it has a lease");
-        pending.deliveries = pending.deliveries.saturating_add(1);
+        self.lease_counting(offset, now, lease_ms, 1);
         self.damaged.remove(&offset);
     }
 
     /// The same without counting a delivery.
     pub(super) fn lease(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
+        self.lease_counting(offset, now, lease_ms, 0);
+    }
+
+    fn lease_counting(&mut self, offset: Offset, now: Instant, lease_ms: u64, deliveries: u32) {
         let pending = self.pending.get_mut(&offset).expect("it is being read");
+        pending.deliveries = pending.deliveries.saturating_add(deliveries);
         let State::Reading { consumer, claim, .. } = &pending.state else {
             panic!("offset {offset} is not being read")
         };

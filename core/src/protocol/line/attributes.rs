@@ -1,6 +1,7 @@
 //! Reads the attributes of a message: `key=`, `id=`, `sent=`, `null=` and `h.<name>=`.
 
-use super::words::{Words, parse_number, parse_time, quoted};
+use super::quote::quoted;
+use super::words::{Words, parse_number, parse_time};
 use crate::error::{Code, RequestError};
 use crate::format::message::Nulls;
 use crate::protocol::{Attributes, percent};

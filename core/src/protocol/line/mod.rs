@@ -14,6 +14,7 @@ mod attributes;
 mod encode;
 pub(super) mod names;
 mod publish;
+mod quote;
 #[cfg(test)]
 mod tests;
 mod transaction;
@@ -28,9 +29,10 @@ pub use encode::{encode_end, encode_gap, encode_message, encode_reply};
 pub(super) use encode::{null_list, one_line};
 pub(super) use names::LastTopic;
 pub(super) use publish::check_size;
+pub(super) use quote::quoted;
 pub(super) use verbs::{TOPICS_MAX, request};
 pub use words::SKIPPED_BYTES_MAX;
-pub(super) use words::{Verb, parse_number, quoted};
+pub(super) use words::{Verb, parse_number};
 
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};

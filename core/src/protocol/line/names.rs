@@ -1,6 +1,6 @@
 //! Reads the names in requests. Requests keep those of topics and groups [escaped](crate::format::names).
 
-use super::words::quoted;
+use super::quote::quoted;
 use crate::error::{Code, RequestError};
 use crate::format::{layout, names};
 use crate::protocol::{TopicRef, percent};

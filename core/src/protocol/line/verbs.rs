@@ -1,7 +1,8 @@
 //! Reads the verbs whose requests are one line of words. To add one, add a row to [`VERBS`]. The verbs that publish are
 //! in [`publish`].
 
-use super::words::{Verb, Words, quoted};
+use super::quote::quoted;
+use super::words::{Verb, Words};
 use super::{publish, transaction};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::ENABLE;

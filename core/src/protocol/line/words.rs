@@ -1,6 +1,7 @@
 //! Reads the words of a line: topics, groups, numbers, settings and so on. Explains what is wrong with them.
 
 use super::names::{self, Form};
+use super::quote::quoted;
 use crate::access;
 use crate::error::{Code, RequestError};
 use crate::protocol::{Level, ReadFrom, SeekTo, TopicRef};
@@ -300,18 +301,4 @@ pub(super) fn level(verb: &Verb, word: &[u8]) -> Result<Level, RequestError> {
             verb.wrong(format_args!("the level must be {levels}, not {}", quoted(word)))
         }
     })
-}
-
-/// Quotes a client's word in an error message. Control characters are escaped, and what is long then is cut.
-pub(in crate::protocol) fn quoted(word: &[u8]) -> String {
-    const SHOWN_CHARS_MAX: usize = 40;
-    let mut shown = String::new();
-    for byte in word {
-        let escaped = byte.escape_ascii();
-        if shown.len() + escaped.len() > SHOWN_CHARS_MAX {
-            return format!("'{shown}…'");
-        }
-        shown.extend(escaped.map(char::from));
-    }
-    format!("'{shown}'")
 }

@@ -2,7 +2,7 @@
 
 use super::encode::{Dialect, Write};
 use super::fields;
-use super::streams::StreamForm;
+use super::form::StreamForm;
 use crate::error::Code;
 use crate::protocol::{Item, Messages, Reply};
 use alloc::vec::Vec;

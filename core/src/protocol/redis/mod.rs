@@ -11,6 +11,7 @@ mod commands;
 mod encode;
 mod entries;
 mod fields;
+mod form;
 mod glob;
 mod inline;
 mod multi;
@@ -25,7 +26,7 @@ use alloc::format;
 use alloc::vec::Vec;
 use arguments::{Strings, short_head};
 use commands::{Commands, QUIET};
-pub use streams::{Reader, StreamForm};
+pub use form::{Reader, StreamForm};
 
 /// Longer than any valid `*<number>` or `$<number>` with its line break.
 const HEAD_BYTES_MAX: usize = 24;

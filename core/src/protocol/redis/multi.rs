@@ -5,7 +5,8 @@
 
 use super::arguments::{Meaning, Strings, answer};
 use super::encode::Write;
-use super::streams::{Setup, StreamForm, Trim, in_form, script_in};
+use super::form::StreamForm;
+use super::streams::{Setup, Trim, in_form, script_in};
 use crate::error::{Code, RequestError};
 use crate::protocol::line::quoted;
 use crate::protocol::script::Order;

@@ -24,6 +24,7 @@ pub(super) use add::{Add, Trim};
 
 use super::arguments::{Meaning, Strings};
 use super::encode::Dialect;
+use super::form::StreamForm;
 use crate::error::{Code, RequestError};
 use crate::protocol::script::{Client, Order};
 use crate::protocol::{Form, Level, Reply, Request, Script, TopicStatus};
@@ -31,46 +32,6 @@ use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
 use words::{Key, Words};
-
-/// How the reply to a command for streams is written, if that is a single request.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum StreamForm {
-    /// The id of a message.
-    Id,
-    /// A number.
-    Number,
-    /// What has forced the messages: this broker, and no replicas.
-    Forced,
-    /// The reply to each command of an EXEC. `true`: it is an XADD. `false`: an XACK.
-    Executed(Vec<bool>),
-    // No command has the following any more. They stay for programs that name them.
-    #[doc(hidden)]
-    Range { end: u64, max: u64 },
-    #[doc(hidden)]
-    Streams(Vec<u8>, Reader),
-    #[doc(hidden)]
-    Made,
-    #[doc(hidden)]
-    Gone,
-    #[doc(hidden)]
-    Summary,
-    #[doc(hidden)]
-    Pending(u64),
-    #[doc(hidden)]
-    Claimed,
-    #[doc(hidden)]
-    Cursor,
-    #[doc(hidden)]
-    Info,
-}
-
-#[doc(hidden)]
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reader {
-    Alone,
-    Group,
-    History,
-}
 
 /// What a command needs to know of its connection.
 #[derive(Clone, Copy)]

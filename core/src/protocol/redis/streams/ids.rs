@@ -2,12 +2,13 @@
 //!
 //! The id of a message is `<offset>-1`. It is not `<offset>-0`, because a client that reads everything behind `0-0` would miss the first message.
 
-use super::words::Key;
+use super::words::{Key, Words};
 use super::{Run, error_of_redis, unless};
 use crate::error::{Code, RequestError};
 use crate::protocol::line::{parse_number, quoted};
 use crate::protocol::{Reply, Request};
 use alloc::format;
+use alloc::vec::Vec;
 
 /// The ids of Redis begin with a time. From 2001 on it is at least this.
 const TIME_MS_MIN: u64 = 1_000_000_000_000;
@@ -31,6 +32,18 @@ impl Id {
     /// The offset of the message with this id, if there can be one.
     pub(super) fn offset(self) -> Option<u64> {
         (self.1 == 1).then_some(self.0)
+    }
+}
+
+impl Words<'_> {
+    /// Takes ids for as long as there are any. Returns the offsets of those that a message can have, in their order.
+    pub(super) fn offsets(&mut self) -> Vec<u64> {
+        let mut offsets = Vec::new();
+        while let Some(id) = self.peek().and_then(|word| Id::parse(word, 0).ok()) {
+            offsets.extend(id.offset());
+            self.rest.next();
+        }
+        offsets
     }
 }
 

@@ -1,7 +1,6 @@
 //! The arguments of a command for streams.
 
 use super::error_of_redis;
-use super::ids::Id;
 use crate::error::{Code, RequestError};
 use crate::format::names::{is_plain, unescape};
 use crate::protocol::line::names::{self, Form};
@@ -130,16 +129,6 @@ impl<'a> Words<'a> {
 
     pub(super) fn consumer(&mut self) -> Result<String, RequestError> {
         names::consumer(self.next()?, Form::Raw)
-    }
-
-    /// Takes ids for as long as there are any. Returns the offsets of those that a message can have, in their order.
-    pub(super) fn offsets(&mut self) -> Vec<u64> {
-        let mut offsets = Vec::new();
-        while let Some(id) = self.peek().and_then(|word| Id::parse(word, 0).ok()) {
-            offsets.extend(id.offset());
-            self.rest.next();
-        }
-        offsets
     }
 }
 
