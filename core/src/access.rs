@@ -3,7 +3,7 @@
 //! `session/rights.rs` says which right each request needs, and `session/audit.rs` reports what is refused.
 
 use crate::format::names;
-use crate::protocol::percent;
+use crate::format::percent;
 use crate::secret::Secret;
 use alloc::collections::BTreeMap;
 use alloc::format;

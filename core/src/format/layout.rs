@@ -1,13 +1,15 @@
 //! The names of all directories and files. No other file spells a path.
 //!
-//! All paths are relative to the data directory. Topics and groups are given by their [folders](names::folder). docs/file-format.md shows the tree.
+//! All paths are relative to the data directory. Topics and groups are given by their [folders](folder). docs/file-format.md shows the tree.
 
-pub use super::names::TMP;
-use super::names::{self, DEAD_SUFFIX};
+use super::names::{self, DEAD_SUFFIX, escape, unescape};
+use alloc::borrow::Cow;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
+use core::hash::Hasher;
+use siphasher::sip128::{Hasher128, SipHasher24};
 
 /// The data directory itself.
 pub const DATA: &str = "";
@@ -63,6 +65,12 @@ pub const TOPIC_TOML: &str = "topic.toml";
 /// The name of [`log_toml`] in the directory of a work queue.
 pub const QUEUE_TOML: &str = "queue.toml";
 const GROUP_SUFFIX: &str = ".offset";
+/// The suffix of a file or a directory that is not finished. If the start finds one, it is a leftover.
+pub const TMP: &str = ".tmp";
+/// A file name has 255 bytes, with suffixes such as `.offset~heal.tmp`.
+const FOLDER_BYTES_MAX: usize = 200;
+/// A shortened folder has so much of the escaped name, `~` and a hash.
+const STEM_BYTES_MAX: usize = 150;
 
 /// Identifies a topic or one of its work queues. Each has a directory and a log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -298,9 +306,9 @@ pub fn parse_group_offset(file_name: &str) -> Option<&str> {
     file_name.strip_suffix(GROUP_SUFFIX).filter(|name| is_group_name(name))
 }
 
-/// Whether this can be the [folder](names::folder) of a topic.
+/// Whether this can be the [`folder`] of a topic.
 pub fn is_topic_name(name: &str) -> bool {
-    names::is_folder(name)
+    is_folder(name)
 }
 
 /// Whether a directory of this name in [`TOPICS`] has a log: that of a topic, or the commit log.
@@ -308,9 +316,44 @@ pub fn is_log_name(name: &str) -> bool {
     name == COMMIT_LOG || is_topic_name(name)
 }
 
-/// Whether this can be the [folder](names::folder) of a group.
+/// Whether this can be the [`folder`] of a group.
 pub fn is_group_name(name: &str) -> bool {
-    names::is_folder(name)
+    is_folder(name)
+}
+
+/// Whether it is a short word of `A-Z a-z 0-9 . _ -` that does not begin with a dot.
+pub fn is_plain(name: &str) -> bool {
+    names::is_word(name) && !name.ends_with(TMP)
+}
+
+/// The folder of an escaped name. That of a folder is the folder itself.
+#[inline]
+pub fn folder(escaped: &str) -> Cow<'_, str> {
+    // A start removes what ends in `.tmp`.
+    match escaped.len() > FOLDER_BYTES_MAX || escaped.ends_with(TMP) {
+        true => shorten(escaped).into(),
+        false => escaped.into(),
+    }
+}
+
+fn shorten(escaped: &str) -> String {
+    let mut stem = String::new();
+    for character in unescape(escaped).chars() {
+        stem.push(character);
+        if escape(&stem).len() > STEM_BYTES_MAX {
+            stem.pop();
+            break;
+        }
+    }
+    let mut hasher = SipHasher24::new();
+    hasher.write(escaped.as_bytes());
+    let suffix = if escaped.ends_with(DEAD_SUFFIX) { DEAD_SUFFIX } else { "" };
+    escape(&format!("{stem}~{:032x}{suffix}", hasher.finish128().as_u128())).into()
+}
+
+/// Whether this is the folder of a name.
+fn is_folder(text: &str) -> bool {
+    names::is_escaped(text) && folder(text) == text
 }
 
 #[cfg(test)]

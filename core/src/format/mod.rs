@@ -16,6 +16,7 @@ pub mod message;
 pub mod names;
 mod nulls;
 pub mod offset_file;
+pub mod percent;
 pub mod producers;
 pub mod scan;
 pub mod sidecar;

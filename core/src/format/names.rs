@@ -9,25 +9,17 @@
 //! A name of `A-Z a-z 0-9 . _ -` is the same in all three. The folder follows from the name alone, so recovery, repair and copies
 //! never need more than the folder.
 
+pub use super::layout::{folder, is_plain};
 use alloc::borrow::Cow;
 use alloc::format;
-use alloc::string::String;
-use core::hash::Hasher;
 use core::str;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use siphasher::sip128::{Hasher128, SipHasher24};
 
 /// The most bytes of a name, as in Kafka. The suffix of dead letters does not count, so that every topic can have them.
 pub const BYTES_MAX: usize = 249;
 /// The most bytes of an escaped name.
 pub(crate) const ESCAPED_BYTES_MAX: usize = 3 * BYTES_MAX + DEAD_SUFFIX.len();
 pub(super) const DEAD_SUFFIX: &str = ".dead";
-/// The suffix of a file or a directory that is not finished. If the start finds one, it is a leftover.
-pub const TMP: &str = ".tmp";
-/// A file name has 255 bytes, with suffixes such as `.offset~heal.tmp`.
-const FOLDER_BYTES_MAX: usize = 200;
-/// A shortened folder has so much of the escaped name, `~` and a hash.
-const STEM_BYTES_MAX: usize = 150;
 const HASH_DIGITS: usize = 32;
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'-');
 
@@ -41,14 +33,13 @@ pub fn check(name: &[u8]) -> Result<&str, &'static str> {
         return Err("a name has 1 to 249 bytes");
     }
     match name.strip_prefix('@') {
-        Some(rest) if is_plain(rest) => Err("leave out the @, which only marks a topic in a request"),
+        Some(rest) if is_word(rest) => Err("leave out the @, which only marks a topic in a request"),
         _ => Ok(name),
     }
 }
 
-/// Whether it is a short word of `A-Z a-z 0-9 . _ -` that does not begin with a dot.
-pub fn is_plain(name: &str) -> bool {
-    (1..=100).contains(&name.len()) && needs_no_escape(name) && !name.ends_with(TMP)
+pub(super) fn is_word(name: &str) -> bool {
+    (1..=100).contains(&name.len()) && needs_no_escape(name)
 }
 
 fn needs_no_escape(name: &str) -> bool {
@@ -77,44 +68,16 @@ pub fn unescape(escaped: &str) -> Cow<'_, str> {
     percent_decode_str(escaped).decode_utf8_lossy()
 }
 
-/// The folder of an escaped name. That of a folder is the folder itself.
-#[inline]
-pub fn folder(escaped: &str) -> Cow<'_, str> {
-    // A start removes what ends in `.tmp`.
-    match escaped.len() > FOLDER_BYTES_MAX || escaped.ends_with(TMP) {
-        true => shorten(escaped).into(),
-        false => escaped.into(),
-    }
-}
-
-fn shorten(escaped: &str) -> String {
-    let mut stem = String::new();
-    for character in unescape(escaped).chars() {
-        stem.push(character);
-        if escape(&stem).len() > STEM_BYTES_MAX {
-            stem.pop();
-            break;
-        }
-    }
-    let mut hasher = SipHasher24::new();
-    hasher.write(escaped.as_bytes());
-    let suffix = if escaped.ends_with(DEAD_SUFFIX) { DEAD_SUFFIX } else { "" };
-    escape(&format!("{stem}~{:032x}{suffix}", hasher.finish128().as_u128())).into()
-}
-
 /// Whether this is what [`escape`] makes of a name.
 pub(crate) fn is_escaped(text: &str) -> bool {
     check(unescape(text).as_bytes()).is_ok_and(|name| escape(name) == text)
 }
 
-/// Whether this is the folder of a name.
-pub(super) fn is_folder(text: &str) -> bool {
-    is_escaped(text) && folder(text) == text
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::format::layout::is_topic_name as is_folder;
+    use alloc::string::String;
     use proptest::prelude::*;
 
     /// The folders are part of the format.
@@ -148,7 +111,7 @@ mod tests {
                 let escaped = escape(&name);
                 let its = folder(&escaped);
                 prop_assert_eq!(unescape(&escaped), &name[..]);
-                prop_assert!(is_folder(&its) && its.len() <= FOLDER_BYTES_MAX && escaped.len() <= ESCAPED_BYTES_MAX);
+                prop_assert!(is_folder(&its) && its.len() <= 200 && escaped.len() <= ESCAPED_BYTES_MAX);
                 prop_assert!(its.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'/') && !its.starts_with('.'));
                 prop_assert_eq!(its.ends_with(DEAD_SUFFIX), name.ends_with(DEAD_SUFFIX));
                 let beginning: String = name.chars().take(cut.index(name.len())).collect();

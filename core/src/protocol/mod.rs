@@ -12,12 +12,12 @@ mod input;
 mod level;
 pub mod line;
 mod messages;
-pub mod percent;
 pub mod redis;
 mod reply;
 mod request;
 pub(crate) mod script;
 
+pub use crate::format::percent;
 pub use compound::{Compound, Join};
 pub use input::{Body, BodyReader, Input};
 pub use level::{ByLevel, LEVELS, Level};
