@@ -381,7 +381,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         (
             "PUB DURABLE 0123456789abcdefg\n",
             TooLarge,
-            "17 bytes, over the limit of 16; nothing was stored; send less, or start the broker with a larger --max-payload",
+            "17 bytes, over the limit of 16; nothing was stored; send less, or raise --max-payload",
         ),
         (&overlong_pub, TooLarge, "over the limit of 16 bytes"),
         (&overlong, LineTooLong, "at most 4112 bytes before its newline"),
@@ -400,8 +400,8 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("PUBN DURABLE 1 key=a key=b\nx\n", BadRequest, "key= stands there twice"),
         ("PUBN DURABLE 1 key=%4\nx\n", BadRequest, "in 'key=%4' a % is not followed by two hex digits"),
         ("PUBN DURABLE 1 h.a=%zz\nx\n", BadRequest, "in 'h.a=%zz' a %"),
-        ("PUBN DURABLE 1 Key=v\nx\n", BadRequest, "'Key=v' is not key=…, id=…, sent=… or h.<name>=…"),
-        ("PUBN DURABLE 1 word\nx\n", BadRequest, "'word' is not key=…, id=…, sent=… or h.<name>=…"),
+        ("PUBN DURABLE 1 Key=v\nx\n", BadRequest, "'Key=v' is not key=…, id=…, sent=…, null=… or h.<name>=…"),
+        ("PUBN DURABLE 1 word\nx\n", BadRequest, "'word' is not key=…, id=…, sent=…, null=… or h.<name>=…"),
         (
             "PUBN DURABLE 1 id=7\nx\n",
             BadRequest,
@@ -539,7 +539,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         (
             "PUBB DURABLE 1 11 META\n\0\0\0\x06id=1:1\0\n",
             BadRequest,
-            "'id=1:1' is not key=…, sent=… or h.<name>=…; expected PUBB",
+            "'id=1:1' is not key=…, sent=…, null=… or h.<name>=…; expected PUBB",
         ),
         ("PUBB DURABLE 1 5 META\n\0\0\0\x01x\n", BadRequest, "'x' is not key=…"),
         ("PUBB DURABLE 1 4 META\n\0\0\0\0\n", BadRequest, "message 1 of 1 does not end within the batch"),
