@@ -153,8 +153,8 @@ settings! {
         /// Maximum size of the commit log, through which topics and groups share one force. It is at most a quarter of
         /// --memory, because a start reads all of it. `off`: each forces its own file, and only transactions use it.
         commit_log_bytes: u64 = 64 << 20, "commit-log", Or("off", &Bytes), 0..=1 << 32, Applied;
-        /// Maximum time that a force waits for producers that are about to send again. It never waits for longer than half
-        /// the duration of a recent force.
+        /// Maximum time that a force waits for the next producer that is about to send again, and never more than half the
+        /// duration of a recent force. While such producers keep coming, it waits up to eight times that.
         gather_ns_max: u64 = 100_000, "gather", Or("off", &Nanoseconds), 0..=60_000_000_000, Applied;
         /// How far the active segment is filled with zeros ahead of the writes. This makes forces faster.
         space_ahead: u64 = 256 << 10, "space-ahead", Or("off", &Bytes), 0..=1 << 30,

@@ -85,6 +85,20 @@ fn a_force_waits_at_most_for_the_configured_time() {
     assert_eq!(h.held(), 1);
 }
 
+#[test]
+fn a_force_waits_while_expected_clients_keep_coming_but_not_for_ever() {
+    let (mut h, clients) = first_force::<20>(Config { gather_ns_max: 50_000, ..plain() });
+    assert!(round(&mut h, &clients));
+    assert!(!round(&mut h, &clients[..1]));
+    for client in &clients[1..10] {
+        h.advance_ns(40_000);
+        h.send(*client, b"PUB DURABLE x\n");
+        assert_eq!(h.held(), 0);
+    }
+    h.advance_ns(40_000);
+    assert_eq!(h.held(), 1, "eight pauses are over");
+}
+
 /// A client that was in both of the last two batches is expected once, however much it has sent.
 #[test]
 fn a_force_waits_for_the_clients_of_the_last_two_batches() {

@@ -3,8 +3,14 @@
 //!
 //! Producers that wait for each reply split into two halves that alternate: one half sends while the messages of the
 //! other half are being forced. So a force waits while producers of the last two batches have not sent again.
+//! Many of them need longer for that than a force takes, so the wait begins anew when one of them has come back. Others
+//! don't prolong it: they would send whether it waits or not. Nor do those that send several messages at once: they keep
+//! the broker busy during a force.
 
 use crate::io::LogKey;
+
+/// A force waits for at most so many of the longest pauses.
+const PAUSES_MAX: u64 = 8;
 
 /// The last batch that a connection has put a message into.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,7 +31,10 @@ pub(crate) struct Gather {
     /// How many connections were in the batch before.
     last: u64,
     expected: u64,
-    held_since_ns: Option<u64>,
+    /// When the wait has begun, and its last pause.
+    held_since_ns: Option<(u64, u64)>,
+    /// A connection of the last two batches has sent since the pause began.
+    has_progress: bool,
 }
 
 impl Gather {
@@ -33,12 +42,13 @@ impl Gather {
     pub(crate) fn count(&mut self, log: LogKey, mark: &mut Option<Mark>) {
         let now = Mark { log, generation: self.generation };
         if *mark == Some(now) {
+            self.has_progress = false;
             return;
         }
         self.current += 1;
-        if mark.is_some_and(|mark| mark.log == log && mark.generation + 1 == self.generation) {
-            self.returned += 1;
-        }
+        let age = mark.filter(|mark| mark.log == log).and_then(|mark| self.generation.checked_sub(mark.generation));
+        self.returned += u64::from(age == Some(1));
+        self.has_progress |= matches!(age, Some(1 | 2));
         *mark = Some(now);
     }
 
@@ -51,13 +61,16 @@ impl Gather {
         self.held_since_ns = None;
     }
 
-    /// A force could begin now. Returns until when it must wait, which is at most `bound_ns` after the first such call
-    /// for this batch. `None`: it begins.
+    /// A force could begin now. Returns until when it must wait, if `bound_ns` is the longest pause. `None`: it begins.
     pub(crate) fn hold_until(&mut self, now_ns: u64, bound_ns: u64) -> Option<u64> {
         if self.current >= self.expected {
             return None;
         }
-        let until = *self.held_since_ns.get_or_insert(now_ns) + bound_ns;
+        let (begun_ns, pause_ns) = self.held_since_ns.get_or_insert((now_ns, now_ns));
+        if core::mem::take(&mut self.has_progress) {
+            *pause_ns = now_ns;
+        }
+        let until = (*pause_ns + bound_ns).min(*begun_ns + PAUSES_MAX * bound_ns);
         (now_ns < until).then_some(until)
     }
 }

@@ -5,6 +5,7 @@ use super::copies::Copies;
 use super::net::Connection;
 use super::passwords::Passwords;
 use super::report::LogFormat;
+use super::waiting::Waiting;
 use crate::exit;
 use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Effects, FieldValue, HaltKind, ReplyPart, Report};
 use std::collections::{BTreeMap, VecDeque};
@@ -21,8 +22,7 @@ pub(super) struct Backend {
     pub(super) copies: Copies,
     pub(super) log: LogFormat,
     pub(super) connections: BTreeMap<ConnectionId, Connection>,
-    /// The only client that has sent something lately, while it waits for its reply.
-    pub(super) lone: Option<ConnectionId>,
+    pub(super) waiting: Waiting,
     /// Connections that have something to send, or are to be closed.
     pub(super) to_flush: VecDeque<ConnectionId>,
     /// Connections that have something to receive.
@@ -60,7 +60,7 @@ impl Backend {
             copies,
             log,
             connections: BTreeMap::new(),
-            lone: None,
+            waiting: Waiting::default(),
             to_flush: VecDeque::new(),
             to_receive: VecDeque::new(),
             passwords,
@@ -101,6 +101,7 @@ impl Backend {
 
     fn reply(&mut self, id: ConnectionId, part: ReplyPart) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
+        self.waiting.answered(&mut connection.turn);
         match part {
             ReplyPart::Bytes(bytes) => connection.push_bytes(bytes),
             ReplyPart::FileRange { file, position, length } => match self.disk.descriptor_to_send(file) {
@@ -133,9 +134,6 @@ impl Effects for Backend {
     fn emit(&mut self, id: EffectId, effect: Effect) {
         match effect {
             Effect::Reply { connection, part } => {
-                if self.lone == Some(connection) {
-                    self.lone = None;
-                }
                 self.reply(connection, part);
             }
             Effect::SetReading { connection, on } => {

@@ -318,7 +318,7 @@ impl Disk {
             && (self.out == 0 || self.pool.fall_asleep())
     }
 
-    /// Sets whether only one client is active, and waits for a reply. Then a force may run in the calling thread, in
+    /// Sets whether all active clients wait for a reply. Then a force may run in the calling thread, in
     /// [`Disk::run_deferred`]. That saves two switches between threads, about 25 µs.
     pub fn set_lone(&mut self, lone: bool) {
         self.forces.lone = lone;

@@ -58,11 +58,6 @@ const SMALL_BYTES: usize = 512;
 const FLUSHES: usize = 2;
 /// How long the loop accepts nobody after the process has run out of descriptors.
 const ACCEPT_PAUSE_NS: u64 = 100_000_000;
-/// A client counts as the only active one if no other client has sent anything for this long ...
-const ALONE_NS: u64 = 10_000_000;
-/// ... and if it sends at most this much at once. A client that sends more probably has more on the way, which the loop should
-/// receive during the force.
-const ALONE_BYTES: usize = 4 << 10;
 /// How often the loop tries to send to clients whose sockets are full. The kernel reports room only when a third of the buffer is
 /// free, and a slow reader may need minutes for that. It must not be taken for one that does not read.
 const RETRY_NS: u64 = 1_000_000_000;
@@ -70,6 +65,8 @@ const RETRY_NS: u64 = 1_000_000_000;
 /// next request at once, and waking up takes longer than that (measured: a round trip takes 57 µs if both sides sleep, 21 µs if one
 /// side polls). The loop also doesn't go to sleep if it would have to wake up within this time.
 const POLL_NS: u64 = 50_000;
+/// So much longer it polls after replies to several connections. Their clients need more time to come back.
+const POLL_MANY_NS: u64 = 250_000;
 /// After closing a connection, the loop receives and drops the client's input for this long. If a socket is closed with unread input,
 /// the kernel discards what the client has not received yet, and with it perhaps the last reply.
 const LINGER_NS: u64 = 1_000_000_000;
@@ -116,7 +113,6 @@ pub(super) struct Driver {
     untold: Vec<Event>,
     /// Closed connections whose input is dropped, and until when.
     lingering: BTreeMap<Token, (Socket, u64)>,
-    alone: Alone,
     /// Until then the loop polls for input without sleeping.
     poll_until_ns: u64,
     /// When the broker was told something last, or the loop looked for events.
@@ -128,15 +124,6 @@ pub(super) struct Driver {
     send_stall: Duration,
     /// Keeps the data directory locked.
     _locked: Directory,
-}
-
-/// Finds out whether only one client is active.
-#[derive(Default)]
-struct Alone {
-    /// The client that has sent something last.
-    last: Option<ConnectionId>,
-    /// Until then several clients count as active.
-    several_until_ns: u64,
 }
 
 impl Driver {
@@ -206,7 +193,6 @@ impl Driver {
             scratch: vec![0; net::RECEIVE_BYTES],
             untold: Vec::new(),
             lingering: BTreeMap::new(),
-            alone: Alone::default(),
             poll_until_ns: 0,
             told_ns: 0,
             look_ns: 0,
@@ -244,8 +230,9 @@ impl Driver {
             if let Some(code) = self.end() {
                 return Ok(code);
             }
-            // A force in this thread delays everything else. It may run only while the only active client waits for it.
-            self.backend.disk.set_lone(self.backend.lone.is_some());
+            // A force in this thread delays everything else. It may run only while all active clients wait.
+            self.backend.waiting.advance(self.told_ns);
+            self.backend.disk.set_lone(self.backend.waiting.all_wait());
             self.backend.disk.run_deferred();
             if self.backend.disk.has_completions() && self.told_ns < self.look_ns {
                 continue;
@@ -388,6 +375,9 @@ impl Driver {
                 continue;
             }
             let received = connection.receive(&mut self.scratch);
+            if let Received::Bytes(bytes) = &received {
+                self.backend.waiting.received(&mut connection.turn, bytes.len());
+            }
             if connection.has_finished_handshake() {
                 let name = connection.stream().certified_name();
                 if id < self.tls_since && self.cut_if_untrusted(id) {
@@ -402,9 +392,7 @@ impl Driver {
                 Received::Bytes(bytes) => {
                     let length = bytes.len();
                     bytes_left -= length;
-                    let alone = self.alone.heard(id, self.told_ns) && length <= ALONE_BYTES;
-                    self.backend.lone = alone.then_some(id);
-                    self.backend.disk.set_lone(alone);
+                    self.backend.disk.set_lone(self.backend.waiting.all_wait());
                     self.tell_soon(Event::Received { connection: id, bytes }, length);
                 }
                 Received::End => self.tell(Event::InputEnded { connection: id }),
@@ -438,7 +426,7 @@ impl Driver {
 
     /// Sends replies, and closes connections.
     fn flush(&mut self) {
-        let (begun_ns, mut has_sent) = (self.told_ns, false);
+        let (begun_ns, mut sends) = (self.told_ns, 0);
         for _ in 0..self.backend.to_flush.len() {
             if self.told_ns >= begun_ns + STEP_NS {
                 break;
@@ -454,7 +442,7 @@ impl Driver {
             let (sent, flushed) = connection.flush(id.0, disk);
             let close = connection.close;
             if sent > 0 {
-                has_sent = true;
+                sends += 1;
                 self.tell_soon(Event::Sent { connection: id, bytes: sent }, sent as usize);
             }
             match flushed {
@@ -469,14 +457,15 @@ impl Driver {
             }
         }
         self.tell_untold();
-        if has_sent {
-            self.poll_until_ns = self.told_ns + POLL_NS;
+        if sends > 0 {
+            self.poll_until_ns = self.told_ns + POLL_NS + if sends > 1 { POLL_MANY_NS } else { 0 };
         }
     }
 
     /// Closes a connection. With `linger` the client can still receive what was sent to it.
     fn close(&mut self, id: ConnectionId, linger: bool) {
         let Some(mut connection) = self.backend.connections.remove(&id) else { return };
+        self.backend.waiting.end(&mut connection.turn);
         if linger && !connection.input_ended && self.lingering.len() < LINGERING {
             let socket = connection.end();
             // The kernel does not announce again what has come already.
@@ -659,16 +648,6 @@ impl Drop for Driver {
         for (_, connection) in std::mem::take(&mut self.backend.connections) {
             let _ = connection.end();
         }
-    }
-}
-
-impl Alone {
-    /// Notes that a client has sent something. Returns whether it is the only active client.
-    fn heard(&mut self, id: ConnectionId, now_ns: u64) -> bool {
-        if self.last.replace(id).is_some_and(|last| last != id) {
-            self.several_until_ns = now_ns + ALONE_NS;
-        }
-        now_ns >= self.several_until_ns
     }
 }
 

@@ -28,6 +28,7 @@ mod socket;
 mod standby;
 mod start;
 pub(crate) mod store;
+mod waiting;
 
 #[cfg(not(feature = "inject"))]
 use disk::Disk;

@@ -3,6 +3,7 @@
 use super::disk::Disk;
 use super::plaintext;
 use super::socket::Socket;
+use super::waiting::Turn;
 use bytes::{Buf, Bytes, BytesMut};
 use mio::event::Event;
 use plimsoll_core::event::RECEIVED_BYTES_MAX;
@@ -55,6 +56,7 @@ pub(crate) struct Connection {
     pub(crate) to_flush: bool,
     /// It is on the list of connections that have something to receive.
     pub(crate) to_receive: bool,
+    pub(super) turn: Turn,
 }
 
 enum Out {
@@ -125,6 +127,7 @@ impl Connection {
             close: false,
             to_flush: false,
             to_receive: false,
+            turn: None,
         }
     }
 
