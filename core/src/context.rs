@@ -5,7 +5,7 @@
 
 use crate::account::{Account, InUse};
 use crate::config::Config;
-use crate::effect::{Effect, FieldValue, Halt, HaltKind, IoError, Report};
+use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
 use crate::error::{Code, RequestError};
 use crate::history::Recorder;
 use crate::io::{Io, LogKey, PartitionId, Progress};
@@ -126,14 +126,7 @@ impl Context {
 
     /// Prints a line for the operator.
     pub(crate) fn report(&self, name: &'static str, fields: impl Into<Vec<(&'static str, FieldValue)>>) {
-        let mut fields = fields.into();
-        // Whoever prints a field escapes it.
-        for field in &mut fields {
-            if let ("topic" | "group", FieldValue::Text(text)) = field {
-                *text = crate::format::names::unescape(text).into_owned();
-            }
-        }
-        self.io.tell(Effect::Report(Report { name, fields }));
+        self.io.report(Report { name, fields: fields.into() });
     }
 
     // ---- notices, and work for later in this event ----

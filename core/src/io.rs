@@ -4,8 +4,11 @@
 //! from top to bottom. There is no runtime: when the completion of an effect arrives, the broker polls the task that
 //! waits for it, with a waker that does nothing. A power loss can happen at every `await`, and nowhere else in a task.
 
-use crate::effect::{CopyId, DirEntry, Effect, EffectId, Effects, FileId, IoError, IoErrorKind, Outcome};
+use crate::effect::{
+    CopyId, DirEntry, Effect, EffectId, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
+};
 use crate::event::Now;
+use crate::format::names;
 use crate::meter::Meter;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -319,6 +322,16 @@ impl Io {
     /// The value of a size or count that has no setting. Only a simulation changes it, and never to less than 2.
     pub(crate) fn scaled(&self, threshold: u64) -> u64 {
         self.shared.borrow().scaled(threshold)
+    }
+
+    /// Prints a line for the operator. Names in it are as users write them, because whoever prints a field escapes it.
+    pub(crate) fn report(&self, mut report: Report) {
+        for field in &mut report.fields {
+            if let ("topic" | "group", FieldValue::Text(text)) = field {
+                *text = names::unescape(text).into_owned();
+            }
+        }
+        self.tell(Effect::Report(report));
     }
 
     /// Counts work. Returns whether the turn is over.

@@ -39,6 +39,7 @@ mod opened;
 mod operation;
 mod partition;
 pub mod protocol;
+pub mod queue_settings;
 pub mod recovery;
 mod replication;
 pub mod secret;

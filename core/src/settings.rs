@@ -142,6 +142,8 @@ settings! {
     Visible: "visible", "visible", Unit::Words(&["durable", "replicated"]), 1, 0;
     /// Maximum size of a message of this topic, instead of --max-payload.
     MaxMessageBytes: "max-message-bytes", "max-message-bytes", BYTES, PAYLOAD_BYTES_CEILING as u64, 0;
+    /// Number of publishes with a text as their id that are remembered. --dedup-sequences off turns this off too.
+    DedupTexts: "dedup-texts", "dedup-texts", COUNT, 1 << 24, 100_000;
 }
 
 impl Definition {
@@ -158,24 +160,30 @@ impl Definition {
     /// # Errors
     /// Half a sentence that says what can be written: `must be …, not …`.
     pub fn parse(&self, text: &str) -> Result<u64, String> {
-        let digits = text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok()).flatten();
-        let value = match self.words {
-            [] => digits.filter(|value| *value <= self.max),
-            words => words.iter().position(|word| *word == text).map(|at| at as u64),
-        };
-        value.ok_or_else(|| match self.words {
-            [] => format!("must be a whole number from 0 to {}, not {text}", self.max),
-            words => format!("must be {}, not {text}", words.join(" or ")),
-        })
+        parse_value(self.words, self.max, text)
     }
 
     /// Writes a value as [`Definition::parse`] reads it.
     pub fn show(&self, value: u64) -> String {
-        match self.words.get(value as usize) {
-            Some(word) => String::from(*word),
-            None => format!("{value}"),
-        }
+        show_value(self.words, value)
     }
+}
+
+/// Reads one of the words, or if there are none, a number up to `max`.
+pub(crate) fn parse_value(words: &[&str], max: u64, text: &str) -> Result<u64, String> {
+    let digits = text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok()).flatten();
+    let value = match words {
+        [] => digits.filter(|value| *value <= max),
+        words => words.iter().position(|word| *word == text).map(|at| at as u64),
+    };
+    value.ok_or_else(|| match words {
+        [] => format!("must be a whole number from 0 to {max}, not {text}"),
+        words => format!("must be {}, not {text}", words.join(" or ")),
+    })
+}
+
+pub(crate) fn show_value(words: &[&str], value: u64) -> String {
+    words.get(value as usize).map_or_else(|| format!("{value}"), |word| String::from(*word))
 }
 
 /// What one topic, or the broker for all topics, was told.

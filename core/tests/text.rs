@@ -49,7 +49,7 @@ proptest! {
         for (field, reply) in [
             ("copy", Reply::Metrics(vec![Measured { scope: "copy", labels, values: Vec::new() }])),
             ("name", Reply::Consumers(vec![ConsumerStatus { name: text.clone(), ..ConsumerStatus::default() }])),
-            ("peer", Reply::Pending(vec![PendingStatus { offset: 0, deliveries: 1, idle_ms: 0, state }])),
+            ("peer", Reply::Pending(vec![PendingStatus { offset: 0, deliveries: 1, idle_ms: 0, state, error: None }])),
         ] {
             let lines = encode(&LineCodec::new(LIMITS), &reply);
             let value = lines.split_whitespace().find_map(|word| word.strip_prefix(field)?.strip_prefix('=')).unwrap();

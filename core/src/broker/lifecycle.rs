@@ -105,11 +105,13 @@ impl Broker {
         for StartedLog { log, topic, role } in started.logs {
             match role {
                 Role::Topic { toml, groups } => partitions.add(Partition::new(cx, log, *toml, groups)),
-                Role::Journal { group, replayed } => {
-                    partitions
-                        .named_mut(&topic)
-                        .expect("a journal comes behind its topic")
-                        .add_queue(cx, group, log, &replayed);
+                Role::Journal { group, toml, state } => {
+                    partitions.named_mut(&topic).expect("a journal comes behind its topic").add_queue(
+                        cx,
+                        group,
+                        log,
+                        (*toml, *state),
+                    );
                 }
             }
         }

@@ -236,7 +236,7 @@ static GROUP: [Row<GroupStatus>; 4] = [
     row("paused", Gauge, "1 if the group is paused, else 0", |of| number(of.paused)),
 ];
 
-static QUEUE: [Row<(QueueStatus, u64)>; 12] = [
+static QUEUE: [Row<(QueueStatus, u64)>; 14] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.0.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.0.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.0.ready)),
@@ -244,6 +244,10 @@ static QUEUE: [Row<(QueueStatus, u64)>; 12] = [
     row("delayed_messages", Gauge, "Messages that were given back and can be reserved later", |of| {
         number(of.0.delayed)
     }),
+    row("scheduled_messages", Gauge, "Messages that were published for later and are not due", |of| {
+        number(of.0.scheduled)
+    }),
+    row("blocked_messages", Gauge, "Messages that wait for another one of their key", |of| number(of.0.blocked)),
     row("dying_messages", Gauge, "Messages that are being moved to the dead letters", |of| number(of.0.dying)),
     row("damaged_messages", Gauge, "Messages that can't be read and are set aside", |of| number(of.0.damaged)),
     row("dead_letters_total", Counter, "Messages that became dead letters since the queue was created", |of| {

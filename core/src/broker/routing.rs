@@ -259,7 +259,7 @@ fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestError> {
             lease(lease_ms, "nothing was reserved")
         }
         Request::Extend { lease_ms, .. } => lease(lease_ms, "the lease was not extended"),
-        Request::Abort { delay_ms, .. } => {
+        Request::Abort { delay_ms, .. } | Request::Fail { delay_ms, .. } => {
             within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")
         }
         _ => Ok(()),

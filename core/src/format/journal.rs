@@ -28,15 +28,18 @@ pub enum Reason {
     Restarted = 4,
     /// An operator took the message away from its consumer.
     Stolen = 5,
+    /// The message has waited for longer than the queue's `expire-ms`.
+    TooOld = 6,
 }
 
 impl Reason {
-    const ALL: [(Reason, &'static str); 5] = [
+    const ALL: [(Reason, &'static str); 6] = [
         (Reason::Aborted, "aborted"),
         (Reason::Expired, "expired"),
         (Reason::Disconnected, "disconnected"),
         (Reason::Restarted, "restarted"),
         (Reason::Stolen, "stolen"),
+        (Reason::TooOld, "too-old"),
     ];
 
     /// The word in a dead letter's header.
@@ -137,7 +140,7 @@ pub(crate) fn encode_confirm(runs: &[Run]) -> Vec<u8> {
     encode_runs(CONFIRM, runs)
 }
 
-fn encode_runs(operation: u8, runs: &[Run]) -> Vec<u8> {
+pub(super) fn encode_runs(operation: u8, runs: &[Run]) -> Vec<u8> {
     let mut out = Vec::with_capacity(1 + runs.len() * 12);
     out.push(operation);
     for (first, count) in runs {
@@ -237,8 +240,12 @@ impl Replayed {
     /// Applies the content of one frame, which was recorded at `recorded_ms` (wall clock). `None` if it is no
     /// operation, or one that no broker writes at this place.
     pub fn apply(&mut self, operation: &[u8], recorded_ms: i64) -> Option<()> {
+        self.apply_parsed(Operation::parse(operation)?, recorded_ms)
+    }
+
+    pub(super) fn apply_parsed(&mut self, operation: Operation, recorded_ms: i64) -> Option<()> {
         let delay_ms = |due_ms: i64| u64::try_from(due_ms.saturating_sub(recorded_ms)).unwrap_or(0);
-        match Operation::parse(operation)? {
+        match operation {
             Operation::Reserve(runs) => {
                 for offset in runs.into_iter().flat_map(range) {
                     self.reach(offset + 1)?;
@@ -253,8 +260,7 @@ impl Replayed {
                     self.reach(run.start)?;
                     // Don't go through the messages one by one: after a removal there can be very many.
                     self.next = self.next.max(run.end);
-                    let mut left = self.pending.split_off(&run.start);
-                    self.pending.append(&mut left.split_off(&run.end));
+                    self.pending.extract_if(run, |_, _| true).for_each(drop);
                 }
             }
             Operation::Abort { offset, due_ms } => {
@@ -278,7 +284,7 @@ impl Replayed {
 
     /// Raises `next`. The disk may have been too full to record the reservations of the messages in between, so they
     /// are added as unconfirmed, with no delivery.
-    fn reach(&mut self, next: u64) -> Option<()> {
+    pub(super) fn reach(&mut self, next: u64) -> Option<()> {
         while self.next < next {
             // No broker allows this many unconfirmed messages, so these bytes are from another writer. Memory must stay
             // bounded (P13).
@@ -292,7 +298,7 @@ impl Replayed {
     }
 }
 
-fn all_runs(rest: &mut &[u8]) -> Option<Vec<Run>> {
+pub(super) fn all_runs(rest: &mut &[u8]) -> Option<Vec<Run>> {
     let mut runs = Vec::new();
     while !rest.is_empty() {
         let (first, count) = (u64::from_be_bytes(take(rest)?), u32::from_be_bytes(take(rest)?));
@@ -302,7 +308,7 @@ fn all_runs(rest: &mut &[u8]) -> Option<Vec<Run>> {
     Some(runs)
 }
 
-fn range((first, count): Run) -> Range<u64> {
+pub(super) fn range((first, count): Run) -> Range<u64> {
     first..first + u64::from(count)
 }
 
@@ -316,7 +322,7 @@ fn dying(rest: &mut &[u8]) -> Option<Option<Dying>> {
     }
 }
 
-fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
+pub(super) fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
     let (taken, left) = rest.split_first_chunk()?;
     *rest = left;
     Some(*taken)
@@ -397,7 +403,7 @@ mod tests {
             &[6],
             &encode_reserve(&[(u64::MAX, 1)]),
             &encode_reserve(&[(PENDING_CEILING, 1)]),
-            &[&encode_dying(1, Dying { sequence: 0, reason: Reason::Stolen })[..13], &[6]].concat(),
+            &[&encode_dying(1, Dying { sequence: 0, reason: Reason::Stolen })[..13], &[7]].concat(),
         ] {
             assert_eq!(Replayed::default().apply(wrong, 0), None, "{wrong:?}");
         }

@@ -1,6 +1,7 @@
 //! The content of a message: time, producer, key, headers and value. Also the messages of a batch, which share one
 //! frame.
 
+use crate::format::job::{self, Due};
 use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, PREFIX_BYTES};
 pub use crate::format::nulls::Nulls;
 use alloc::vec::Vec;
@@ -107,6 +108,22 @@ impl<'a> Message<'a> {
         nulls
     }
 
+    /// Whether it has a header that work queues act on.
+    #[inline]
+    pub(crate) fn has_job_header(&self) -> bool {
+        !self.headers.is_empty() && self.headers().any(|(name, _)| job::is_header(name))
+    }
+
+    /// When it is due, in milliseconds since 1970. `None`: it was due when it was accepted.
+    pub(crate) fn due_ms(&self) -> Option<i64> {
+        Due::default().with(self.headers()).time_ms(self.timestamp_ms)
+    }
+
+    /// The name of the only work queue that is to get it.
+    pub(crate) fn only_queue(&self) -> Option<&'a [u8]> {
+        self.headers().find(|(name, _)| *name == job::QUEUE.as_bytes()).map(|(_, queue)| queue)
+    }
+
     /// Whether a reader that knows no empty and no null values can decode its frame.
     pub(crate) fn has_all_values(&self) -> bool {
         !self.value.is_empty() && !self.has_null_header
@@ -190,12 +207,14 @@ impl Head<'_> {
 pub struct Batch {
     count: u32,
     bytes: Vec<u8>,
+    /// When the last of them is due.
+    due: Due,
 }
 
 impl Batch {
     /// An empty batch with room for so many bytes.
     pub fn with_capacity(bytes: usize) -> Batch {
-        Batch { count: 0, bytes: Vec::with_capacity(bytes) }
+        Batch { bytes: Vec::with_capacity(bytes), ..Batch::default() }
     }
 
     /// How many messages it has.
@@ -227,11 +246,16 @@ impl Batch {
         let has_fields = head.sent_ms.is_some() || value_bytes == 0;
         let begin = self.bytes.len();
         self.count += 1;
+        self.due = self.due.with(head.headers.iter().map(|(name, value)| (name, value)));
         self.bytes.extend_from_slice(&[0, 0, 0, 0, head.kind_byte() | if has_fields { HAS_FIELDS } else { 0 }]);
         head.encode_with(&mut self.bytes, nulls, has_fields);
         value(&mut self.bytes);
         let length = (self.bytes.len() - begin - 4) as u32;
         self.bytes[begin..begin + 4].copy_from_slice(&length.to_be_bytes());
+    }
+
+    pub(crate) fn due(&self) -> Due {
+        self.due
     }
 
     /// The kind byte and the rest of its only message, as a frame of its own has them.

@@ -4,10 +4,12 @@
 //! This code only encodes and decodes. [`log`](crate::log) writes the files, and [`recovery`](crate::recovery) reads
 //! them at the start.
 
+pub mod backlog;
 pub mod commit_record;
 pub mod copies_file;
 pub mod frame;
 pub(crate) mod history;
+pub mod job;
 pub mod journal;
 pub mod kind;
 pub mod layout;
@@ -18,6 +20,7 @@ mod nulls;
 pub mod offset_file;
 pub mod percent;
 pub mod producers;
+pub mod queue_state;
 pub mod scan;
 pub mod sidecar;
 pub mod topic_file;

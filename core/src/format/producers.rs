@@ -10,6 +10,20 @@ use alloc::vec::Vec;
 /// Identifies a publish: the producer's id, and the sequence of the publish.
 pub type Id = (u64, u32);
 
+/// The first 16 bits of the producer in an id that was made from a text. The other 80 bits are a hash.
+const TEXT: u64 = 0x7e87;
+
+/// The id that stands for a text.
+pub(crate) fn id_of_text(text: &[u8]) -> Id {
+    let hash = siphasher::sip128::SipHasher24::new().hash(text);
+    (TEXT << 48 | hash.h1 >> 16, hash.h2 as u32)
+}
+
+#[inline]
+pub(crate) fn is_of_text((producer, _): Id) -> bool {
+    producer >> 48 == TEXT
+}
+
 /// Where a publish with an id was stored.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct First {

@@ -4,6 +4,7 @@
 
 use crate::format::frame::LogId;
 use crate::format::{layout, names};
+use crate::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSettings};
 use crate::settings::{SETTINGS, Settings};
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -64,6 +65,12 @@ pub struct TopicToml {
     /// The escaped name of the topic or work queue, if its [folder](names::folder) is shortened. It is only shown: without it, the
     /// name still finds its folder.
     pub name: Option<String>,
+    /// For a work queue: its settings.
+    pub queue: QueueSettings,
+}
+
+fn queue_key(row: &QueueDefinition) -> String {
+    format!("queue_{}", row.name.replace('-', "_"))
 }
 
 impl TopicToml {
@@ -86,6 +93,10 @@ impl TopicToml {
             let value = row.show(value);
             let quote = if row.words.is_empty() { "" } else { "\"" };
             text.push_str(&format!("{name} = {quote}{value}{quote}\n"));
+        }
+        for (row, value) in self.queue.iter() {
+            let quote = if row.words().is_empty() { "" } else { "\"" };
+            text.push_str(&format!("{} = {quote}{}{quote}\n", queue_key(row), row.show(value)));
         }
         if !self.paused.is_empty() {
             // The name of a group needs no escaping.
@@ -111,9 +122,10 @@ impl TopicToml {
     /// type, a value is out of range, or the checksum is wrong.
     pub fn parse(file: &[u8]) -> Result<TopicToml, FileError> {
         let names = SETTINGS.each_ref().map(|row| row.name.replace('-', "_"));
+        let queue_keys = QUEUE_SETTINGS.each_ref().map(queue_key);
         let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
             .into_iter()
-            .chain(names.iter().map(String::as_str))
+            .chain(names.iter().chain(&queue_keys).map(String::as_str))
             .collect();
         let keys = Keys::read_checked(file, &known)?;
         let mut settings = Settings::default();
@@ -123,6 +135,11 @@ impl TopicToml {
                 settings.set(row.setting, Some(value));
             }
         }
+        let mut queue = QueueSettings::default();
+        for ((row, name), value) in QUEUE_SETTINGS.iter().zip(&queue_keys).zip(&mut queue.0) {
+            let parsed = keys.text(name, row.words().is_empty())?.map(|text| row.parse(&text));
+            *value = parsed.transpose().map_err(|reason| damaged(format!("{name} {reason}")))?;
+        }
         let begins = keys.text(BEGINS, true)?.map_or(Ok(0), |text| text.parse());
         let name = keys.text(NAME, false)?;
         if name.as_ref().is_some_and(|name| !names::is_escaped(name)) {
@@ -130,6 +147,7 @@ impl TopicToml {
         }
         Ok(TopicToml {
             name,
+            queue,
             log_id: keys.log_id("log_id")?,
             created_ms: keys.integer("created_ms")?,
             settings,
@@ -353,6 +371,7 @@ mod tests {
         log_id = \"000102030405060708090a0b0c0d0eff\"\n\
         created_ms = 1700000000000\n";
     const TOPIC: TopicToml = TopicToml {
+        queue: QueueSettings([None; 6]),
         name: None,
         log_id: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 255],
         created_ms: 1_700_000_000_000,
@@ -470,7 +489,7 @@ mod tests {
             for (row, value) in SETTINGS.iter().zip(values) {
                 settings.set(row.setting, value.map(|value| value % (row.max + 1)));
             }
-            let topic = TopicToml { log_id, created_ms, settings, paused, begins, name: None };
+            let topic = TopicToml { log_id, created_ms, settings, paused, begins, name: None, queue: QueueSettings([Some(begins % 9), None, None, Some(3), Some(begins % 2), None]) };
             prop_assert_eq!(TopicToml::parse(topic.render().as_bytes()), Ok(topic));
         }
 

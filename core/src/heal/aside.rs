@@ -83,7 +83,7 @@ impl HealedFile {
 pub(crate) fn report(io: &Io, name: &'static str, file: &str, kept: Option<&str>, last: (&'static str, &str)) {
     let fields = [Some(("file", file)), kept.map(|kept| ("kept", kept)), Some(last)];
     let fields: Vec<_> = fields.into_iter().flatten().map(|(key, text)| (key, FieldValue::Text(text.into()))).collect();
-    io.tell(Effect::Report(Report { name, fields }));
+    io.report(Report { name, fields });
 }
 
 /// The names of sources as one text.

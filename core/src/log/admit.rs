@@ -10,6 +10,7 @@ use super::{Log, Mark, Roll, Trouble};
 use crate::effect::{ConnectionId, Effect, IoError};
 use crate::error::{Code, RequestError};
 use crate::format::frame::{self, Kind, Salt};
+use crate::format::job::Due;
 use crate::io::{Owner, Work};
 use crate::memory::Use;
 use crate::protocol::{Content, Level, Publish};
@@ -73,7 +74,7 @@ impl Log {
         publish.id.and_then(|id| self.dedup.known(id, self.io.now().wall_ms, self.rules.dedup))
     }
 
-    /// The error if a message of this publish is too large or empty, or there is no memory to remember it. `size`: its [`frame_bytes`].
+    /// The error if a message of this publish is too large, empty or due too late, or there is no memory to remember it. `size`: its [`frame_bytes`].
     #[inline]
     pub(crate) fn refuse(&self, publish: &Publish, size: u64) -> Option<RequestError> {
         let max = self.rules.message_bytes_max;
@@ -84,8 +85,24 @@ impl Log {
             let sentence = "a message has at least one byte, because of --empty-values off; nothing was stored";
             return Some(RequestError::new(Code::Empty, sentence));
         }
+        if let Some(refusal) = self.rules.retain_ms.and_then(|retain_ms| self.outlives(publish, retain_ms)) {
+            return Some(refusal);
+        }
         let id = publish.id?;
         self.weight.memory.check(Use::State).err().filter(|_| self.dedup.grows(id, self.rules.dedup))
+    }
+
+    /// The error if retention would remove a message before it is due.
+    fn outlives(&self, publish: &Publish, retain_ms: u64) -> Option<RequestError> {
+        let now_ms = self.io.now().wall_ms;
+        let wait_ms = publish.content.due().time_ms(now_ms)?.abs_diff(now_ms);
+        (wait_ms >= retain_ms).then(|| {
+            let sentence = format!(
+                "the message is due in {wait_ms} ms, but topic {} removes it after {retain_ms} ms; nothing was stored; raise its retain-ms",
+                self.name
+            );
+            RequestError::new(Code::BadRequest, sentence)
+        })
     }
 
     /// Finds room behind a barrier for the frames of a transaction, which take `count` offsets and `size` bytes. The
@@ -123,6 +140,9 @@ impl Log {
         });
         if let Some(id) = publish.id {
             self.dedup.note(id, First { offset, count, time_ms: now.wall_ms }, self.rules.dedup);
+        }
+        if publish.content.due() != Due::default() {
+            self.scheduled_end = self.next();
         }
         self.commit.share_queue(connection);
         offset

@@ -7,6 +7,7 @@
 //!   lost in a crash.
 //! - The number of producers is limited too (P13). If there are too many, the one whose last publish is the oldest is
 //!   forgotten.
+//! - Ids that were made from a text belong to no producer. The last of them are remembered, up to a limit of their own.
 //! - The age of a publish is checked when it is looked up. The times are those of the broker's wall clock, as in the
 //!   frames.
 //! - Before messages are removed from the log, their publishes are written to a file ([`store_below`]). The next start
@@ -37,6 +38,8 @@ const BLOCK_BYTES: u64 = 4096;
 pub(crate) struct Window {
     /// Publishes per producer. 0: none.
     pub(crate) sequences: u64,
+    /// Publishes whose ids were made from a text.
+    pub(crate) texts: u64,
     /// The largest number of producers.
     pub(crate) producers: u64,
     /// How long a publish is remembered, in milliseconds. `None`: until newer ones take its place.
@@ -45,12 +48,13 @@ pub(crate) struct Window {
 
 impl Window {
     /// Nothing is remembered.
-    pub(crate) const NONE: Window = Window { sequences: 0, producers: 0, age_ms_max: None };
+    pub(crate) const NONE: Window = Window { sequences: 0, texts: 0, producers: 0, age_ms_max: None };
 
     /// The limits for a topic.
     pub(crate) fn new(policy: &Policy, config: &Config) -> Window {
         Window {
             sequences: policy.get(Setting::DedupSequences),
+            texts: policy.get(Setting::DedupTexts),
             producers: u64::from(config.producers_max),
             age_ms_max: policy.bound(Setting::DedupMs),
         }
@@ -94,10 +98,11 @@ impl Log {
 /// The publishes of producers that one topic remembers.
 #[derive(Debug, Default)]
 pub(crate) struct Dedup {
-    producers: BTreeMap<u64, Producer>,
-    /// How many publishes `producers` has.
+    producers: BTreeMap<u64, Producer<u32>>,
+    texts: Producer<Id>,
+    /// How many publishes both have.
     count: u64,
-    /// How many entries the orders of all producers have.
+    /// How many entries the orders of both have.
     entries: u64,
     /// The most bytes that the topic's `producers` file can take on the disk.
     pub(crate) room: Part,
@@ -108,13 +113,32 @@ pub(crate) struct Dedup {
 }
 
 #[derive(Debug, Default)]
-struct Producer {
-    firsts: BTreeMap<u32, First>,
+struct Producer<S> {
+    firsts: BTreeMap<S, First>,
     /// Sequences and offsets, in the order of the offsets. If a sequence was stored again, it is in here twice.
-    order: VecDeque<(u32, u64)>,
+    order: VecDeque<(S, u64)>,
 }
 
-impl Producer {
+impl<S: Ord + Copy> Producer<S> {
+    /// Adds a publish. Returns how many are known more.
+    fn add(&mut self, sequence: S, first: First) -> u64 {
+        self.order.push_back((sequence, first.offset));
+        u64::from(self.firsts.insert(sequence, first).is_none())
+    }
+
+    /// Forgets the oldest publishes, until there are at most `max` and none is from before `oldest_ms`. Lowers the numbers of entries and of
+    /// known publishes.
+    fn keep(&mut self, max: u64, oldest_ms: Option<i64>, (entries, count): (&mut u64, &mut u64)) {
+        while let Some((sequence, _)) = self.order.front() {
+            // An entry whose sequence was stored again later says nothing any more.
+            let is_old = |oldest_ms| self.firsts.get(sequence).is_none_or(|first| first.time_ms < oldest_ms);
+            if self.order.len() as u64 <= max && !oldest_ms.is_some_and(is_old) {
+                return;
+            }
+            (*entries, *count) = (*entries - 1, *count - self.forget_first());
+        }
+    }
+
     /// Forgets the first publish in the order. Returns how many publishes are known less: it is not known any more if its
     /// sequence was stored again.
     fn forget_first(&mut self) -> u64 {
@@ -134,8 +158,11 @@ impl Dedup {
     }
 
     /// Where this publish was stored, if it is remembered and no older than `age_ms_max`.
-    fn find(&self, (producer, sequence): Id, now_ms: i64, age_ms_max: Option<u64>) -> Option<First> {
-        let first = *self.producers.get(&producer)?.firsts.get(&sequence)?;
+    fn find(&self, id: Id, now_ms: i64, age_ms_max: Option<u64>) -> Option<First> {
+        let first = match producers::is_of_text(id) {
+            true => *self.texts.firsts.get(&id)?,
+            false => *self.producers.get(&id.0)?.firsts.get(&id.1)?,
+        };
         // If the clock was set back, the publish seems to be in the future. Its age is then 0.
         let age_ms = u64::try_from(now_ms.saturating_sub(first.time_ms)).unwrap_or(0);
         age_ms_max.is_none_or(|max| age_ms <= max).then_some(first)
@@ -146,18 +173,19 @@ impl Dedup {
         if window.sequences == 0 {
             return;
         }
+        self.entries += 1;
+        if producers::is_of_text((producer, sequence)) {
+            self.count += self.texts.add((producer, sequence), first);
+            self.texts.keep(window.texts, None, (&mut self.entries, &mut self.count));
+            return self.update_room();
+        }
         let entry = self.producers.entry(producer).or_default();
         if let Some((_, last)) = entry.order.back() {
             self.by_last.remove(last);
         }
         self.by_last.insert(first.offset, producer);
-        self.count += u64::from(entry.firsts.insert(sequence, first).is_none());
-        entry.order.push_back((sequence, first.offset));
-        self.entries += 1;
-        while entry.order.len() as u64 > window.sequences {
-            let gone = entry.forget_first();
-            (self.entries, self.count) = (self.entries - 1, self.count - gone);
-        }
+        self.count += entry.add(sequence, first);
+        entry.keep(window.sequences, None, (&mut self.entries, &mut self.count));
         self.keep_producers(window.producers);
         self.update_room();
     }
@@ -180,8 +208,9 @@ impl Dedup {
     }
 
     /// Whether this publish would take more memory, and not only the place of an older one.
-    pub(crate) fn grows(&self, (producer, _): Id, window: Window) -> bool {
-        match self.producers.get(&producer) {
+    pub(crate) fn grows(&self, id: Id, window: Window) -> bool {
+        match self.producers.get(&id.0) {
+            _ if producers::is_of_text(id) => window.sequences > 0 && (self.texts.order.len() as u64) < window.texts,
             Some(producer) => (producer.order.len() as u64) < window.sequences,
             None => window.sequences > 0 && (self.producers.len() as u64) < window.producers,
         }
@@ -193,22 +222,20 @@ impl Dedup {
         // too.
         const PUBLISH_BYTES: u64 = 112;
         const PRODUCER_BYTES: u64 = 640;
-        self.entries * PUBLISH_BYTES + self.producers.len() as u64 * PRODUCER_BYTES
+        const TEXT_BYTES_MORE: u64 = 32;
+        self.entries * PUBLISH_BYTES
+            + self.texts.order.len() as u64 * TEXT_BYTES_MORE
+            + self.producers.len() as u64 * PRODUCER_BYTES
     }
 
     /// Gives memory back: forgets what exceeds the window, which may have become smaller, and what is too old.
     pub(crate) fn shrink(&mut self, now_ms: i64, window: Window) {
         let oldest_ms = window.age_ms_max.map_or(i64::MIN, |age_ms| now_ms.saturating_sub_unsigned(age_ms));
-        let is_old = |entry: &Producer| {
-            let oldest = entry.order.front().and_then(|(sequence, _)| entry.firsts.get(sequence));
-            // An entry whose sequence was stored again later says nothing any more.
-            oldest.is_none_or(|first| first.time_ms < oldest_ms)
-        };
+        let texts = if window.sequences == 0 { 0 } else { window.texts };
+        self.texts.keep(texts, Some(oldest_ms), (&mut self.entries, &mut self.count));
+        self.texts.order.shrink_to_fit();
         for entry in self.producers.values_mut() {
-            while !entry.order.is_empty() && (entry.order.len() as u64 > window.sequences || is_old(entry)) {
-                let gone = entry.forget_first();
-                (self.entries, self.count) = (self.entries - 1, self.count - gone);
-            }
+            entry.keep(window.sequences, Some(oldest_ms), (&mut self.entries, &mut self.count));
             entry.order.shrink_to_fit();
         }
         let by_last = &mut self.by_last;
@@ -234,6 +261,7 @@ impl Dedup {
             let firsts = entry.firsts.iter().filter(|(_, first)| first.offset < end);
             found.extend(firsts.map(|(sequence, first)| ((*producer, *sequence), *first)));
         }
+        found.extend(self.texts.firsts.iter().filter(|(_, first)| first.offset < end).map(|(id, first)| (*id, *first)));
         found.sort_unstable_by_key(|(_, first)| first.offset);
         found
     }
@@ -269,7 +297,7 @@ mod tests {
     use alloc::vec;
     use proptest::prelude::*;
 
-    const WIDE: Window = Window { sequences: 100, producers: 100, age_ms_max: None };
+    const WIDE: Window = Window { sequences: 100, producers: 100, texts: 3, age_ms_max: None };
     const LOG_ID: LogId = [7; 16];
 
     fn first(offset: u64) -> First {
@@ -284,7 +312,7 @@ mod tests {
 
     #[test]
     fn p16_the_last_publishes_of_the_last_producers_are_known() {
-        let window = Window { sequences: 2, producers: 2, age_ms_max: None };
+        let window = Window { sequences: 2, producers: 2, texts: 3, age_ms_max: None };
         let dedup = noted(&[(1, 5), (1, 3), (2, 5), (1, 9)], window);
         let known = |dedup: &Dedup, id| dedup.find(id, 1000, None).map(|first| first.offset);
         // In the order in which they came, not in the order of their sequences.
@@ -316,7 +344,7 @@ mod tests {
         assert!(dedup.grows((10, 0), WIDE) && !dedup.grows((1, 5), WIDE));
         assert!(!dedup.grows((10, 0), Window { producers: 10, ..WIDE }));
         // The window has become smaller.
-        dedup.shrink(0, Window { sequences: 10, producers: 5, age_ms_max: None });
+        dedup.shrink(0, Window { sequences: 10, producers: 5, texts: 3, age_ms_max: None });
         assert!(dedup.memory() < full / 10 && dedup.len() == 50);
         assert_eq!(
             [4, 5].map(|producer| dedup.find((producer, 990 + producer as u32), 0, None).is_some()),
@@ -352,7 +380,7 @@ mod tests {
             ids in prop::collection::vec((0u64..5, 0u32..6), 1..60), removed in 0usize..60,
             sequences in 0u64..6, producers in 1u64..5,
         ) {
-            let window = Window { sequences, producers, age_ms_max: None };
+            let window = Window { sequences, producers, texts: 3, age_ms_max: None };
             let before = noted(&ids, window);
             let removed = removed.min(ids.len());
             let mut after = Dedup::default();

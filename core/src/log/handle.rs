@@ -93,6 +93,11 @@ impl LogHandle {
     }
 
     /// The base offset of the active segment.
+    #[inline]
+    pub(crate) fn scheduled_end(&self) -> Offset {
+        Offset(self.borrow().scheduled_end)
+    }
+
     pub(crate) fn active_base(&self) -> Offset {
         Offset(self.borrow().active().base)
     }

@@ -217,6 +217,8 @@ pub(crate) struct Log {
     torn: Option<anchor::SlotRole>,
     packing: PackState,
     mending: Mending,
+    /// The offset behind the last scheduled message that was published since the start.
+    scheduled_end: u64,
     /// The publishes with an id that are remembered.
     dedup: Dedup,
     /// The last damage that a reader has met, so that the next reader finds the messages behind it at once.
@@ -309,6 +311,7 @@ impl Log {
             torn: None,
             packing: PackState::default(),
             mending: Mending::default(),
+            scheduled_end: 0,
             dedup: Dedup::default(),
             damage: None,
             retention: Retention::default(),

@@ -56,6 +56,8 @@ pub(crate) struct Delivered {
     pub(crate) count: u64,
     /// Roughly how many bytes the messages take in a reply.
     pub(crate) bytes: u64,
+    /// Whether one of them has a header that work queues act on.
+    pub(crate) has_job_header: bool,
 }
 
 /// A part of a segment without a valid frame.
@@ -481,6 +483,7 @@ impl Sink {
         }
         self.delivered.bytes += bytes;
         self.delivered.count += 1;
+        self.delivered.has_job_header |= message.has_job_header();
         self.delivered.next = offset + 1;
         true
     }
@@ -561,11 +564,7 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
             }
             let own = |message: Message<'_>| Stored {
                 timestamp_ms: message.timestamp_ms,
-                attributes: Attributes {
-                    sent_ms: message.sent_ms,
-                    key: message.key.map(<[u8]>::to_vec),
-                    headers: message.headers().map(|(name, value)| (name.to_vec(), value.to_vec())).collect(),
-                },
+                attributes: Attributes::of(&message),
                 nulls: message.nulls(),
                 value: Bytes::copy_from_slice(message.value),
             };

@@ -168,7 +168,10 @@ impl Groups {
         if !op.caller.is_connected() {
             return;
         }
-        let Delivered { messages, next, hint, damage, .. } = delivered;
+        let Delivered { mut messages, next, hint, damage, has_job_header, .. } = delivered;
+        if has_job_header {
+            messages.hide_those_for_one_queue();
+        }
         if let Some(holder) = self.note_active(cx, &op.caller, name) {
             holder.advance(Offset(next), hint);
         }

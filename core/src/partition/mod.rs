@@ -46,9 +46,9 @@ use crate::account::Part;
 use crate::context::{Context, Phase};
 use crate::effect::{ConnectionId, EffectId};
 use crate::error::RequestError;
-use crate::format::journal::Replayed;
 use crate::format::layout::LogName;
 use crate::format::names;
+use crate::format::queue_state::QueueState;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, Io, IoResult, LogKey, PartitionId, TaskId, Work};
 use crate::log::rules::Rules;
@@ -115,8 +115,14 @@ impl Partition {
     }
 
     /// Adds a work queue that the start has found.
-    pub(crate) fn add_queue(&mut self, cx: &mut Context, name: String, journal: SharedLog, replayed: &Replayed) {
-        self.queues.add(cx, &self.topic, name, journal, replayed);
+    pub(crate) fn add_queue(
+        &mut self,
+        cx: &mut Context,
+        name: String,
+        journal: SharedLog,
+        stored: (TopicToml, QueueState),
+    ) {
+        self.queues.add(cx, &self.topic, name, journal, stored);
     }
 
     /// The start has added all work queues. A group that has acknowledged nothing has no file. If it is paused, it must
@@ -324,12 +330,12 @@ impl Partition {
 
     fn wake_consumers(&mut self, cx: &mut Context) {
         self.topic.wake(cx, &Cause::Visible(self.topic.id()));
-        self.queues.by_name().for_each(|queue| queue.wake(cx, &self.topic));
+        self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
     }
 
     pub(crate) fn idle_timer(&mut self, cx: &mut Context, key: LogKey) {
         match self.queues.get_mut(key) {
-            Some(queue) => queue.driver().idle(cx, false, false),
+            Some(queue) => queue.idle(cx),
             None if !key.is_of_topic() => {}
             None => self.driver.idle(cx, !self.alterations.are_settled(), !self.groups.are_settled()),
         }
@@ -377,7 +383,7 @@ impl Partition {
         self.topic.policy = Policy::new(&self.topic.toml.settings, &cx.config.topic_defaults);
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
-        for queue in self.queues.all() {
+        for queue in self.queues.all_mut() {
             queue.reconfigure(cx);
             cx.pump_soon(queue.key());
         }

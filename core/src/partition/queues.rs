@@ -6,9 +6,9 @@ use super::topic::Topic;
 use crate::context::Context;
 use crate::effect::IoError;
 use crate::error::{Code, RequestError};
-use crate::format::journal::Replayed;
 use crate::format::layout::LogName;
 use crate::format::names;
+use crate::format::queue_state::QueueState;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, LogKey, TaskId};
 use crate::log::create::{self, new_log_id};
@@ -16,6 +16,7 @@ use crate::log::{Driver, Log, Parts, Progress, SharedLog, Trouble, read};
 use crate::notice::Notice;
 use crate::operation::{Cause, Operation, Outcome};
 use crate::protocol::{Reply, Request, SeekTo, Ticket};
+use crate::queue_settings::QueueSettings;
 use crate::settings::Settings;
 use crate::tasks::Tasks;
 use crate::units::Offset;
@@ -44,7 +45,7 @@ pub(super) struct Queues {
 enum Ended {
     Creation {
         name: String,
-        begins: Offset,
+        toml: Box<TopicToml>,
         opener: Option<Ticket>,
         result: Result<Box<Log>, Trouble>,
     },
@@ -52,6 +53,7 @@ enum Ended {
     Search {
         op: Operation,
         name: String,
+        settings: QueueSettings,
         found: Result<Offset, RequestError>,
     },
     Removal(Removed),
@@ -94,6 +96,10 @@ impl Queues {
         self.names.values().map(|key| &self.by_key[key])
     }
 
+    pub(super) fn each_named(&mut self, mut visit: impl FnMut(&mut Queue)) {
+        self.names.values().for_each(|key| visit(self.by_key.get_mut(key).expect("it has a name")));
+    }
+
     /// All whose journals are open.
     pub(super) fn all(&self) -> impl Iterator<Item = &Queue> {
         self.by_key.values()
@@ -123,12 +129,12 @@ impl Queues {
         topic: &Topic,
         full_name: String,
         log: SharedLog,
-        replayed: &Replayed,
+        stored: (TopicToml, QueueState),
     ) {
         let (key, name) = (cx.new_log_key(Some(topic.id())), String::from(names::folder(&full_name)));
         let maker = self.creating.remove(&name).unwrap_or_default();
         assert!(self.names.insert(name.clone(), key).is_none(), "a name has one queue");
-        let queue = Queue::new(cx, full_name, maker, Driver::new(cx, key, log), replayed);
+        let queue = Queue::new(cx, full_name, maker, Driver::new(cx, key, log), stored);
         self.by_key.entry(key).or_insert(queue).changed(cx, topic);
         cx.recount_soon(topic.id());
     }
@@ -140,7 +146,7 @@ impl Queues {
         topic: &Topic,
         op: &Operation,
         full_name: &str,
-        begins: Offset,
+        (begins, queue): (Offset, QueueSettings),
         is_open: bool,
     ) {
         let name = &*names::folder(full_name);
@@ -149,13 +155,13 @@ impl Queues {
         topic.log.borrow_mut().cancel_packing();
         self.creating.insert(name.into(), op.caller.address().into());
         let id = new_log_id(&cx.io, &cx.config, &format!("{}", LogName::queue(&topic.name, name)));
-        let toml = TopicToml { begins: begins.0, ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE) }
-            .named(full_name)
-            .render();
+        let toml = TopicToml { begins: begins.0, queue, ..TopicToml::new(id, cx.io.now().wall_ms, Settings::NONE) };
+        let toml = Box::new(toml.named(full_name));
         let parts = Parts::of_journal(cx.io.clone(), &cx.config, &cx.indexes, &topic.name, name, id);
         let (name, opener) = (String::from(full_name), is_open.then_some(op.id));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            Ended::Creation { name, begins, opener, result: create::create(io, parts, toml).await.map(Box::new) }
+            let result = create::create(io, parts, toml.render()).await.map(Box::new);
+            Ended::Creation { name, toml, opener, result }
         });
     }
 
@@ -166,11 +172,11 @@ impl Queues {
         topic: &Topic,
         op: &Operation,
         name: &str,
-        time_ms: i64,
+        (time_ms, settings): (i64, QueueSettings),
     ) -> Outcome {
         let (log, limit, op, name) = (topic.log.shared(), topic.log.durable(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            Ended::Search { op, name, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
+            Ended::Search { op, name, settings, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
         });
         Outcome::BLOCKING
     }
@@ -209,12 +215,10 @@ impl Queues {
     pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Creation { name, begins, opener, result: Ok(log) }) => {
-                let replayed = Replayed { next: begins.0, ..Replayed::default() };
-                self.add(cx, topic, name.clone(), Rc::new(RefCell::new(*log)), &replayed);
-                opener
-                    .into_iter()
-                    .for_each(|open| cx.outbox.answer(open, Reply::Opened { next: begins.0, is_new: true }));
+            Some(Ended::Creation { name, toml, opener, result: Ok(log) }) => {
+                let next = toml.begins;
+                self.add(cx, topic, name.clone(), Rc::new(RefCell::new(*log)), (*toml, QueueState::at(next)));
+                opener.into_iter().for_each(|open| cx.outbox.answer(open, Reply::Opened { next, is_new: true }));
                 topic.wake(cx, &Cause::Queue(topic.id(), names::folder(&name).into()));
             }
             Some(Ended::Creation { name, opener, result: Err(trouble), .. }) => {
@@ -227,11 +231,11 @@ impl Queues {
                 opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal("work queue")));
                 topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));
             }
-            Some(Ended::Search { op, name, found: Ok(Offset(offset)) }) => {
+            Some(Ended::Search { op, name, settings, found: Ok(Offset(offset)) }) => {
                 let (topic, at) = (Some(topic.full_name().into()), SeekTo::Offset(offset));
                 cx.notify(Notice::Continue(Box::new((
                     op,
-                    Request::Open { topic, group: name, at, makes_topic: false },
+                    Request::OpenWith { topic, group: name, at, settings: Box::new(settings) },
                 ))));
             }
             Some(Ended::Search { op, found: Err(error), .. }) => cx.outbox.refuse(op.id, error),
@@ -250,6 +254,7 @@ fn retire(cx: &mut Context, topic: &mut Topic, queue: &mut Queue, gone: &Request
     queue.log().retire(cx);
     queue.progress(cx, topic, Progress::ROOM);
     topic.refuse(cx, &Cause::Message(queue.key()), gone);
+    topic.refuse(cx, &Cause::Reads(queue.key()), gone);
 }
 
 /// A log could not be created. Returns the error if that is because the disk is full. Otherwise the broker halts.

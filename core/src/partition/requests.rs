@@ -2,7 +2,7 @@
 
 use super::Partition;
 use super::groups::Fetch;
-use super::queue::{Queue, Reserve};
+use super::queue::{self, Queue, Reserve};
 use super::queues::no_queue;
 use super::settings::{self, Alteration, check_settings};
 use super::topic::Topic;
@@ -14,6 +14,7 @@ use crate::meter;
 use crate::notice::Notice;
 use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::protocol::{Reply, Request, SeekTo};
+use crate::queue_settings::QueueSettings;
 use crate::settings::Settings;
 use crate::units::Offset;
 use alloc::boxed::Box;
@@ -50,12 +51,21 @@ impl Partition {
             }
             Request::Groups { .. } => done(Reply::Groups(self.group_status())),
 
-            Request::Open { at, .. } => self.open(cx, op, full_name, at),
+            Request::Open { at, .. } => self.open(cx, op, full_name, at, QueueSettings::default()),
+            Request::OpenWith { at, ref settings, .. } => {
+                queue::check_settings(cx, &self.topic, settings)?;
+                self.open(cx, op, full_name, at, **settings)
+            }
+            Request::Configure { ref change, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.configure(cx, topic, op, change)
+            }
             Request::Reserve { makes: true, .. } if !self.has_group(group) => {
-                self.create_queue(cx, op, full_name, Offset(0), false)
+                self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
             }
             Request::Reserve { max, wait_ms, lease_ms, meta, .. } => {
                 let (queue, topic) = self.queue(group)?;
+                let lease_ms = queue.lease_ms(cx, lease_ms);
                 queue.reserve(cx, topic, op, Reserve { max, wait_ms, lease_ms, meta }, reserved)
             }
             Request::Claim { ref claim, lease_ms, meta, .. } => {
@@ -68,11 +78,23 @@ impl Partition {
             }
             Request::Abort { offset, delay_ms, .. } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.abort(cx, topic, op, Offset(offset), delay_ms)
+                queue.abort(cx, topic, op, Offset(offset), (delay_ms, None))
+            }
+            Request::Fail { offset, delay_ms, ref error, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.abort(cx, topic, op, Offset(offset), (delay_ms, Some(error)))
+            }
+            Request::Cancel { ref offsets, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.cancel(cx, topic, op, offsets)
+            }
+            Request::Waiting { kind, from, max, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                done(queue.waiting(cx, topic, kind, (from, max)))
             }
             Request::Extend { offset, lease_ms, .. } => {
                 let (queue, topic) = self.queue(group)?;
-                queue.extend(cx, topic, op, Offset(offset), lease_ms)
+                queue.extend(cx, topic, op, Offset(offset), queue.lease_ms(cx, lease_ms))
             }
             Request::Steal { offset, .. } => {
                 let (queue, topic) = self.queue(group)?;
@@ -107,7 +129,7 @@ impl Partition {
             Request::Settings { .. } => done(settings::list(cx, &self.topic)),
             Request::Alter { ref change, .. } => {
                 check_settings(cx, &self.topic.name, &change.apply(Settings::NONE))?;
-                Ok(self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(**change)))
+                Ok(self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(change.clone())))
             }
             Request::Pause { pauses, .. } => self.pause(cx, op, group, pauses),
             Request::Purge { before, .. } | Request::Trim { before, .. } => self.purge(cx, op, Offset(before)),
@@ -169,7 +191,14 @@ impl Partition {
 
     /// OPEN: makes a work queue that begins at this place. One that is there stays as it is, so that all consumers can
     /// send this when they start.
-    fn open(&mut self, cx: &mut Context, op: &Operation, full_name: &str, at: SeekTo) -> HandlerResult {
+    fn open(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        full_name: &str,
+        at: SeekTo,
+        settings: QueueSettings,
+    ) -> HandlerResult {
         let name = &*names::folder(full_name);
         if self.has_group(name) {
             return Ok(Outcome::Done(Reply::Opened { next: self.queue(name)?.0.next().0, is_new: false }));
@@ -179,9 +208,11 @@ impl Partition {
             SeekTo::Offset(offset) => self.topic.check_durable(Offset(offset))?,
             SeekTo::Start => self.topic.log.start(),
             SeekTo::End => self.topic.log.durable(),
-            SeekTo::TimeMs(time_ms) => return Ok(self.queues.search(cx, &self.topic, op, full_name, time_ms)),
+            SeekTo::TimeMs(time_ms) => {
+                return Ok(self.queues.search(cx, &self.topic, op, full_name, (time_ms, settings)));
+            }
         };
-        self.create_queue(cx, op, full_name, begins, true)
+        self.create_queue(cx, op, full_name, (begins, settings), true)
     }
 
     /// Starts to create a work queue, unless one of this name is being created or deleted. The OPEN that creates it is
@@ -191,13 +222,13 @@ impl Partition {
         cx: &mut Context,
         op: &Operation,
         full_name: &str,
-        begins: Offset,
+        new: (Offset, QueueSettings),
         is_open: bool,
     ) -> HandlerResult {
         let name = &*names::folder(full_name);
         if !self.queues.is_changing(name) {
             self.check_group_quota(cx, op.caller.address())?;
-            self.queues.create(cx, &self.topic, op, full_name, begins, is_open);
+            self.queues.create(cx, &self.topic, op, full_name, new, is_open);
             if is_open {
                 return Ok(Outcome::BLOCKING);
             }

@@ -5,13 +5,14 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::format::topic_file::TopicToml;
-use crate::io::{Home, TaskId};
-use crate::log::{Trouble, clean, files};
+use crate::io::{Home, Io, TaskId};
+use crate::log::{SharedLog, Trouble, clean, files};
 use crate::notice::Notice;
 use crate::operation::Outcome;
 use crate::protocol::{Level, Reply, Ticket};
 use crate::settings::{Change, SETTINGS, Setting, Settings, effective};
 use crate::tasks::Tasks;
+use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::string::String;
@@ -20,7 +21,7 @@ use bytes::Bytes;
 /// A change to what `topic.toml` says.
 #[derive(Clone, Debug)]
 pub(super) enum Alteration {
-    Settings(Change),
+    Settings(Box<Change>),
     /// A paused group gets no messages, whoever asks, also after a restart. What its consumers have already, they can
     /// acknowledge.
     Pause {
@@ -66,12 +67,7 @@ impl Alterations {
             Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
             Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),
         }
-        self.tasks.spawn(cx, None, |io| async move {
-            clean::clear(&io, &log).await?;
-            let dir = String::from(log.borrow().dir());
-            files::replace(&io, &dir, &layout::log_toml(&dir), Bytes::from(toml.render())).await?;
-            Ok(toml)
-        });
+        self.tasks.spawn(cx, None, |io| store(io, log, toml));
     }
 
     /// Continues a task, if it is this one's. Returns the change that is stored now, and that the caller has to apply.
@@ -79,30 +75,43 @@ impl Alterations {
         let result = self.tasks.resume(task)?;
         let (alteration, operation) = self.queue.pop_front().expect("it was being stored");
         let (name, is_stored) = (topic.name.clone(), result.is_ok());
-        let reply = match (result, &alteration) {
+        match (result, &alteration) {
             (Ok(toml), Alteration::Settings(_)) => {
                 topic.toml = toml;
-                Reply::Altered { topic: name }
+                cx.outbox.answer(operation, Reply::Altered { topic: name });
             }
             (Ok(toml), Alteration::Pause { group, pauses }) => {
                 topic.toml = toml;
-                Reply::Paused { group: group.clone(), is_paused: *pauses }
+                cx.outbox.answer(operation, Reply::Paused { group: group.clone(), is_paused: *pauses });
             }
-            (Err(Trouble::Full(error)), _) => {
-                cx.notify(Notice::DiskFull(error, None));
-                let message =
-                    format!("no room to store the settings of topic {name}; they stay as they are; try again");
-                Reply::Error(RequestError::new(Code::DiskFull, message))
-            }
-            (Err(Trouble::Halt(error)), _) => {
-                cx.halt(&format!("storing the settings of topic {name}"), &error);
-                return None;
-            }
-        };
-        cx.outbox.answer(operation, reply);
+            (Err(trouble), _) => not_stored(cx, operation, &format!("topic {name}"), trouble),
+        }
+        if cx.has_ended() {
+            return None;
+        }
         cx.pump_soon(topic.log.key());
         self.store_next(cx, topic);
         is_stored.then_some(alteration)
+    }
+}
+
+/// Replaces `topic.toml` or `queue.toml`.
+pub(super) async fn store(io: Io, log: SharedLog, toml: TopicToml) -> Result<TopicToml, Trouble> {
+    clean::clear(&io, &log).await?;
+    let dir = String::from(log.borrow().dir());
+    files::replace(&io, &dir, &layout::log_toml(&dir), Bytes::from(toml.render())).await?;
+    Ok(toml)
+}
+
+/// [`store`] has failed for this topic or work queue.
+pub(super) fn not_stored(cx: &mut Context, operation: Ticket, of: &str, trouble: Trouble) {
+    match trouble {
+        Trouble::Full(error) => {
+            cx.notify(Notice::DiskFull(error, None));
+            let message = format!("no room to store the settings of {of}; they stay as they are; try again");
+            cx.outbox.refuse(operation, RequestError::new(Code::DiskFull, message));
+        }
+        Trouble::Halt(error) => cx.halt(&format!("storing the settings of {of}"), &error),
     }
 }
 

@@ -59,10 +59,10 @@ impl Partition {
         let below_percent = self.packs_below()?;
         // Hundreds of thousands of messages may be pending, and all clients wait while this runs. A sorted list is
         // faster than a set.
-        let mut live: Vec<u64> = self.queues.by_name().flat_map(|queue| queue.unconfirmed()).map(|at| at.0).collect();
+        let mut live = Vec::new();
+        let next = self.queues.by_name().map(|queue| queue.unconfirmed(&mut live)).min()?;
         live.sort_unstable();
         live.dedup();
-        let next = self.queues.by_name().map(|queue| queue.next()).min()?;
         let offsets = self.log().borrow().worth_packing(&live, next.0, below_percent)?;
         let journals = self.queues.by_name().map(|queue| (queue.key(), queue.log().next())).collect();
         Some(PackCandidate { base: Offset(offsets.start), live: pack::within(&live, offsets).to_vec(), journals })

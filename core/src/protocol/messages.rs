@@ -111,6 +111,65 @@ impl Messages {
         self.count += other.count;
     }
 
+    /// Keeps only some messages. `with_gaps`: gaps stand for the others.
+    pub(crate) fn retain(&mut self, keeps: impl Fn(u64) -> bool, with_gaps: bool) {
+        let Messages { parts, deliveries, .. } = core::mem::take(self);
+        let mut deliveries = deliveries.into_iter();
+        for part in parts {
+            let Part::Frames { frames, offsets } = part else {
+                self.parts.push(part);
+                continue;
+            };
+            // The frames from `begin` up to `end` hold the messages from `first` up to `next`.
+            let (mut begin, mut end, mut next) = (0, 0, offsets.start);
+            let mut first = next;
+            while let Some(frame) = frame::decoded_before(&frames[end..]) {
+                let (at, behind) = (end, offsets.end.min(frame.offset + frame.count));
+                end += frame.size();
+                for offset in next..behind {
+                    if offset == first {
+                        begin = at;
+                    }
+                    if offset + 1 == offsets.end || keeps(offset) != keeps(offset + 1) {
+                        let counts: Vec<u32> = deliveries.by_ref().take((offset + 1 - first) as usize).collect();
+                        if keeps(offset) {
+                            self.push_deliveries(counts);
+                            self.push_frames(frames.slice(begin..end), first..offset + 1);
+                        } else if with_gaps {
+                            self.push_gap(first..offset + 1);
+                        }
+                        first = offset + 1;
+                    }
+                }
+                next = next.max(behind);
+            }
+        }
+    }
+
+    /// Replaces the messages that are for one work queue alone by gaps.
+    pub(crate) fn hide_those_for_one_queue(&mut self) {
+        let mut hidden = Vec::new();
+        self.for_each(|item| match item {
+            Item::Message { offset, message, .. } if message.only_queue().is_some() => hidden.push(offset),
+            _ => {}
+        });
+        if !hidden.is_empty() {
+            self.retain(|offset| hidden.binary_search(&offset).is_err(), true);
+        }
+    }
+
+    /// Copies its frames, so that it keeps no larger buffer alive. Returns their size.
+    pub(crate) fn detach(&mut self) -> usize {
+        let mut bytes = 0;
+        for part in &mut self.parts {
+            if let Part::Frames { frames, .. } = part {
+                *frames = Bytes::copy_from_slice(frames);
+                bytes += frames.len();
+            }
+        }
+        bytes
+    }
+
     /// Calls `visit` for each entry, in order.
     pub fn for_each(&self, mut visit: impl FnMut(Item<'_>)) {
         let mut deliveries = self.deliveries.iter().copied();

@@ -7,6 +7,7 @@
 mod compound;
 #[cfg(test)]
 mod decoding;
+mod failed;
 mod features;
 mod input;
 mod level;

@@ -5,6 +5,7 @@ use crate::error::RequestError;
 use crate::format::frame::Salt;
 use crate::metric::Measured;
 use crate::protocol::{ByLevel, Level, Messages};
+use crate::queue_settings::QueueSettings;
 use crate::settings::{Definition, Origin};
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -114,6 +115,24 @@ pub struct QueueStatus {
     pub damaged: u64,
     /// Whether it is paused.
     pub paused: bool,
+    /// Messages that were published for later, and are not due.
+    pub scheduled: u64,
+    /// Messages that wait for another one of their key.
+    pub blocked: u64,
+}
+
+/// The state of a message that was never delivered, for `WAITING`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum WaitingState {
+    /// It can be reserved.
+    Ready,
+    /// It waits for another message of its key.
+    Blocked,
+    /// It is not due.
+    Scheduled {
+        /// When it is, in milliseconds since 1970.
+        at_ms: i64,
+    },
 }
 
 /// The state of a message that was reserved at least once and is not confirmed, for `PENDING`.
@@ -148,6 +167,8 @@ pub struct PendingStatus {
     pub idle_ms: u64,
     /// Its state.
     pub state: PendingState,
+    /// The last reason that a consumer has given for a failure.
+    pub error: Option<String>,
 }
 
 /// Who has reserved messages of a work queue, for `CONSUMERS`.
@@ -231,6 +252,25 @@ pub enum Reply {
     Queues(Vec<QueueStatus>),
     /// `PENDING …` lines and `END <count>`.
     Pending(Vec<PendingStatus>),
+    /// `WAITING …` lines, each with an offset, and `END <count>`.
+    Waiting(Vec<(u64, WaitingState)>),
+    /// `CONFIGURED <setting>=<value>…`, with all that hold for a work queue.
+    Configured(Box<QueueSettings>),
+    /// `CANCELLED <count>`.
+    Cancelled {
+        /// How many of the messages were waiting, and will not be delivered.
+        count: u64,
+    },
+    /// `RETRIED <count>`.
+    Retried {
+        /// How many dead letters went back to their queues.
+        count: u64,
+    },
+    /// `DROPPED <count>`.
+    Dropped {
+        /// How many dead letters were discarded.
+        count: u64,
+    },
     /// To `Await`: the indexes of the topics that have something.
     Ready(Vec<usize>),
     /// To `Reassign`: the offsets of the messages.

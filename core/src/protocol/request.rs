@@ -4,9 +4,11 @@
 use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::event::RECEIVED_BYTES_MAX;
+use crate::format::job::{self, Due};
 use crate::format::layout;
-use crate::format::message::{Batch, Head, Nulls};
+use crate::format::message::{Batch, Head, Message, Nulls};
 use crate::protocol::{Body, Level};
+use crate::queue_settings::{QueueChange, QueueSettings};
 use crate::secret::Secret;
 use crate::settings::{Change, Settings};
 use alloc::boxed::Box;
@@ -72,6 +74,17 @@ impl Content {
         Content::Single(single)
     }
 
+    /// When its last message is due.
+    #[inline]
+    pub(crate) fn due(&self) -> Due {
+        match self {
+            Content::Message { attributes, .. } => {
+                Due::default().with(attributes.headers.iter().map(|(name, value)| (name, value)))
+            }
+            Content::Batch(batch) | Content::Single(batch) => batch.due(),
+        }
+    }
+
     pub(crate) fn has_empty_value(&self) -> bool {
         matches!(self, Content::Batch(batch) | Content::Single(batch) if batch.has_empty_value())
     }
@@ -97,6 +110,19 @@ pub struct Attributes {
 }
 
 impl Attributes {
+    pub(crate) fn of(message: &Message<'_>) -> Attributes {
+        let headers = message.headers().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
+        Attributes { sent_ms: message.sent_ms, key: message.key.map(<[u8]>::to_vec), headers }
+    }
+
+    /// Removes the headers of a dead letter, and those that work queues act on.
+    pub(crate) fn forget_fate(&mut self, nulls: &mut Nulls) {
+        let is_kept = |(name, _): &(Vec<u8>, Vec<u8>)| !name.starts_with(job::DEAD.as_bytes()) && !job::is_header(name);
+        let kept = self.headers.iter().enumerate().filter(|(_, header)| is_kept(header)).zip(0..);
+        nulls.headers = kept.filter(|((before, _), _)| nulls.has_header(*before)).map(|(_, index)| index).collect();
+        self.headers.retain(is_kept);
+    }
+
     /// The attributes as they are stored, together with the id of the publish.
     pub fn head(&self, producer: Option<(u64, u32)>) -> Head<'_> {
         Head { producer, sent_ms: self.sent_ms, key: self.key.as_deref(), headers: &self.headers }
@@ -232,7 +258,7 @@ impl Request {
                 });
                 values.map(|bytes| bytes + size_of::<Request>() as u64).sum::<u64>() + u64::from(RECEIVED_BYTES_MAX)
             }
-            Request::Confirm { offsets, .. } => 8 * offsets.len() as u64,
+            Request::Confirm { offsets, .. } | Request::Cancel { offsets, .. } => 8 * offsets.len() as u64,
             Request::Claim { claim, .. } => 8 * claim.only.len() as u64,
             Request::Await { awaited, .. } => 1024 * awaited.len() as u64,
             _ => 0,
@@ -286,6 +312,17 @@ pub struct Claim {
     pub max: u64,
     /// If it is not empty: only these offsets, whatever `from` is.
     pub only: Vec<u64>,
+}
+
+/// Which messages `WAITING` lists.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum WaitingKind {
+    /// All that were never delivered.
+    All,
+    /// Those that are not due.
+    Scheduled,
+    /// The others.
+    Due,
 }
 
 /// A request of a client.
@@ -342,7 +379,7 @@ pub enum Request {
         max: u64,
         /// How long to wait for the first message, in milliseconds.
         wait_ms: u64,
-        /// How long the messages are reserved for this connection, in milliseconds; at least 1.
+        /// How long the messages are reserved for this connection, in milliseconds. 0: as the queue's `lease-ms` says.
         lease_ms: u64,
         /// Whether to return each message with its time, key, headers and number of deliveries.
         meta: bool,
@@ -381,7 +418,7 @@ pub enum Request {
         group: String,
         /// The message to give back.
         offset: u64,
-        /// The time until the message can be reserved again, in milliseconds.
+        /// The time until the message can be reserved again, in milliseconds. 0: as the queue's `retry-ms` says.
         delay_ms: u64,
     },
     /// `EXTEND`.
@@ -392,8 +429,63 @@ pub enum Request {
         group: String,
         /// The message whose lease is extended.
         offset: u64,
-        /// The length of the lease from now on, in milliseconds; at least 1.
+        /// The length of the lease from now on, in milliseconds. 0: as the queue's `lease-ms` says.
         lease_ms: u64,
+    },
+    /// `ABORT` with `reason=`.
+    Fail {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue.
+        group: String,
+        /// The message to give back.
+        offset: u64,
+        /// As in [`Request::Abort`].
+        delay_ms: u64,
+        /// Why the delivery has failed.
+        error: String,
+    },
+    /// `CANCEL`.
+    Cancel {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue.
+        group: String,
+        /// At least one message. Those that a consumer has, or that are done, are left out.
+        offsets: Vec<u64>,
+    },
+    /// `WAITING`.
+    Waiting {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue.
+        group: String,
+        /// Which messages.
+        kind: WaitingKind,
+        /// The first offset to list.
+        from: u64,
+        /// The most messages to list; at least 1.
+        max: u64,
+    },
+    /// `OPEN` with settings.
+    OpenWith {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue to make, if there is none of this name.
+        group: String,
+        /// It delivers the messages from here on.
+        at: SeekTo,
+        /// Its settings.
+        settings: Box<QueueSettings>,
+    },
+    /// `CONFIGURE`.
+    Configure {
+        /// The topic.
+        topic: TopicRef,
+        /// The work queue.
+        group: String,
+        /// The settings to change, if any.
+        change: Box<QueueChange>,
     },
     /// `QUEUES`.
     Queues {
@@ -648,6 +740,11 @@ impl Request {
             | Request::Claim { group, .. }
             | Request::Confirm { group, .. }
             | Request::Abort { group, .. }
+            | Request::Fail { group, .. }
+            | Request::Cancel { group, .. }
+            | Request::Waiting { group, .. }
+            | Request::OpenWith { group, .. }
+            | Request::Configure { group, .. }
             | Request::Extend { group, .. }
             | Request::Pending { group, .. }
             | Request::Consumers { group, .. }
@@ -669,11 +766,14 @@ impl Request {
             Request::Transaction(_) => ("TX", None),
             Request::Fetch { topic, .. } => on("FETCH", topic),
             Request::Ack { topic, .. } => on("ACK", topic),
-            Request::Open { topic, .. } => on("OPEN", topic),
+            Request::Open { topic, .. } | Request::OpenWith { topic, .. } => on("OPEN", topic),
             Request::Reserve { topic, .. } => on("RESERVE", topic),
             Request::Claim { topic, .. } | Request::Reassign { topic, .. } => on("CLAIM", topic),
             Request::Confirm { topic, .. } => on("CONFIRM", topic),
-            Request::Abort { topic, .. } => on("ABORT", topic),
+            Request::Abort { topic, .. } | Request::Fail { topic, .. } => on("ABORT", topic),
+            Request::Cancel { topic, .. } => on("CANCEL", topic),
+            Request::Waiting { topic, .. } => on("WAITING", topic),
+            Request::Configure { topic, .. } => on("CONFIGURE", topic),
             Request::Extend { topic, .. } => on("EXTEND", topic),
             Request::Queues { topic } => on("QUEUES", topic),
             Request::Pending { topic, .. } => on("PENDING", topic),

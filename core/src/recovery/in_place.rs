@@ -45,7 +45,7 @@ pub(super) async fn keep_tail(io: &Io, config: &Config, found: &mut TopicFinding
     if !is_on_device(io, found).await.map_err(Trouble::Halt)? {
         // A force had failed, so nobody was told that these frames are durable. Now they are a torn tail.
         inspect::again(io, config, found).await.map_err(Trouble::Halt)?;
-        io.tell(Effect::Report(found.report()));
+        io.report(found.report());
         if found.conclusion == Conclusion::Corrupt {
             let detail = format!("{} changed while it was being forced", layout::log(&found.dir()));
             return Err(Trouble::Halt(IoError { kind: IoErrorKind::Other, detail }));

@@ -36,10 +36,10 @@
 use crate::config::Config;
 use crate::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
 use crate::format::frame::{self, Decoded, Frame, Invalid, Kind, LogId, PREFIX_BYTES, Salt};
-use crate::format::journal::Replayed;
 use crate::format::layout;
 use crate::format::offset_file;
 use crate::format::producers::{self, Closed, Producers};
+use crate::format::queue_state::QueueState;
 use crate::format::scan::{Scan, Step};
 use crate::format::topic_file::{FileError, TopicToml};
 use crate::format::watermark::{self, Slot, Watermark};
@@ -211,7 +211,7 @@ pub struct TopicFindings {
     /// Where in the last segment the frame at the persisted watermark begins. 0 if the watermark is below that segment.
     pub(crate) line_position: u64,
     /// For a journal: the state that its operations add up to.
-    pub(crate) replayed: Replayed,
+    pub(crate) state: QueueState,
     /// The publishes that are remembered, from the log and from the `producers` file.
     pub(crate) dedup: Dedup,
     /// The `producers` file has all remembered publishes below this offset.
@@ -251,7 +251,7 @@ impl TopicFindings {
             lacks_directory: false,
             below_start: Vec::new(),
             line_position: 0,
-            replayed: Replayed::default(),
+            state: QueueState::default(),
             dedup: Dedup::default(),
             stored_below: 0,
             producers_bytes: 0,
@@ -300,7 +300,7 @@ impl TopicFindings {
             Some(_) if frame.kind == Kind::Padding => {}
             Some(_) => {
                 let operation = (frame.kind == Kind::QueueOperation).then(|| &frame.payload[PREFIX_BYTES..]);
-                return operation.and_then(|operation| self.replayed.apply(operation, frame.stamped_ms())).is_some();
+                return operation.and_then(|operation| self.state.apply(operation, frame.stamped_ms())).is_some();
             }
         }
         true
@@ -360,9 +360,7 @@ impl TopicFindings {
     /// For a journal, as far as it was read: the offset below which everything is confirmed, and the number of messages
     /// that were delivered and are not confirmed.
     pub fn queue(&self) -> Option<(u64, u64)> {
-        let Replayed { next, pending, .. } = &self.replayed;
-        let confirmed = pending.keys().next().copied().unwrap_or(*next);
-        self.group.is_some().then_some((confirmed, pending.len() as u64))
+        self.group.is_some().then(|| (self.state.confirmed(), self.state.replayed.pending.len() as u64))
     }
 
     /// The word for its damage.
@@ -418,7 +416,7 @@ impl TopicFindings {
             fields.push(("file", Text(damage.file.clone())));
         }
         if self.group.is_some() {
-            fields.push(("pending", Number(self.replayed.pending.len() as u64)));
+            fields.push(("pending", Number(self.state.replayed.pending.len() as u64)));
             fields.push(("bytes", Number(self.bytes)));
         }
         if self.end > self.own_end {
@@ -639,7 +637,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         Some(Err(FileError::UnknownFormat(_))) => return ended(topic.damaged(UNKNOWN_FORMAT, toml, 0, 0)),
         _ => return ended(topic.damaged("topic-unreadable", toml, 0, 0)),
     };
-    topic.replayed.next = topic.toml.begins;
+    topic.state = QueueState::at(topic.toml.begins);
 
     // The watermark file.
     let path = layout::watermark(&dir);
@@ -830,7 +828,7 @@ pub(crate) fn slots_of(bytes: &[u8], log_id: &LogId) -> Watermark {
 
 /// Uses the decision table for a log whose earlier segments are valid.
 fn judge(mut topic: TopicFindings, path: String, scanned: Scanned) -> TopicFindings {
-    let queues = topic.queues.iter().filter_map(|queue| Some((queue.group.clone()?, queue.replayed.next)));
+    let queues = topic.queues.iter().filter_map(|queue| Some((queue.group.clone()?, queue.state.replayed.next)));
     let highest = topic.groups.iter().cloned().chain(queues).max_by_key(|(_, offset)| *offset);
     let groups = highest.as_ref().map_or(0, |(_, offset)| *offset);
     let found = scanned.found.as_ref().and_then(|found| found.evidence).map_or(0, |evidence| evidence.durable);

@@ -215,7 +215,7 @@ pub(crate) async fn remove_leftover(io: &Io, path: &str) -> Result<(), Trouble> 
         path if layout::is_of_groups(path) => ("GROUP_TMP_REMOVED", "file"),
         _ => ("TMP_REMOVED", "path"),
     };
-    io.tell(Effect::Report(Report { name, fields: Vec::from([(key, FieldValue::Text(path.into()))]) }));
+    io.report(Report { name, fields: Vec::from([(key, FieldValue::Text(path.into()))]) });
     Ok(())
 }
 

@@ -4,8 +4,8 @@
 //! All topics are read and judged before anything is changed (crash story: *a refusal that changed something*).
 
 use crate::config::Config;
-use crate::effect::{Effect, FieldValue, Halt, HaltKind, Report};
-use crate::format::journal::Replayed;
+use crate::effect::{FieldValue, Halt, HaltKind, Report};
+use crate::format::queue_state::QueueState;
 use crate::format::topic_file::{self, TopicToml};
 use crate::format::{layout, names};
 use crate::io::{Io, IoResult, Owner};
@@ -66,7 +66,7 @@ pub(crate) enum Role {
         groups: Vec<(String, u64)>,
     },
     /// It is the journal of a work queue.
-    Journal { group: String, replayed: Replayed },
+    Journal { group: String, toml: Box<TopicToml>, state: Box<QueueState> },
 }
 
 /// Recovers the data directory, or creates what a first start needs. `inspecting` reads and judges the topics.
@@ -199,8 +199,8 @@ async fn restore_all(
     let started = |(found, log): (TopicFindings, SharedLog)| {
         let role = match found.group {
             Some(group) => {
-                let name = found.toml.name.filter(|name| names::folder(name) == group);
-                Role::Journal { group: name.unwrap_or(group), replayed: found.replayed }
+                let name = found.toml.name.clone().filter(|name| names::folder(name) == group);
+                Role::Journal { group: name.unwrap_or(group), toml: Box::new(found.toml), state: Box::new(found.state) }
             }
             None => Role::Topic { toml: Box::new(found.toml), groups: found.groups },
         };
@@ -264,18 +264,18 @@ async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
 fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
     let text = |value: &str| FieldValue::Text(value.into());
     for topic in findings.topics.iter().flat_map(TopicFindings::with_queues) {
-        io.tell(Effect::Report(topic.report()));
+        io.report(topic.report());
         for path in &topic.unknown {
-            io.tell(Effect::Report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) }));
+            io.report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) });
         }
     }
     for path in &findings.unknown {
-        io.tell(Effect::Report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) }));
+        io.report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) });
     }
     for topic in findings.corrupt() {
         let name = if serve_healthy { "QUARANTINED" } else { "REFUSE_START" };
         let fields = Vec::from([("topic", text(&topic.full_name())), ("reason", text(topic.reason()))]);
-        io.tell(Effect::Report(Report { name, fields }));
+        io.report(Report { name, fields });
     }
 }
 

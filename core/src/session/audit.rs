@@ -108,6 +108,9 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
         Request::Purge { before, .. } => Vec::from([("before", FieldValue::Number(*before))]),
         Request::Delete { group, .. } => group.iter().map(|group| ("group", text(group))).collect(),
         Request::Alter { change, .. } => Vec::from([("settings", FieldValue::Text(change.show()))]),
+        Request::Configure { group, change, .. } if !change.is_empty() => {
+            Vec::from([("group", text(group)), ("settings", FieldValue::Text(change.show()))])
+        }
         Request::Pause { group, .. } => Vec::from([("group", text(group))]),
         Request::Steal { group, offset, .. } => {
             Vec::from([("group", text(group)), ("offset", FieldValue::Number(*offset))])

@@ -24,6 +24,9 @@ pub(super) fn is_allowed(request: &Request, rights: Option<&Rights>) -> bool {
         | Request::Claim { topic, .. }
         | Request::Confirm { topic, .. }
         | Request::Abort { topic, .. }
+        | Request::Fail { topic, .. }
+        | Request::Cancel { topic, .. }
+        | Request::OpenWith { topic, .. }
         | Request::Extend { topic, .. }
         | Request::ReadRaw { topic, .. }
         | Request::ReadRawAll { topic, .. }
@@ -38,8 +41,12 @@ pub(super) fn is_allowed(request: &Request, rights: Option<&Rights>) -> bool {
         | Request::Groups { topic }
         | Request::Queues { topic }
         | Request::Pending { topic, .. }
+        | Request::Waiting { topic, .. }
         | Request::Consumers { topic, .. }
         | Request::Settings { topic } => may(Right::Observe, topic),
+        Request::Configure { topic, change, .. } => {
+            may(if change.is_empty() { Right::Observe } else { Right::Manage }, topic)
+        }
         Request::Steal { topic, .. }
         | Request::Purge { topic, .. }
         | Request::Trim { topic, .. }

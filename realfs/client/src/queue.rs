@@ -37,6 +37,10 @@ pub struct QueueStatus {
     pub consumers: u64,
     /// Whether it is paused.
     pub paused: bool,
+    /// Messages that were published for later, and are not due.
+    pub scheduled: u64,
+    /// Messages that wait for another one of their key.
+    pub blocked: u64,
 }
 
 /// A message that was reserved at least once and is not confirmed.
@@ -51,6 +55,8 @@ pub struct PendingStatus {
     pub idle_ms: u64,
     /// Who has it, or what it waits for.
     pub state: PendingState,
+    /// The last reason that a consumer has given for a failure.
+    pub error: Option<String>,
 }
 
 /// The state of a message that is not confirmed.
@@ -164,7 +170,7 @@ requests! {
         )
     }
 
-    /// Gives a message back. It can be reserved again after `delay_ms`.
+    /// Gives a message back. It can be reserved again after `delay_ms`, or if that is 0, as the queue's settings say.
     fn abort(topic: Option<&str>, group: &str, offset: u64, delay_ms: u64) -> () {
         ask("ABORT", topic, &[Word::Name(group), Word::Number(offset), Word::Number(delay_ms)], "ABORTED ", is(offset))
     }
@@ -216,6 +222,8 @@ fn queue(rest: &[u8]) -> Option<QueueStatus> {
         damaged: fields.number("damaged").unwrap_or(0),
         pending: fields.number("pending").unwrap_or(0),
         consumers: fields.number("consumers").unwrap_or(0),
+        scheduled: fields.number("scheduled").unwrap_or(0),
+        blocked: fields.number("blocked").unwrap_or(0),
         paused: fields.get("paused").is_some(),
     })
 }
@@ -227,6 +235,7 @@ fn pending_message(rest: &[u8]) -> Option<PendingStatus> {
         deliveries: u32::try_from(fields.number("deliveries")?).ok()?,
         // Older brokers don't say it.
         idle_ms: fields.number("idleMs").unwrap_or(0),
+        error: fields.text("error"),
         state: match fields.get("state")? {
             b"reserved" => PendingState::Reserved {
                 connection: fields.number("connection")?,

@@ -44,7 +44,7 @@ requests! {
 }
 
 impl<T: Transport> Session<T> {
-    async fn store(
+    pub(crate) async fn store(
         &mut self,
         level: Level,
         has_id: bool,

@@ -159,7 +159,7 @@ impl Client {
 fn core_queue(status: new::QueueStatus) -> QueueStatus {
     convert!(status => QueueStatus {
         group, confirmed, next, ready, reserved, pending, consumers, delayed, dying, waiting, journal_bytes,
-        journal_forces, damaged, paused
+        journal_forces, damaged, paused, scheduled, blocked
     })
 }
 
@@ -171,7 +171,7 @@ fn core_pending(status: new::PendingStatus) -> PendingStatus {
         new::PendingState::Ready { due_ms } => PendingState::Ready { due_ms },
         new::PendingState::Dying => PendingState::Dying,
     };
-    convert!(status => PendingStatus { offset, deliveries, idle_ms; state })
+    convert!(status => PendingStatus { offset, deliveries, idle_ms, error; state })
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -16,8 +16,8 @@ use super::journal::Journal;
 use super::share::Share;
 use crate::context::Context;
 use crate::error::RequestError;
-use crate::format::journal::{encode_confirm, encode_dying};
-use crate::format::{layout, names};
+use crate::format::journal::encode_dying;
+use crate::format::{job, layout, names};
 use crate::io::{Home, TaskId};
 use crate::log::admit::Appended;
 use crate::log::read::{self, Stored};
@@ -30,14 +30,11 @@ use alloc::boxed::Box;
 use alloc::collections::btree_map::{BTreeMap, Entry};
 use alloc::format;
 use alloc::string::{String, ToString};
-use alloc::vec::Vec;
 
 /// The most messages of one queue that are moved at the same time. This bounds the memory (P13).
 const MOVES_MAX: u64 = 16;
 /// The time after which a damaged message is read again.
 const RETRY_MS: u64 = 1_000;
-/// The prefix of the headers that the broker adds to a dead letter.
-const HEADER: &str = "dead-";
 
 /// The messages of one queue that are on their way to the dead-letter topic.
 pub(super) struct DeadLetters {
@@ -132,7 +129,7 @@ impl DeadLetters {
     pub(super) fn finish(&mut self, cx: &mut Context, share: &mut Share, journal: &mut Journal, offset: Offset) {
         assert!(self.moves.remove(&offset).is_some(), "a dead letter is confirmed once");
         share.finish(offset);
-        journal.push(encode_confirm(&[(offset.0, 1)]), None);
+        journal.push_confirm(&[(offset.0, 1)], share.floor());
         journal.flush(cx, share);
     }
 }
@@ -142,12 +139,8 @@ impl DeadLetters {
 fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Offset, stored: Stored) -> Publish {
     let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
     let producer = u64::from_be_bytes(*journal.log().borrow().id().first_chunk().expect("it has 16 bytes"));
-    // Remove the headers of an earlier death.
     let Stored { timestamp_ms, mut attributes, mut nulls, value } = stored;
-    let is_kept = |(name, _): &(Vec<u8>, Vec<u8>)| !name.starts_with(HEADER.as_bytes());
-    let kept = attributes.headers.iter().enumerate().filter(|(_, header)| is_kept(header)).zip(0..);
-    nulls.headers = kept.filter(|((before, _), _)| nulls.has_header(*before)).map(|(_, index)| index).collect();
-    attributes.headers.retain(is_kept);
+    attributes.forget_fate(&mut nulls);
     let headers: [(&str, String); 6] = [
         ("topic", names::unescape(topic).into()),
         ("group", names::unescape(group).into()),
@@ -156,9 +149,11 @@ fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Of
         ("reason", dying.reason.as_str().to_string()),
         ("time", timestamp_ms.to_string()),
     ];
+    let error = share.errors().get(&offset.0).map(|error| ("error", error.clone()));
+    let headers = headers.into_iter().chain(error);
     attributes
         .headers
-        .extend(headers.map(|(name, value)| (format!("{HEADER}{name}").into_bytes(), value.into_bytes())));
+        .extend(headers.map(|(name, value)| (format!("{}{name}", job::DEAD).into_bytes(), value.into_bytes())));
     let id = Some((producer, dying.sequence));
     let content = Content::message(attributes, &nulls, Body::One(value), id);
     Publish { topic: Some(layout::dead_letters(topic).into()), level: Level::Durable, id, content }

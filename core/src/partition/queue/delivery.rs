@@ -7,6 +7,7 @@ use super::share::{Reader, Taken};
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::journal::{self, Run};
+use crate::format::queue_state::Extension;
 use crate::io::Io;
 use crate::log::SharedLog;
 use crate::log::read::{self, Wanted};
@@ -15,7 +16,8 @@ use crate::meter;
 use crate::notice::Notice;
 use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::partition::topic::{Topic, report_damage};
-use crate::protocol::{Claim, Messages, Reply, Request};
+use crate::protocol::{Claim, Messages, Reply, Request, Ticket};
+use crate::queue_settings::QueueSetting;
 use crate::units::{Instant, Offset};
 use alloc::boxed::Box;
 use alloc::format;
@@ -69,6 +71,7 @@ struct Read {
     offsets: Vec<Offset>,
     /// The offsets that can't be read, with the reasons.
     damaged: Vec<(Range<Offset>, RequestError)>,
+    has_job_header: bool,
 }
 
 impl Queue {
@@ -90,18 +93,26 @@ impl Queue {
         }
         let consumer = op.caller.consumer();
         let max = request.max.min(self.reservations_left(cx, op, reserved)?);
-        let (bounds, start, limit) = (self.bounds(cx, topic), topic.log.start(), topic.visible(cx)?);
-        // The gap is reported with the next message.
-        let gap = Some(self.share.next()..start).filter(|gap| !gap.is_empty() && start < limit);
-        if let Some(gap) = &gap {
-            self.journal.push(journal::encode_confirm(&self.share.gone(gap.clone(), op.id)), None);
+        topic.visible(cx)?;
+        self.skip_removed(topic, op.id);
+        self.look_ahead(cx, topic);
+        let (bounds, limit) = (self.bounds(cx, topic), self.unseen_limit(cx, topic));
+        if self.share.backlog.ready() > 0 {
+            let offsets = self.share.take_from_backlog(max, bounds.pending_max, now);
+            if !offsets.is_empty() {
+                self.journal.push(Extension::Take(journal::runs(offsets)).encode(), None);
+            }
         }
         let taken = self.share.take(max, limit, bounds, Reader { consumer: &consumer, by: op.id }, now);
         let pending = self.share.pending();
-        let outcome = if !taken.is_empty() {
+        let has_none = limit <= self.share.next() && self.share.backlog.ready() == 0;
+        let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
+            let gap = self.gap.take();
             let deadline = now.after_ms(request.wait_ms.min(cx.config.fetch_wait_ms_max));
             Ok(self.begin_reading(cx, topic, op, taken, Purpose::Reserve { request, deadline, gap }))
-        } else if limit <= self.share.next() || pending < bounds.pending_max {
+        } else if has_none && request.wait_ms == 0 && self.look.is_busy() {
+            Ok(Outcome::wait([Cause::Reads(self.key())]))
+        } else if has_none || pending < bounds.pending_max {
             Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
         } else if bounds.pending_max < u64::from(cx.config.pending_max) {
             Err(cx.memory.refusal(Use::State))
@@ -114,6 +125,15 @@ impl Queue {
         };
         self.changed(cx, topic);
         outcome
+    }
+
+    /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the next message.
+    pub(super) fn skip_removed(&mut self, topic: &Topic, by: Ticket) {
+        let gap = self.share.next()..topic.log.start();
+        if !gap.is_empty() && gap.end < topic.log.visible() {
+            self.journal.push(journal::encode_confirm(&self.share.gone(gap.clone(), by)), None);
+            self.gap = Some(self.gap.as_ref().map_or(gap.start, |earlier| earlier.start)..gap.end);
+        }
     }
 
     /// Delivers messages again that were delivered and are not confirmed: those that this consumer has, because the reply
@@ -159,7 +179,7 @@ impl Queue {
     fn claim_next(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, claiming: Claiming) -> Option<Outcome> {
         cx.io.spend(self.share.pending() * meter::PENDING);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
-        let taken = self.share.claim(&claiming.claim, topic.deliveries_max(), reader, cx.now()..claiming.until);
+        let taken = self.share.claim(&claiming.claim, self.deliveries_max(topic), reader, cx.now()..claiming.until);
         let outcome = (!taken.is_empty()).then(|| self.begin_reading(cx, topic, op, taken, Purpose::Claim(claiming)));
         self.changed(cx, topic);
         outcome
@@ -192,8 +212,14 @@ impl Queue {
         &mut self,
         cx: &mut Context,
         topic: &mut Topic,
-        Ended { op, purpose, taken, read }: Ended,
+        Ended { op, purpose, taken, mut read }: Ended,
     ) {
+        let mut is_screened = false;
+        if (read.has_job_header || self.toml.queue.get(QueueSetting::ExpireMs) > 0) && !self.log().is_retired() {
+            let out = self.screen(cx, topic, op.id, &mut read.messages);
+            read.offsets.retain(|offset| out.binary_search(&offset.0).is_err());
+            is_screened = !out.is_empty() && cx.is_serving();
+        }
         match purpose {
             _ if !op.caller.is_connected() => self.put_back(cx, &op, &taken, &[], cx.now()),
             // Nobody could confirm the messages.
@@ -206,12 +232,15 @@ impl Queue {
                     // Nothing could be read. If there are other messages, they are delivered now.
                     let Reserve { max, wait_ms, lease_ms, meta } = request;
                     let (topic, group) = (Some(topic.full_name().into()), self.full_name.clone());
-                    let request =
-                        Some(Box::new(Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms, meta }));
-                    let wait =
-                        Wait { causes: Vec::from([Cause::Message(self.key())]), deadline: Some(deadline), request };
-                    cx.notify(Notice::Park(Box::new((op, wait))));
-                    cx.notify(Notice::Ready(self.key()));
+                    let wait_ms = if is_screened { cx.now().ms_until(deadline) } else { wait_ms };
+                    let request = Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms, meta };
+                    if is_screened {
+                        cx.notify(Notice::Continue(Box::new((op, request))));
+                    } else {
+                        let (causes, request) = (Vec::from([Cause::Message(self.key())]), Some(Box::new(request)));
+                        cx.notify(Notice::Park(Box::new((op, Wait { causes, deadline: Some(deadline), request }))));
+                        cx.notify(Notice::Ready(self.key()));
+                    }
                 }
             }
             Purpose::Claim(claiming) => self.claimed(cx, topic, &op, claiming, &taken, read),
@@ -356,6 +385,7 @@ async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offs
             let offsets: Vec<u64> = (first..delivered.next.min(end)).filter(|offset| !is_gone(offset)).collect();
             read.messages.push_deliveries(offsets.iter().map(|offset| run[(offset - begin) as usize].deliveries));
             read.offsets.extend(offsets.into_iter().map(Offset));
+            read.has_job_header |= delivered.has_job_header;
             read.messages.append(core::mem::take(&mut delivered.messages));
             (first, bytes_max) = (delivered.next, bytes_max.saturating_sub(delivered.bytes));
             if delivered.damage.is_some() {

@@ -4,11 +4,13 @@
 //! Operations that can't be written yet wait in memory, in order. A **checkpoint** holds the whole state of the queue,
 //! so it replaces the waiting operations. Each new segment begins with a checkpoint. When this checkpoint is forced,
 //! the journal starts there, and retention removes the segments before it. (Crash story: *the checkpoint that was not
-//! there yet*.)
+//! there yet*.) If the queue has a backlog or errors, pages with them follow the checkpoint, and the journal starts there only when the
+//! last page is forced. (Crash story: *the page that was not there yet*.)
 
 use super::share::Share;
 use crate::context::Context;
-use crate::format::journal::encode_checkpoint;
+use crate::format::journal::{Run, encode_confirm};
+use crate::format::queue_state::{PAGE_ENTRIES, encode_checkpoint, encode_page};
 use crate::log::admit::Appended;
 use crate::log::commit::Answer;
 use crate::log::rules::Rules;
@@ -26,7 +28,7 @@ pub(super) struct Journal {
     /// Records that have taken effect and are not in the log yet.
     records: VecDeque<Record>,
     checkpoint: Checkpoint,
-    /// The size of the last checkpoint.
+    /// The size of the last checkpoint, with its pages.
     checkpoint_bytes: u64,
     /// Pairs of a journal offset and a message offset. When the journal is forced up to and including the first, all
     /// messages below the second are confirmed durably.
@@ -39,6 +41,8 @@ struct Record {
     bytes: Vec<u8>,
     /// The held reply of this operation is sent when the record is written.
     awaited_by: Option<Ticket>,
+    /// With this record all messages below this offset are confirmed.
+    floor: Option<Offset>,
 }
 
 /// The state of the newest checkpoint.
@@ -48,7 +52,12 @@ enum Checkpoint {
     /// A checkpoint must be written before anything else: a new segment has begun, or records were left out because the
     /// disk was full.
     Due,
-    /// The checkpoint has this offset, in the segment with this base offset. It is not durable yet.
+    /// The checkpoint is in the segment with this base offset. The page that begins with the message `from` is next.
+    Paging {
+        base: Offset,
+        from: u64,
+    },
+    /// The checkpoint, or its last page, has this offset, in the segment with this base offset. It is not durable yet.
     At {
         offset: Offset,
         base: Offset,
@@ -72,7 +81,12 @@ impl Journal {
 
     /// Adds a record. The held reply of `awaited_by` is sent when it is written.
     pub(super) fn push(&mut self, bytes: Vec<u8>, awaited_by: Option<Ticket>) {
-        self.records.push_back(Record { bytes, awaited_by });
+        self.records.push_back(Record { bytes, awaited_by, floor: None });
+    }
+
+    /// Adds a confirmation for which nobody waits. With it all messages below `floor` are confirmed.
+    pub(super) fn push_confirm(&mut self, runs: &[Run], floor: Offset) {
+        self.records.push_back(Record { bytes: encode_confirm(runs), awaited_by: None, floor: Some(floor) });
     }
 
     /// The operations whose held replies wait for a record that is not in the log yet.
@@ -111,21 +125,38 @@ impl Journal {
     /// messages.
     pub(super) fn flush(&mut self, cx: &mut Context, share: &Share) {
         if self.checkpoint == Checkpoint::Due {
-            let bytes = encode_checkpoint(&share.checkpoint(cx.io.now()));
+            let bytes = encode_checkpoint(&share.checkpoint(cx.io.now()), share.backlog.index());
             match self.append_now(cx, &bytes) {
-                Appended::At(at) => self.checkpoint_written(cx, Offset(at), bytes.len() as u64),
+                Appended::At(at) => self.checkpoint_written(cx, Offset(at), bytes.len() as u64, share.notes_bytes()),
                 Appended::Later => return,
                 Appended::Full => return self.leave_out(cx),
             }
         }
         while let Some(record) = self.records.front() {
             match self.append_now(cx, &record.bytes) {
-                Appended::At(at) => self.release_when_written(Offset(at), record.awaited_by),
+                Appended::At(at) => {
+                    self.release_when_written(Offset(at), record.awaited_by);
+                    self.confirmations.extend(record.floor.map(|floor| (Offset(at), floor)));
+                }
                 Appended::Later => return,
                 Appended::Full => return self.leave_out(cx),
             }
             self.records.pop_front();
         }
+    }
+
+    /// Writes the next page behind a checkpoint, if one is missing. One at a time, so that clients are served in between.
+    #[inline]
+    pub(super) fn write_page(&mut self, cx: &mut Context, share: &Share) {
+        let Checkpoint::Paging { base, from } = self.checkpoint else { return };
+        if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_retired() {
+            return;
+        }
+        let (page, next) = encode_page(share.backlog.index(), share.errors(), from, cx.io.scaled(PAGE_ENTRIES));
+        let Appended::At(at) = self.append_now(cx, &page) else { return };
+        self.checkpoint =
+            next.map_or(Checkpoint::At { offset: Offset(at), base }, |from| Checkpoint::Paging { base, from });
+        self.log().want_durable(cx, Offset(at));
     }
 
     /// Writes the waiting records. If some are left, returns the wait for an operation that would add more: they could
@@ -180,11 +211,14 @@ impl Journal {
     }
 
     /// The checkpoint has got an offset. It replaces the waiting records, so their operations now wait for it.
-    fn checkpoint_written(&mut self, cx: &mut Context, offset: Offset, bytes: u64) {
-        self.checkpoint_bytes = bytes;
+    fn checkpoint_written(&mut self, cx: &mut Context, offset: Offset, bytes: u64, pages_bytes: u64) {
+        self.checkpoint_bytes = bytes + pages_bytes;
         self.apply_rules(cx);
         self.log().want_durable(cx, offset);
         self.checkpoint = Checkpoint::At { offset, base: self.log().active_base() };
+        if pages_bytes > 0 {
+            self.checkpoint = Checkpoint::Paging { base: self.log().active_base(), from: 0 };
+        }
         for record in mem::take(&mut self.records) {
             self.release_when_written(offset, record.awaited_by);
         }

@@ -7,10 +7,12 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::frame::Kind;
 use crate::format::journal::{self, Reason};
+use crate::format::queue_state::Extension;
 use crate::io::LogKey;
 use crate::log::LogHandle;
 use crate::log::admit::Appended;
 use crate::log::commit::Answer;
+use crate::memory::Use;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::partition::topic::Topic;
 use crate::protocol::{Level, Reply};
@@ -70,13 +72,16 @@ impl Queue {
     }
 
     /// The record at the offset `at` of the journal confirms these messages.
-    fn finish(&mut self, cx: &mut Context, topic: &Topic, offsets: &[Offset], at: Offset) {
-        offsets.iter().for_each(|offset| self.share.finish(*offset));
+    pub(super) fn finish(&mut self, cx: &mut Context, topic: &Topic, offsets: &[Offset], at: Offset) {
+        for offset in offsets {
+            self.share.backlog.finish(*offset, Some(at));
+            self.share.finish(*offset);
+        }
         self.journal.confirmed_below(self.share.floor(), at);
         self.wake(cx, topic);
     }
 
-    fn no_room(&self) -> RequestError {
+    pub(super) fn no_room(&self) -> RequestError {
         let message =
             format!("no room to record the confirmation in work queue {}; nothing was confirmed; try again", self.name);
         RequestError::new(Code::DiskFull, message)
@@ -129,13 +134,23 @@ impl Queue {
         topic: &Topic,
         op: &Operation,
         offset: Offset,
-        delay_ms: u64,
+        (delay_ms, error): (u64, Option<&str>),
     ) -> HandlerResult {
         self.check_reserved(op, &[offset], "nothing was given back")?;
         if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
             return Ok(wait);
         }
-        self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, topic.deliveries_max());
+        let deliveries = self.share.deliveries(offset);
+        let delay_ms = if delay_ms > 0 { delay_ms } else { self.share.backoff.delay_ms(deliveries) };
+        // The error of a dead letter is freed soon.
+        let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
+        if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(Use::State)) {
+            self.share.note_error(offset, error);
+            let record = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
+            self.journal.push(record.encode(), None);
+            self.journal.flush(cx, &self.share);
+        }
+        self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
         // Without a delay there is nothing to record: a restart makes the message available anyway.
         if delay_ms > 0 {
             self.record_delay(cx, offset, delay_ms);
@@ -161,12 +176,12 @@ impl Queue {
     /// Lets others reserve a message at once: ends its lease, or its delay.
     pub(in crate::partition) fn steal(&mut self, cx: &mut Context, topic: &Topic, offset: Offset) -> HandlerResult {
         if self.share.holder(offset).is_some() {
-            self.share.give_back(offset, cx.now(), Reason::Stolen, topic.deliveries_max());
+            self.share.give_back(offset, cx.now(), Reason::Stolen, self.deliveries_max(topic));
         } else if self.share.is_delayed(offset, cx.now()) {
             if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
                 return Ok(wait);
             }
-            self.share.end_delay(offset, cx.now());
+            self.share.postpone(offset, cx.now());
             // Otherwise a restart would read the old delay from the journal.
             self.record_delay(cx, offset, 0);
         } else {

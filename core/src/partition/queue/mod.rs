@@ -4,28 +4,38 @@
 //! |---|---|
 //! | `share.rs` | decides which consumer has which message, and until when |
 //! | `journal.rs` | keeps what must survive a restart |
-//! | `delivery.rs` | RESERVE and CLAIM |
+//! | `backlog.rs`, `look_ahead.rs` | messages for later, and the order by key |
+//! | `delivery.rs`, `screening.rs` | RESERVE and CLAIM |
+//! | `waiting.rs` | WAITING and CANCEL |
+//! | `settings.rs` | CONFIGURE |
 //! | `leases.rs` | CONFIRM, ABORT, EXTEND and STEAL |
 //! | `dead_letters.rs` | gives up on a message |
 //! | `steering.rs`, `members.rs` | what only the commands for streams need |
 
+mod backlog;
 mod dead_letters;
 mod delivery;
 mod journal;
 mod leases;
+mod look_ahead;
 mod members;
+mod screening;
+mod settings;
 mod share;
 mod steering;
+mod waiting;
 
 pub(super) use delivery::Reserve;
+pub(super) use settings::check_settings;
 
 use super::topic::Topic;
 use crate::context::Context;
 use crate::effect::ConnectionId;
-use crate::format::journal::Replayed;
 use crate::format::names;
+use crate::format::queue_state::QueueState;
+use crate::format::topic_file::TopicToml;
 use crate::io::{Home, LogKey, TaskId};
-use crate::log::{Driver, LogHandle, Progress};
+use crate::log::{Driver, LogHandle, Progress, Trouble};
 use crate::memory::Use;
 use crate::meter;
 use crate::notice::Notice;
@@ -37,8 +47,10 @@ use crate::units::{Instant, Offset};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 use dead_letters::DeadLetters;
 use journal::Journal;
+use look_ahead::LookAhead;
 use members::Members;
 use share::{Bounds, Share};
 
@@ -46,6 +58,8 @@ pub(crate) use leases::Confirmation;
 
 /// So many messages can be delivered whatever the memory for state is used for.
 const PENDING_ALWAYS: u64 = 16;
+/// Packing spares so many messages of the backlog one by one, and everything behind them. All clients wait for the list.
+const PACKED_AROUND_MAX: usize = 100_000;
 
 /// See the module.
 pub(super) struct Queue {
@@ -55,7 +69,12 @@ pub(super) struct Queue {
     full_name: String,
     /// The address of the client that has created it since the start. Empty: none.
     maker: String,
+    toml: TopicToml,
+    alterations: Tasks<(Ticket, Result<TopicToml, Trouble>)>,
     share: Share,
+    look: LookAhead,
+    /// Messages that were removed before they were ever delivered, until a consumer is told.
+    gap: Option<Range<Offset>>,
     journal: Journal,
     dead_letters: DeadLetters,
     members: Members,
@@ -67,13 +86,37 @@ pub(super) struct Queue {
 
 impl Queue {
     /// A queue that was just created, or found at the start. Call [`Queue::changed`] next.
-    pub(super) fn new(cx: &Context, full_name: String, maker: String, driver: Driver, replayed: &Replayed) -> Queue {
-        let mut share = Share::recovered(replayed, cx.io.now(), cx.config.delay_ms_max);
+    pub(super) fn new(
+        cx: &Context,
+        full_name: String,
+        maker: String,
+        driver: Driver,
+        (toml, state): (TopicToml, QueueState),
+    ) -> Queue {
+        let mut share = Share::recovered(state, cx.io.now(), cx.config.delay_ms_max);
         share.join(cx.memory.account(Use::State));
         let journal = Journal::new(driver, share.floor());
         let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(Home::Log(journal.log().key())));
         let (name, members, callers) = (names::folder(&full_name).into(), Members::new(cx), BTreeMap::new());
-        Queue { name, full_name, maker, share, journal, dead_letters, members, callers, deliveries, timer: None }
+        let (alterations, look) = (Tasks::new(Home::Log(journal.log().key())), LookAhead::new(journal.log().key()));
+        let mut queue = Queue {
+            name,
+            full_name,
+            maker,
+            toml,
+            alterations,
+            share,
+            look,
+            gap: None,
+            journal,
+            dead_letters,
+            members,
+            callers,
+            deliveries,
+            timer: None,
+        };
+        queue.apply_settings(cx);
+        queue
     }
 
     pub(super) fn name(&self) -> &str {
@@ -107,9 +150,11 @@ impl Queue {
         self.share.next()
     }
 
-    /// The messages below [`Queue::next`] that are not confirmed, in order.
-    pub(super) fn unconfirmed(&self) -> impl Iterator<Item = Offset> {
-        self.share.offsets()
+    /// Adds all messages that are not confirmed, up to the offset that it returns.
+    pub(super) fn unconfirmed(&self, live: &mut Vec<u64>) -> Offset {
+        let mut backlog = self.share.backlog.index().from(0).map(|entry| entry.offset);
+        live.extend(self.share.offsets().map(|offset| offset.0).chain(backlog.by_ref().take(PACKED_AROUND_MAX)));
+        backlog.next().map_or(self.next(), Offset)
     }
 
     pub(super) fn reserved_by(&self, consumer: &Consumer) -> u64 {
@@ -118,12 +163,13 @@ impl Queue {
 
     /// Whether a stop has to wait for nothing in the journal.
     pub(super) fn is_settled(&self) -> bool {
-        self.journal.is_settled() && self.journal.driver.is_settled()
+        self.journal.is_settled() && self.journal.driver.is_settled() && self.alterations.is_empty()
     }
 
     /// Whether nothing works on it any more.
     pub(super) fn can_close(&self) -> bool {
-        self.log().can_close() && self.deliveries.is_empty() && !self.dead_letters.is_reading()
+        let is_reading = !self.deliveries.is_empty() || self.dead_letters.is_reading() || self.look.is_reading();
+        self.log().can_close() && !is_reading && self.alterations.is_empty()
     }
 
     /// The operations that wait for space in the journal with their replies ready.
@@ -131,8 +177,13 @@ impl Queue {
         self.journal.awaited_by()
     }
 
-    pub(super) fn reconfigure(&self, cx: &Context) {
+    pub(super) fn reconfigure(&mut self, cx: &Context) {
         self.journal.apply_rules(cx);
+        self.apply_settings(cx);
+    }
+
+    pub(super) fn idle(&mut self, cx: &mut Context) {
+        self.journal.driver.idle(cx, !self.alterations.is_empty(), false);
     }
 
     // ---- events ----
@@ -145,6 +196,8 @@ impl Queue {
             self.progress(cx, topic, progress);
         } else if self.dead_letters.resume(cx, (topic, &self.full_name), (&mut self.share, &mut self.journal), task) {
             self.changed(cx, topic);
+        } else if !self.resume_look(cx, topic, task) {
+            self.resume_alteration(cx, topic, task);
         }
     }
 
@@ -159,7 +212,9 @@ impl Queue {
         if progress.has_room {
             self.journal.flush(cx, &self.share);
             topic.wake(cx, &Cause::Room(self.key()));
+            self.record_found(cx, topic);
         }
+        self.journal.write_page(cx, &self.share);
         if let Some(level) = progress.moved {
             self.journal.driver.answer_below(cx, level, self.log().mark(level));
         }
@@ -170,15 +225,18 @@ impl Queue {
                 topic.log.check_retention(cx);
                 cx.notify(Notice::Confirmed(topic.id()));
             }
+            if self.share.backlog.forced(self.log().durable()) {
+                self.changed(cx, topic);
+            }
         }
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
     }
 
-    /// A lease or a delay has ended, or a damaged dead letter is to be read again.
+    /// A lease or a delay has ended, a scheduled message may be due, or a damaged dead letter is to be read again.
     pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &Topic) {
         self.timer = None;
         if cx.is_serving() {
-            self.share.expire(cx.now(), topic.deliveries_max());
+            self.share.expire(cx.now(), self.deliveries_max(topic));
             self.changed(cx, topic);
         }
     }
@@ -186,7 +244,7 @@ impl Queue {
     /// A connection was closed: gives back the messages that it had reserved.
     pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &Topic, caller: &Caller) {
         self.callers.remove(&caller.connection());
-        self.share.disconnect(caller.connection(), &caller.consumer(), cx.now(), topic.deliveries_max());
+        self.share.disconnect(caller.connection(), &caller.consumer(), cx.now(), self.deliveries_max(topic));
         self.changed(cx, topic);
     }
 
@@ -199,16 +257,23 @@ impl Queue {
     /// Call this when messages may have become ready or dead letters, or a lease has another end.
     pub(super) fn changed(&mut self, cx: &mut Context, topic: &Topic) {
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
-        self.wake(cx, topic);
-        let next = [self.share.next_change(cx.now()), self.dead_letters.next_retry()].into_iter().flatten().min();
+        self.has_more(cx, topic);
+        let next = [self.share.next_change(cx.now()), self.dead_letters.next_retry(), self.next_due(cx)];
+        let next = next.into_iter().flatten().min();
         let (at, timer) = (next.filter(|_| cx.is_serving()), Timer::Queue(self.key()));
         cx.timers.reset(&mut self.timer, at, timer);
     }
 
     // ---- consumers that wait ----
 
+    /// Call this when the topic has more messages.
+    pub(super) fn has_more(&mut self, cx: &mut Context, topic: &Topic) {
+        self.look_ahead(cx, topic);
+        self.wake(cx, topic);
+    }
+
     /// Call this when messages may have become ready.
-    pub(super) fn wake(&self, cx: &mut Context, topic: &Topic) {
+    fn wake(&self, cx: &mut Context, topic: &Topic) {
         if topic.waiters.count(&Cause::Message(self.key())) > 0 {
             cx.notify(Notice::Ready(self.key()));
         }
@@ -220,8 +285,11 @@ impl Queue {
     }
 
     pub(super) fn can_deliver(&self, cx: &Context, topic: &Topic) -> bool {
-        let is_ready = self.share.has_ready(topic.log.visible(), self.bounds(cx, topic).pending_max, cx.now());
-        is_ready && cx.is_serving() && !topic.is_paused(&self.name)
+        let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
+        let is_ready = self.share.has_ready(limit, self.bounds(cx, topic).pending_max, cx.now());
+        // A queue that looks ahead does not pass a gap before a consumer has it.
+        let has_gap = limit < start && start < topic.log.visible();
+        (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name)
     }
 
     fn bounds(&self, cx: &Context, topic: &Topic) -> Bounds {
@@ -231,20 +299,26 @@ impl Queue {
         if cx.memory.is_full(Use::State) {
             pending_max = pending_max.min(self.share.pending().max(PENDING_ALWAYS));
         }
-        Bounds { pending_max, deliveries_max: topic.deliveries_max() }
+        Bounds { pending_max, deliveries_max: self.deliveries_max(topic) }
     }
 
     // ---- QUEUES, PENDING, CONSUMERS ----
 
     pub(super) fn status(&self, cx: &Context, topic: &Topic) -> QueueStatus {
-        let journal = self.log().status();
+        let (journal, backlog) = (self.log().status(), &self.share.backlog);
+        let (status, due) =
+            (self.share.status(topic.log.visible(), cx.now()), backlog.index().due(cx.io.now().wall_ms));
+        cx.io.spend(due * meter::PENDING);
         QueueStatus {
             group: self.full_name.clone(),
             waiting: topic.waiters.count(&Cause::Message(self.key())) as u64,
             journal_bytes: journal.bytes,
             journal_forces: journal.forces,
             paused: topic.is_paused(&self.name),
-            ..self.share.status(topic.log.visible(), cx.now())
+            ready: status.ready + backlog.ready() + due,
+            scheduled: backlog.index().scheduled() - due,
+            blocked: backlog.blocked(),
+            ..status
         }
     }
 

@@ -7,17 +7,20 @@
 //!
 //! | a message | is |
 //! |---|---|
-//! | below `next` and not pending | confirmed, or no longer in the log |
+//! | below `next` and not pending | in the [backlog](super::backlog), confirmed, or no longer in the log |
 //! | pending and reading | being read from the log, for a RESERVE or a CLAIM |
 //! | pending and leased | at a consumer |
 //! | pending and ready | delivered again when it is due |
 //! | pending and dying | on its way to the dead letters |
 //! | from `next` on | not delivered yet |
 
+use super::backlog::Backlog;
 use crate::account::{Account, Part};
 use crate::effect::ConnectionId;
 use crate::event::Now;
+use crate::format::backlog::Entry;
 use crate::format::journal::{self, Dying, Kept, Reason, Replayed, Run};
+use crate::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
 use crate::operation::Consumer;
 use crate::protocol::{Claim, ConsumerStatus, PendingState, PendingStatus, QueueStatus, Ticket};
 use crate::units::{Instant, Offset};
@@ -114,6 +117,19 @@ pub(super) struct Bounds {
     pub(super) deliveries_max: Option<u64>,
 }
 
+/// How long a message waits after a failed delivery.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Backoff {
+    pub(super) first_ms: u64,
+    pub(super) longest_ms: u64,
+}
+
+impl Backoff {
+    pub(super) fn delay_ms(self, deliveries: u32) -> u64 {
+        self.first_ms.saturating_mul(1 << deliveries.saturating_sub(1).min(62)).min(self.longest_ms)
+    }
+}
+
 /// A work queue. The module documentation explains the states of a message. The sets are indexes of `pending`.
 #[derive(Debug, Default)]
 pub(super) struct Share {
@@ -127,6 +143,10 @@ pub(super) struct Share {
     damaged: BTreeSet<Offset>,
     /// The sequence of the next dead letter.
     sequence: u32,
+    pub(super) backlog: Backlog,
+    pub(super) backoff: Backoff,
+    errors: Errors,
+    error_bytes: u64,
     /// What the pending messages take of the memory.
     memory: Part,
 }
@@ -134,11 +154,19 @@ pub(super) struct Share {
 /// The memory for a pending message (P13).
 const PENDING_BYTES: u64 = 192;
 
+fn error_bytes(error: &str) -> u64 {
+    error.len() as u64 + 64
+}
+
 impl Share {
     /// Creates the state from the journal. There are no leases, because the connections that had them are gone. No message
     /// waits for longer than `delay_ms_max`.
-    pub(super) fn recovered(replayed: &Replayed, now: Now, delay_ms_max: u64) -> Share {
+    pub(super) fn recovered(state: QueueState, now: Now, delay_ms_max: u64) -> Share {
+        let QueueState { replayed, backlog, errors, .. } = state;
         let mut share = Share { next: Offset(replayed.next), sequence: replayed.sequence, ..Share::default() };
+        (share.backlog, share.error_bytes) =
+            (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
+        share.errors = errors;
         let since = Instant(now.monotonic_ns);
         for (offset, kept) in &replayed.pending {
             // If the wall clock was set back, the message still does not wait longer than its original delay.
@@ -157,6 +185,7 @@ impl Share {
     /// Counts the pending messages in this account.
     pub(super) fn join(&mut self, account: &Account) {
         self.memory.join(account);
+        self.backlog.join(account);
     }
 
     /// The state that must survive a restart.
@@ -183,7 +212,8 @@ impl Share {
 
     /// Every message below this offset is confirmed, or no longer in the log.
     pub(super) fn floor(&self) -> Offset {
-        self.pending.keys().next().copied().unwrap_or(self.next)
+        let pending = self.pending.keys().next().copied().unwrap_or(self.next);
+        self.backlog.index().first().map_or(pending, |first| pending.min(Offset(first)))
     }
 
     /// The offsets of all pending messages, in order.
@@ -198,7 +228,41 @@ impl Share {
 
     /// Whether a message below `limit` could be delivered now.
     pub(super) fn has_ready(&self, limit: Offset, pending_max: u64, now: Instant) -> bool {
-        self.ready.first().is_some_and(|(due, _)| *due <= now) || (self.next < limit && self.pending() < pending_max)
+        let has_new = self.next < limit || self.backlog.ready() > 0;
+        self.ready.first().is_some_and(|(due, _)| *due <= now) || (has_new && self.pending() < pending_max)
+    }
+
+    // ---- the backlog ----
+
+    /// Puts the next message, or a pending one, into the backlog.
+    pub(super) fn defer(&mut self, entry: Entry) {
+        if entry.offset < self.next.0 {
+            self.finish(Offset(entry.offset));
+        }
+        self.next = self.next.max(Offset(entry.offset + 1));
+        self.backlog.add(entry);
+    }
+
+    /// Makes messages of the backlog pending, until [`Share::take`] finds `max`. Returns their offsets, in order.
+    pub(super) fn take_from_backlog(&mut self, max: u64, pending_max: u64, now: Instant) -> Vec<u64> {
+        let due = self.ready.iter().take(max as usize).take_while(|(due, _)| *due <= now).count() as u64;
+        let count = (max - due).min(pending_max.saturating_sub(self.pending()));
+        let mut offsets: Vec<u64> = (0..count).map_while(|_| self.backlog.take()).map(|offset| offset.0).collect();
+        // The times keep their order.
+        for (offset, due) in offsets.iter().zip(0..) {
+            let state = State::Ready { due: Instant(due).min(now) };
+            self.insert(Offset(*offset), Pending { deliveries: 0, reason: Reason::Restarted, since: now, state });
+        }
+        offsets.sort_unstable();
+        offsets
+    }
+
+    /// Whether the message waits for a consumer, or for its time.
+    pub(super) fn can_cancel(&self, offset: Offset) -> bool {
+        match self.pending.get(&offset) {
+            Some(pending) => matches!(pending.state, State::Ready { .. }),
+            None => self.backlog.index().get(offset.0).is_some(),
+        }
     }
 
     // ---- reading ----
@@ -333,6 +397,7 @@ impl Share {
         while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= next) {
             self.finish(offset);
         }
+        self.backlog.clear();
         self.next = next;
     }
 
@@ -404,15 +469,17 @@ impl Share {
         matches!(self.pending.get(&offset), Some(Pending { state: State::Ready { due }, .. }) if *due > now)
     }
 
-    /// A delayed message can be delivered now.
-    pub(super) fn end_delay(&mut self, offset: Offset, now: Instant) {
+    /// A pending message can be delivered from `due` on.
+    pub(super) fn postpone(&mut self, offset: Offset, due: Instant) {
         if let Some(pending) = self.remove(offset) {
-            self.insert(offset, Pending { state: State::Ready { due: now }, ..pending });
+            self.insert(offset, Pending { state: State::Ready { due }, ..pending });
         }
     }
 
     /// The message is confirmed, or no longer in the log. It is never delivered again.
     pub(super) fn finish(&mut self, offset: Offset) {
+        self.backlog.finish(offset, None);
+        self.error_bytes -= self.errors.remove(&offset.0).map_or(0, |error| error_bytes(&error));
         self.damaged.remove(&offset);
         self.remove(offset);
     }
@@ -428,6 +495,9 @@ impl Share {
     /// letter.
     pub(super) fn give_back(&mut self, offset: Offset, due: Instant, reason: Reason, deliveries_max: Option<u64>) {
         let Some(pending) = self.remove(offset) else { return };
+        // An ABORT has chosen its delay, and a message that was stolen has not failed.
+        let has_failed = matches!(reason, Reason::Expired | Reason::Disconnected);
+        let due = if has_failed { due.after_ms(self.backoff.delay_ms(pending.deliveries)) } else { due };
         let pending = Pending { reason, state: State::Ready { due }, ..pending };
         if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
     }
@@ -489,6 +559,27 @@ impl Share {
         self.pending.get(&offset).map_or(0, |pending| pending.deliveries)
     }
 
+    /// Why the last deliveries of pending messages have failed.
+    pub(super) fn errors(&self) -> &Errors {
+        &self.errors
+    }
+
+    /// What the backlog and the errors take in the journal, roughly.
+    pub(super) fn notes_bytes(&self) -> u64 {
+        self.backlog.index().len() * ENTRY_BYTES + self.error_bytes
+    }
+
+    pub(super) fn note_error(&mut self, offset: Offset, error: &str) {
+        let replaced = self.errors.insert(offset.0, error.into()).map_or(0, |old| error_bytes(&old));
+        self.error_bytes = self.error_bytes + error_bytes(error) - replaced;
+    }
+
+    /// A message has waited for too long.
+    pub(super) fn outdate(&mut self, offset: Offset) {
+        let pending = self.remove(offset).expect("it is being read");
+        self.die(offset, Pending { reason: Reason::TooOld, ..pending });
+    }
+
     fn die(&mut self, offset: Offset, pending: Pending) {
         let dying = Dying { sequence: self.sequence, reason: pending.reason };
         self.sequence = self.sequence.wrapping_add(1);
@@ -536,6 +627,7 @@ impl Share {
             // To others, a message that a RESERVE is reading looks delivered, with a lease that has no end yet.
             deliveries: pending.deliveries + u32::from(matches!(pending.state, State::Reading { claim: None, .. })),
             idle_ms: now.ms_since(pending.since),
+            error: self.errors.get(&offset.0).cloned(),
             state: match &pending.state {
                 State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
                     let ((connection, peer), until) = (shown(consumer), pending.state.lease());
@@ -581,12 +673,12 @@ impl Share {
         }
         let before = self.pending.insert(offset, pending);
         assert!(before.is_none() && offset < self.next, "a message has one state");
-        self.memory.set(self.pending() * PENDING_BYTES);
+        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
     }
 
     fn remove(&mut self, offset: Offset) -> Option<Pending> {
         let pending = self.pending.remove(&offset)?;
-        self.memory.set(self.pending() * PENDING_BYTES);
+        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
         match &pending.state {
             State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
                 let owned = self.owned.get_mut(consumer).expect("the sets say what the map says");

@@ -25,6 +25,10 @@ impl Queue {
         op: &Operation,
         to: Offset,
     ) -> HandlerResult {
+        if self.is_ordered() {
+            let message = format!("work queue {} has order=key, and can't be moved; make a new one", self.name);
+            return Err(RequestError::new(Code::WrongKind, message));
+        }
         if self.share.dying().any(|(offset, _)| offset >= to) {
             let message = format!("work queue {} is moving dead letters; nothing was changed; try again", self.name);
             return Err(RequestError::new(Code::GroupBusy, message));

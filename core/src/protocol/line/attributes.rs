@@ -1,10 +1,11 @@
-//! Reads the attributes of a message: `key=`, `id=`, `sent=`, `null=` and `h.<name>=`.
+//! Reads the attributes of a message: `key=`, `id=`, `sent=`, `delay=`, `at=`, `null=` and `h.<name>=`.
 
 use super::quote::quoted;
 use super::words::{Words, parse_number, parse_time};
 use crate::error::{Code, RequestError};
+use crate::format::job::{self, Due};
 use crate::format::message::Nulls;
-use crate::protocol::{Attributes, percent};
+use crate::protocol::Attributes;
 use alloc::format;
 use alloc::vec::Vec;
 
@@ -24,22 +25,26 @@ impl Described {
     /// Reads all remaining words.
     pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<Described, RequestError> {
         let Described { mut attributes, mut nulls, mut id } = Described::default();
+        let mut time = None;
         while let Some(word) = words.next() {
             let equals = memchr::memchr(b'=', word).unwrap_or(0);
             let (name, value) = (&word[..equals], &word[(equals + 1).min(word.len())..]);
             let wrong = |expected: &str| words.wrong(format_args!("{} is not {expected}", quoted(word)));
-            let decoded = |text| {
-                percent::decode(text).ok_or_else(|| {
-                    let word = quoted(word);
-                    words.wrong(format_args!("in {word} a % is not followed by two hex digits (a % itself is %25)"))
-                })
-            };
+            let decoded = |text| words.decoded(word, text);
             let is_first = match (name, name.strip_prefix(b"h.")) {
                 (b"key", _) => attributes.key.replace(decoded(value)?).is_none(),
                 (b"sent", _) => attributes
                     .sent_ms
                     .replace(parse_time(value).ok_or_else(|| wrong("sent=<ms since 1970>"))?)
                     .is_none(),
+                (b"delay" | b"at", _) => {
+                    let header = if name == b"at" { job::AT } else { job::DELAY };
+                    Due::default().add(header.as_bytes(), value).map_err(wrong)?;
+                    if time.replace((header, value)).is_some() {
+                        return Err(words.wrong(format_args!("a message has one time: delay= or at=")));
+                    }
+                    true
+                }
                 (b"id", _) if takes_id => id.replace(words.id(word)?).is_none(),
                 (b"null", _) => {
                     let named = parse_nulls(value).ok_or_else(|| wrong("a list like null=value,0,2"))?;
@@ -49,13 +54,17 @@ impl Described {
                     add_header(&mut attributes, decoded(header)?, decoded(value)?)?;
                     true
                 }
-                _ if takes_id => return Err(wrong("key=…, id=…, sent=…, null=… or h.<name>=…")),
-                _ => return Err(wrong("key=…, sent=…, null=… or h.<name>=…")),
+                _ if takes_id => return Err(wrong("key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
+                _ => return Err(wrong("key=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
             };
             if !is_first {
                 let name = str::from_utf8(name).unwrap_or_default();
                 return Err(words.wrong(format_args!("{name}= stands there twice")));
             }
+        }
+        // Last, because `null=` counts the headers.
+        if let Some((header, value)) = time {
+            add_header(&mut attributes, header.into(), value.into())?;
         }
         Ok(Described { attributes, nulls, id })
     }
@@ -92,6 +101,11 @@ pub(in crate::protocol) fn add_header(to: &mut Attributes, name: Vec<u8>, value:
     }
     if to.headers.len() == HEADERS_MAX {
         let sentence = format!("a message may have at most {HEADERS_MAX} headers; nothing was stored");
+        return Err(RequestError::new(Code::BadRequest, sentence));
+    }
+    if let Err(expected) = Due::default().add(&name, &value) {
+        let sentence =
+            format!("{} in the header {} is not {expected}; nothing was stored", quoted(&value), quoted(&name));
         return Err(RequestError::new(Code::BadRequest, sentence));
     }
     to.headers.push((name, value));

@@ -4,7 +4,7 @@
 use crate::format::layout;
 use crate::format::message::{Message, Nulls};
 use crate::metric::{Decimal, Histogram, Value};
-use crate::protocol::{Item, LEVELS, Level, PendingState, Reply, percent};
+use crate::protocol::{Item, LEVELS, Level, PendingState, Reply, WaitingState, percent};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
@@ -148,6 +148,28 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Aborted { offset } => number(out, "ABORTED ", *offset),
         Reply::Extended { offset } => number(out, "EXTENDED ", *offset),
         Reply::Stolen { offset } => number(out, "STOLEN ", *offset),
+        Reply::Cancelled { count } => number(out, "CANCELLED ", *count),
+        Reply::Retried { count } => number(out, "RETRIED ", *count),
+        Reply::Dropped { count } => number(out, "DROPPED ", *count),
+        Reply::Configured(settings) => {
+            text(out, "CONFIGURED", "");
+            for (row, value) in settings.iter() {
+                named(out, row.name);
+                text(out, "", &row.show(value));
+            }
+        }
+        Reply::Waiting(messages) => {
+            for (offset, state) in messages {
+                number(out, "WAITING ", *offset);
+                match state {
+                    WaitingState::Ready => text(out, " state=", "ready"),
+                    WaitingState::Blocked => text(out, " state=", "blocked"),
+                    WaitingState::Scheduled { at_ms } => number(out, " state=scheduled at=", *at_ms),
+                }
+                out.push(b'\n');
+            }
+            return encode_end(out, messages.len() as u64);
+        }
         // No verb has these replies.
         Reply::Ready(_) | Reply::Reassigned(_) | Reply::Member { .. } => text(out, "OK", ""),
         Reply::Queues(queues) => {
@@ -166,6 +188,11 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                 number(out, " pending=", queue.pending);
                 number(out, " consumers=", queue.consumers);
                 encode_paused(out, queue.paused);
+                for (name, count) in [(" scheduled=", queue.scheduled), (" blocked=", queue.blocked)] {
+                    if count > 0 {
+                        number(out, name, count);
+                    }
+                }
                 out.push(b'\n');
             }
             return encode_end(out, queues.len() as u64);
@@ -185,6 +212,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
                     PendingState::Dying => text(out, " state=", "dying"),
                 }
                 number(out, " idleMs=", message.idle_ms);
+                message.error.iter().for_each(|error| escaped(out, " error=", error));
                 out.push(b'\n');
             }
             return encode_end(out, messages.len() as u64);

@@ -12,6 +12,7 @@
 
 mod attributes;
 mod encode;
+mod failed;
 pub(super) mod names;
 mod publish;
 mod quote;
@@ -27,6 +28,7 @@ pub use attributes::HEADERS_MAX;
 pub(super) use attributes::add_header;
 pub use encode::{encode_end, encode_gap, encode_message, encode_reply};
 pub(super) use encode::{null_list, one_line};
+pub(super) use failed::read as read_failed;
 pub(super) use names::LastTopic;
 pub(super) use publish::check_size;
 pub(super) use quote::quoted;
@@ -37,7 +39,7 @@ pub(super) use words::{Verb, parse_number};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
 use crate::protocol::{
-    Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request, Transaction,
+    Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request, Script, Transaction,
 };
 use alloc::boxed::Box;
 use alloc::format;
@@ -90,6 +92,8 @@ pub struct LineCodec {
     is_inner: bool,
     last_topic: LastTopic,
     features: Features,
+    /// For the last request, until the session takes it.
+    script: Option<Script>,
 }
 
 /// What the input begins with.
@@ -131,6 +135,10 @@ impl Codec for LineCodec {
         }
     }
 
+    fn script(&mut self) -> Option<Script> {
+        self.script.take()
+    }
+
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
         encode_reply(out, reply);
     }
@@ -158,6 +166,7 @@ impl LineCodec {
             is_inner: false,
             last_topic: LastTopic::default(),
             features: Features::default(),
+            script: None,
         }
     }
 
@@ -305,6 +314,12 @@ impl LineCodec {
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
             let enabled = self.features.enable(rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
+        }
+        if let Some(failed) = failed::read(verb, rest) {
+            return Some(failed.map_or_else(Next::Refused, |failed| {
+                self.script = Some(failed.script(encode_reply));
+                Next::Answered(Vec::new())
+            }));
         }
         Some(match verbs::request(verb, rest) {
             Ok(request) => Next::Request(request),

@@ -14,7 +14,7 @@ pub(super) static VERBS: [Verb; 3] = [
     Verb { name: "PUB", usage: "PUB [@topic] <level> <payload>" },
     Verb {
         name: "PUBN",
-        usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<producer>:<sequence>] [sent=<ms since 1970>] \
+        usage: "PUBN [@topic] <level> <number of bytes> [key=<key>] [id=<text>|<producer>:<sequence>] [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] \
                 [h.<name>=<value>]… [null=<parts>] and then the bytes and a newline",
     },
     Verb {

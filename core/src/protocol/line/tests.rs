@@ -801,6 +801,8 @@ fn replies_are_written_as_the_protocol_says() {
         ScrubStatus { is_running: true, checked_bytes: 1, total_bytes: 2, unchecked_bytes: 3, damaged_segments: 4 };
     let group = |group: &str, held| GroupStatus { group: group.to_string(), committed: 5, lag: 2, held, paused: !held };
     let queue = QueueStatus {
+        scheduled: 0,
+        blocked: 0,
         group: "pack".to_string(),
         confirmed: 1,
         next: 2,
@@ -822,8 +824,10 @@ fn replies_are_written_as_the_protocol_says() {
         PendingState::Ready { due_ms: 5 },
         PendingState::Dying,
     ];
-    let pending =
-        (1..).zip(pending).map(|(offset, state)| PendingStatus { offset, deliveries: 2, idle_ms: 7, state }).collect();
+    let pending = (1..)
+        .zip(pending)
+        .map(|(offset, state)| PendingStatus { offset, deliveries: 2, idle_ms: 7, state, error: None })
+        .collect();
     let consumer = ConsumerStatus { name: "worker".into(), connection: 3, reserved: 2, idle_ms: 7, first: 4, last: 9 };
     let nobody = ConsumerStatus { name: String::new(), connection: 0, ..consumer.clone() };
     let hello = Hello {

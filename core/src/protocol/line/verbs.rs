@@ -3,17 +3,18 @@
 
 use super::quote::quoted;
 use super::words::{Verb, Words};
-use super::{publish, transaction};
+use super::{failed, publish, transaction};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::ENABLE;
-use crate::protocol::{Claim, Level, Request};
+use crate::protocol::{Claim, Level, Request, WaitingKind};
+use crate::queue_settings::QueueSettings;
 use crate::settings::Settings;
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-/// The most lines in a reply to PENDING (P13).
+/// The most lines in a reply to PENDING or WAITING (P13).
 const PENDING_MAX: u64 = 10_000;
 /// The most topics that one READ may name: each costs at least one search.
 pub(in crate::protocol) const TOPICS_MAX: usize = 100;
@@ -22,7 +23,7 @@ pub(in crate::protocol) const TOPICS_MAX: usize = 100;
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;
 
 /// The verbs whose requests are one line of words.
-static VERBS: [(Verb, Read); 36] = [
+static VERBS: [(Verb, Read); 39] = [
     (Verb { name: "FETCH", usage: "FETCH [@topic] <group> <max messages> <wait ms> [META]" }, |words| {
         Ok(Request::Fetch {
             topic: words.topic()?,
@@ -40,21 +41,38 @@ static VERBS: [(Verb, Read); 36] = [
             level: words.level_if_any()?,
         })
     }),
-    (Verb { name: "OPEN", usage: "OPEN [@topic] <group> <offset>|start|end|time=<ms since 1970>" }, |words| {
-        let (topic, group) = (words.topic()?, words.group()?);
-        Ok(Request::Open { topic, group, at: words.seek_to()?, makes_topic: false })
+    (
+        Verb {
+            name: "OPEN",
+            usage: "OPEN [@topic] <group> <offset>|start|end|time=<ms since 1970> [<setting>=<value>]…",
+        },
+        |words| {
+            let (topic, group, at, change) = (words.topic()?, words.group()?, words.seek_to()?, words.queue_change()?);
+            Ok(match change.is_empty() {
+                true => Request::Open { topic, group, at, makes_topic: false },
+                false => {
+                    Request::OpenWith { topic, group, at, settings: Box::new(change.apply(QueueSettings::default())) }
+                }
+            })
+        },
+    ),
+    (Verb { name: "CONFIGURE", usage: "CONFIGURE [@topic] <group> [<setting>=<value>|default]…" }, |words| {
+        Ok(Request::Configure { topic: words.topic()?, group: words.group()?, change: Box::new(words.queue_change()?) })
     }),
-    (Verb { name: "RESERVE", usage: "RESERVE [@topic] <group> <max messages> <wait ms> <lease ms> [META]" }, |words| {
-        Ok(Request::Reserve {
-            topic: words.topic()?,
-            group: words.group()?,
-            makes: true,
-            max: words.positive("the number of messages")?,
-            wait_ms: words.number("the wait in ms")?,
-            lease_ms: words.positive("the lease in ms")?,
-            meta: words.meta()?,
-        })
-    }),
+    (
+        Verb { name: "RESERVE", usage: "RESERVE [@topic] <group> <max messages> <wait ms> <lease ms>|default [META]" },
+        |words| {
+            Ok(Request::Reserve {
+                topic: words.topic()?,
+                group: words.group()?,
+                makes: true,
+                max: words.positive("the number of messages")?,
+                wait_ms: words.number("the wait in ms")?,
+                lease_ms: words.lease()?,
+                meta: words.meta()?,
+            })
+        },
+    ),
     (
         Verb {
             name: "CLAIM",
@@ -83,20 +101,37 @@ static VERBS: [(Verb, Read); 36] = [
         }
         Ok(Request::Confirm { topic, group, offsets, any, level: words.level_if_any()? })
     }),
-    (Verb { name: "ABORT", usage: "ABORT [@topic] <group> <offset> [<delay ms>]" }, |words| {
-        Ok(Request::Abort {
-            topic: words.topic()?,
-            group: words.group()?,
-            offset: words.number("the offset")?,
-            delay_ms: words.number_or("the delay in ms", 0)?,
+    (Verb { name: "ABORT", usage: "ABORT [@topic] <group> <offset> [<delay ms>] [reason=<text>]" }, |words| {
+        let (topic, group, offset) = (words.topic()?, words.group()?, words.number("the offset")?);
+        let (delay_ms, error) = match words.reason()? {
+            None => (words.number_or("the delay in ms", 0)?, words.reason()?),
+            error => (0, error),
+        };
+        Ok(match error.filter(|error| !error.is_empty()) {
+            None => Request::Abort { topic, group, offset, delay_ms },
+            Some(error) => Request::Fail { topic, group, offset, delay_ms, error },
         })
     }),
-    (Verb { name: "EXTEND", usage: "EXTEND [@topic] <group> <offset> <lease ms>" }, |words| {
+    (Verb { name: "CANCEL", usage: "CANCEL [@topic] <group> <offset>…" }, |words| {
+        Ok(Request::Cancel { topic: words.topic()?, group: words.group()?, offsets: words.offsets()? })
+    }),
+    (
+        Verb { name: "WAITING", usage: "WAITING [@topic] <group> [scheduled|due] [<from offset> [<max messages>]]" },
+        |words| {
+            let (topic, group) = (words.topic()?, words.group()?);
+            let kinds = [("scheduled", WaitingKind::Scheduled), ("due", WaitingKind::Due)];
+            let kind = kinds.into_iter().find(|(word, _)| words.takes(word)).map_or(WaitingKind::All, |(_, kind)| kind);
+            let from = words.number_or("the offset", 0)?;
+            let max = words.number_or("the number of messages", PENDING_MAX)?.clamp(1, PENDING_MAX);
+            Ok(Request::Waiting { topic, group, kind, from, max })
+        },
+    ),
+    (Verb { name: "EXTEND", usage: "EXTEND [@topic] <group> <offset> <lease ms>|default" }, |words| {
         Ok(Request::Extend {
             topic: words.topic()?,
             group: words.group()?,
             offset: words.number("the offset")?,
-            lease_ms: words.positive("the lease in ms")?,
+            lease_ms: words.lease()?,
         })
     }),
     (Verb { name: "QUEUES", usage: "QUEUES [@topic]" }, |words| Ok(Request::Queues { topic: words.topic()? })),
@@ -214,7 +249,7 @@ pub(in crate::protocol) fn request(name: &[u8], rest: &[u8]) -> Result<Request, 
 
 /// All verbs. Those that publish come first.
 pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
-    publish::VERBS.iter().chain([&transaction::VERB]).chain(VERBS.iter().map(|(verb, _)| verb))
+    publish::VERBS.iter().chain([&transaction::VERB]).chain(VERBS.iter().map(|(verb, _)| verb)).chain(&failed::VERBS)
 }
 
 fn unknown_verb(verb: &[u8]) -> RequestError {

@@ -4,7 +4,10 @@ use super::names::{self, Form};
 use super::quote::quoted;
 use crate::access;
 use crate::error::{Code, RequestError};
-use crate::protocol::{Level, ReadFrom, SeekTo, TopicRef};
+use crate::format::producers::id_of_text;
+use crate::format::queue_state::ERROR_BYTES_MAX;
+use crate::protocol::{Level, ReadFrom, SeekTo, TopicRef, percent};
+use crate::queue_settings::{QUEUE_SETTINGS, QueueChange};
 use crate::secret::Secret;
 use crate::settings::{Change, Definition, SETTINGS};
 use alloc::format;
@@ -83,30 +86,86 @@ impl<'a> Words<'a> {
         names::topic_name(name, Form::Escaped)
     }
 
-    /// Reads all remaining words as settings: `name=value`. The value `default` removes the topic's own value.
+    /// Reads all remaining words as settings of a topic.
     pub(super) fn change(&mut self) -> Result<Change, RequestError> {
         let mut change = Change::default();
+        let find = |name: &str| Definition::named(name).map(|row| row.setting as usize);
+        let values =
+            self.settings(SETTINGS.each_ref().map(|row| row.name), find, |at, text| SETTINGS[at].parse(text))?;
+        for (row, value) in SETTINGS.iter().zip(values) {
+            value.into_iter().for_each(|value| _ = change.add(row.setting, value));
+        }
+        Ok(change)
+    }
+
+    /// Reads all remaining words as settings of a work queue.
+    pub(super) fn queue_change(&mut self) -> Result<QueueChange, RequestError> {
+        let names = QUEUE_SETTINGS.each_ref().map(|row| row.name);
+        let find = |name: &str| names.iter().position(|known| *known == name.replace('_', "-"));
+        self.settings(names, find, |at, text| QUEUE_SETTINGS[at].parse(text)).map(QueueChange)
+    }
+
+    /// Reads `name=value`, for the rows of a table. The value `default` takes a setting back.
+    fn settings<const N: usize>(
+        &mut self,
+        names: [&str; N],
+        find: impl Fn(&str) -> Option<usize>,
+        parse: impl Fn(usize, &str) -> Result<u64, String>,
+    ) -> Result<[Option<Option<u64>>; N], RequestError> {
+        let mut values = [None; N];
         while let Some(word) = self.next() {
             let (name, value) = str::from_utf8(word)
                 .ok()
                 .and_then(|word| word.split_once('='))
                 .ok_or_else(|| self.wrong(format_args!("{} is not <setting>=<value>", quoted(word))))?;
-            let row = Definition::named(name).ok_or_else(|| {
-                let names = SETTINGS.each_ref().map(|row| row.name).join(", ");
-                self.wrong(format_args!("{} is no setting; there are {names}", quoted(name.as_bytes())))
+            let at = find(name).ok_or_else(|| {
+                self.wrong(format_args!("{} is no setting; there are {}", quoted(name.as_bytes()), names.join(", ")))
             })?;
             let value = match value {
                 "default" => None,
-                value => Some(row.parse(value).map_err(|_| {
-                    let reason = row.parse(&quoted(value.as_bytes()).to_string()).unwrap_err();
+                value => Some(parse(at, value).map_err(|_| {
+                    let reason = parse(at, &quoted(value.as_bytes()).to_string()).unwrap_err();
                     self.wrong(format_args!("{name} {reason}"))
                 })?),
             };
-            if !change.add(row.setting, value) {
+            if values[at].replace(value).is_some() {
                 return Err(self.wrong(format_args!("{name} stands there twice")));
             }
         }
-        Ok(change)
+        Ok(values)
+    }
+
+    /// Undoes the percent-encoding of a part of this word.
+    pub(super) fn decoded(&self, word: &[u8], part: &[u8]) -> Result<Vec<u8>, RequestError> {
+        percent::decode(part).ok_or_else(|| {
+            self.wrong(format_args!("in {} a % is not followed by two hex digits (a % itself is %25)", quoted(word)))
+        })
+    }
+
+    /// A lease in milliseconds. 0: that of the queue.
+    pub(super) fn lease(&mut self) -> Result<u64, RequestError> {
+        if self.takes("default") { Ok(0) } else { self.positive("the lease in ms") }
+    }
+
+    /// One offset, and all numbers behind it.
+    pub(super) fn offsets(&mut self) -> Result<Vec<u64>, RequestError> {
+        let mut offsets = Vec::from([self.number("the offset")?]);
+        while self.clone().next().is_some_and(|word| word[0].is_ascii_digit()) {
+            offsets.push(self.number("the offset")?);
+        }
+        Ok(offsets)
+    }
+
+    /// Takes the next word if it is `reason=`. A long text is cut, because to refuse it would keep the message reserved.
+    pub(super) fn reason(&mut self) -> Result<Option<String>, RequestError> {
+        let mut ahead = self.clone();
+        let Some((word, text)) = ahead.next().and_then(|word| Some((word, word.strip_prefix(b"reason=")?))) else {
+            return Ok(None);
+        };
+        let text = self.decoded(word, text)?;
+        let text = String::from_utf8_lossy(&text);
+        *self = ahead;
+        Ok(Some(text[..text.floor_char_boundary(ERROR_BYTES_MAX)].into()))
     }
 
     pub(super) fn group(&mut self) -> Result<String, RequestError> {
@@ -205,8 +264,15 @@ impl<'a> Words<'a> {
         if next.is_some_and(|word| word[0].is_ascii_digit()) { self.number(what) } else { Ok(0) }
     }
 
-    /// Reads the id of a publish: `id=<producer>:<sequence>`.
+    /// Reads the id of a publish: `id=<producer>:<sequence>`, or `id=` and any other text.
     pub(super) fn id(&self, word: &[u8]) -> Result<(u64, u32), RequestError> {
+        let is_numbers = |id: &[u8]| {
+            let mut parts = id.split(|byte| *byte == b':');
+            parts.clone().count() == 2 && parts.all(|part| part.iter().all(u8::is_ascii_digit))
+        };
+        if let Some(text) = word.strip_prefix(b"id=").filter(|id| !id.is_empty() && !is_numbers(id)) {
+            return Ok(id_of_text(&self.decoded(word, text)?));
+        }
         let numbers = || {
             let id = word.strip_prefix(b"id=")?;
             let colon = memchr::memchr(b':', id)?;

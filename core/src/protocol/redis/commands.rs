@@ -110,7 +110,7 @@ static PUBLISHES: [(Verb, ReadPublish); 2] = [
     (
         Verb {
             name: "PUB",
-            usage: "PUB [topic] <level> <value> [key=<key>] [id=<producer>:<sequence>] [sent=<ms since 1970>] \
+            usage: "PUB [topic] <level> <value> [key=<key>] [id=<text>|<producer>:<sequence>] [delay=<ms>|at=<ms since 1970>] [sent=<ms since 1970>] \
                     [h.<name>=<value>]… [null=<parts>]",
         },
         message,
@@ -209,7 +209,7 @@ impl Commands {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
             Err(RequestError::new(Code::BadRequest, format!("{name} is not supported: {reason}")))
         } else if line::has_verb(name) {
-            request(name, strings).map(Meaning::Request)
+            request(name, strings, self.dialect)
         } else {
             Ok(unknown(name, strings))
         }
@@ -337,10 +337,13 @@ impl Commands {
 }
 
 /// Reads a request that has the same words as in the line protocol.
-fn request(name: &[u8], strings: Strings<'_>) -> Result<Request, RequestError> {
+fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect) -> Result<Meaning, RequestError> {
     let mut line = Vec::new();
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
-    line::request(name, &line)
+    match line::read_failed(name, &line) {
+        Some(failed) => Ok(Meaning::Script(failed?.script(move |out, reply| dialect.encode(out, reply)))),
+        None => line::request(name, &line).map(Meaning::Request),
+    }
 }
 
 fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestError> {

@@ -71,8 +71,12 @@ impl Write for Vec<u8> {
 pub(super) const WORDS: [&str; 2] = ["ERR", "NOGROUP"];
 
 /// The names of the words in a line that have none there.
-static UNNAMED: [(&[u8], &[&str]); 3] =
-    [(b"METRIC", &["kind"]), (b"PENDING", &["offset"]), (b"SETTING", &["name", "value", "origin"])];
+static UNNAMED: [(&[u8], &[&str]); 4] = [
+    (b"METRIC", &["kind"]),
+    (b"WAITING", &["offset"]),
+    (b"PENDING", &["offset"]),
+    (b"SETTING", &["name", "value", "origin"]),
+];
 
 /// How a connection wants its replies.
 #[derive(Clone, Copy, Debug)]
@@ -107,6 +111,9 @@ impl Dialect {
             | Reply::Aborted { offset: number }
             | Reply::Extended { offset: number }
             | Reply::Stolen { offset: number }
+            | Reply::Cancelled { count: number }
+            | Reply::Retried { count: number }
+            | Reply::Dropped { count: number }
             | Reply::Purged { start: number } => out.integer(*number),
             Reply::Opened { next, is_new } => {
                 out.array(2);
@@ -141,6 +148,7 @@ impl Dialect {
             Reply::Status(_)
             | Reply::Description { .. }
             | Reply::Scrub(_)
+            | Reply::Configured(_)
             | Reply::Hello(_)
             | Reply::DetachedHello(_)
             | Reply::Frames { .. }
@@ -153,7 +161,12 @@ impl Dialect {
                 head.array(*count);
                 out.splice(..0, head);
             }
-            Reply::Queues(_) | Reply::Pending(_) | Reply::Consumers(_) | Reply::Groups(_) | Reply::Settings(_) => {
+            Reply::Queues(_)
+            | Reply::Pending(_)
+            | Reply::Waiting(_)
+            | Reply::Consumers(_)
+            | Reply::Groups(_)
+            | Reply::Settings(_) => {
                 let mut list = Vec::new();
                 let count = self.maps(&mut list, reply);
                 out.array(count);

@@ -6,6 +6,7 @@
 
 use super::arguments::Strings;
 use crate::error::{Code, RequestError};
+use crate::format::job;
 use crate::format::message::Message;
 use crate::protocol::Attributes;
 use crate::protocol::line::add_header;
@@ -28,7 +29,9 @@ pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes,
     }
     let fields = if many.is_empty() { &one[..] } else { &many[..] };
     let named_value = fields.iter().position(|(name, content)| *name == VALUE && !content.is_empty());
-    let value = named_value.or_else(|| fields.iter().position(|(_, content)| !content.is_empty())).unwrap_or(0);
+    let value = named_value
+        .or_else(|| fields.iter().position(|(name, content)| !content.is_empty() && !job::is_header(name)))
+        .unwrap_or(0);
     // Of two marks with the name of the key, the first is that of the value.
     let first_key = if fields[value].0 == KEY { value } else { 0 };
     let key = (first_key..fields.len()).find(|at| *at != value && fields[*at].0 == KEY);

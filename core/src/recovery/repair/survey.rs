@@ -8,10 +8,10 @@ use super::plan::Plan;
 use super::segments::{self, Found};
 use crate::config::Config;
 use crate::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
-use crate::format::journal::{Replayed, encode_checkpoint};
 use crate::format::layout::{self, LogName};
 use crate::format::offset_file::{encode_offset, parse_offset};
 use crate::format::producers;
+use crate::format::queue_state::QueueState;
 use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::io::Io;
 use crate::log::create::new_log_id;
@@ -111,7 +111,7 @@ impl Survey<'_> {
         // A journal that has removed its beginning starts with a checkpoint. If that is lost, nothing says what was
         // confirmed, and the queue begins with the first message that is there.
         let next = if log.start() == 0 { log.toml.begins } else { topic_start };
-        let mut state = Replayed { next, ..Replayed::default() };
+        let mut state = QueueState::at(next);
         let mut is_readable = true;
         let mut apply = |frame: &Frame<'_>| {
             let operation = (frame.kind == Kind::QueueOperation).then(|| &frame.payload[PREFIX_BYTES..]);
@@ -148,19 +148,19 @@ impl Survey<'_> {
             // A lost operation may have given a number to a dead letter. If another letter got the same number, it
             // would count as published already, and would be lost.
             let lost: u64 = hurts.iter().map(|hurt| hurt.lost.end - hurt.lost.start).sum();
-            state.sequence = state.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
+            state.replayed.sequence = state.replayed.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
             self.plan.repair.hurts.extend(hurts);
             // Behind all records, so that the next start does not replay one of them over the checkpoint.
             let end = end.max(log.pending.end);
-            self.checkpoint(&log, &state, end);
-            self.watermark(&log, end, end + 1);
+            let frames = self.checkpoint(&log, &mut state, end);
+            self.watermark(&log, end, end + frames);
             let checkpoint = layout::segment(&log.dir, end);
             for source in log.segments.values().filter(|source| source.path != checkpoint) {
                 self.plan.remove(source.path.clone());
             }
         }
         self.toml(&log);
-        Ok(state.next)
+        Ok(state.replayed.next)
     }
 
     async fn identify(&mut self, name: LogName) -> Result<FoundLog, Obstacle> {
@@ -172,14 +172,17 @@ impl Survey<'_> {
         Ok(log)
     }
 
-    /// A new segment that begins with the state of a work queue.
-    fn checkpoint(&mut self, log: &FoundLog, state: &Replayed, base: u64) {
+    /// A new segment that begins with the state of a work queue. Returns the number of its frames.
+    fn checkpoint(&mut self, log: &FoundLog, state: &mut QueueState, base: u64) -> u64 {
         let (salt, now_ms) = (Salt::new(&log.toml.log_id, base), self.originals.io.now().wall_ms);
-        let mut bytes = Vec::new();
-        frame::encode(&mut bytes, salt, base, base, Kind::QueueOperation as u8, now_ms, |out| {
-            out.extend_from_slice(&encode_checkpoint(state));
-        });
+        let (mut bytes, operations) = (Vec::new(), state.rewrite());
+        for (operation, offset) in operations.iter().zip(base..) {
+            frame::encode(&mut bytes, salt, offset, base, Kind::QueueOperation as u8, now_ms, |out| {
+                out.extend_from_slice(operation);
+            });
+        }
         self.plan.write(layout::segment(&log.dir, base), bytes);
+        operations.len() as u64
     }
 
     /// Checks the committed offsets. Returns the highest of those that stay. `written`: where the valid frames end, also those

@@ -9,6 +9,7 @@ use crate::error::Error;
 use crate::level::Level;
 use crate::place::SeekTo;
 use memchr::memchr;
+use std::time::{Duration, SystemTime};
 
 /// A message to publish.
 #[derive(Clone, Copy, Debug, Default)]
@@ -35,6 +36,115 @@ impl<'a> Publication<'a> {
     }
 }
 
+/// When work queues deliver a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub enum Due {
+    /// At once.
+    #[default]
+    Now,
+    /// So long after the broker has accepted it.
+    After(Duration),
+    /// At this time, by the broker's clock.
+    At(SystemTime),
+}
+
+/// A message for work queues.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Job<'a> {
+    /// Its content.
+    pub message: Publication<'a>,
+    /// A text such as `order-17`, instead of [`Publication::id`]. The topic stores a job with the same id only once, within its
+    /// settings `dedup-ms` and `dedup-texts`.
+    pub id: Option<&'a str>,
+    /// When it is delivered.
+    pub due: Due,
+}
+
+impl<'a> Job<'a> {
+    /// A job with this value, which is due at once.
+    pub fn new(value: &'a [u8]) -> Job<'a> {
+        Publication::new(value).into()
+    }
+
+    /// The same with a key. A queue with `order=key` delivers the jobs of one key one after the other.
+    pub fn key(self, key: &'a [u8]) -> Job<'a> {
+        Job { message: Publication { key: Some(key), ..self.message }, ..self }
+    }
+
+    /// The same with an id.
+    pub fn id(self, id: &'a str) -> Job<'a> {
+        Job { id: Some(id), ..self }
+    }
+
+    /// The same for later.
+    pub fn after(self, delay: Duration) -> Job<'a> {
+        Job { due: Due::After(delay), ..self }
+    }
+
+    /// The same for this time.
+    pub fn at(self, time: SystemTime) -> Job<'a> {
+        Job { due: Due::At(time), ..self }
+    }
+}
+
+impl<'a> From<Publication<'a>> for Job<'a> {
+    fn from(message: Publication<'a>) -> Job<'a> {
+        Job { message, id: None, due: Due::Now }
+    }
+}
+
+/// Appends the request that publishes a job.
+///
+/// # Errors
+/// [`Error::Request`] where the topic's name or the id is empty, or the job has two ids. Nothing is appended then.
+pub fn encode_job(out: &mut Vec<u8>, topic: Option<&str>, level: Level, job: &Job<'_>) -> Result<(), Error> {
+    encode_job_with_nulls(out, topic, level, job, Nulls::NONE)
+}
+
+/// As [`encode_job`], for a message with null parts.
+///
+/// # Errors
+/// As [`encode_job`].
+pub fn encode_job_with_nulls(
+    out: &mut Vec<u8>,
+    topic: Option<&str>,
+    level: Level,
+    job: &Job<'_>,
+    nulls: &Nulls,
+) -> Result<(), Error> {
+    if job.id.is_some_and(|id| id.is_empty() || job.message.id.is_some()) {
+        return Err(Error::Request("a job has one id, and it can't be empty".into()));
+    }
+    begin(out, "PUBN", topic)?;
+    append_word(out, level.as_str().as_bytes());
+    append_number(out, job.message.value.len() as u64);
+    append_attributes(out, &job.message);
+    if let Some(id) = job.id {
+        // With its colon `17:1` would be two numbers.
+        for (index, part) in id.split(':').enumerate() {
+            out.extend_from_slice(if index == 0 { b" id=" } else { b"%3A" });
+            percent::encode(out, part.as_bytes());
+        }
+    }
+    // Rounded up, so that it is never early.
+    let ms = |time: Duration| time.as_nanos().div_ceil(1_000_000);
+    match job.due {
+        Due::Now => {}
+        Due::After(delay) => append_word(out, format!("delay={}", ms(delay)).as_bytes()),
+        Due::At(time) => {
+            let since = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+            append_word(out, format!("at={}", ms(since)).as_bytes());
+        }
+    }
+    nulls.append(out);
+    out.push(b'\n');
+    out.extend_from_slice(job.message.value);
+    out.push(b'\n');
+    Ok(())
+}
+
 /// One word of a request line.
 #[derive(Clone, Copy, Debug)]
 pub enum Word<'a> {
@@ -48,6 +158,8 @@ pub enum Word<'a> {
     Meta(bool),
     /// A setting of a topic, with its value.
     Setting(&'a str, &'a str),
+    /// A name, with any bytes as its value.
+    Bytes(&'a str, &'a [u8]),
     /// A place in a log.
     Place(SeekTo),
 }
@@ -59,7 +171,7 @@ pub enum Word<'a> {
 pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words: &[Word<'_>]) -> Result<(), Error> {
     for word in words {
         match word {
-            Word::Text(text) => check_word(text)?,
+            Word::Text(text) | Word::Bytes(text, _) => check_word(text)?,
             Word::Name(name) => check_name(name)?,
             Word::Setting(name, value) => [name, value].into_iter().try_for_each(|text| check_word(text))?,
             Word::Number(_) | Word::Meta(_) | Word::Place(_) => {}
@@ -77,6 +189,10 @@ pub fn encode_request(out: &mut Vec<u8>, verb: &str, topic: Option<&str>, words:
             Word::Meta(true) => append_word(out, b"META"),
             Word::Meta(false) => {}
             Word::Setting(name, value) => append_word(out, format!("{name}={value}").as_bytes()),
+            Word::Bytes(name, bytes) => {
+                append_word(out, format!("{name}=").as_bytes());
+                percent::encode(out, bytes);
+            }
             Word::Place(SeekTo::Offset(offset)) => append_number(out, *offset),
             Word::Place(SeekTo::Start) => append_word(out, b"start"),
             Word::Place(SeekTo::End) => append_word(out, b"end"),

@@ -1,0 +1,65 @@
+//! The headers that work queues act on: when a message is due, and which queue alone it is for.
+//!
+//! They are ordinary headers, so every protocol, export and backup carries them.
+
+use core::ops::RangeInclusive;
+
+/// The beginning of their names.
+const PREFIX: &[u8] = b"plimsoll-";
+/// The message is due so many milliseconds after the broker has accepted it.
+pub const DELAY: &str = "plimsoll-delay";
+/// The message is due at this time, in milliseconds since 1970.
+pub const AT: &str = "plimsoll-at";
+/// The message is only for the work queue of this name.
+pub const QUEUE: &str = "plimsoll-queue";
+/// The beginning of the names of the headers that the broker adds to a dead letter.
+pub(crate) const DEAD: &str = "dead-";
+
+/// Ten years.
+const DELAYS_MS: RangeInclusive<i64> = 0..=3653 * 86_400_000;
+/// From 1973 to 2200. A number outside is in seconds or microseconds.
+const TIMES_MS: RangeInclusive<i64> = 100_000_000_000..=7_258_118_400_000;
+
+/// Whether it is the name of one of these headers.
+#[inline]
+pub(crate) fn is_header(name: &[u8]) -> bool {
+    name.starts_with(PREFIX) && [DELAY, AT, QUEUE].iter().any(|known| known.as_bytes() == name)
+}
+
+/// When messages are due. Of several times the latest counts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Due {
+    delay_ms: i64,
+    at_ms: i64,
+}
+
+impl Due {
+    /// Takes in a header. The error says what its value would have to be.
+    #[inline]
+    pub(crate) fn add(&mut self, name: &[u8], value: &[u8]) -> Result<(), &'static str> {
+        let (field, range, expected) = if name == DELAY.as_bytes() {
+            (&mut self.delay_ms, DELAYS_MS, "a delay in milliseconds, of at most ten years")
+        } else if name == AT.as_bytes() {
+            (&mut self.at_ms, TIMES_MS, "a time in milliseconds (not seconds) since 1970, before the year 2200")
+        } else {
+            return Ok(());
+        };
+        let number = str::from_utf8(value).ok().and_then(|text| text.parse().ok());
+        *field = number.filter(|number| range.contains(number)).ok_or(expected)?.max(*field);
+        Ok(())
+    }
+
+    /// Takes in headers. One that an older version has stored with another value means nothing.
+    #[inline]
+    pub(crate) fn with<N: AsRef<[u8]>>(mut self, headers: impl Iterator<Item = (N, N)>) -> Due {
+        headers.for_each(|(name, value)| self.add(name.as_ref(), value.as_ref()).unwrap_or_default());
+        self
+    }
+
+    /// The time for messages that were accepted at `accepted_ms`. `None`: they are due at once.
+    #[inline]
+    pub(crate) fn time_ms(self, accepted_ms: i64) -> Option<i64> {
+        let delayed = if self.delay_ms > 0 { accepted_ms.saturating_add(self.delay_ms) } else { 0 };
+        Some(delayed.max(self.at_ms)).filter(|time_ms| *time_ms > accepted_ms.max(0))
+    }
+}

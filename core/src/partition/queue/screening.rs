@@ -1,0 +1,61 @@
+//! The last check before a delivery. However a message was taken, it does not go out early, too late, or to the wrong queue (P15).
+
+use super::Queue;
+use super::look_ahead::entry;
+use crate::context::Context;
+use crate::format::journal;
+use crate::log::admit::Appended;
+use crate::partition::topic::Topic;
+use crate::protocol::{Item, Messages, Ticket};
+use crate::queue_settings::QueueSetting;
+use crate::units::Offset;
+use alloc::vec::Vec;
+
+/// An early message for which the backlog has no room stays pending, and is read again after this time.
+const EARLY_MS: u64 = 1_000;
+
+impl Queue {
+    /// Takes those of the messages that this operation has read out of the reply that must not be delivered. Returns their
+    /// offsets, in order.
+    pub(super) fn screen(&mut self, cx: &mut Context, topic: &Topic, by: Ticket, messages: &mut Messages) -> Vec<u64> {
+        let (name, now_ms) = (self.raw_name(), cx.io.now().wall_ms);
+        let oldest_ms = match self.toml.queue.get(QueueSetting::ExpireMs) {
+            0 => i64::MIN,
+            ms => now_ms.saturating_sub_unsigned(ms),
+        };
+        let (mut foreign, mut early, mut old) = (Vec::new(), Vec::new(), Vec::new());
+        messages.for_each(|item| {
+            let Item::Message { offset, message, deliveries } = item else { return };
+            let due_ms = message.due_ms();
+            if !self.share.is_read_by(Offset(offset), by) {
+            } else if message.only_queue().is_some_and(|only| only != name.as_bytes()) {
+                foreign.push(offset);
+            } else if deliveries == Some(1) && due_ms.is_some_and(|due_ms| due_ms > now_ms) {
+                early.push(entry(offset, &message, &name, self.is_ordered()));
+            } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
+                old.push(offset);
+            }
+        });
+        old.iter().for_each(|offset| self.share.outdate(Offset(*offset)));
+        if !foreign.is_empty() {
+            foreign.sort_unstable();
+            foreign.iter().for_each(|offset| self.share.finish(Offset(*offset)));
+            self.journal.push_confirm(&journal::runs(foreign.iter().copied()), self.share.floor());
+        }
+        if !early.is_empty() {
+            // There are probably more.
+            self.look.suspected = topic.log.visible();
+            early.sort_unstable_by_key(|entry| entry.offset);
+            if self.is_cramped(cx) || !matches!(self.defer(cx, &early), Appended::At(_)) {
+                let again = cx.now().after_ms(EARLY_MS);
+                early.iter().for_each(|entry| self.share.postpone(Offset(entry.offset), again));
+            }
+        }
+        let mut out: Vec<u64> = early.iter().map(|entry| entry.offset).chain(foreign).chain(old).collect();
+        if !out.is_empty() {
+            out.sort_unstable();
+            messages.retain(|offset| out.binary_search(&offset).is_err(), false);
+        }
+        out
+    }
+}

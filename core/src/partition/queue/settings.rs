@@ -1,0 +1,118 @@
+//! The settings of a work queue, and CONFIGURE. They stand in `queue.toml`, so a queue has them from the moment at which it has its name.
+
+use super::Queue;
+use super::share::Backoff;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::topic_file::TopicToml;
+use crate::format::{layout, names};
+use crate::io::TaskId;
+use crate::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::partition::settings::{not_stored, store};
+use crate::partition::topic::Topic;
+use crate::protocol::Reply;
+use crate::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::string::String;
+
+impl Queue {
+    /// Its name as users write it.
+    pub(super) fn raw_name(&self) -> String {
+        names::unescape(&self.full_name).into()
+    }
+
+    #[inline]
+    pub(super) fn is_ordered(&self) -> bool {
+        self.toml.queue.own(QueueSetting::Order) == Some(1)
+    }
+
+    /// How often a message is delivered before it becomes a dead letter. `None`: there is no limit.
+    #[inline]
+    pub(super) fn deliveries_max(&self, topic: &Topic) -> Option<u64> {
+        match self.toml.queue.own(QueueSetting::MaxDeliveries) {
+            Some(max) => Some(max).filter(|max| *max > 0),
+            None => topic.deliveries_max(),
+        }
+    }
+
+    /// The lease for a request that names this one. 0: that of the queue.
+    #[inline]
+    pub(in crate::partition) fn lease_ms(&self, cx: &Context, named_ms: u64) -> u64 {
+        if named_ms > 0 { named_ms } else { self.toml.queue.get(QueueSetting::LeaseMs).min(cx.config.lease_ms_max) }
+    }
+
+    pub(super) fn apply_settings(&mut self, cx: &Context) {
+        let [first_ms, longest_ms] =
+            [QueueSetting::RetryMs, QueueSetting::RetryMaxMs].map(|it| self.toml.queue.get(it));
+        self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.max(first_ms).min(cx.config.delay_ms_max) };
+    }
+
+    fn configured(&self, cx: &Context, topic: &Topic) -> Reply {
+        let mut all =
+            QueueSettings(core::array::from_fn(|at| self.toml.queue.0[at].or(Some(QUEUE_SETTINGS[at].default))));
+        all.0[QueueSetting::LeaseMs as usize] = Some(self.lease_ms(cx, 0));
+        all.0[QueueSetting::MaxDeliveries as usize] = Some(self.deliveries_max(topic).unwrap_or(0));
+        Reply::Configured(Box::new(all))
+    }
+
+    /// Stores a change, one at a time, and replies with the settings that hold then.
+    pub(in crate::partition) fn configure(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        change: &QueueChange,
+    ) -> HandlerResult {
+        if !self.alterations.is_empty() {
+            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+        }
+        let toml = TopicToml { queue: change.apply(self.toml.queue), ..self.toml.clone() };
+        if toml == self.toml {
+            return Ok(Outcome::Done(self.configured(cx, topic)));
+        }
+        check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
+        let (log, id) = (self.log().shared(), op.id);
+        self.alterations.spawn(cx, None, |io| async move { (id, store(io, log, toml).await) });
+        Ok(Outcome::BLOCKING)
+    }
+
+    /// Continues a task, if it is this one's. Returns whether it has ended.
+    pub(super) fn resume_alteration(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> bool {
+        let Some((operation, result)) = self.alterations.resume(task) else { return false };
+        match result {
+            Ok(toml) => {
+                self.toml = toml;
+                self.apply_settings(cx);
+                cx.outbox.answer(operation, self.configured(cx, topic));
+            }
+            Err(trouble) => not_stored(cx, operation, &format!("work queue {}", self.name), trouble),
+        }
+        cx.pump_soon(self.key());
+        topic.wake(cx, &Cause::Reads(self.key()));
+        self.changed(cx, topic);
+        true
+    }
+}
+
+/// Fails if a work queue of this topic can't have these settings.
+pub(in crate::partition) fn check_settings(
+    cx: &Context,
+    topic: &Topic,
+    settings: &QueueSettings,
+) -> Result<(), RequestError> {
+    let (lease_ms_max, delay_ms_max) = (cx.config.lease_ms_max, cx.config.delay_ms_max);
+    let is_over = |setting, max| settings.own(setting).is_some_and(|value| value > max);
+    let what = if settings.own(QueueSetting::LeaseMs) == Some(0) || is_over(QueueSetting::LeaseMs, lease_ms_max) {
+        format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)")
+    } else if is_over(QueueSetting::RetryMs, delay_ms_max) || is_over(QueueSetting::RetryMaxMs, delay_ms_max) {
+        format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)")
+    } else if layout::is_of_dead_letters(&topic.name)
+        && (is_over(QueueSetting::MaxDeliveries, 0) || is_over(QueueSetting::ExpireMs, 0))
+    {
+        format!("topic {} has dead letters, so its queues can't have max-deliveries or expire-ms", topic.name)
+    } else {
+        return Ok(());
+    };
+    Err(RequestError::new(Code::BadRequest, format!("{what}; nothing was changed")))
+}

@@ -1,0 +1,95 @@
+//! WAITING and CANCEL: the messages that no consumer has.
+
+use super::Queue;
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::format::journal;
+use crate::log::admit::Appended;
+use crate::log::commit::Answer;
+use crate::memory::Use;
+use crate::meter;
+use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output};
+use crate::partition::topic::Topic;
+use crate::protocol::{Level, Reply, WaitingKind, WaitingState};
+use crate::units::Offset;
+use alloc::format;
+use alloc::vec::Vec;
+
+impl Queue {
+    /// Lists messages that were never delivered. One that the queue has not looked at counts as ready.
+    pub(in crate::partition) fn waiting(
+        &self,
+        cx: &Context,
+        topic: &Topic,
+        kind: WaitingKind,
+        (from, max): (u64, u64),
+    ) -> Reply {
+        let (backlog, now_ms, start) = (&self.share.backlog, cx.io.now().wall_ms, topic.log.start().0);
+        let entries = backlog.index().from(from.max(start)).inspect(|_| _ = cx.io.spend(meter::PENDING));
+        let seen = entries.filter_map(|entry| Some((entry.offset, backlog.state(&entry, now_ms)?)));
+        let is_meant = |(_, state): &(u64, WaitingState)| {
+            kind == WaitingKind::All
+                || (kind == WaitingKind::Scheduled) == matches!(state, WaitingState::Scheduled { .. })
+        };
+        let end = if kind == WaitingKind::Scheduled { 0 } else { topic.log.visible().0 };
+        let unseen = (from.max(start).max(self.share.next().0)..end).map(|offset| (offset, WaitingState::Ready));
+        Reply::Waiting(seen.filter(is_meant).chain(unseen).take(max as usize).collect())
+    }
+
+    /// Confirms messages that no consumer has. As after a CONFIRM, the reply waits for the force.
+    pub(in crate::partition) fn cancel(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        named: &[u64],
+    ) -> HandlerResult {
+        let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
+        offsets.sort_unstable();
+        offsets.dedup();
+        let (last, visible) = (*offsets.last().expect("a request names one"), topic.log.visible());
+        if last >= topic.log.next() {
+            let message = format!("topic {} has no message {last} yet; nothing was cancelled", topic.name);
+            return Err(RequestError::new(Code::OutOfRange, message));
+        }
+        if last >= visible {
+            topic.visible(cx)?;
+            topic.log.want_durable(cx, last);
+            let cause =
+                if last >= topic.log.durable() { Cause::Durable(topic.id()) } else { Cause::Visible(topic.id()) };
+            return Ok(Outcome::wait([cause]));
+        }
+        offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
+        if offsets.last().is_some_and(|last| *last >= self.share.next()) {
+            return self.look_for(cx, topic, op, last);
+        }
+        offsets.retain(|offset| self.share.can_cancel(*offset));
+        if offsets.is_empty() {
+            return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
+        }
+        self.journal.flush(cx, &self.share);
+        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        let at = match self.journal.append(cx, &record) {
+            Appended::At(at) => Offset(at),
+            Appended::Later => return Ok(self.journal.wait_for_room(cx)),
+            Appended::Full => return Err(self.no_room()),
+        };
+        cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
+        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.finish(cx, topic, &offsets, at);
+        Ok(Outcome::Pending)
+    }
+
+    /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
+    fn look_for(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, last: Offset) -> HandlerResult {
+        self.skip_removed(topic, op.id);
+        self.look.needed = self.look.needed.max(last + 1);
+        self.changed(cx, topic);
+        if self.look.is_busy() {
+            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+        }
+        self.look.needed = Offset(0);
+        cx.memory.check(Use::State)?;
+        Err(self.no_room())
+    }
+}

@@ -1,0 +1,226 @@
+//! FAILED, RETRY and DROP: the dead letters of one work queue that nobody has dealt with. They are [scripts](super::script).
+//!
+//! A letter is dealt with when the work queue `redrive` of the dead-letter topic has confirmed it. A retry first publishes it
+//! again, with a header that names its queue, forces that, and then cancels it there. After a crash in between, the letter is still
+//! listed. The next retry publishes it with the same id, so it is stored once (P16).
+
+use super::script::{Client, Order, Script};
+use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
+use super::{WaitingKind, name_of};
+use crate::error::{Code, RequestError};
+use crate::format::message::Message;
+use crate::format::{job, layout, names};
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+const GROUP: &str = "redrive";
+/// So many letters are read at once. The dedup window of the topic has to cover them.
+const AT_ONCE: u64 = 100;
+/// A list ends when it has so many bytes.
+const LIST_BYTES: u64 = 4 << 20;
+
+/// One of the three requests.
+#[derive(Debug)]
+pub(super) struct Failed {
+    pub(super) action: Action,
+    pub(super) topic: TopicRef,
+    /// `None`: of every queue.
+    pub(super) group: Option<String>,
+    /// Offsets in the dead-letter topic.
+    pub(super) range: Range<u64>,
+    /// Only these. Empty: all.
+    pub(super) only: BTreeSet<u64>,
+    pub(super) key: Option<Vec<u8>>,
+    /// A part of the value or of the error.
+    pub(super) text: Option<Vec<u8>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Action {
+    /// At most so many.
+    List(u64),
+    Retry,
+    Drop,
+}
+
+fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
+    let is_it = |name: &[u8]| name.strip_prefix(job::DEAD.as_bytes()) == Some(what.as_bytes());
+    letter.headers().find(|(name, _)| is_it(name)).map(|(_, value)| value)
+}
+
+impl Failed {
+    /// `encode` appends the reply in the form of the protocol.
+    pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, &Reply) + 'static) -> Script {
+        Script::new(Order::Alone, async move |client| {
+            let mut out = Vec::new();
+            encode(&mut out, &self.run(&client).await.unwrap_or_else(Reply::Error));
+            out
+        })
+    }
+
+    async fn run(mut self, client: &Client) -> Result<Reply, RequestError> {
+        let queues = self.queues(client).await?;
+        let dead: TopicRef = Some(layout::dead_letters(name_of(&self.topic)).into());
+        match client.call(Request::Status { topic: dead.clone() }).await {
+            // A job that fails again at once is not retried a second time.
+            Ok(Reply::Status(status)) => {
+                self.range = self.range.start.max(status.start)..self.range.end.min(status.marks[Level::Durable]);
+            }
+            Err(error) if error.code != Code::NoTopic => return Err(error),
+            _ => self.range = 0..0,
+        }
+        let (mut list, mut count) = (Messages::default(), 0);
+        while let Some((mut letters, open)) = self.next_letters(client, &dead).await? {
+            let (mut chosen, mut publishes) = (Vec::new(), Vec::new());
+            letters.for_each(|item| match item {
+                Item::Message { offset, message, .. } if open.contains(&offset) && self.takes(offset, &message) => {
+                    let queue = noted(&message, "group").filter(|queue| queues.contains(*queue));
+                    if self.action != Action::Retry || queue.is_some() {
+                        chosen.push(offset);
+                    }
+                    publishes.extend(
+                        queue.filter(|_| self.action == Action::Retry).map(|queue| self.again(&message, queue)),
+                    );
+                }
+                _ => {}
+            });
+            if let Action::List(max) = self.action {
+                chosen.truncate((max - list.count()) as usize);
+                letters.retain(|offset| chosen.contains(&offset), false);
+                let bytes = client.keep(letters.detach());
+                list.append(letters);
+                if list.count() == max || bytes >= LIST_BYTES {
+                    break;
+                }
+            } else if !chosen.is_empty() {
+                drop(letters);
+                settle(client, &dead, chosen, publishes, &mut count).await.map_err(|error| {
+                    RequestError::new(error.code, format!("after {count} letters: {}", error.sentence))
+                })?;
+            }
+        }
+        Ok(match self.action {
+            Action::List(_) => Reply::Messages { messages: list, meta: true },
+            Action::Retry => Reply::Retried { count },
+            Action::Drop => Reply::Dropped { count },
+        })
+    }
+
+    /// The names of the topic's work queues. A retry for one that is gone would reach nobody.
+    async fn queues(&self, client: &Client) -> Result<BTreeSet<Vec<u8>>, RequestError> {
+        let Reply::Queues(all) = client.call(Request::Queues { topic: self.topic.clone() }).await? else {
+            unreachable!("that is its reply")
+        };
+        if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.group != **group)) {
+            let topic = name_of(&self.topic);
+            let message = format!("topic {topic} has no work queue {group}; * stands for all, also for deleted ones");
+            return Err(RequestError::new(Code::NoGroup, message));
+        }
+        Ok(all.iter().map(|queue| names::unescape(&queue.group).as_bytes().into()).collect())
+    }
+
+    /// Reads on. Also returns the offsets of those that were not dealt with. `None`: there are no more.
+    async fn next_letters(
+        &mut self,
+        client: &Client,
+        dead: &TopicRef,
+    ) -> Result<Option<(Messages, BTreeSet<u64>)>, RequestError> {
+        let from = self.only.range(self.range.start..).next().copied().unwrap_or(self.range.start);
+        if from >= self.range.end {
+            return Ok(None);
+        }
+        let open = open_letters(client, dead, from).await?;
+        let Some(&first) = open.first().filter(|first| **first < self.range.end) else { return Ok(None) };
+        let (from, max) = (Vec::from([(dead.clone(), ReadFrom::Offset(first))]), AT_ONCE.min(self.range.end - first));
+        let Reply::Messages { mut messages, .. } =
+            client.call(Request::Read { from, max, wait_ms: 0, meta: true }).await?
+        else {
+            unreachable!("that is its reply")
+        };
+        // The list of open letters says nothing about those behind it.
+        let (mut end, known) = (first, first + AT_ONCE);
+        messages.for_each(|item| match item {
+            Item::Message { offset, .. } if offset < known => end = offset + 1,
+            Item::Gap { first, next } if first < known => end = next,
+            _ => {}
+        });
+        messages.narrow_gaps(|_| Vec::new());
+        self.range.start = end;
+        Ok((end > first).then_some((messages, open.range(..end.min(self.range.end)).copied().collect())))
+    }
+
+    fn takes(&self, offset: u64, letter: &Message<'_>) -> bool {
+        let is_of = |group: &String| noted(letter, "group") == Some(names::unescape(group).as_bytes());
+        let has = |text: &Vec<u8>| {
+            [letter.value].into_iter().chain(noted(letter, "error")).any(|it| memchr::memmem::find(it, text).is_some())
+        };
+        (self.only.is_empty() || self.only.contains(&offset))
+            && self.group.as_ref().is_none_or(is_of)
+            && self.key.as_ref().is_none_or(|key| letter.key == Some(key))
+            && self.text.as_ref().is_none_or(has)
+    }
+
+    /// The message as it was published, for this queue alone.
+    fn again(&self, letter: &Message<'_>, queue: &[u8]) -> Request {
+        let (mut attributes, mut nulls) = (Attributes::of(letter), letter.nulls());
+        attributes.forget_fate(&mut nulls);
+        attributes.headers.push((job::QUEUE.into(), queue.into()));
+        let content =
+            Content::message(attributes, &nulls, Body::from(Bytes::copy_from_slice(letter.value)), letter.producer);
+        Request::Publish(Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, content })
+    }
+}
+
+/// The first offsets from `from` on that were not dealt with.
+async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestError> {
+    let (topic, group, max) = (dead.clone(), String::from(GROUP), AT_ONCE);
+    let mut open = BTreeSet::new();
+    match client
+        .call(Request::Waiting { topic: topic.clone(), group: group.clone(), kind: WaitingKind::All, from, max })
+        .await
+    {
+        Ok(Reply::Waiting(waiting)) => open.extend(waiting.iter().map(|(offset, _)| offset)),
+        Err(error) if error.code != Code::NoGroup => return Err(error),
+        _ => return Ok((from..from + max).collect()),
+    }
+    if let Reply::Pending(pending) =
+        client.call(Request::Pending { topic, group, from, max, idle_ms: 0, consumer: None }).await?
+    {
+        open.extend(pending.iter().map(|pending| pending.offset));
+    }
+    Ok(open)
+}
+
+/// Publishes, and then marks the letters as dealt with. Counts those that nobody else has meanwhile.
+async fn settle(
+    client: &Client,
+    dead: &TopicRef,
+    mut offsets: Vec<u64>,
+    publishes: Vec<Request>,
+    count: &mut u64,
+) -> Result<(), RequestError> {
+    let (topic, group) = (dead.clone(), String::from(GROUP));
+    client
+        .call(Request::Open { topic: topic.clone(), group: group.clone(), at: SeekTo::Start, makes_topic: false })
+        .await?;
+    let mut result = Ok(());
+    for (index, publish) in publishes.into_iter().enumerate() {
+        if let Err(error) = client.call(publish).await {
+            result = Err(RequestError::new(error.code, format!("letter {}: {}", offsets[index], error.sentence)));
+            offsets.truncate(index);
+            break;
+        }
+    }
+    // Crash story: *the retry that was lost*.
+    client.call(Request::Force { level: Level::Durable }).await?;
+    if !offsets.is_empty()
+        && let Reply::Cancelled { count: cancelled } = client.call(Request::Cancel { topic, group, offsets }).await?
+    {
+        *count += cancelled;
+    }
+    result
+}

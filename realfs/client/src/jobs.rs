@@ -1,0 +1,130 @@
+//! Jobs: messages for later, the settings of a work queue, and the messages that have failed in it.
+
+use crate::client::requests;
+use crate::level::Level;
+use crate::place::SeekTo;
+use crate::store::Receipt;
+use crate::wire::{Batch, Fields, Job, Word, encode_job, parse_number, words};
+
+/// A message that a work queue has never delivered.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Waiting {
+    /// Its offset.
+    pub offset: u64,
+    /// If it is not due: when it is, in milliseconds since 1970.
+    pub at_ms: Option<i64>,
+    /// Whether it waits for another message of its key.
+    pub is_blocked: bool,
+}
+
+/// Some of the dead letters of a topic that were neither retried nor discarded. The default is all of them.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Failed<'a> {
+    /// Only those of this work queue.
+    pub queue: Option<&'a str>,
+    /// Only those with this key.
+    pub key: Option<&'a [u8]>,
+    /// Only those with this text in the value or in the error.
+    pub text: Option<&'a [u8]>,
+}
+
+impl<'a> Failed<'a> {
+    /// All of one work queue.
+    pub fn of(queue: &'a str) -> Failed<'a> {
+        Failed { queue: Some(queue), ..Failed::default() }
+    }
+
+    fn around(&self, between: impl IntoIterator<Item = Word<'a>>) -> Vec<Word<'a>> {
+        let filters = [("key", self.key), ("text", self.text)];
+        let filters = filters.into_iter().filter_map(|(name, bytes)| Some(Word::Bytes(name, bytes?)));
+        [self.queue.map_or(Word::Text("*"), Word::Name)].into_iter().chain(between).chain(filters).collect()
+    }
+}
+
+fn with_settings<'a>(first: &[Word<'a>], settings: &[(&'a str, &'a str)]) -> Vec<Word<'a>> {
+    first.iter().copied().chain(settings.iter().map(|(name, value)| Word::Setting(name, value))).collect()
+}
+
+fn numbers<'a>(offsets: &[u64]) -> impl Iterator<Item = Word<'a>> {
+    offsets.iter().copied().map(Word::Number)
+}
+
+requests! {
+    /// As `store`, for a message that is due later or has a text as its id.
+    fn enqueue(topic: Option<&str>, level: Level, job: &Job<'_>) -> Receipt {
+        store(level, job.id.is_some() || job.message.id.is_some(), |out| encode_job(out, topic, level, job))
+    }
+
+    /// As `open`, with settings such as `("order", "key")`. Returns whether the queue is new. One that was there keeps its settings.
+    fn create_queue(topic: Option<&str>, group: &str, at: SeekTo, settings: &[(&str, &str)]) -> bool {
+        ask("OPEN", topic, &with_settings(&[Word::Name(group), Word::Place(at)], settings), "OPENED ", |rest| {
+            Some(words(rest).nth(1)? == b"new")
+        })
+    }
+
+    /// Changes settings of a work queue, if any are given, and returns all that hold. The value `default` takes one back.
+    fn configure(topic: Option<&str>, group: &str, settings: &[(&str, &str)]) -> Vec<(String, String)> {
+        ask("CONFIGURE", topic, &with_settings(&[Word::Name(group)], settings), "CONFIGURED ", |rest| {
+            let pair = |word| str::from_utf8(word).ok()?.split_once('=').map(|(name, value)| (name.into(), value.into()));
+            words(rest).map(pair).collect()
+        })
+    }
+
+    /// As `abort`, with a reason of which the broker keeps 1,024 bytes. A delay of 0 is the one that the queue's settings give.
+    fn fail(topic: Option<&str>, group: &str, offset: u64, delay_ms: u64, reason: &str) -> () {
+        ask(
+            "ABORT",
+            topic,
+            &[
+                Word::Name(group),
+                Word::Number(offset),
+                Word::Number(delay_ms),
+                Word::Bytes("reason", &reason.as_bytes()[..reason.floor_char_boundary(1024)]),
+            ],
+            "ABORTED ",
+            |rest| (parse_number(rest)? == offset).then_some(()),
+        )
+    }
+
+    /// Takes messages out of a work queue that no consumer has. Returns how many of them were still waiting.
+    fn cancel(topic: Option<&str>, group: &str, offsets: &[u64]) -> u64 {
+        ask("CANCEL", topic, &[Word::Name(group)].into_iter().chain(numbers(offsets)).collect::<Vec<_>>(), "CANCELLED ", parse_number)
+    }
+
+    /// The messages of a work queue that are not due, from offset `from` on. Ask again until the reply is empty, as with `pending`.
+    fn scheduled(topic: Option<&str>, group: &str, from: u64, max: u64) -> Vec<Waiting> {
+        list("WAITING", topic, &[Word::Name(group), Word::Text("scheduled"), Word::Number(from), Word::Number(max)], "WAITING ", waiting)
+    }
+
+    /// The same for those that are due, and were never delivered.
+    fn due(topic: Option<&str>, group: &str, from: u64, max: u64) -> Vec<Waiting> {
+        list("WAITING", topic, &[Word::Name(group), Word::Text("due"), Word::Number(from), Word::Number(max)], "WAITING ", waiting)
+    }
+
+    /// Dead letters, with their offsets in `<topic>.dead` and their headers, such as `dead-error`. Ask again until the reply is empty.
+    fn failed(topic: Option<&str>, which: &Failed<'_>, from: u64, max: u64) -> Batch<'_> {
+        messages("FAILED", topic, &which.around([Word::Number(from), Word::Number(max)]), 0)
+    }
+
+    /// Gives dead letters back, each to its own work queue alone. `offsets`: only these, as `failed` has them. Returns their number.
+    /// After a lost reply, call it again.
+    fn retry(topic: Option<&str>, which: &Failed<'_>, offsets: Option<&[u64]>) -> u64 {
+        ask("RETRY", topic, &chosen(which, offsets), "RETRIED ", parse_number)
+    }
+
+    /// As `retry`, but gives them up.
+    fn discard(topic: Option<&str>, which: &Failed<'_>, offsets: Option<&[u64]>) -> u64 {
+        ask("DROP", topic, &chosen(which, offsets), "DROPPED ", parse_number)
+    }
+}
+
+fn chosen<'a>(which: &Failed<'a>, offsets: Option<&[u64]>) -> Vec<Word<'a>> {
+    offsets.map_or_else(|| which.around([Word::Text("all")]), |offsets| which.around(numbers(offsets)))
+}
+
+fn waiting(rest: &[u8]) -> Option<Waiting> {
+    let fields = Fields(rest);
+    let (offset, is_blocked) = (parse_number(words(rest).next()?)?, fields.get("state")? == b"blocked");
+    Some(Waiting { offset, at_ms: fields.number("at").and_then(|at_ms| at_ms.try_into().ok()), is_blocked })
+}
