@@ -6,19 +6,23 @@
         published = client.publish(b"order 17 paid", topic="orders", level=Level.DURABLE)
         print(published.offset, published.level.name)
 
-`AsyncClient` has the same methods for asyncio. Threads can share a `Client`, and tasks an `AsyncClient`. See docs/python.md.
+`AsyncClient` has the same methods for asyncio. Threads can share a `Client`, and tasks an `AsyncClient`.
+`Worker` and `AsyncWorker` run a handler for each job of a work queue. See docs/python.md.
 """
 
 from ._arguments import NULL
 from ._asynchronous import AsyncClient
 from ._client import Client
 from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Unpublished
+from ._jobs import Pending, Waiting
 from ._protocol import Gap, Level, Message, Publication, Published
 from ._transaction import Committed, Transaction
+from ._worker import AsyncWorker, Worker
 
 __all__ = [
     "NULL",
     "AsyncClient",
+    "AsyncWorker",
     "CannotConnect",
     "Client",
     "Committed",
@@ -28,10 +32,13 @@ __all__ = [
     "Level",
     "LevelNotReached",
     "Message",
+    "Pending",
     "PlimsollError",
     "Publication",
     "Published",
     "Refused",
     "Transaction",
     "Unpublished",
+    "Waiting",
+    "Worker",
 ]

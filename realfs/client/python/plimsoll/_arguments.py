@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import math
 import operator
 import re
 import reprlib
 from collections.abc import Iterable, Mapping
+from datetime import datetime, timedelta, timezone
 from typing import Any
 from urllib.parse import quote
 
 _INTEGER = re.compile(r"[-+]?[0-9]+")
 _WORD = re.compile(r"[^\x00-\x20\x7f]+")
 _MARKED = re.compile(r"@[A-Za-z0-9_-][A-Za-z0-9._-]{0,99}")
+_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_MILLISECOND = timedelta(milliseconds=1)
 
 
 class Null:
@@ -47,6 +51,30 @@ def seconds(argument: str, value: object) -> float:
     if not value >= 0:
         raise ValueError(wrong(argument, "0 seconds or more", value))
     return value
+
+
+def delay_ms(argument: str, value: object) -> int:
+    """Rounds up, so that nothing is due early."""
+    length = value.total_seconds() if isinstance(value, timedelta) else value
+    if isinstance(length, bool) or not isinstance(length, (int, float)):
+        raise TypeError(wrong(argument, "a number of seconds or a timedelta", value))
+    if not 0 <= length < math.inf:
+        raise ValueError(wrong(argument, "0 seconds or more, and finite", length))
+    return math.ceil(round(length * 1000, 3))
+
+
+def time_ms(argument: str, value: object) -> int:
+    """Milliseconds since 1970, rounded down."""
+    if not isinstance(value, datetime):
+        raise TypeError(wrong(argument, "a datetime with a time zone", value))
+    if value.utcoffset() is None:
+        raise ValueError(f"{argument} has no time zone: {value}; give it a tzinfo, or call .astimezone() if it is local time")
+    return (value - _EPOCH) // _MILLISECOND
+
+
+def due_ms(argument: str, value: Any) -> int:
+    """As `time_ms`, but rounds up, so that nothing is due early."""
+    return time_ms(argument, value) + bool((value - _EPOCH) % _MILLISECOND)
 
 
 def _text(argument: str, value: object) -> str:
@@ -137,6 +165,10 @@ def headers(value: Any) -> list[tuple[bytes, bytes | None]]:
     return [(_header_name(key), None if isinstance(text, Null) else data(f"header {key!r}", text)) for key, text in pairs]
 
 
-def publish_id(value: object) -> tuple[int, int]:
-    producer, sequence = pair("id", "a pair of integers (producer, sequence), such as (7, 1001)", value)
+def publish_id(value: object) -> tuple[int, int] | str:
+    if isinstance(value, str):
+        if not value:
+            raise ValueError(wrong("id", "a text that is not empty", value))
+        return value
+    producer, sequence = pair("id", 'a str such as "order-17", or a pair of integers (producer, sequence) such as (7, 1001)', value)
     return integer("the producer of an id", producer), integer("the sequence of an id", sequence)

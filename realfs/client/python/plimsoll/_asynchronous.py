@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
+from . import _jobs as jobs
 from . import _requests as requests
 from ._base import BaseClient
+from ._jobs import Pending, Waiting
 from ._outcomes import AsyncOutcomes
-from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
-from ._requests import Setting
+from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
+from ._requests import Lease, Setting
 from ._transaction import Committed, Transaction, commit
 from ._transports import TaskDriver
 from ._unread import Run
@@ -58,10 +61,12 @@ class AsyncClient(BaseClient[TaskDriver]):
         key: Text | None = None,
         headers: Headers = (),
         sent_ms: int | None = None,
-        id: tuple[int, int] | None = None,
+        id: Id | None = None,
+        delay: Delay | None = None,
+        at: datetime | None = None,
     ) -> Published:
         """As `Client.publish`."""
-        return await self._ask(publish(topic, level, Publication(value, key, headers, sent_ms), id))
+        return await self._ask(publish(topic, level, Publication(value, key, headers, sent_ms, delay, at), id))
 
     async def publish_batch(
         self,
@@ -69,7 +74,7 @@ class AsyncClient(BaseClient[TaskDriver]):
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
-        id: tuple[int, int] | None = None,
+        id: Id | None = None,
     ) -> Published:
         """As `Client.publish_batch`."""
         return await self._ask(publish_batch(topic, level, messages, id))
@@ -121,9 +126,9 @@ class AsyncClient(BaseClient[TaskDriver]):
         return await self._ask(requests.open_queue(topic, queue, at))
 
     async def reserve(
-        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: int = 60_000
+        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = 60_000
     ) -> list[Message | Gap]:
-        """Reserves messages of a work queue. Nobody else gets them before the lease ends."""
+        """Reserves messages of a work queue. Nobody else gets them before the lease ends. `"default"` is the queue's lease."""
         return await self._driver.run(self._engine.poll(lambda ms: requests.reserve(topic, queue, max, ms, lease_ms), wait_ms))
 
     async def claim(
@@ -147,13 +152,70 @@ class AsyncClient(BaseClient[TaskDriver]):
         """As `confirm`, but returns when that has reached this level. Returns the level that it has."""
         return await self._ask(requests.confirm_at(topic, queue, offsets, level))
 
-    async def abort(self, queue: str, offset: int, *, topic: str | None = None, delay_ms: int = 0) -> None:
-        """Gives a reserved message back. It can be reserved again after the delay."""
-        return await self._ask(requests.abort(topic, queue, offset, delay_ms))
+    async def abort(self, queue: str, offset: int, *, topic: str | None = None, delay_ms: int = 0, reason: str | None = None) -> None:
+        """Gives a reserved message back. It can be reserved again after the delay, or with 0 after the queue's `retry-ms`.
 
-    async def extend(self, queue: str, offset: int, lease_ms: int, *, topic: str | None = None) -> None:
+        The broker keeps 1,024 bytes of the reason, for `pending` and for the dead letter.
+        """
+        return await self._ask(requests.abort(topic, queue, offset, delay_ms, reason))
+
+    async def extend(self, queue: str, offset: int, lease_ms: Lease, *, topic: str | None = None) -> None:
         """Keeps a reserved message for so long from now on."""
         return await self._ask(requests.extend(topic, queue, offset, lease_ms))
+
+    async def create_queue(self, queue: str, at: int | str | datetime = "start", *, topic: str | None = None, **settings: Setting) -> bool:
+        """As `Client.create_queue`."""
+        return await self._ask(requests.create_queue(topic, queue, at, settings))
+
+    async def configure(self, queue: str, *, topic: str | None = None, **settings: Setting) -> dict[str, str]:
+        """As `Client.configure`."""
+        return await self._ask(requests.configure(topic, queue, settings))
+
+    async def scheduled(self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100) -> list[Waiting]:
+        """As `Client.scheduled`."""
+        return await self._ask(jobs.waiting(topic, queue, "scheduled", first, max))
+
+    async def due(self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100) -> list[Waiting]:
+        """As `Client.due`."""
+        return await self._ask(jobs.waiting(topic, queue, "due", first, max))
+
+    async def pending(self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100) -> list[Pending]:
+        """As `Client.pending`."""
+        return await self._ask(jobs.pending(topic, queue, first, max))
+
+    async def cancel(self, queue: str, *offsets: int, topic: str | None = None) -> int:
+        """As `Client.cancel`."""
+        return await self._ask(jobs.cancel(topic, queue, offsets))
+
+    async def failed(
+        self, queue: str | None, *, topic: str | None = None, key: Text | None = None, text: Text | None = None, first: int = 0, max: int = 100
+    ) -> list[Message]:
+        """As `Client.failed`."""
+        return [found for found in await self._ask(jobs.failed(topic, queue, key, text, first, max)) if isinstance(found, Message)]
+
+    async def retry(
+        self,
+        queue: str | None,
+        *,
+        topic: str | None = None,
+        offsets: Iterable[int] | None = None,
+        key: Text | None = None,
+        text: Text | None = None,
+    ) -> int:
+        """As `Client.retry`."""
+        return await self._ask(jobs.retry(topic, queue, offsets, key, text))
+
+    async def discard(
+        self,
+        queue: str | None,
+        *,
+        topic: str | None = None,
+        offsets: Iterable[int] | None = None,
+        key: Text | None = None,
+        text: Text | None = None,
+    ) -> int:
+        """As `Client.discard`."""
+        return await self._ask(jobs.discard(topic, queue, offsets, key, text))
 
     async def create(self, topic: str, **settings: Setting) -> None:
         """Creates a topic. A setting is written with `_`: `retain_ms=3_600_000`."""

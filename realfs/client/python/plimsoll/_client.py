@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
+from . import _jobs as jobs
 from . import _requests as requests
 from ._base import BaseClient
+from ._jobs import Pending, Waiting
 from ._outcomes import Outcomes
-from ._protocol import Gap, Headers, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
-from ._requests import Setting
+from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
+from ._requests import Lease, Setting
 from ._sockets import ThreadDriver
 from ._transaction import Committed, Transaction, commit
 from ._unread import Run
@@ -71,11 +74,16 @@ class Client(BaseClient[ThreadDriver]):
         key: Text | None = None,
         headers: Headers = (),
         sent_ms: int | None = None,
-        id: tuple[int, int] | None = None,
+        id: Id | None = None,
+        delay: Delay | None = None,
+        at: datetime | None = None,
     ) -> Published:
-        """Publishes a message, and returns when it has reached the level. A publish with the same `id` is stored only once: the number of the
-        producer, and that of the publish. It is repeated when the connection is lost. See `Published.duplicate` and `.degraded`."""
-        return self._ask(publish(topic, level, Publication(value, key, headers, sent_ms), id))
+        """Publishes a message, and returns when it has reached the level. A publish with the same `id` is stored only once: a text, or the
+        number of the producer and that of the publish. It is repeated when the connection is lost. See `Published.duplicate` and `.degraded`.
+
+        A work queue delivers the message after `delay`, in seconds or as a timedelta, or `at` a datetime with a time zone.
+        """
+        return self._ask(publish(topic, level, Publication(value, key, headers, sent_ms, delay, at), id))
 
     def publish_batch(
         self,
@@ -83,7 +91,7 @@ class Client(BaseClient[ThreadDriver]):
         *,
         topic: str | None = None,
         level: Level = Level.DURABLE,
-        id: tuple[int, int] | None = None,
+        id: Id | None = None,
     ) -> Published:
         """Publishes messages of which all are stored or none, after any crash."""
         return self._ask(publish_batch(topic, level, messages, id))
@@ -105,7 +113,8 @@ class Client(BaseClient[ThreadDriver]):
         result, the iterator is published when the result is dropped, or by `force` or `close`, which raise `Unpublished` for a failure.
 
         With the number of a `producer`, each message gets an id, from `first` on, and is sent again when the connection was lost: the broker
-        stores it once. Without it, the outcome of such a message is `ConnectionLost`: it was stored or not.
+        stores it once. The same holds for a `Publication` with an `id`. Otherwise the outcome of such a message is `ConnectionLost`: it was
+        stored or not.
         """
         run = Run(self._unread, Window(self._engine, encode_all(messages, topic, level, producer, first), window))
         if is_in_memory(messages):
@@ -147,9 +156,9 @@ class Client(BaseClient[ThreadDriver]):
         return self._ask(requests.open_queue(topic, queue, at))
 
     def reserve(
-        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: int = 60_000
+        self, queue: str, *, topic: str | None = None, max: int = 1, wait_ms: int = 0, lease_ms: Lease = 60_000
     ) -> list[Message | Gap]:
-        """Reserves messages of a work queue. Nobody else gets them before the lease ends."""
+        """Reserves messages of a work queue. Nobody else gets them before the lease ends. `"default"` is the queue's lease."""
         return self._driver.run(self._engine.poll(lambda ms: requests.reserve(topic, queue, max, ms, lease_ms), wait_ms))
 
     def claim(
@@ -173,13 +182,75 @@ class Client(BaseClient[ThreadDriver]):
         """As `confirm`, but returns when that has reached this level. Returns the level that it has."""
         return self._ask(requests.confirm_at(topic, queue, offsets, level))
 
-    def abort(self, queue: str, offset: int, *, topic: str | None = None, delay_ms: int = 0) -> None:
-        """Gives a reserved message back. It can be reserved again after the delay."""
-        return self._ask(requests.abort(topic, queue, offset, delay_ms))
+    def abort(self, queue: str, offset: int, *, topic: str | None = None, delay_ms: int = 0, reason: str | None = None) -> None:
+        """Gives a reserved message back. It can be reserved again after the delay, or with 0 after the queue's `retry-ms`.
 
-    def extend(self, queue: str, offset: int, lease_ms: int, *, topic: str | None = None) -> None:
+        The broker keeps 1,024 bytes of the reason, for `pending` and for the dead letter.
+        """
+        return self._ask(requests.abort(topic, queue, offset, delay_ms, reason))
+
+    def extend(self, queue: str, offset: int, lease_ms: Lease, *, topic: str | None = None) -> None:
         """Keeps a reserved message for so long from now on."""
         return self._ask(requests.extend(topic, queue, offset, lease_ms))
+
+    def create_queue(self, queue: str, at: int | str | datetime = "start", *, topic: str | None = None, **settings: Setting) -> bool:
+        """Makes a work queue that begins at an offset, `start`, `end` or a time. A setting is written with `_`: `retry_ms=5000`.
+
+        Returns whether the queue is new. One that was there keeps its place and its settings.
+        """
+        return self._ask(requests.create_queue(topic, queue, at, settings))
+
+    def configure(self, queue: str, *, topic: str | None = None, **settings: Setting) -> dict[str, str]:
+        """Changes settings of a work queue, if any are given, and returns all that hold. `"default"` takes one back."""
+        return self._ask(requests.configure(topic, queue, settings))
+
+    def scheduled(self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100) -> list[Waiting]:
+        """The messages of a work queue that are not due, from offset `first` on. Ask again behind the last one until the list is empty."""
+        return self._ask(jobs.waiting(topic, queue, "scheduled", first, max))
+
+    def due(self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100) -> list[Waiting]:
+        """As `scheduled`, for the messages that are due and were never delivered."""
+        return self._ask(jobs.waiting(topic, queue, "due", first, max))
+
+    def pending(self, queue: str, *, topic: str | None = None, first: int = 0, max: int = 100) -> list[Pending]:
+        """As `scheduled`, for the messages that were delivered and are not confirmed."""
+        return self._ask(jobs.pending(topic, queue, first, max))
+
+    def cancel(self, queue: str, *offsets: int, topic: str | None = None) -> int:
+        """Takes messages that no consumer has out of a work queue. Returns how many of them were still waiting."""
+        return self._ask(jobs.cancel(topic, queue, offsets))
+
+    def failed(
+        self, queue: str | None, *, topic: str | None = None, key: Text | None = None, text: Text | None = None, first: int = 0, max: int = 100
+    ) -> list[Message]:
+        """The dead letters of a work queue, or with `None` of all, that were neither retried nor discarded. `text` is looked for in the
+        value and in the error. Their offsets are those of `<topic>.dead`. Ask again behind the last one until the list is empty."""
+        return [found for found in self._ask(jobs.failed(topic, queue, key, text, first, max)) if isinstance(found, Message)]
+
+    def retry(
+        self,
+        queue: str | None,
+        *,
+        topic: str | None = None,
+        offsets: Iterable[int] | None = None,
+        key: Text | None = None,
+        text: Text | None = None,
+    ) -> int:
+        """Gives the dead letters that `failed` lists back, each to its own work queue alone. With `offsets`, only those. Returns their
+        number. After `ConnectionLost`, call it again."""
+        return self._ask(jobs.retry(topic, queue, offsets, key, text))
+
+    def discard(
+        self,
+        queue: str | None,
+        *,
+        topic: str | None = None,
+        offsets: Iterable[int] | None = None,
+        key: Text | None = None,
+        text: Text | None = None,
+    ) -> int:
+        """As `retry`, but gives the dead letters up."""
+        return self._ask(jobs.discard(topic, queue, offsets, key, text))
 
     def create(self, topic: str, **settings: Setting) -> None:
         """Creates a topic. A setting is written with `_`: `retain_ms=3_600_000`."""

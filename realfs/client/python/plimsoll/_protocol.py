@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Generator, Mapping, Sequence
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta
 from enum import IntEnum
 from functools import partial
 from typing import Any, Callable, Generic, NamedTuple, TypeVar, Union
@@ -17,6 +18,8 @@ T = TypeVar("T")
 Text = Union[str, bytes]
 Value = Union[Text, Null]
 Headers = Union[Mapping[str, Value], Sequence[tuple[Text, Value]]]
+Id = Union[tuple[int, int], str]
+Delay = Union[float, timedelta]
 TEMPORARY = frozenset({"QUEUE_FULL", "OVER_MEMORY", "STARTING"})
 """After these refusals, the same request can succeed later."""
 
@@ -58,6 +61,12 @@ class Publication:
     key: Text | None = None
     headers: Headers = ()
     sent_ms: int | None = None
+    delay: Delay | None = None
+    """A work queue delivers it so many seconds after the broker has accepted it."""
+    at: datetime | None = None
+    """A work queue delivers it at this time, which needs a time zone."""
+    id: Id | None = None
+    """For `publish_all`. A batch has one id for all of its messages."""
 
 
 @dataclass(frozen=True)
@@ -199,16 +208,16 @@ def fields(text: str) -> dict[str, str]:
     return {name: unquote(value) for name, value in pairs}
 
 
-def ask_list(verb: str, topic: str | None, words: Sequence[object], start: str) -> Request[list[dict[str, str]]]:
-    """A request whose reply is a list of lines with fields."""
+def ask_list(verb: str, topic: str | None, words: Sequence[object], start: str, read: Callable[[str], T]) -> Request[list[T]]:
+    """A request whose reply is a list of lines."""
 
-    def reply(buffer: Buffer) -> Generator[None, None, list[dict[str, str]]]:
-        found: list[dict[str, str]] = []
+    def reply(buffer: Buffer) -> Generator[None, None, list[T]]:
+        found: list[T] = []
         while True:
             line = yield from buffer.line()
             if line.startswith(b"END "):
                 return found
-            found.append(fields(_reply(line, start)))
+            found.append(read(_reply(line, start)))
 
     return Request(_line(verb, topic, words), reply)
 
@@ -230,7 +239,7 @@ def ask_messages(verb: str, topic: str | None, words: Sequence[object], wait_ms:
             value = yield from buffer.take(int(words[1]))
             found.append(_message(int(words[0]), value, words[2:]))
 
-    return Request(_line(verb, topic, [*words, "META"]), reply, wait_ms)
+    return Request(_line(verb, topic, words), reply, wait_ms)
 
 
 def _message(offset: int, value: bytes, words: Sequence[str]) -> Message:
@@ -263,6 +272,12 @@ def _encode(message: Publication | Value) -> tuple[list[str], bytes]:
         words.append("key=" + quote_from_bytes(check.data("key", message.key), safe=""))
     if message.sent_ms is not None:
         words.append(f"sent={check.integer('sent_ms', message.sent_ms, -(2**63), 2**63 - 1)}")
+    if message.delay is not None and message.at is not None:
+        raise ValueError("a message has both delay and at; give only one of them")
+    if message.delay is not None:
+        words.append(f"delay={check.delay_ms('delay', message.delay)}")
+    if message.at is not None:
+        words.append(f"at={check.due_ms('at', message.at)}")
     headers, is_null = check.headers(message.headers), isinstance(message.value, Null)
     words += [f"h.{quote_from_bytes(name, safe='')}={quote_from_bytes(value or b'', safe='')}" for name, value in headers]
     nulls = ["value"] * is_null + [str(index) for index, (_, value) in enumerate(headers) if value is None]
@@ -271,17 +286,21 @@ def _encode(message: Publication | Value) -> tuple[list[str], bytes]:
     return words, b"" if is_null else check.data("value", message.value)
 
 
-def publish(topic: str | None, level: Level, message: Publication | Value, id: tuple[int, int] | None) -> Request[Published]:
+def publish(topic: str | None, level: Level, message: Publication | Value, id: Id | None) -> Request[Published]:
     """Publishes one message."""
     attributes, value = _encode(message)
+    if (own := _own_id(message)) is not None:
+        if id is not None:
+            raise ValueError("a message has an id of its own, and publish_all has a producer; give only one of them")
+        id = own
     return _publish("PUBN", topic, as_level(level), [len(value), *attributes, *_id(id)], value, id is not None)
 
 
-def publish_batch(
-    topic: str | None, level: Level, messages: Sequence[Publication | Value], id: tuple[int, int] | None
-) -> Request[Published]:
+def publish_batch(topic: str | None, level: Level, messages: Sequence[Publication | Value], id: Id | None) -> Request[Published]:
     """Publishes messages of which all are stored or none."""
     messages = check.items("messages", "a list of messages", messages)
+    if any(_own_id(message) is not None for message in messages):
+        raise ValueError("a message of a batch can't have an id of its own; pass id= to publish_batch, or use publish_all")
     body = bytearray()
     for attributes, value in map(_encode, messages):
         for part in (" ".join(attributes).encode(), value):
@@ -289,8 +308,16 @@ def publish_batch(
     return _publish("PUBB", topic, as_level(level), [len(messages), len(body), *_id(id), "META"], bytes(body), id is not None)
 
 
-def _id(id: tuple[int, int] | None) -> list[str]:
-    return [] if id is None else ["id={}:{}".format(*check.publish_id(id))]
+def _own_id(message: Publication | Value) -> Id | None:
+    return message.id if isinstance(message, Publication) else None
+
+
+def _id(id: Id | None) -> list[str]:
+    if id is None:
+        return []
+    id = check.publish_id(id)
+    # The colon of a text is escaped, so that "7:1" is not the pair (7, 1).
+    return ["id=" + check.escaped(id) if isinstance(id, str) else "id={}:{}".format(*id)]
 
 
 def _publish(verb: str, topic: str | None, level: Level, words: Sequence[object], body: bytes, has_id: bool) -> Request[Published]:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Generator, Mapping, Sequence
 from dataclasses import replace
-from typing import Callable, TypeVar, Union
+from datetime import datetime
+from typing import Callable, Literal, TypeVar, Union
 
+from . import _arguments as check
 from ._arguments import escaped, field_name, formatted, integer, name, word
 from ._errors import Refused
 from ._protocol import (
@@ -26,6 +28,9 @@ from ._protocol import (
 
 T = TypeVar("T")
 Setting = Union[str, int]
+Lease = Union[int, Literal["default"]]
+REASON_BYTES = 1024
+"""The broker keeps no more."""
 
 
 def _group(topic: str | None, group: str) -> Group:
@@ -45,11 +50,15 @@ def _ask_group(
 
 
 def _deliver(verb: str, group: Group, words: Sequence[object], wait_ms: int) -> Request[list[Message | Gap]]:
-    return replace(ask_messages(verb, group.topic, [escaped(group.name), *words], wait_ms), group=group)
+    return replace(ask_messages(verb, group.topic, [escaped(group.name), *words, "META"], wait_ms), group=group)
 
 
 def _position(argument: str, value: int | str) -> int | str:
     return word(argument, value) if isinstance(value, str) else integer(argument, value)
+
+
+def _lease(lease_ms: Lease) -> Lease:
+    return lease_ms if lease_ms == "default" else integer("lease_ms", lease_ms)
 
 
 def fetch(topic: str | None, group: str, max: int, wait_ms: int) -> Request[list[Message | Gap]]:
@@ -70,19 +79,28 @@ def seek(topic: str | None, group: str, to: int | str) -> Request[int]:
 
 
 def read(topic: str | None, offset: int, max: int, wait_ms: int) -> Request[list[Message | Gap]]:
-    return ask_messages("READ", topic, _integers(offset=offset, max=max, wait_ms=wait_ms), wait_ms)
+    return ask_messages("READ", topic, [*_integers(offset=offset, max=max, wait_ms=wait_ms), "META"], wait_ms)
 
 
 def find_time(topic: str | None, time_ms: int) -> Request[int]:
     return ask("FIND", topic, [f"time={integer('time_ms', time_ms, -(2**63))}"], "FOUND ", int)
 
 
-def reserve(topic: str | None, queue: str, max: int, wait_ms: int, lease_ms: int) -> Request[list[Message | Gap]]:
-    return _deliver("RESERVE", _group(topic, queue), _integers(max=max, wait_ms=wait_ms, lease_ms=lease_ms), wait_ms)
+def reserve(topic: str | None, queue: str, max: int, wait_ms: int, lease_ms: Lease) -> Request[list[Message | Gap]]:
+    return _deliver("RESERVE", _group(topic, queue), [*_integers(max=max, wait_ms=wait_ms), _lease(lease_ms)], wait_ms)
 
 
 def open_queue(topic: str | None, queue: str, at: int | str) -> Request[int]:
     return _ask_group("OPEN", _group(topic, queue), [_position("at", at)], "OPENED ", lambda text: int(text.split(" ")[0]))
+
+
+def create_queue(topic: str | None, queue: str, at: int | str | datetime, settings: Mapping[str, Setting]) -> Request[bool]:
+    place = f"time={check.time_ms('at', at)}" if isinstance(at, datetime) else _position("at", at)
+    return _ask_group("OPEN", _group(topic, queue), [place, *_words(settings)], "OPENED ", lambda text: text.split(" ")[1] == "new")
+
+
+def configure(topic: str | None, queue: str, settings: Mapping[str, Setting]) -> Request[dict[str, str]]:
+    return _ask_group("CONFIGURE", _group(topic, queue), _words(settings), "CONFIGURED ", fields)
 
 
 def claim(
@@ -107,12 +125,21 @@ def confirm_at(topic: str | None, queue: str, offsets: Sequence[int], level: Lev
     return replace(request, level=level)
 
 
-def abort(topic: str | None, queue: str, offset: int, delay_ms: int) -> Request[None]:
-    return _ask_group("ABORT", _group(topic, queue), _integers(delay_ms=delay_ms), "ABORTED ", lambda _: None, [offset])
+def abort(topic: str | None, queue: str, offset: int, delay_ms: int, reason: str | None = None) -> Request[None]:
+    words = [integer("delay_ms", delay_ms), *_reason(reason)]
+    return _ask_group("ABORT", _group(topic, queue), words, "ABORTED ", lambda _: None, [offset])
 
 
-def extend(topic: str | None, queue: str, offset: int, lease_ms: int) -> Request[None]:
-    return _ask_group("EXTEND", _group(topic, queue), _integers(offset=offset, lease_ms=lease_ms), "EXTENDED ", lambda _: None)
+def _reason(reason: str | None) -> list[str]:
+    if reason is None:
+        return []
+    if not isinstance(reason, str):
+        raise TypeError(check.wrong("reason", "a str, such as repr(error)", reason))
+    return ["reason=" + escaped(reason.encode(errors="backslashreplace")[:REASON_BYTES].decode(errors="ignore"))]
+
+
+def extend(topic: str | None, queue: str, offset: int, lease_ms: Lease) -> Request[None]:
+    return _ask_group("EXTEND", _group(topic, queue), [integer("offset", offset), _lease(lease_ms)], "EXTENDED ", lambda _: None)
 
 
 def _words(settings: Mapping[str, Setting]) -> list[str]:
@@ -141,15 +168,16 @@ def delete(topic: str, group: str | None) -> Request[None]:
 
 
 def topics() -> Request[list[dict[str, str]]]:
-    return ask_list("TOPICS", None, [], "TOPIC ")
+    return ask_list("TOPICS", None, [], "TOPIC ", fields)
 
 
 def groups(topic: str | None) -> Request[list[dict[str, str]]]:
-    return ask_list("GROUPS", topic, [], "GROUP ")
+    return ask_list("GROUPS", topic, [], "GROUP ", fields)
 
 
 def queues(topic: str | None) -> Request[list[dict[str, str]]]:
-    return ask_list("QUEUES", topic, [], "QUEUE ")
+    # The broker leaves these two out if they are 0.
+    return ask_list("QUEUES", topic, [], "QUEUE ", lambda text: {"scheduled": "0", "blocked": "0", **fields(text)})
 
 
 def is_healthy() -> Request[bool]:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from datetime import datetime
 from typing import Any
 
 from . import _arguments as check
 from . import _requests as requests
-from ._protocol import Headers, Level, Publication, Request, Text, Value, as_level, ask, publish
+from ._protocol import Delay, Headers, Id, Level, Publication, Request, Text, Value, as_level, ask, publish
 
 
 @dataclass(frozen=True)
@@ -29,17 +30,25 @@ class Transaction:
     With an `id` it is carried out once, however often it is committed. The topic of its first publish remembers the id, so it needs one.
     """
 
-    def __init__(self, *, id: tuple[int, int] | None = None) -> None:
+    def __init__(self, *, id: Id | None = None) -> None:
         self._id = None if id is None else check.publish_id(id)
         self._parts: list[Request[Any]] = []
         self._has_publish = False
 
     def publish(
-        self, value: Value, *, topic: str | None = None, key: Text | None = None, headers: Headers = (), sent_ms: int | None = None
+        self,
+        value: Value,
+        *,
+        topic: str | None = None,
+        key: Text | None = None,
+        headers: Headers = (),
+        sent_ms: int | None = None,
+        delay: Delay | None = None,
+        at: datetime | None = None,
     ) -> Transaction:
         """Publishes a message."""
         id = None if self._has_publish else self._id
-        self._parts.append(publish(topic, Level.DURABLE, Publication(value, key, headers, sent_ms), id))
+        self._parts.append(publish(topic, Level.DURABLE, Publication(value, key, headers, sent_ms, delay, at), id))
         self._has_publish = True
         return self
 

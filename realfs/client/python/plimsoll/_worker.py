@@ -1,0 +1,116 @@
+"""Workers: a handler for each job of a work queue, in threads or in tasks."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from collections.abc import Awaitable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
+from typing import Callable, Generic, TypeVar
+
+from . import _arguments as check
+from ._asynchronous import AsyncClient
+from ._client import Client
+from ._protocol import Message, topic_name
+from ._signals import stop_on_signal
+from ._slot import Attempt, Shared, Slot
+
+Result = TypeVar("Result")
+IS_ASYNC = "the handler is async, and Worker can't await it; use AsyncWorker"
+
+
+class BaseWorker(Generic[Result]):
+    def __init__(
+        self,
+        client: Client | AsyncClient,
+        queue: str,
+        handler: Callable[[Message], Result],
+        *,
+        topic: str | None = None,
+        concurrency: int = 1,
+        lease_ms: int | None = None,
+    ) -> None:
+        if not isinstance(client, (Client, AsyncClient)):
+            raise TypeError(check.wrong("client", 'a client, such as Client("127.0.0.1:7717")', client))
+        if not callable(handler):
+            raise TypeError(check.wrong("handler", "a function that takes a Message", handler))
+        if isinstance(self, Worker) and inspect.iscoroutinefunction(handler):
+            raise TypeError(IS_ASYNC)
+        self._options = client._options
+        self._handler = handler
+        self._concurrency = check.integer("concurrency", concurrency, 1, 10_000)
+        lease_ms = None if lease_ms is None else check.integer("lease_ms", lease_ms, 1)
+        self._shared = Shared(topic_name(topic), check.name("queue", queue), lease_ms, {})
+
+    def stop(self) -> None:
+        """Makes `run` return when the running jobs are done and confirmed. It is final, does not wait, and can be called from anywhere."""
+        self._shared.is_stopping = True
+
+    async def _run(self, attempt: Attempt, signals: bool) -> None:
+        slots = [Slot(self._shared, self._options, number + 1, attempt) for number in range(self._concurrency)]
+        with stop_on_signal(self.stop) if signals else nullcontext():
+            # A slot that fails stops the others, and their jobs finish before the error is raised.
+            outcomes = await asyncio.gather(*(slot.run() for slot in slots), return_exceptions=True)
+        for outcome in outcomes:
+            if outcome is not None:
+                raise outcome
+
+
+class Worker(BaseWorker[object]):
+    """Calls `handler` with each job of a work queue, in `concurrency` threads.
+
+    A job is confirmed when the handler returns. If it raises, the job is given back with the exception as the reason, and is retried later.
+    The lease is the queue's, or `lease_ms`, and is extended while the handler runs. A job can run more than once.
+
+    The worker opens a connection for each thread, with the address and the options of `client`, and reconnects for as long as it runs.
+    """
+
+    def run(self, *, signals: bool = True) -> None:
+        """Works until `stop` is called or, with `signals` and in the main thread, until SIGTERM or SIGINT.
+
+        Raises only errors that waiting does not end, such as a missing topic or a wrong password.
+        """
+        try:
+            asyncio.get_running_loop()
+        except RuntimeError:
+            pass
+        else:
+            raise RuntimeError("Worker.run would block the event loop of this thread; use AsyncWorker, or call it in another thread")
+        threads = ThreadPoolExecutor(self._concurrency, "plimsoll-worker")
+
+        async def attempt(job: Message) -> BaseException | None:
+            return await asyncio.wrap_future(threads.submit(self._attempt, job))
+
+        try:
+            # Threads run only the handlers. One event loop does the rest for all of them, so a busy handler can't hold up its own lease.
+            asyncio.run(self._run(attempt, signals))
+        finally:
+            threads.shutdown(wait=False)
+
+    def _attempt(self, job: Message) -> BaseException | None:
+        try:
+            # A lambda can hide an async function. Its job must not be confirmed without having run.
+            if inspect.iscoroutine(result := self._handler(job)):
+                result.close()
+                raise TypeError(IS_ASYNC)
+        except BaseException as error:
+            return error
+        return None
+
+
+class AsyncWorker(BaseWorker[Awaitable[object]]):
+    """As `Worker`, with an async handler in `concurrency` tasks. A handler that blocks the event loop keeps leases from being extended."""
+
+    async def run(self, *, signals: bool = True) -> None:
+        """As `Worker.run`. Cancelling it cancels the handlers, and their jobs are delivered again."""
+        await self._run(self._attempt, signals)
+
+    async def _attempt(self, job: Message) -> BaseException | None:
+        try:
+            # A plain function has done the job by now. An error would make it run again and again.
+            if inspect.isawaitable(result := self._handler(job)):
+                await result
+        except (Exception, asyncio.CancelledError, SystemExit) as error:
+            return error
+        return None
