@@ -4,7 +4,11 @@ use super::answer::Refusal;
 use super::caller::Caller;
 use crate::server::Connector;
 use plimsoll_client::{AsyncClient, Client, Error, Login, Options};
+use plimsoll_core::format::layout;
+use std::fs::File;
+use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixStream;
+use std::path::Path;
 use std::time::Duration;
 
 /// What messages call it.
@@ -45,6 +49,20 @@ impl Access {
         self.open_as("http".to_owned(), None)
     }
 
+    /// A connection of the process itself, for the history. Nobody has signed in for it, so it uses the operator's socket in the data
+    /// directory. What it measures must be shown only to callers whom the broker answers METRICS.
+    pub(super) fn open_own(&self, data: &Path) -> Result<Client, Error> {
+        // The path of the directory may be too long for the address of a socket.
+        let by_descriptor = |directory: File| {
+            UnixStream::connect(format!("/proc/self/fd/{}/{}", directory.as_raw_fd(), layout::SOCKET))
+        };
+        match File::open(data).and_then(by_descriptor) {
+            Ok(stream) => Client::over(stream, BROKER, options(None)),
+            // Some file systems have no sockets.
+            Err(_) => self.open_unknown(),
+        }
+    }
+
     fn open_as(&self, peer: String, login: Option<Login>) -> Result<Client, Error> {
         let (stream, options) = self.stream(peer, login)?;
         Client::over(stream, BROKER, options)
@@ -55,8 +73,11 @@ impl Access {
             .connector
             .connect(peer)
             .map_err(|error| Error::Connect { address: BROKER.to_owned(), detail: error.to_string() })?;
-        // A broker that is starting says so at once, and the page shows how far it is.
-        let options = Options { reply_timeout: PATIENCE, start_timeout: Duration::ZERO, login, ..Options::default() };
-        Ok((stream, options))
+        Ok((stream, options(login)))
     }
+}
+
+fn options(login: Option<Login>) -> Options {
+    // A broker that is starting says so at once, and the page shows how far it is.
+    Options { reply_timeout: PATIENCE, start_timeout: Duration::ZERO, login, ..Options::default() }
 }

@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 /// How long one request searches.
-const SEARCHING: Duration = Duration::from_millis(500);
+pub(super) const SEARCHING: Duration = Duration::from_millis(500);
 /// The most messages in one answer.
-const FOUND_MAX: usize = 100;
+pub(super) const FOUND_MAX: usize = 100;
 /// How many messages are read at once.
 const AT_ONCE: u64 = 1000;
 /// How many bytes of a value are shown. With `whole` all of them are.
@@ -61,7 +61,7 @@ pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal>
             match delivered {
                 Delivered::Message(message) => {
                     next = message.offset + 1;
-                    if search.takes(&message) {
+                    if has(&message, search.key.as_deref(), search.text.as_deref()) {
                         found.push(shown(&message, search.whole));
                     }
                 }
@@ -78,15 +78,13 @@ pub(super) fn search(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal>
     Ok(json!({ "messages": found, "first": first, "next": next, "start": status.start, "durable": status.durable }))
 }
 
-impl Search {
-    fn takes(&self, message: &Message<'_>) -> bool {
-        let has_key = |key: &String| message.key().is_some_and(|found| *found == *key.as_bytes());
-        let has_text = |text: &String| memchr::memmem::find(message.value, text.as_bytes()).is_some();
-        self.key.as_ref().is_none_or(has_key) && self.text.as_ref().is_none_or(has_text)
-    }
+/// Whether a message has this key, and this text in its value.
+pub(super) fn has(message: &Message<'_>, key: Option<&str>, text: Option<&str>) -> bool {
+    key.is_none_or(|key| message.key().is_some_and(|found| *found == *key.as_bytes()))
+        && text.is_none_or(|text| memchr::memmem::find(message.value, text.as_bytes()).is_some())
 }
 
-fn shown(message: &Message<'_>, whole: bool) -> Value {
+pub(super) fn shown(message: &Message<'_>, whole: bool) -> Value {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let bytes = if whole { message.value.len() } else { message.value.len().min(SHOWN_BYTES) };
     let headers: Vec<_> = message.decoded_headers().map(|(name, value)| (text(&name), text(&value))).collect();

@@ -1,6 +1,6 @@
 //! The web page, and the addresses for monitoring.
 //!
-//! All of it is a client of the broker like any other: it takes no decision, and holds nothing that a restart would lose. It
+//! All of it is a client of the broker like any other: it takes no decision, and a restart loses only its charts. It
 //! has a thread of its own, so a slow reader slows nobody else.
 //!
 //! | file | what it does |
@@ -15,7 +15,9 @@
 //! | `access.rs` | connects to the broker on behalf of whoever asks |
 //! | `measures.rs` | everything that is measured, taken at most twice a second |
 //! | `prometheus.rs`, `status.rs` | write that as text and as JSON |
-//! | `operations.rs`, `messages.rs` | what the page's buttons do |
+//! | `history.rs` | the last hour, for the page's charts |
+//! | `messages.rs`, `jobs.rs`, `failed.rs` | the page's lists, and the buttons in their rows |
+//! | `operations.rs` | what its other buttons do |
 //! | `standby.rs` | what a standby answers |
 //! | `page/` | the page itself |
 //! | `api/` | publish and consume with JSON |
@@ -27,8 +29,11 @@ mod api;
 mod body;
 mod caller;
 mod cors;
+mod failed;
 mod family;
 mod guard;
+mod history;
+mod jobs;
 mod measures;
 mod messages;
 mod operations;
@@ -44,6 +49,7 @@ pub(crate) use standby::{StandbyState, StandbyStatus};
 
 use crate::server::{Connector, HttpAddress, LogFormat};
 use access::Access;
+use history::History;
 use measures::Measures;
 use plimsoll_core::effect::{FieldValue, Report};
 use server::Site;
@@ -57,6 +63,7 @@ use tokio::sync::oneshot;
 struct Gateway {
     access: Access,
     measures: Measures,
+    history: History,
     log: LogFormat,
     pool: api::Pool,
     room: api::Room,
@@ -94,9 +101,10 @@ pub(crate) fn serve(
     announce(&listener, log)?;
     let allowed = with_own_name(allowed, address);
     let access = Access::new(connector);
+    let history = History::start(access.clone(), data.clone())?;
     let measures = Measures::new(access.clone(), data);
     let (pool, room, followers) = Default::default();
-    let router = routes::router(Gateway { access, measures, log, pool, room, followers });
+    let router = routes::router(Gateway { access, measures, history, log, pool, room, followers });
     server::start(listener, Site { router, allowed, log: Some(log) }, std::future::pending::<()>()).map(drop)
 }
 

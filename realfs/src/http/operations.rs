@@ -1,10 +1,12 @@
 //! What the page's buttons do. Each is a request to the broker, or several.
+//!
+//! `pending`, `letters`, `redrive` and `discard` are there for programs. The page uses `jobs.rs` and `failed.rs` instead.
 
 use super::answer::{Asked, Done, Refusal};
-use super::{Gateway, body};
+use super::{Gateway, body, jobs};
 use crate::letters::{self, Deed, Letter, Tally, Trouble, Wanted};
 use hyper::StatusCode;
-use plimsoll_client::{Client, Code, Error, Level, Outcome, PendingState, Publication, SeekTo};
+use plimsoll_client::{Client, Code, Error, Level, Outcome, Publication, SeekTo};
 use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -36,16 +38,7 @@ struct InQueue {
 pub(super) fn pending(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
     let InQueue { topic, queue, from } = body::parse(&asked.body)?;
     let pending = connect(gateway, asked)?.pending(Some(&topic), &queue, from, LISTED_MAX as u64)?;
-    let shown = pending.iter().map(|message| {
-        let (state, peer, ms) = match &message.state {
-            PendingState::Reserved { peer, left_ms, .. } => ("reserved", Some(peer), Some(*left_ms)),
-            PendingState::Ready { due_ms: 0 } => ("ready", None, None),
-            PendingState::Ready { due_ms } => ("delayed", None, Some(*due_ms)),
-            PendingState::Dying => ("dying", None, None),
-        };
-        json!({"offset": message.offset, "deliveries": message.deliveries, "state": state, "peer": peer, "ms": ms})
-    });
-    Ok(json!({ "pending": shown.collect::<Vec<_>>() }))
+    Ok(json!({ "pending": pending.iter().map(jobs::shown).collect::<Vec<_>>() }))
 }
 
 #[derive(Deserialize)]

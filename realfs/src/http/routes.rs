@@ -2,30 +2,60 @@
 
 use super::answer::{Answer, Asked, Done, Refusal};
 use super::measures::Taken;
-use super::{Gateway, api, messages, operations, prometheus, status};
+use super::{Gateway, api, body, failed, jobs, messages, operations, prometheus, status};
 use axum::extract::State;
 use axum::routing::{MethodFilter, MethodRouter, any};
 use axum::{Extension, Router};
 use hyper::StatusCode;
 use plimsoll_client::{Code, Error};
 use plimsoll_core::effect::{FieldValue, Report};
+use serde::Deserialize;
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
+/// The modules of the page.
+const SCRIPTS: [(&str, &str); 15] = [
+    ("/api.js", include_str!("page/api.js")),
+    ("/broker.js", include_str!("page/broker.js")),
+    ("/charts.js", include_str!("page/charts.js")),
+    ("/dom.js", include_str!("page/dom.js")),
+    ("/failed.js", include_str!("page/failed.js")),
+    ("/format.js", include_str!("page/format.js")),
+    ("/groups.js", include_str!("page/groups.js")),
+    ("/list.js", include_str!("page/list.js")),
+    ("/messages.js", include_str!("page/messages.js")),
+    ("/overview.js", include_str!("page/overview.js")),
+    ("/page.js", include_str!("page/page.js")),
+    ("/problems.js", include_str!("page/problems.js")),
+    ("/queue.js", include_str!("page/queue.js")),
+    ("/topic.js", include_str!("page/topic.js")),
+    ("/value.js", include_str!("page/value.js")),
+];
+
 pub(super) fn router(gateway: Gateway) -> Router {
-    api::router()
+    let script = |router: Router<_>, (path, text): (&str, &'static str)| {
+        router.route(path, blocking(MethodFilter::GET, move |_, _| Ok(Answer::new(JAVASCRIPT, text))))
+    };
+    SCRIPTS
+        .into_iter()
+        .fold(api::router(), script)
         .route("/", shows(page))
         .route("/page.css", shows(|_, _| Ok(Answer::new("text/css; charset=utf-8", include_str!("page/page.css")))))
-        .route(
-            "/page.js",
-            shows(|_, _| Ok(Answer::new("text/javascript; charset=utf-8", include_str!("page/page.js")))),
-        )
         .route("/icon.svg", shows(|_, _| Ok(Answer::new("image/svg+xml", include_str!("page/icon.svg")))))
         .route("/healthz", shows(|_, _| Ok(Answer::text("OK\n"))))
         .route("/readyz", shows(ready))
         .route("/metrics", shows(metrics))
         .route("/status.json", shows(|gateway, asked| Ok(Answer::json(&status::write(&*measured(gateway, asked)?)))))
         .route("/api/messages", answers(messages::search))
+        .route("/api/history", answers(history))
+        .route("/api/jobs", answers(jobs::list))
+        .route("/api/failed", answers(failed::list))
+        .route("/api/count-failed", answers(failed::count))
+        .route("/api/retry-failed", changes(failed::retry))
+        .route("/api/discard-failed", changes(failed::discard))
+        .route("/api/cancel", changes(jobs::cancel))
         .route("/api/pending", answers(operations::pending))
         .route("/api/letters", answers(operations::letters))
         .route("/api/publish", changes(operations::publish))
@@ -97,6 +127,19 @@ fn page(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
 
 fn metrics(gateway: &Gateway, asked: &Asked) -> Result<Answer, Refusal> {
     Ok(Answer::new(prometheus::KIND, prometheus::write(&measured(gateway, asked)?.all)))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Topics {
+    topics: BTreeSet<String>,
+}
+
+/// The last hour, if the caller may see what is measured.
+fn history(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+    let Topics { topics } = body::parse(&asked.body)?;
+    gateway.access.connect(&asked.caller)?.metrics()?;
+    Ok(gateway.history.write(&Vec::from_iter(topics)))
 }
 
 /// What is measured, if the caller may see it.

@@ -1,0 +1,177 @@
+//! The last hour, for the charts of the page. It is sampled also while no page is open, and kept only in memory.
+//!
+//! An hour has about 150 samples of 16 bytes for each topic, and METRICS lists a limited number of topics.
+
+use super::access::Access;
+use crate::ages::{number, value};
+use plimsoll_client::Measured;
+use plimsoll_core::format::layout;
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+const KEPT: Duration = Duration::from_secs(3600);
+/// The pause between samples grows from the first to the second, so that a broker that has just started has charts too.
+const PAUSE_MIN: Duration = Duration::from_secs(2);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// The values of a [`Point`]: three rates in messages a second, and the lag of the consumer that is furthest behind.
+const NAMES: [&str; 4] = ["published", "delivered", "failed", "lag"];
+type Point = [f32; 4];
+
+/// What a topic has at one moment.
+#[derive(Default)]
+struct Reading {
+    /// The counters behind the rates of a [`Point`].
+    counters: [u64; 3],
+    lag: u64,
+}
+
+#[derive(Default)]
+struct Topic {
+    last: Reading,
+    /// They belong to the newest samples: a topic may be younger than the history.
+    points: VecDeque<Point>,
+}
+
+/// The broker as a whole.
+struct Sample {
+    at: Instant,
+    sum: Point,
+    /// The mean time of a force, if there was one.
+    force_seconds: Option<f64>,
+}
+
+#[derive(Default)]
+struct Samples {
+    /// When the last reading was taken, with the number and the time of all forces until then.
+    last: Option<(Instant, (f64, f64))>,
+    all: VecDeque<Sample>,
+    topics: BTreeMap<String, Topic>,
+}
+
+pub(super) struct History(Arc<Mutex<Samples>>);
+
+impl History {
+    /// Samples in a thread of its own, until the process ends.
+    pub(super) fn start(access: Access, data: PathBuf) -> io::Result<History> {
+        let samples = Arc::new(Mutex::new(Samples::default()));
+        let history = History(samples.clone());
+        let begun = Instant::now();
+        std::thread::Builder::new().name("history".into()).spawn(move || {
+            loop {
+                std::thread::sleep((begun.elapsed() / 10).clamp(PAUSE_MIN, PAUSE_MAX));
+                // A broker that starts or stops has no numbers. The next sample covers that time too.
+                if let Ok(all) = access.open_own(&data).and_then(|mut client| client.metrics()) {
+                    samples.lock().unwrap_or_else(PoisonError::into_inner).add(Instant::now(), &all);
+                }
+            }
+        })?;
+        Ok(history)
+    }
+
+    /// The history of the broker, and of those of these topics that it knows.
+    pub(super) fn write(&self, topics: &[String]) -> Value {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).write(Instant::now(), topics)
+    }
+}
+
+impl Samples {
+    fn add(&mut self, now: Instant, all: &[Measured]) {
+        let (forces, mut before) = (forces(all), std::mem::take(&mut self.topics));
+        let last = self.last.replace((now, forces));
+        let mut sum = Point::default();
+        for (name, reading) in readings(all) {
+            let (name, mut topic) = before.remove_entry(name).unwrap_or_else(|| (name.into(), Topic::default()));
+            if let Some((at, _)) = last {
+                let seconds = (now - at).as_secs_f32();
+                // A counter that has shrunk belongs to a topic or a queue that was deleted.
+                let rate = |n: usize| reading.counters[n].saturating_sub(topic.last.counters[n]) as f32 / seconds;
+                let point = [rate(0), rate(1), rate(2), reading.lag as f32];
+                topic.points.push_back(point);
+                if !layout::is_of_dead_letters(&name) {
+                    sum.iter_mut().zip(point).for_each(|(sum, value)| *sum += value);
+                }
+            }
+            topic.last = reading;
+            self.topics.insert(name, topic);
+        }
+        if let Some((_, (count, seconds))) = last {
+            let force_seconds = (forces.0 > count).then(|| (forces.1 - seconds) / (forces.0 - count));
+            self.all.push_back(Sample { at: now, sum, force_seconds });
+        }
+        self.all.retain(|sample| now - sample.at <= KEPT);
+        for topic in self.topics.values_mut() {
+            topic.points.drain(..topic.points.len().saturating_sub(self.all.len()));
+        }
+    }
+
+    /// Times are seconds before now, so the clock of the browser does not matter.
+    fn write(&self, now: Instant, topics: &[String]) -> Value {
+        let ago: Vec<f64> = self.all.iter().map(|sample| (now - sample.at).as_millis() as f64 / 1000.0).collect();
+        let mut all = series(self.all.iter().map(|sample| &sample.sum));
+        all.insert("force_seconds".into(), self.all.iter().map(|sample| sample.force_seconds).collect());
+        let of_topic = |name: &String| Some((name.clone(), series(self.topics.get(name)?.points.iter()).into()));
+        json!({ "seconds_ago": ago, "all": all, "topics": topics.iter().filter_map(of_topic).collect::<Map<_, _>>() })
+    }
+}
+
+fn series<'a>(points: impl Iterator<Item = &'a Point> + Clone) -> Map<String, Value> {
+    let values = |n: usize| points.clone().map(|point| (f64::from(point[n]) * 1000.0).round() / 1000.0).collect();
+    NAMES.iter().enumerate().map(|(n, name)| (name.to_string(), values(n))).collect()
+}
+
+fn readings(all: &[Measured]) -> BTreeMap<&str, Reading> {
+    let mut readings = BTreeMap::<_, Reading>::new();
+    for of in all {
+        let Some(topic) = value(of, "topic") else { continue };
+        let (reading, get) = (readings.entry(topic).or_default(), |name| number(of, name).unwrap_or(0));
+        reading.counters[0] += get("published_messages_total");
+        reading.counters[1] += get("delivered_messages_total");
+        reading.counters[2] += get("dead_letters_total");
+        reading.lag = reading.lag.max(get("lag_messages") + get("ready_messages") + get("blocked_messages"));
+    }
+    readings
+}
+
+/// The number of all forces, and their time in seconds.
+fn forces(all: &[Measured]) -> (f64, f64) {
+    let histogram = all.iter().find_map(|of| value(of, "force_seconds")).unwrap_or_default();
+    let part = |name| histogram.split(',').find_map(|part| part.strip_prefix(name)?.parse().ok()).unwrap_or(0.0);
+    (part("inf:"), part("sum:"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn measured(scope: &str, topic: &str, name: &str, number: u64) -> Measured {
+        Measured {
+            scope: scope.into(),
+            fields: vec![("topic".into(), topic.into()), (name.into(), number.to_string())],
+        }
+    }
+
+    #[test]
+    fn an_hour_is_kept_and_a_deleted_topic_is_forgotten() {
+        let (mut samples, begun) = (Samples::default(), Instant::now());
+        for n in 0..=300 {
+            let all = [
+                measured("topic", "orders", "published_messages_total", 60 * u64::from(n)),
+                measured("group", "orders", "lag_messages", 7),
+                measured("queue", "orders", "ready_messages", 5),
+                measured("topic", if n < 299 { "old" } else { "new" }, "published_messages_total", 30),
+            ];
+            samples.add(begun + PAUSE_MAX * n, &all);
+        }
+        let written = samples.write(begun + PAUSE_MAX * 300, &["orders".into(), "old".into(), "new".into()]);
+        assert_eq!(written["seconds_ago"][0], 3600.0);
+        assert_eq!(written["topics"]["orders"]["published"], json!(vec![2.0; 121]));
+        assert_eq!(written["all"]["lag"], json!(vec![7.0; 121]));
+        assert_eq!(written["topics"]["new"]["published"], json!([1.0, 0.0]));
+        assert!(written["topics"]["old"].is_null());
+    }
+}

@@ -1,0 +1,149 @@
+//! The jobs of a work queue that are ready, scheduled or running, each with its message.
+
+use super::answer::{Asked, Done, Refusal};
+use super::messages::{self, FOUND_MAX, SEARCHING};
+use super::{Gateway, body};
+use plimsoll_client::{Client, Code, Delivered, Error, PendingState, PendingStatus, Waiting};
+use plimsoll_core::effect::FieldValue;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+/// How many offsets are listed at once.
+const AT_ONCE: usize = 1000;
+
+#[derive(Clone, Copy, PartialEq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Tab {
+    Ready,
+    Scheduled,
+    Running,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Search {
+    topic: String,
+    queue: String,
+    state: Tab,
+    #[serde(default)]
+    from: u64,
+    key: Option<String>,
+    text: Option<String>,
+    max: Option<usize>,
+}
+
+/// An offset, and what the queue knows about it.
+type Job = (u64, Value);
+
+/// `/api/jobs`. As in `messages.rs`, one request searches for a limited time. `next` is null behind the last job.
+pub(super) fn list(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
+    let search: Search = body::parse(&asked.body)?;
+    let (mut client, begun) = (gateway.access.connect(&asked.caller)?, Instant::now());
+    let max = search.max.unwrap_or(FOUND_MAX).clamp(1, FOUND_MAX);
+    let is_search = search.key.is_some() || search.text.is_some();
+    let (jobs, mut next) = search.jobs(&mut client)?;
+    let (mut found, mut may_read) = (Vec::new(), true);
+    for (offset, mut job) in jobs {
+        if found.len() == max || (offset > search.from && begun.elapsed() > SEARCHING) {
+            next = Some(offset);
+            break;
+        }
+        match may_read.then(|| search.message(&mut client, offset)) {
+            Some(Ok(Some(message))) => job["message"] = message,
+            // Who may only observe sees the jobs without their messages.
+            Some(Err(error)) if error.is(Code::Denied) && !is_search => may_read = false,
+            Some(Err(error)) if !error.is(Code::Corrupt) => return Err(error.into()),
+            _ if is_search => continue,
+            _ => {}
+        }
+        job["offset"] = offset.into();
+        found.push(job);
+    }
+    Ok(json!({ "jobs": found, "next": next }))
+}
+
+impl Search {
+    /// Some jobs of the tab by offset, and where more may be. The broker has one list of those that were never delivered, and
+    /// one of the others.
+    fn jobs(&self, client: &mut Client) -> Result<(Vec<Job>, Option<u64>), Error> {
+        let (topic, max) = (Some(self.topic.as_str()), AT_ONCE as u64);
+        let waiting = match self.state {
+            Tab::Ready => client.due(topic, &self.queue, self.from, max)?,
+            Tab::Scheduled => client.scheduled(topic, &self.queue, self.from, max)?,
+            Tab::Running => Vec::new(),
+        };
+        let pending = client.pending(topic, &self.queue, self.from, max)?;
+        let lasts = [waiting.get(AT_ONCE - 1).map(|job| job.offset), pending.get(AT_ONCE - 1).map(|job| job.offset)];
+        let next = lasts.into_iter().flatten().min().map(|last| last + 1);
+        let delivered = pending.iter().map(delivered).filter_map(|(tab, job)| (tab == self.state).then_some(job));
+        let mut jobs: Vec<Job> = waiting.iter().map(never_delivered).chain(delivered).collect();
+        jobs.retain(|(offset, _)| next.is_none_or(|next| *offset < next));
+        jobs.sort_by_key(|(offset, _)| *offset);
+        jobs.dedup_by_key(|(offset, _)| *offset);
+        Ok((jobs, next))
+    }
+
+    /// The message, if it is still there and is searched for.
+    fn message(&self, client: &mut Client, offset: u64) -> Result<Option<Value>, Error> {
+        Ok(client.read(Some(&self.topic), offset, 1, true)?.iter().find_map(|delivered| match delivered {
+            Delivered::Message(message) if message.offset == offset => {
+                messages::has(&message, self.key.as_deref(), self.text.as_deref())
+                    .then(|| messages::shown(&message, false))
+            }
+            _ => None,
+        }))
+    }
+}
+
+fn never_delivered(job: &Waiting) -> Job {
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_millis() as i64);
+    let state = match job.at_ms {
+        Some(_) => "scheduled",
+        None if job.is_blocked => "blocked",
+        None => "ready",
+    };
+    (job.offset, json!({ "state": state, "deliveries": 0, "ms": job.at_ms.map(|at_ms| (at_ms - now_ms).max(0)) }))
+}
+
+fn delivered(job: &PendingStatus) -> (Tab, Job) {
+    let tab = match job.state {
+        PendingState::Ready { due_ms: 0 } => Tab::Ready,
+        PendingState::Ready { .. } => Tab::Scheduled,
+        PendingState::Reserved { .. } | PendingState::Dying => Tab::Running,
+    };
+    (tab, (job.offset, shown(job)))
+}
+
+/// A job that was delivered and is not confirmed. `ms` is the time until its lease or its delay ends.
+pub(super) fn shown(job: &PendingStatus) -> Value {
+    let (state, peer, ms) = match &job.state {
+        PendingState::Reserved { peer, left_ms, .. } => ("reserved", Some(peer), Some(*left_ms)),
+        PendingState::Ready { due_ms: 0 } => ("ready", None, None),
+        PendingState::Ready { due_ms } => ("delayed", None, Some(*due_ms)),
+        PendingState::Dying => ("dying", None, None),
+    };
+    json!({ "offset": job.offset, "deliveries": job.deliveries, "state": state, "peer": peer, "ms": ms })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ToCancel {
+    topic: String,
+    queue: String,
+    offsets: Vec<u64>,
+}
+
+/// Takes jobs that no consumer has out of a work queue.
+pub(super) fn cancel(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
+    let ToCancel { topic, queue, offsets } = body::parse(&asked.body)?;
+    let cancelled = gateway.access.connect(&asked.caller)?.cancel(Some(&topic), &queue, &offsets)?;
+    Ok(Done {
+        answer: json!({ "cancelled": cancelled }),
+        told: vec![
+            ("topic", FieldValue::Text(topic)),
+            ("queue", FieldValue::Text(queue)),
+            ("cancelled", FieldValue::Number(cancelled)),
+        ],
+    })
+}

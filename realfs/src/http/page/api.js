@@ -1,0 +1,27 @@
+// Requests to /api/….
+
+/**
+ * @typedef {object} Message
+ * @property {number} offset
+ * @property {number | null} time_ms
+ * @property {string | null} key
+ * @property {[string, string][]} headers
+ * @property {string} value Only its beginning, if it is long.
+ * @property {number} bytes
+ */
+
+/** @param {string} operation @param {object} body @returns {Promise<any>} */
+export async function api(operation, body) {
+  const request = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) };
+  const answer = await fetch(`/api/${operation}`, request).catch(() => null);
+  const value = await answer?.json().catch(() => null);
+  // A reply that was cut off, or the sign-in page of a proxy, can have the status 200 too.
+  if (!answer || !value) {
+    throw new Error(`No reply from the broker${answer ? ` (HTTP ${answer.status})` : ""}. The request may or may not have been carried out.`);
+  }
+  if (!answer.ok) throw new Error(value.detail || `The broker answered ${answer.status}.`);
+  return value;
+}
+
+/** @param {unknown} error */
+export const sentence = (error) => (error instanceof Error ? error.message : String(error));

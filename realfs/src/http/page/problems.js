@@ -1,0 +1,102 @@
+// Decides what is wrong, and shows it. docs/monitoring.md lists the rules.
+
+import { DEAD, broker, sourceOf } from "./broker.js";
+import { address, button, el, named, show } from "./dom.js";
+import { age, bytes, count, duration, many } from "./format.js";
+
+/** @typedef {import("./broker.js").Topic} Topic */
+/** @typedef {import("./broker.js").Consumer} Consumer */
+/** @typedef {{level: "bad" | "warn", what: string, where: string, href?: string, text: string, size?: number}} Problem */
+
+const LAG = 1000;
+const OLD_SECONDS = 300;
+/** What is younger is no problem yet: a consumer that polls is away for a moment, and a busy topic always has a lag. */
+const GRACE_SECONDS = 10;
+const SHOWN = 6;
+
+/** @returns {Generator<Problem>} */
+function* ofBroker() {
+  const { broker: all, disk, copy, list } = broker.status, where = "The broker", size = Infinity;
+  const free = disk?.free_bytes === undefined ? "" : ` ${bytes(disk.free_bytes)} are free.`;
+  if (all.disk_full) yield { level: "bad", what: "Disk full", where, size, text: `Publishing is refused.${free}` };
+  else if (disk?.alert_level) yield { level: "warn", what: "Disk", where, size, text: `More than 90 % of the disk is used.${free}` };
+  if (all.total_capacity_bytes && all.disk_bytes > 0.9 * all.total_capacity_bytes) {
+    yield { level: "warn", what: "Capacity", where, size, text: `The topics take ${bytes(all.disk_bytes)} of the ${bytes(all.total_capacity_bytes)} that --total-capacity allows.` };
+  }
+  if (all.quarantined_topics) {
+    yield { level: "bad", what: "Damaged", where, size, text: `${many(all.quarantined_topics, "topic is", "topics are")} not served: see plimsoll repair.` };
+  }
+  for (const one of copy) {
+    const about = { what: "Copy", where: one.directory, size };
+    if (!one.complete) yield { ...about, level: "bad", text: "It is not complete: it is being made, or can't be reached." };
+    else if (one.behind_bytes && one.behind_seconds >= GRACE_SECONDS) yield { ...about, level: "warn", text: `It is ${duration(one.behind_seconds)} behind.` };
+  }
+  if (list?.left_out) {
+    yield { level: "warn", what: "Not shown", where, size, text: `${count(list.left_out)} topics, groups and queues are too many to measure. They are missing on this page.` };
+  }
+}
+
+/** @param {Consumer} one @returns {Generator<Problem>} */
+function* ofConsumer(one) {
+  const href = one.isQueue ? address("queue", one.topic, one.name) : address("topic", one.topic);
+  const about = { where: `${one.topic} / ${one.name}`, href, size: one.lag };
+  const waits = one.isQueue ? many(one.lag, "job waits", "jobs wait") : many(one.lag, "message waits", "messages wait");
+  const text = `${waits}.${one.age ? ` Oldest: ${age(one)}.` : ""}`;
+  const lasts = (one.age ?? Infinity) >= GRACE_SECONDS, isOld = !one.isAgeBound && (one.age ?? 0) >= OLD_SECONDS;
+  const damaged = one.metrics.damaged_messages;
+  if (damaged) yield { ...about, level: "bad", what: "Damaged", text: `${many(damaged, "job")} can't be read: see plimsoll repair.` };
+  if (one.metrics.paused) yield { ...about, level: "warn", what: "Paused", text };
+  else if (one.isQueue && one.metrics.ready_messages && !one.isServed && lasts) yield { ...about, level: "bad", what: "No consumer", text };
+  else if (one.lag >= LAG && (lasts || !one.isServed)) yield { ...about, level: "warn", what: "Lag", text: one.isServed ? text : `${text} No consumer is connected.` };
+  else if (isOld && one.lag) yield { ...about, level: "warn", what: "Old messages", text };
+  else if (isOld) yield { ...about, href: `${href}/${one.metrics.reserved_messages ? "running" : "scheduled"}`, level: "warn", what: "Old messages", text: `A job is not done after ${age(one)}.` };
+}
+
+/** The tab of the one queue that can have all failed jobs of a topic, or else the list for all its queues. @param {Topic} topic */
+export function failedAddress(topic) {
+  const [only, other] = topic.consumers.filter((one) => one.metrics.dead_letters_total);
+  return only && !other && only.metrics.dead_letters_total >= topic.failed ? address("queue", topic.name, only.name, "failed") : address("topic", topic.name + DEAD);
+}
+
+/** @param {Topic} topic @returns {Generator<Problem>} */
+export function* problemsOf(topic) {
+  const about = { where: topic.name, href: address("topic", topic.name) }, damaged = topic.metrics.damaged_segments;
+  if (damaged) yield { ...about, level: "bad", what: "Damaged", size: Infinity, text: `${many(damaged, "segment")} can't be read: see plimsoll repair.` };
+  if (topic.failed) {
+    yield { ...about, href: failedAddress(topic), level: "bad", what: "Failed jobs", size: topic.failed, text: `${many(topic.failed, "job has", "jobs have")} failed.` };
+  }
+  if (topic.open && !sourceOf(topic.name)) yield { ...about, level: "warn", what: "Failed jobs", text: `${many(topic.open, "dead letter")} of a topic that is gone.` };
+  for (const consumer of topic.consumers) yield* ofConsumer(consumer);
+}
+
+export const allProblems = () => [...ofBroker(), ...[...broker.topics.values()].flatMap((topic) => [...problemsOf(topic)])];
+
+/**
+ * The worst of each kind come first, so that a hundred of one kind don't hide the only one of another.
+ * @param {Problem[]} problems
+ */
+function worstFirst(problems) {
+  const bySize = [...problems].sort((one, other) => (one.size === other.size ? 0 : (other.size ?? 0) - (one.size ?? 0)));
+  /** @type {Map<string, number>} */
+  const kinds = new Map();
+  const ranked = bySize.map((problem) => {
+    const before = kinds.get(problem.what) ?? 0;
+    kinds.set(problem.what, before + 1);
+    return { problem, rank: 2 * before + Number(problem.level === "warn") };
+  });
+  return ranked.sort((one, other) => one.rank - other.rank).map(({ problem }) => problem);
+}
+
+/** A list that shows the first few until it is asked for all. */
+export function problemList() {
+  const node = el("div");
+  let showsAll = false, known = /** @type {Problem[]} */ ([]);
+  function update(problems = known) {
+    known = problems;
+    const rows = worstFirst(problems).slice(0, showsAll ? undefined : SHOWN).map(({ level, what, where, href, text }) =>
+      el("li", { class: level }, el("b", null, what), named(where, href), el("span", null, text)));
+    const toggle = button(showsAll ? "Show fewer" : `Show all ${count(problems.length)}`, "problems", () => { showsAll = !showsAll; update(); });
+    show(node, [rows.length ? el("ul", { class: "problems" }, rows) : null, problems.length > SHOWN ? toggle : null]);
+  }
+  return { node, update };
+}
