@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import threading
 from collections.abc import Iterator
@@ -44,3 +45,8 @@ def _restore() -> None:
         number, handler = _previous.popitem()
         if signal.getsignal(number) is _handle:
             signal.signal(number, handler)
+
+
+if hasattr(os, "register_at_fork"):
+    # A process that a handler forks has no worker to stop, and would ignore terminate().
+    os.register_at_fork(after_in_child=_restore)

@@ -28,6 +28,8 @@ WAIT_MS = 500
 """A stop lets a reserve end by itself, because cutting it off could use up a delivery of a job."""
 PAUSE = 0.5
 SETTINGS_AGE = 5.0
+PATIENCE_AT_STOP = 5.0
+"""A lease can be long, and a stop must not wait so long for a broker that is away."""
 FIRST_RETRY_MS = 1000
 LONGEST_RETRY_MS = 60_000
 SUMMARY_BYTES = 400
@@ -132,6 +134,7 @@ class Slot:
 
     async def _tell(self, job: Message, request: Callable[[], Awaitable[None]]) -> bool:
         """Repeats a request about a job for as long as its lease can last. `False`: the lease is lost."""
+        begun = time.monotonic()
         while True:
             try:
                 await request()
@@ -139,7 +142,8 @@ class Slot:
             except PlimsollError as error:
                 # Without a name, the lease ends with the connection.
                 may_have_lease = error.code != "NOT_RESERVED" if isinstance(error, Refused) else self._has_name
-                if not (may_have_lease and _is_temporary(error) and time.monotonic() < self._lease_end):
+                deadline = min(self._lease_end, begun + PATIENCE_AT_STOP if self._shared.is_stopping else math.inf)
+                if not (may_have_lease and _is_temporary(error) and time.monotonic() < deadline):
                     log.warning("%s: the lease of job %d is lost, so it may run again: %s", self._shared, job.offset, error)
                     return False
             await asyncio.sleep(min(PAUSE, self._lease_ms / 10_000))

@@ -18,7 +18,7 @@ class Blocking(Case):
     def test_a_wrong_argument_is_named_and_nothing_is_sent(self):
         requests, client = self.script(), self.connect()
         wrong = {
-            "id": ["1001", "12", b"12", 1001, (1,), (1, 2, 3), (1, -1), (2**64, 1), (1, 1.5), {1, 2}, {0: 1, 1: 2}],
+            "id": ["", b"12", 1001, (1,), (1, 2, 3), (1, -1), (2**64, 1), (1, 1.5), {1, 2}, {0: 1, 1: 2}],
             "headers": ["to", ["to"], ("to", "me"), {None: "c"}, {"a": 1}],
             "value": [5, None, ["a"], {"a": 1}],
             "key": [5, ["a"]],

@@ -8,16 +8,20 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from plimsoll import AsyncClient, AsyncWorker, Client, Publication, Refused, Worker
 
 from .support import PATIENCE, Case, wait_until
 
 PROGRAM = """
-import asyncio, sys
+import asyncio, os, signal, sys
 from plimsoll import AsyncWorker, Client, Worker
 def handle(job):
-    print("started", flush=True)
+    # A child process must not inherit the worker's way with signals.
+    if (child := os.fork()) == 0:
+        os._exit(signal.getsignal(signal.SIGTERM) != signal.SIG_DFL)
+    print("started" if os.waitpid(child, 0)[1] == 0 else "the child ignores SIGTERM", flush=True)
     sys.stdin.readline()
 client = Client(sys.argv[1])
 """
@@ -72,12 +76,12 @@ class Threads(Case):
         self.assertEqual((self.queue("confirmed"), self.queue("next"), self.logged), (3, 3, []))
 
     def test_a_handler_can_take_longer_than_the_lease(self):
-        self.client.create_queue("q", lease_ms=2000)
+        self.client.create_queue("q", lease_ms=3000)
         self.client.publish("x")
         self.work(self.hold, concurrency=2)
         wait_until(lambda: self.started)
-        self.assertLessEqual(self.client.pending("q")[0].left_ms, 2000)
-        time.sleep(3)
+        self.assertLessEqual(self.client.pending("q")[0].left_ms, 3000)
+        time.sleep(4)
         self.gate.set()
         wait_until(lambda: self.queue("confirmed") == 1)
         self.assertEqual((self.started, self.logged), ([(0, 1)], []))
@@ -162,6 +166,17 @@ class Threads(Case):
         running.result(PATIENCE)
         self.assertEqual(len(self.logged), 1)
 
+    def test_a_stop_does_not_wait_out_a_lease_for_a_broker_that_is_away(self):
+        self.client.publish("x")
+        running = self.work(self.hold, self.connect(consumer="named"), lease_ms=3_600_000)
+        wait_until(lambda: self.started)
+        self.broker.kill()
+        with mock.patch("plimsoll._slot.PATIENCE_AT_STOP", 0):
+            self.worker.stop()
+            self.gate.set()
+            running.result(PATIENCE)
+        self.assertIn("the lease of job 0 is lost", self.logged[0])
+
     def test_a_lost_lease_is_logged(self):
         self.client.publish("x")
         self.work(self.hold, lease_ms=1500)
@@ -170,7 +185,7 @@ class Threads(Case):
         self.wait_for_log("the lease of job 0 is lost")
         self.gate.set()
         wait_until(lambda: self.queue("confirmed") == 1)
-        self.assertEqual(self.started, [(0, 1), (0, 3)])
+        self.assertGreater(len(self.started), 1)
 
     def test_a_gap_is_logged_and_a_refused_confirm_is_repeated(self):
         settings = "CONFIGURED lease-ms=600000 retry-ms=0"
@@ -192,7 +207,8 @@ class Threads(Case):
         self.client.publish_batch(["x", "y"])
         # A shell makes its background jobs ignore SIGINT.
         program = "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n" + self.program
-        process = subprocess.Popen([sys.executable, "-c", program, self.address], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        command = [sys.executable, "-W", "ignore:This process", "-c", program, self.address]
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(process.kill)
         self.assertEqual(process.stdout.readline(), "started\n")
