@@ -7,7 +7,7 @@
 
 use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{
-    BrokerError, Client, Code, Delivered, Error, Level, Message, Nulls, Outcome, PendingStatus, Publication,
+    BrokerError, Client, Code, Delivered, Error, Failed, Level, Message, Nulls, Outcome, Publication,
 };
 use plimsoll_core::format::layout;
 use std::collections::BTreeSet;
@@ -157,6 +157,17 @@ fn has_letters(client: &mut Client, topic: &str) -> Result<bool, Error> {
     Ok(has)
 }
 
+/// Letters that nobody has dealt with, from the offset `from` on. Ask again until there are none.
+pub(crate) fn failed(
+    client: &mut Client,
+    topic: &str,
+    which: &Failed<'_>,
+    from: u64,
+    max: u64,
+) -> Result<Vec<Letter>, Error> {
+    Ok(client.failed(Some(topic), which, from, max)?.iter().filter_map(letter).collect())
+}
+
 /// Calls `tell` for each letter that is wanted. It only reads, and reserves nothing.
 pub(crate) fn list<E>(
     client: &mut Client,
@@ -165,38 +176,15 @@ pub(crate) fn list<E>(
     tally: &mut Tally,
     mut tell: impl FnMut(&Letter) -> Result<(), E>,
 ) -> Result<(), Trouble<E>> {
-    if !has_letters(client, topic)? {
-        return Ok(());
-    }
-    let dead = layout::dead_letters(topic);
-    let status = client.status(Some(&dead))?;
-    let queue = client.queues(Some(&dead))?.into_iter().find(|queue| queue.group == GROUP);
-    // Below `next` only the pending messages are not confirmed.
-    let (mut position, next) = queue.map_or((status.start, 0), |queue| (queue.confirmed.max(status.start), queue.next));
-    let mut pending: BTreeSet<u64> = BTreeSet::new();
-    let mut from = position;
-    while from < next {
-        let more: Vec<PendingStatus> = client.pending(Some(&dead), GROUP, from, u64::MAX)?;
-        let Some(last) = more.last() else { break };
+    let mut from = 0;
+    loop {
+        // All of them, because those that are not wanted are counted.
+        let letters = failed(client, topic, &Failed::default(), from, AT_ONCE)?;
+        let Some(last) = letters.last() else { return Ok(()) };
         from = last.offset + 1;
-        pending.extend(more.iter().map(|message| message.offset));
-    }
-    while position < status.durable && wanted.max.is_none_or(|max| tally.done < max) {
-        let mut letters = Vec::new();
-        let batch = client.read(Some(&dead), position, AT_ONCE, true)?;
-        for delivered in batch.iter() {
-            position = match delivered {
-                Delivered::Message(message) => message.offset + 1,
-                Delivered::Gap { next, .. } => next,
-            };
-            letters.extend(letter(delivered));
-        }
-        if batch.is_empty() {
-            break;
-        }
-        for letter in letters.iter().filter(|letter| letter.offset >= next || pending.contains(&letter.offset)) {
+        for letter in &letters {
             if wanted.max.is_some_and(|max| tally.done >= max) {
-                break;
+                return Ok(());
             }
             match wanted.takes(letter) {
                 true => {
@@ -207,7 +195,6 @@ pub(crate) fn list<E>(
             }
         }
     }
-    Ok(())
 }
 
 /// Does the deed to each letter that is wanted, and tells its fate. `connect` makes another connection to the same broker.

@@ -10,14 +10,14 @@ use tempfile::TempDir;
 const PLIMSOLL: &str = env!("CARGO_BIN_EXE_plimsoll");
 
 /// A broker on a temporary directory, killed at the end.
-struct Broker {
+pub(crate) struct Broker {
     child: Child,
     address: String,
-    _dir: TempDir,
+    pub(crate) _dir: TempDir,
 }
 
 impl Broker {
-    fn start(more: &[&str]) -> Broker {
+    pub(crate) fn start(more: &[&str]) -> Broker {
         let dir = tempfile::tempdir().unwrap();
         let mut child = Command::new(PLIMSOLL)
             .args(["serve", "--listen", "127.0.0.1:0", "--http", "off", "--data"])
@@ -40,12 +40,12 @@ impl Broker {
     }
 
     /// Runs a verb to its end: exit code, standard output, standard error.
-    fn run(&self, args: &[&str]) -> (i32, String, String) {
+    pub(crate) fn run(&self, args: &[&str]) -> (i32, String, String) {
         told(self.command(args).stdin(Stdio::null()).output().unwrap())
     }
 
     /// The same, with something on standard input.
-    fn run_with(&self, input: &[u8], args: &[&str]) -> (i32, String, String) {
+    pub(crate) fn run_with(&self, input: &[u8], args: &[&str]) -> (i32, String, String) {
         let mut child =
             self.command(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let mut stdin = child.stdin.take().unwrap();

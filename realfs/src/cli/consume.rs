@@ -1,6 +1,7 @@
 //! `plimsoll consume`: prints messages or runs a command for each, for a group or from any offset.
 
 mod format;
+mod gaps;
 mod sink;
 
 use super::failure::{Failure, complain, exit_code};
@@ -9,7 +10,6 @@ use super::values;
 use format::Format;
 use plimsoll_client::{Batch, Client, Code, Delivered, Error};
 use sink::{Executor, Printer, Sink};
-use std::io::{self, Write};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -40,7 +40,7 @@ the broker's --group-idle, another consumer can take the group over.
 The input has the exact bytes of the message, with no newline added. In a shell, read it with `value=$(cat)`, or use --newline.
 
 `plimsoll seek` moves a group. Where messages were removed before they were read, \
-a line GAP <first> <next> is printed on standard error. If another broker takes over that lacks messages which were printed, their offsets come again with other \
+a line GAP <first> <next> is printed on standard error. A group silently skips jobs that `queue retry` has published for one work queue. If another broker takes over that lacks messages which were printed, their offsets come again with other \
 messages. Without a group, a line on standard error then says from which offset.
 
 Exit codes: 0 done or the reader has closed the pipe, 1 the broker answered ERR, the command failed or the output can't be written, \
@@ -163,7 +163,7 @@ fn round(
     position: &mut u64,
 ) -> Result<u64, Failure> {
     let batch = request(args, client, left, *position)?;
-    let (messages, mut last) = (batch.messages(), None);
+    let (messages, mut last, mut of_group) = (batch.messages(), None, Vec::new());
     for delivered in batch.iter() {
         match delivered {
             Delivered::Message(message) => {
@@ -172,9 +172,16 @@ fn round(
             }
             Delivered::Gap { first, next } => {
                 *position = next;
-                let _ = writeln!(io::stderr(), "GAP {first} {next}");
+                match args.group {
+                    Some(_) => of_group.push(first..next),
+                    None => gaps::print(first..next),
+                }
             }
         }
+    }
+    for gap in of_group {
+        // A skipped job at the end of the log would count as lag until another message comes.
+        last = last.max(gaps::print_for_group(client, &args.at.topic, gap));
     }
     match (last, &args.group) {
         (Some(last), Some(group)) => {

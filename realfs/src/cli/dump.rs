@@ -4,12 +4,14 @@ use super::escape;
 use super::failure::{complain, output};
 use super::segment::{self, Names, PIECE};
 use crate::exit;
+use plimsoll_core::format::backlog;
 use plimsoll_core::format::commit_record;
 use plimsoll_core::format::frame::{Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use plimsoll_core::format::journal::{Dying, Operation, Run};
 use plimsoll_core::format::layout;
 use plimsoll_core::format::message::Message;
 use plimsoll_core::format::offset_file;
+use plimsoll_core::format::queue_state::Extension;
 use plimsoll_core::format::sidecar::Entry;
 use plimsoll_core::format::sidecar::{self, Sidecar};
 use plimsoll_core::format::watermark::{self, Slot, Watermark};
@@ -313,7 +315,8 @@ fn dump_record(position: u64, record: &Frame<'_>, names: &Names, lines: &mut Lin
     Ok(())
 }
 
-/// Prints a line for the frame, which begins with `place`. If it is a batch, also a line for each message.
+/// Prints a line for the frame, which begins with `place`. If it is a batch, also a line for each message; likewise for a
+/// checkpoint and for notes.
 fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl Write>) -> io::Result<()> {
     lines.line(&[place, &frame_fields(frame)].concat())?;
     if frame.kind == Kind::Batch {
@@ -337,22 +340,67 @@ fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl
             lines.line(&fields)?;
         }
     }
+    if let Some(Extension::Notes { entries, errors, .. }) = extension_of(frame) {
+        let of = |message: u64| vec![("notes", frame.offset.into()), ("message", message.into())];
+        for entry in entries {
+            lines.line(&[of(entry.offset), backlog_fields(entry)].concat())?;
+        }
+        for (offset, error) in errors {
+            lines.line(&[of(offset), vec![("error", preview(error.as_bytes()))]].concat())?;
+        }
+    }
     Ok(())
 }
 
+/// A continued checkpoint counts as a checkpoint here.
 fn operation_of(frame: &Frame<'_>) -> Option<Operation> {
-    (frame.kind == Kind::QueueOperation).then(|| Operation::parse(&frame.payload[PREFIX_BYTES..])).flatten()
+    match extension_of(frame) {
+        Some(Extension::Continued { checkpoint, .. }) => Operation::parse(checkpoint),
+        _ => (frame.kind == Kind::QueueOperation).then(|| Operation::parse(&frame.payload[PREFIX_BYTES..])).flatten(),
+    }
+}
+
+fn extension_of<'a>(frame: &Frame<'a>) -> Option<Extension<'a>> {
+    (frame.kind == Kind::QueueOperation).then(|| Extension::parse(&frame.payload[PREFIX_BYTES..])).flatten()
+}
+
+/// The fields of a frame in a journal. `None`: it is none, or can't be read.
+fn journal_fields(frame: &Frame<'_>) -> Option<Vec<(&'static str, Value)>> {
+    Some(match extension_of(frame) {
+        Some(Extension::Continued { first, .. }) => {
+            [operation_fields(operation_of(frame)?), vec![("backlogFrom", first.into())]].concat()
+        }
+        Some(Extension::Take(taken)) => vec![("operation", "take".into()), ("messages", runs(taken))],
+        Some(Extension::Notes { page, entries, errors }) => {
+            let mut fields = vec![("operation", "notes".into())];
+            fields.extend((!page.is_empty()).then(|| ("page", format!("{}..{}", page.start, page.end).into())));
+            fields.extend([("entries", entries.len().into()), ("errors", errors.len().into())]);
+            fields
+        }
+        _ => operation_fields(operation_of(frame)?),
+    })
+}
+
+fn backlog_fields(entry: backlog::Entry) -> Vec<(&'static str, Value)> {
+    let mut fields = match entry.due_ms {
+        backlog::Entry::TAKEN => vec![("state", "taken".into())],
+        0 => vec![("state", "due".into())],
+        ms => vec![("state", if ms > 0 { "scheduled" } else { "due" }.into()), ("due", time_text(ms.abs()))],
+    };
+    fields.extend((entry.key != 0).then(|| ("keyHash", format!("{:016x}", entry.key).into())));
+    fields
+}
+
+fn runs(runs: Vec<Run>) -> Value {
+    let run = |(first, count): Run| match count {
+        1 => first.to_string(),
+        _ => format!("{first}..{}", first + u64::from(count)),
+    };
+    runs.into_iter().map(run).collect()
 }
 
 /// The fields of an operation of a work queue. The messages that it names are messages of the topic.
 fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
-    let runs = |runs: Vec<Run>| {
-        let run = |(first, count): Run| match count {
-            1 => first.to_string().into(),
-            _ => format!("{first}..{}", first + u64::from(count)).into(),
-        };
-        runs.into_iter().map(run).collect::<Vec<Value>>().into()
-    };
     match operation {
         Operation::Reserve(reserved) => vec![("operation", "reserve".into()), ("messages", runs(reserved))],
         Operation::Confirm(confirmed) => vec![("operation", "confirm".into()), ("messages", runs(confirmed))],
@@ -388,8 +436,8 @@ fn head_fields(frame: &Frame<'_>, kind: &str) -> Vec<(&'static str, Value)> {
 
 fn frame_fields(frame: &Frame<'_>) -> Vec<(&'static str, Value)> {
     let mut fields = head_fields(frame, kind_name(frame.kind));
-    if let Some(operation) = operation_of(frame) {
-        fields.extend(operation_fields(operation));
+    if let Some(operation) = journal_fields(frame) {
+        fields.extend(operation);
         return fields;
     }
     let Some(message) = Message::parse(frame.payload) else {

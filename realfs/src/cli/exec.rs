@@ -1,5 +1,6 @@
 //! Runs the command of `--exec` for a message, for `consume` and `queue work`.
 
+mod stderr;
 mod task;
 
 pub(crate) use task::Task;
@@ -15,11 +16,12 @@ use std::io::{self, Read};
 use std::ops::ControlFlow;
 use std::os::fd::OwnedFd;
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, ExitStatus, Output};
+use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
+use stderr::Tee;
 
 /// The time between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_secs(10);
@@ -68,7 +70,22 @@ impl Runner {
 
     /// Runs the command to its end. Meanwhile it calls `tick`, which can have it terminated. Fails if the command can't be run.
     pub(crate) fn run(&self, task: &Task, tick: impl FnMut() -> ControlFlow<()>) -> Result<ExitStatus, Failure> {
-        let status = self.spawn(task).and_then(|child| self.supervise(child, tick));
+        self.judge(task, self.spawn(task, Stdio::inherit()).and_then(|child| self.supervise(child, tick)))
+    }
+
+    /// As [`Runner::run`]. It also returns the end of the command's standard error, which passes through.
+    pub(crate) fn run_noting(
+        &self,
+        task: &Task,
+        mut tick: impl FnMut() -> ControlFlow<()>,
+    ) -> Result<(ExitStatus, String), Failure> {
+        let (tee, pipe) = Tee::start().map_err(|error| self.cannot_run(error))?;
+        let status = self.spawn(task, pipe.into()).and_then(|child| self.supervise(child, &mut tick));
+        let end = tee.finish(|| _ = tick());
+        Ok((self.judge(task, status)?, end))
+    }
+
+    fn judge(&self, task: &Task, status: io::Result<ExitStatus>) -> Result<ExitStatus, Failure> {
         let reason = match status {
             Ok(status) => match status.code() {
                 Some(126) => "a program is not executable (exit code 126)".to_owned(),
@@ -86,10 +103,10 @@ impl Runner {
         Failure::Usage(format!("cannot run `{}`: {reason}; check --exec", self.script))
     }
 
-    fn spawn(&self, task: &Task) -> io::Result<Child> {
+    fn spawn(&self, task: &Task, stderr: Stdio) -> io::Result<Child> {
         let mut command = Command::new("sh");
         // In a process group of its own the command doesn't get the signals that a terminal sends to us.
-        command.args(["-c", &self.script]).stdin(task.input(self.adds_newline)?).process_group(0);
+        command.args(["-c", &self.script]).stdin(task.input(self.adds_newline)?).stderr(stderr).process_group(0);
         if let [first, others @ ..] = &task.set_environment(&mut command)[..] {
             let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
             let why = "too large for the environment, or with a zero byte";

@@ -1,7 +1,7 @@
 //! What all verbs share: standard output, error messages and exit codes.
 
-use crate::exit;
 use crate::server::one_line;
+use crate::{escape, exit};
 use plimsoll_client::{Code, Error};
 use std::fmt::Display;
 use std::io::{self, BufWriter, StdoutLock, Write};
@@ -86,6 +86,10 @@ fn advice(error: &Error) -> &'static str {
         "; `plimsoll queue work` takes a work queue, and `plimsoll consume` any other group"
     } else if error.to_string().contains("sign in first") {
         "; on the command line, use --user"
+    } else if error.to_string().contains("* stands for all") {
+        "; on the command line, name no queue for that"
+    } else if error.to_string().contains("is not a verb") {
+        "; the broker is older than this command, so upgrade it"
     } else {
         ""
     }
@@ -94,6 +98,13 @@ fn advice(error: &Error) -> &'static str {
 /// Prints an error message or a warning: one line on standard error. If that is closed, the verb continues.
 pub(crate) fn complain(verb: &str, sentence: impl Display) {
     let _ = writeln!(io::stderr(), "plimsoll {verb}: {}", one_line(&sentence.to_string()));
+}
+
+/// Prints one line on standard output.
+pub(crate) fn say(sentence: impl Display) -> Result<(), Failure> {
+    let mut out = output();
+    writeln!(out, "{}", escape::text(sentence.to_string()))?;
+    Ok(out.flush()?)
 }
 
 /// `1 message`, `2 messages`.

@@ -34,6 +34,7 @@ mod signals;
 mod status;
 mod stdout;
 mod table;
+mod time;
 mod top;
 mod topic;
 mod topic_argument;

@@ -1,7 +1,9 @@
 //! `plimsoll pub`: publishes messages from arguments, standard input or a file.
 
+mod later;
 mod mistakes;
 mod once;
+mod outlet;
 mod report;
 
 use super::connection::{Connection, topic_name};
@@ -12,8 +14,10 @@ use crate::exit;
 use crate::text::{self, LineReader};
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
+use later::Later;
 use memchr::memchr;
 use once::Once;
+use outlet::{Outlet, Stepwise};
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Client, Error, Hello, Level, Options, Publication, Publisher, Summary};
 use plimsoll_core::settings::{SETTINGS, Setting};
@@ -34,6 +38,7 @@ use std::time::{Duration, Instant};
 Examples:
   plimsoll pub 'order 17 paid'
   plimsoll pub @orders 'order 17 paid' --key 17 --header source=shop
+  plimsoll pub @mails 'reminder for order 17' --delay 2d --id remind-17
   tail -f events.jsonl | plimsoll pub --topic orders
   plimsoll pub --file events.jsonl --level written --in-flight 1000
   plimsoll pub --batch 100 --file events.jsonl
@@ -79,6 +84,12 @@ pub(crate) struct Args {
     /// A header of every message. May be given several times
     #[arg(long = "header", value_name = "NAME=VALUE", value_parser = header)]
     headers: Vec<(Vec<u8>, Vec<u8>)>,
+    #[command(flatten)]
+    later: Later,
+    /// An id for one message, such as order-17. A message with an id that the topic remembers is a duplicate and is not stored, whatever
+    /// its content. It remembers the last 100,000 for a day (dedup-texts, dedup-age)
+    #[arg(long, value_name = "TEXT", conflicts_with_all = ["producer", "once", "batch"], value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    id: Option<String>,
     /// Publish batches of this many messages. The broker stores all messages of a batch or none. A batch has fewer messages if the input
     /// pauses or ends, or if it would be larger than the broker's limit
     #[arg(long, value_name = "N", conflicts_with_all = ["key", "headers", "whole"], value_parser = clap::value_parser!(u32).range(1..))]
@@ -86,7 +97,7 @@ pub(crate) struct Args {
     /// How many messages (or batches) are sent before the first reply has come. With 1 they keep their order even if a full queue refuses some
     #[arg(long, value_name = "N", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     in_flight: u32,
-    /// After a lost connection try for up to a minute, and send messages without a reply again. They may be stored twice, except with --once or --producer
+    /// After a lost connection try for up to a minute, and send messages without a reply again. They may be stored twice, except with --id, --once or --producer
     #[arg(long)]
     retry: bool,
     /// Skip the lines that an earlier run with --once has stored from --file, if the topic still has them. A file with any change is a
@@ -158,10 +169,12 @@ pub(crate) fn run(mut args: Args) -> i32 {
         let sentence = "--once needs --file; for arguments or a pipe, give the messages ids with --producer".to_owned();
         return exit_code("pub", Err(Failure::Usage(sentence)));
     }
-    let source = match Source::open(&args) {
+    let source = match Source::open(&args).and_then(|source| source.checked_for_id(&args)) {
         Ok(source) => source,
         Err(failure) => return exit_code("pub", Err(failure)),
     };
+    // Only now, so that the time is no part of the hash of --once.
+    args.headers.extend(args.later.header());
     let patience = if args.retry { Duration::from_secs(60) } else { Duration::ZERO };
     let on_wait = |error: &Error| complain("pub", format_args!("{error}; trying again for a minute"));
     let options = Options { reconnect_for: patience, on_wait: Some(on_wait), ..Options::default() };
@@ -172,32 +185,45 @@ pub(crate) fn run(mut args: Args) -> i32 {
 /// Returns the exit code. An error means that nothing was sent.
 fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, Failure> {
     mistakes::warn(args, &mut client);
+    let (topic, is_for_later) = (args.topic.as_deref(), later::is_among(&args.headers));
+    if is_for_later && later::is_ignored(&mut client, topic)? {
+        let sentence = "this broker is too old to publish for later, and would deliver at once; nothing was sent";
+        return Err(Failure::Refused(format!("{sentence}; upgrade it")));
+    }
+    args.later.warn_if_past();
     let begun = Instant::now();
     let level = args.level.level();
     let is_of_lines = matches!(source, Source::Lines { .. });
     let limits = (is_of_lines || args.batch.is_some()).then(|| client.hello()).transpose()?;
     let mut lines =
         Lines { bytes_max: limits.as_ref().map_or(u64::MAX, |limits| args.line_bytes_max(limits)), ..Lines::default() };
-    let mut publisher = Publisher::new(client, args.topic.as_deref(), level, args.window(), args.retry);
-    if let (Some(count), Some(limits)) = (args.batch, limits) {
-        publisher = publisher.in_batches(count, limits.publish_batch_bytes_max as usize);
-    }
-    if let Some(producer) = args.producer {
-        publisher = publisher.with_ids(producer, args.sequence);
-    }
-    if let Source::Lines { producer: Some(producer), ref mut reader, .. } = source {
-        lines.check_file(args, reader).map_err(|failure| lines.locate(failure, publisher.summary()))?;
-        let (searched, once) = Once::search(publisher, args.topic.as_deref(), producer)?;
-        (publisher, lines.once) = (searched, Some(once));
-    }
+    let batch_bytes_max = limits.map_or(0, |limits| limits.publish_batch_bytes_max as usize);
+    let mut publisher: Box<dyn Outlet> = if args.id.is_some() || (is_for_later && args.batch.is_some()) {
+        Box::new(Stepwise::new(args, client, batch_bytes_max))
+    } else {
+        let mut publisher = Publisher::new(client, topic, level, args.window(), args.retry);
+        if let Some(count) = args.batch {
+            publisher = publisher.in_batches(count, batch_bytes_max);
+        }
+        if let Some(producer) = args.producer {
+            publisher = publisher.with_ids(producer, args.sequence);
+        }
+        if let Source::Lines { producer: Some(producer), ref mut reader, .. } = source {
+            lines.check_file(args, reader).map_err(|failure| lines.locate(failure, publisher.summary()))?;
+            let (searched, once) = Once::search(publisher, topic, producer)?;
+            (publisher, lines.once) = (searched, Some(once));
+        }
+        Box::new(publisher)
+    };
     lines.take_signals().map_err(|error| Failure::Refused(format!("cannot take over signals: {error}")))?;
     let progress = source.progress();
-    let sent = push_all(args, source, &mut publisher, &progress, &mut lines);
+    let sent = push_all(args, source, &mut *publisher, &progress, &mut lines);
     let (summary, rest) = publisher.finish();
     progress.finish_and_clear();
     let failure = sent.err().or(rest.map(Failure::Client));
     let failure = failure.map(|failure| if is_of_lines { lines.locate(failure, &summary) } else { failure });
-    let mut report = Report { summary, asked: level, empty_lines: lines.empty, elapsed: begun.elapsed() };
+    let mut report =
+        Report { summary, asked: level, empty_lines: lines.empty, at_ms: args.later.at, elapsed: begun.elapsed() };
     if let Some(once) = lines.once {
         report.add(once.skipped);
     }
@@ -213,7 +239,7 @@ fn conclude(args: &Args, report: &Report, failure: Option<Failure>) -> i32 {
     if let Some(producer) = args.producer {
         report.warn_about_ids(producer);
         report.warn_about_window(args.batch.unwrap_or(1));
-    } else if summary.repeated > 0 && !args.once {
+    } else if summary.repeated > 0 && !args.once && args.id.is_none() {
         complain("pub", format_args!("{} messages were repeated and may be stored twice", summary.repeated));
     }
     report.explain_repeats();
@@ -340,17 +366,31 @@ impl Args {
         let headers: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
         let beside = headers + self.key.as_ref().map_or(0, String::len);
         match self.batch {
-            // The length of each message counts four bytes.
-            Some(_) => limits.publish_batch_bytes_max.saturating_sub(4),
+            Some(_) => limits.publish_batch_bytes_max.saturating_sub(self.bytes_beside_value_in_batch() as u64),
             None => limits.payload_bytes_max.saturating_sub(beside as u64),
         }
     }
+
+    /// The length of a value counts four bytes, and so does that of its attributes. The only header of a batch is that of its time.
+    fn bytes_beside_value_in_batch(&self) -> usize {
+        4 + self.headers.first().map_or(0, |(name, value)| 4 + " h.=".len() + name.len() + value.len())
+    }
+}
+
+/// Waits for all replies. The client may have connected again meanwhile, so for messages that are for later the broker is checked again.
+fn settle(args: &Args, publisher: &mut dyn Outlet) -> Result<(), Failure> {
+    let client = publisher.settled_client()?;
+    if later::is_among(&args.headers) && later::is_ignored(client, args.topic.as_deref()).unwrap_or(false) {
+        let sentence = "a broker that is too old to publish for later has taken over, and delivers at once";
+        return Err(Failure::Refused(format!("{sentence}; upgrade it")));
+    }
+    Ok(())
 }
 
 fn push_all(
     args: &Args,
     source: Source,
-    publisher: &mut Publisher,
+    publisher: &mut dyn Outlet,
     progress: &ProgressBar,
     lines: &mut Lines,
 ) -> Result<(), Failure> {
@@ -358,7 +398,7 @@ fn push_all(
     match source {
         Source::Arguments(payloads) => {
             for payload in &payloads {
-                publisher.push(&Publication { value: payload.as_bytes(), ..message })?;
+                publisher.push(&Publication { value: payload, ..message })?;
             }
         }
         Source::Whole(mut reader) => {
@@ -378,7 +418,7 @@ fn push_all(
                 let reader = input.get_ref();
                 if memchr(b'\n', reader.buffer()).is_none() && !is_ready(reader.get_ref(), Duration::ZERO) {
                     // There is no input now (a person types, or `tail -f`). Meanwhile wait for the replies to the messages that were sent.
-                    publisher.settle()?;
+                    settle(args, publisher)?;
                     while !is_ready(reader.get_ref(), LOOK) {
                         lines.check_signals()?;
                     }
@@ -403,12 +443,12 @@ fn push_all(
             }
         }
     }
-    Ok(publisher.settle()?)
+    settle(args, publisher)
 }
 
 /// Where the messages come from.
 enum Source {
-    Arguments(Vec<String>),
+    Arguments(Vec<Vec<u8>>),
     Whole(BufReader<File>),
     Lines {
         reader: BufReader<File>,
@@ -421,7 +461,7 @@ enum Source {
 impl Source {
     fn open(args: &Args) -> Result<Source, Failure> {
         if !args.payloads.is_empty() {
-            return Ok(Source::Arguments(args.payloads.clone()));
+            return Ok(Source::Arguments(args.payloads.iter().map(|text| text.clone().into_bytes()).collect()));
         }
         let file = match &args.file {
             Some(path) => File::open(path),
@@ -437,6 +477,28 @@ impl Source {
         let producer = args.once.then(|| once::producer(&mut reader, &args.template(), args.raw));
         let producer = producer.transpose().map_err(|error| args.unreadable(error))?;
         Ok(if args.whole { Source::Whole(reader) } else { Source::Lines { reader, terminal, producer } })
+    }
+
+    /// With one id for several messages, all but the first would be dropped as duplicates. So lines are read before any is sent.
+    fn checked_for_id(self, args: &Args) -> Result<Source, Failure> {
+        let values = match self {
+            Source::Arguments(values) if args.id.is_some() => values,
+            Source::Lines { reader, .. } if args.id.is_some() => {
+                let (mut input, mut values) = (args.split(reader), Vec::new());
+                while values.len() < 2
+                    && let Some(value) = input.next_line().map_err(|error| args.unreadable(error))?
+                {
+                    values.extend((!value.is_empty()).then(|| value.to_vec()));
+                }
+                values
+            }
+            source => return Ok(source),
+        };
+        if values.len() > 1 {
+            let advice = "publish each with its own --id, all lines as one with --whole, or use --once or --producer";
+            return Err(Failure::Usage(format!("--id is for one message, and there are more; {advice}")));
+        }
+        Ok(Source::Arguments(values))
     }
 
     /// It is drawn only on a terminal, and not while a person types the messages there.

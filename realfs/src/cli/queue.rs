@@ -1,6 +1,10 @@
-//! `plimsoll queue`: processes the messages of a work queue, shows them, ends leases, and publishes dead letters again.
+//! `plimsoll queue`: its verbs, and those of them that show a work queue, pause it and end leases.
 
+mod failed;
 mod redrive;
+mod scheduled;
+mod settings;
+mod terms;
 mod work;
 
 use super::escape;
@@ -11,7 +15,7 @@ use super::stdout;
 use super::table::{Column, Table, When};
 use crate::exit;
 use clap::Subcommand;
-use plimsoll_client::{Client, Code, PendingState, PendingStatus, QueueStatus};
+use plimsoll_client::{Code, Error, PendingState, PendingStatus, QueueStatus};
 use serde_json::{Value, json};
 use std::io::Write;
 
@@ -19,6 +23,7 @@ use std::io::Write;
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:
+  plimsoll queue create mails --topic orders --retry 10s --max-deliveries 5
   plimsoll queue work mails --topic orders --exec ./send-mail --jobs 4
   plimsoll queue list --topic orders
   plimsoll queue list --all
@@ -26,9 +31,10 @@ Examples:
   plimsoll queue steal mails 1207 --topic orders
   plimsoll queue steal mails --delayed --topic orders
   plimsoll queue pause mails --topic orders
-  plimsoll queue redrive --topic orders --dry-run
+  plimsoll queue failed mails --topic orders
+  plimsoll queue retry mails --all --topic orders
 
-A work queue is a group that many consumers share. Each message is leased to one of them at a time. The first RESERVE creates the queue; \
+A work queue is a group that many consumers share. Each message is leased to one of them at a time. `queue create` or the first RESERVE creates it; \
 `plimsoll topic delete TOPIC --group GROUP` deletes it.")]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -38,8 +44,18 @@ pub(crate) struct Args {
 #[derive(Subcommand, Debug)]
 enum Verb {
     Work(work::Args),
+    Create(settings::CreateArgs),
+    Alter(settings::AlterArgs),
+    Settings(settings::ShowArgs),
     List(ListArgs),
     Pending(PendingArgs),
+    Scheduled(scheduled::ListArgs),
+    Cancel(scheduled::CancelArgs),
+    Failed(failed::ListArgs),
+    /// Give dead letters back, each only to the work queue in which it has failed
+    Retry(failed::SettleArgs),
+    /// Give dead letters up, so that `queue failed` no longer lists them
+    Discard(failed::SettleArgs),
     Steal(StealArgs),
     /// Stop the delivery to a work queue or a group, also after a restart. Its consumers can still confirm what they have
     Pause(PauseArgs),
@@ -52,18 +68,26 @@ enum Verb {
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 ready: can be reserved now. reserved: a consumer has them. delayed: given back, and can be reserved later. dying: being moved to the dead \
-letters. waiting: how many consumers wait for a message. --wide adds: confirmed, all below this offset are done; next, the first offset \
+letters. waiting: how many consumers wait for a message. If there are any: scheduled, published for later and not due; blocked, behind \
+another message of their key. --wide adds: confirmed, all below this offset are done; next, the first offset \
 that was never reserved; damaged, messages that can't be read; journal, its size in bytes.")]
 struct ListArgs {
     #[command(flatten)]
     listing: Listing,
 }
 
-/// List messages that were reserved and are not confirmed, with their consumers and the ends of their leases
+/// List messages that were reserved and are not confirmed, with their consumers, the ends of their leases and their last errors
 #[derive(clap::Args, Debug)]
 struct PendingArgs {
     /// The work queue
     group: String,
+    #[command(flatten)]
+    part: Part,
+}
+
+/// The arguments of a verb that lists messages.
+#[derive(clap::Args, Debug)]
+struct Part {
     /// Begin with this offset
     #[arg(long, value_name = "OFFSET", default_value_t = 0)]
     from: u64,
@@ -74,6 +98,16 @@ struct PendingArgs {
     shown: Shown,
     #[command(flatten)]
     at: Place,
+}
+
+impl Part {
+    fn collect<T>(
+        &self,
+        ask: impl FnMut(u64, u64) -> Result<Vec<T>, Error>,
+        offset: impl Fn(&T) -> u64,
+    ) -> Result<Vec<T>, Error> {
+        collect(self.from, self.max.unwrap_or(u64::MAX), ask, offset)
+    }
 }
 
 /// End leases and delays: other consumers can reserve the messages at once, and the present one can't confirm them any more
@@ -110,17 +144,30 @@ pub(crate) fn run(args: Args) -> i32 {
         Verb::Work(args) => work::run(args),
         Verb::List(args) => exit_code("queue list", list(&args.listing)),
         Verb::Pending(args) => exit_code("queue pending", pending(&args)),
-        Verb::Steal(args) => match steal(&args).map_err(stdout::unfinished) {
-            Ok(refused) if refused > 0 => exit::REFUSED,
-            stolen => exit_code("queue steal", stolen.map(|_| ())),
-        },
+        Verb::Create(args) => exit_code("queue create", settings::create(&args)),
+        Verb::Alter(args) => exit_code("queue alter", settings::alter(&args)),
+        Verb::Settings(args) => exit_code("queue settings", settings::show(&args)),
+        Verb::Scheduled(args) => exit_code("queue scheduled", scheduled::list(&args)),
+        Verb::Cancel(args) => exit_code_of_each("queue cancel", scheduled::cancel(&args)),
+        Verb::Failed(args) => exit_code("queue failed", failed::list(&args)),
+        Verb::Retry(args) => exit_code("queue retry", failed::settle(&args, true)),
+        Verb::Discard(args) => exit_code("queue discard", failed::settle(&args, false)),
+        Verb::Steal(args) => exit_code_of_each("queue steal", steal(&args)),
         Verb::Pause(args) => exit_code("queue pause", pause(&args, true)),
         Verb::Resume(args) => exit_code("queue resume", pause(&args, false)),
         Verb::Redrive(args) => redrive::run(args),
     }
 }
 
-const QUEUES: [Column<OfTopic<QueueStatus>>; 11] = [
+/// For a verb that goes on after a refusal, and counts those.
+fn exit_code_of_each(verb: &str, refused: Result<usize, Failure>) -> i32 {
+    match refused.map_err(stdout::unfinished) {
+        Ok(1..) => exit::REFUSED,
+        result => exit_code(verb, result.map(drop)),
+    }
+}
+
+const QUEUES: [Column<OfTopic<QueueStatus>>; 13] = [
     ("topic", When::Always, |(topic, _)| topic.clone()),
     ("queue", When::Always, |(_, queue)| queue.group.clone()),
     ("confirmed", When::Wide, |(_, queue)| queue.confirmed.to_string()),
@@ -132,6 +179,8 @@ const QUEUES: [Column<OfTopic<QueueStatus>>; 11] = [
     ("damaged", When::IfAny, |(_, queue)| queue.damaged.to_string()),
     ("waiting", When::Always, |(_, queue)| if queue.paused { "paused".into() } else { queue.waiting.to_string() }),
     ("journal", When::Wide, |(_, queue)| queue.journal_bytes.to_string()),
+    ("scheduled", When::IfAny, |(_, queue)| queue.scheduled.to_string()),
+    ("blocked", When::IfAny, |(_, queue)| queue.blocked.to_string()),
 ];
 
 fn list(listing: &Listing) -> Result<(), Failure> {
@@ -154,10 +203,12 @@ fn queue_json(queue: &QueueStatus) -> Value {
         "pending": queue.pending,
         "consumers": queue.consumers,
         "paused": queue.paused,
+        "scheduled": queue.scheduled,
+        "blocked": queue.blocked,
     })
 }
 
-const PENDING: [Column<PendingStatus>; 7] = [
+const PENDING: [Column<PendingStatus>; 8] = [
     ("offset", When::Always, |message| message.offset.to_string()),
     ("deliveries", When::Always, |message| message.deliveries.to_string()),
     ("state", When::Always, |message| told(&message.state).0.to_owned()),
@@ -165,40 +216,52 @@ const PENDING: [Column<PendingStatus>; 7] = [
     ("peer", When::Always, |message| text(told(&message.state).1.map(|(_, peer)| peer.to_owned()))),
     ("time", When::Always, |message| text(told(&message.state).2.map(time))),
     ("idle", When::Wide, |message| time(message.idle_ms)),
+    ("error", When::IfAny, |message| text(message.error.clone())),
 ];
 
 fn text(value: Option<String>) -> String {
     value.unwrap_or_else(|| "-".to_owned())
 }
 
-fn pending(args: &PendingArgs) -> Result<(), Failure> {
-    let PendingArgs { group, from, max, shown, at } = args;
+/// The beginning and the end of a long error. That of `queue work` begins with the exit code, and ends with the command's last words.
+fn brief(error: &str) -> String {
+    const HEAD: usize = 13;
+    const TAIL: usize = 46;
+    let chars: Vec<char> = error.chars().collect();
+    match chars.len() > HEAD + 1 + TAIL {
+        true => chars[..HEAD].iter().chain(&['…']).chain(&chars[chars.len() - TAIL..]).collect(),
+        false => error.to_owned(),
+    }
+}
+
+fn pending(PendingArgs { group, part }: &PendingArgs) -> Result<(), Failure> {
+    let Part { shown, at, .. } = part;
     shown.print("queue pending", &at.connection, |client, out| {
-        let found = all_pending(client, &at.topic, group, *from, max.unwrap_or(u64::MAX))?;
-        match shown.json {
-            true => writeln!(out, "{}", escape::json(&found.iter().map(pending_json).collect::<Value>()))?,
-            false => Table::of(&PENDING, &found, shown.wide).print(out)?,
+        let ask = |from, max| client.pending(Some(&at.topic), group, from, max);
+        let mut found = part.collect(ask, |message| message.offset)?;
+        if shown.json {
+            return Ok(writeln!(out, "{}", escape::json(&found.iter().map(pending_json).collect::<Value>()))?);
         }
-        Ok(())
+        if !shown.wide {
+            found.iter_mut().for_each(|message| message.error = message.error.as_deref().map(brief));
+        }
+        Ok(Table::of(&PENDING, &found, shown.wide).print(out)?)
     })
 }
 
-/// At most `max` pending messages from the offset `from` on.
-fn all_pending(
-    client: &mut Client,
-    topic: &str,
-    group: &str,
+/// At most `max` messages from the offset `from` on. The broker limits the length of a reply, so this asks until nothing more comes.
+fn collect<T>(
     from: u64,
     max: u64,
-) -> Result<Vec<PendingStatus>, Failure> {
-    let mut found: Vec<PendingStatus> = Vec::new();
-    // The broker limits the length of a reply, so ask until nothing more comes.
-    let mut from = Some(from);
+    mut ask: impl FnMut(u64, u64) -> Result<Vec<T>, Error>,
+    offset: impl Fn(&T) -> u64,
+) -> Result<Vec<T>, Error> {
+    let (mut found, mut from) = (Vec::new(), Some(from));
     while let Some(first) = from
         && (found.len() as u64) < max
     {
-        let more = client.pending(Some(topic), group, first, max - found.len() as u64)?;
-        from = more.last().and_then(|last| last.offset.checked_add(1));
+        let more = ask(first, max - found.len() as u64)?;
+        from = more.last().and_then(|last| offset(last).checked_add(1));
         found.extend(more);
     }
     Ok(found)
@@ -224,6 +287,7 @@ fn pending_json(message: &PendingStatus) -> Value {
         "peer": holder.map(|(_, peer)| peer),
         "left_ms": ms,
         "idle_ms": message.idle_ms,
+        "error": message.error,
     })
 }
 
@@ -249,7 +313,8 @@ fn steal(args: &StealArgs) -> Result<usize, Failure> {
     let mut refused = 0;
     let mut offsets = args.offsets.clone();
     if args.delayed {
-        let pending = all_pending(&mut client, &args.at.topic, &args.group, 0, u64::MAX)?;
+        let ask = |from, max| client.pending(Some(&args.at.topic), &args.group, from, max);
+        let pending = collect(0, u64::MAX, ask, |message| message.offset)?;
         let delayed = |message: &&PendingStatus| matches!(message.state, PendingState::Ready { due_ms: 1.. });
         offsets.extend(pending.iter().filter(delayed).map(|message| message.offset));
     }

@@ -3,9 +3,9 @@
 use super::escape;
 use super::failure::{Failure, exit_code, output};
 use super::place::Place;
+use super::time;
 use plimsoll_client::{Client, Code, Error, SeekTo, TopicStatus};
 use std::io::Write;
-use std::time::SystemTime;
 
 /// Move a group to another place
 #[derive(clap::Args, Debug)]
@@ -16,12 +16,12 @@ Examples:
   plimsoll seek billing time=2026-01-31T12:00:00Z
   plimsoll seek new-group end --create
 
-This is refused while a consumer reads for the group. A work queue can't be moved: to process its messages again, use a new work queue, which \
-begins at the start of the log.")]
+This is refused while a consumer reads for the group. A work queue can't be moved: to process its messages again, make a new one with \
+`plimsoll queue create --from`.")]
 pub(crate) struct Args {
     /// The group
     group: String,
-    /// An offset, `start`, `end`, or `time=` with a date or milliseconds since 1970
+    /// An offset, `start`, `end`, or `time=` with a date (in UTC unless it names a zone) or milliseconds since 1970
     #[arg(value_name = "TO", value_parser = seek_to)]
     to: SeekTo,
     /// Create the group if there is none of this name
@@ -43,22 +43,15 @@ pub(crate) fn offset_of(client: &mut Client, status: &TopicStatus, to: SeekTo) -
 
 /// Reads a place in a log.
 pub(crate) fn seek_to(text: &str) -> Result<SeekTo, String> {
-    if let Some(time) = text.strip_prefix("time=") {
-        if let Ok(time_ms) = time.parse() {
-            return Ok(SeekTo::TimeMs(time_ms));
-        }
-        let time = humantime::parse_rfc3339_weak(time)
-            .map_err(|error| format!("{error}; write a date like 2026-01-31T12:00:00Z, or milliseconds since 1970"))?;
-        let since = time.duration_since(SystemTime::UNIX_EPOCH).map_err(|_| "the date lies before 1970".to_owned())?;
-        return Ok(SeekTo::TimeMs(i64::try_from(since.as_millis()).unwrap_or(i64::MAX)));
+    if let Some(text) = text.strip_prefix("time=") {
+        return time::parse(text).map(SeekTo::TimeMs);
     }
     match text {
         "start" => Ok(SeekTo::Start),
         "end" => Ok(SeekTo::End),
-        _ => text
-            .parse()
-            .map(SeekTo::Offset)
-            .map_err(|_| "write an offset, start, end, or time=2026-01-31T12:00:00Z".to_owned()),
+        _ => (text.parse().ok().map(SeekTo::Offset))
+            .or_else(|| time::date(text).map(SeekTo::TimeMs))
+            .ok_or_else(|| "write an offset, start, end, or time=2026-01-31T12:00:00Z".to_owned()),
     }
 }
 
@@ -111,6 +104,7 @@ mod tests {
         assert_eq!(seek_to("end"), Ok(SeekTo::End));
         assert_eq!(seek_to("time=1500"), Ok(SeekTo::TimeMs(1500)));
         assert_eq!(seek_to("time=1970-01-01T00:00:02Z"), Ok(SeekTo::TimeMs(2000)));
+        assert_eq!(seek_to("1970-01-01T00:01"), Ok(SeekTo::TimeMs(60_000)));
         assert!(seek_to("yesterday").is_err());
         assert!(seek_to("time=yesterday").unwrap_err().contains("1970"));
     }

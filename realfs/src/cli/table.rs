@@ -12,7 +12,7 @@ pub(crate) enum When {
     Always,
     /// With `--wide`.
     Wide,
-    /// With `--wide`, or if a row has something other than 0. For what is rare and must be seen.
+    /// With `--wide`, or if a row has something other than 0 or `-`. For what is rare and must be seen.
     IfAny,
 }
 
@@ -33,7 +33,7 @@ impl Table {
             _ if wide => true,
             When::Always => true,
             When::Wide => false,
-            When::IfAny => rows.iter().any(|row| cell(row) != "0"),
+            When::IfAny => rows.iter().any(|row| !matches!(&cell(row)[..], "0" | "-")),
         };
         let columns: Vec<&Column<T>> = columns.iter().filter(is_shown).collect();
         let mut table = Table { rows: vec![columns.iter().map(|(head, ..)| (*head).to_owned()).collect()] };

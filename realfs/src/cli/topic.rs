@@ -2,7 +2,7 @@
 
 use super::connection::{Connection, topic_name};
 use super::escape;
-use super::failure::{Failure, exit_code, output};
+use super::failure::{Failure, exit_code, output, say};
 use super::table::Table;
 use super::topic_names;
 use super::topic_settings::{Flag, flags};
@@ -185,12 +185,6 @@ pub(crate) fn run(args: Args) -> i32 {
 /// Creates a topic.
 pub(crate) fn run_create(args: &CreateArgs) -> i32 {
     exit_code("topic create", create(args))
-}
-
-fn say(sentence: impl std::fmt::Display) -> Result<(), Failure> {
-    let mut out = output();
-    writeln!(out, "{}", escape::text(sentence.to_string()))?;
-    Ok(out.flush()?)
 }
 
 fn create(args: &CreateArgs) -> Result<(), Failure> {

@@ -7,6 +7,7 @@ use super::super::failure::Failure;
 use super::super::import::ids::{Id, Index};
 use super::super::import::reader::Reader;
 use super::super::progress::{self, Unit};
+use super::outlet::Outlet;
 use plimsoll_client::{Code, Error, Publication, Publisher};
 use ring::digest::{Context, SHA256};
 use std::fs::File;
@@ -85,7 +86,7 @@ impl Once {
     /// Publishes the message of this line, unless the topic has it.
     pub(super) fn push(
         &mut self,
-        publisher: &mut Publisher,
+        publisher: &mut dyn Outlet,
         line: u64,
         message: Publication<'_>,
     ) -> Result<(), Failure> {

@@ -1,6 +1,7 @@
 //! What `pub` says at the end.
 
 use super::super::failure::{Failure, complain, messages, offsets, output};
+use super::super::time;
 use super::once::Skipped;
 use plimsoll_client::{Level, Summary};
 use plimsoll_core::settings::{SETTINGS, Setting};
@@ -11,6 +12,8 @@ pub(super) struct Report {
     pub(super) summary: Summary,
     pub(super) asked: Level,
     pub(super) empty_lines: u64,
+    /// The time of `--at`.
+    pub(super) at_ms: Option<i64>,
     pub(super) elapsed: Duration,
 }
 
@@ -130,6 +133,10 @@ impl Report {
                 summary.stored - summary.duplicates,
                 summary.duplicates
             )?;
+        }
+        // It shows in which zone the time was read.
+        if let Some(at_ms) = self.at_ms.filter(|_| summary.stored > summary.duplicates) {
+            writeln!(out, "due at {}", time::show(at_ms))?;
         }
         if self.empty_lines > 0 {
             writeln!(out, "{} empty lines left out", self.empty_lines)?;

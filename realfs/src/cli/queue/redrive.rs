@@ -8,7 +8,7 @@ use crate::letters::{self, Deed, Fate, Letter, Tally, Trouble, Wanted};
 use plimsoll_client::Client;
 use std::io::Write;
 
-/// Publish dead letters to their topic again, and mark them as done
+/// Publish dead letters again, for every queue and group of their topic. For one queue, use `queue retry`
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Examples:
@@ -59,6 +59,11 @@ pub(super) fn run(args: Args) -> i32 {
         true => show(&args, client, &mut tally),
         false => redrive(&args, client, &mut tally).map_err(stdout::unfinished),
     };
+    if tally.done > 0 {
+        let advice = "`plimsoll queue retry` gives a job only to the queue in which it has failed";
+        let topic = &args.at.topic;
+        complain("queue redrive", format_args!("warning: every queue of {topic} runs redriven jobs again; {advice}"));
+    }
     let summed = summary(&args, &tally, result.is_err());
     match exit_code("queue redrive", result) {
         _ if tally.unknown > 0 => exit::UNKNOWN,

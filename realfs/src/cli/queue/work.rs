@@ -10,6 +10,7 @@ use super::super::place::Place;
 use super::super::seek::seek_to;
 use super::super::stdout;
 use super::super::values;
+use super::terms::{Settings, Terms};
 use plimsoll_client::{Client, Code, Delivered, Error, Options, SeekTo};
 use plimsoll_core::format::layout;
 use std::io::{self, Write};
@@ -41,8 +42,9 @@ While the command runs, its lease is extended. If the lease is lost (the connect
 broke, or `plimsoll queue steal`), another worker may have the message: the command gets SIGTERM, and SIGKILL ten seconds later. If the \
 broker's disk is too full to record that the message is done, the worker keeps the message and tries again until there is room.
 
-A message that is given back can be reserved again after a delay, which doubles with each delivery. After as many deliveries as the topic's \
-setting max-deliveries says, it goes to the dead letters. After a crash or a lost connection a command may run again for the same message.
+A message that is given back can be reserved again after a delay, which doubles with each delivery. The exit code and the end of standard \
+error are kept as its error. After as many deliveries as the setting max-deliveries of the queue or the topic says, it goes to the dead \
+letters: see `plimsoll queue failed`. After a crash or a lost connection a command may run again for the same message.
 
 At the first SIGTERM or SIGINT the worker reserves nothing more, waits for the running commands, and confirms their messages. At the second \
 one the commands get SIGTERM, and nothing is tried again.
@@ -64,15 +66,8 @@ pub(super) struct Args {
     /// How many commands run at the same time
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     jobs: u16,
-    /// The duration of a lease. If the worker hangs, another one gets the message after this time
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = lease)]
-    lease: Duration,
-    /// If the command fails, the message can be reserved again after this time
-    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = values::duration)]
-    delay: Duration,
-    /// The longest delay. The delay doubles with each delivery
-    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = values::duration)]
-    delay_max: Duration,
+    #[command(flatten)]
+    terms: Terms,
     /// Stop if no message has come for this long [default: never]
     #[arg(long, value_name = "TIME", value_parser = values::duration)]
     wait: Option<Duration>,
@@ -86,8 +81,6 @@ pub(super) struct Args {
     at: Place,
 }
 
-/// The shortest lease. A shorter one could end before the worker extends it.
-const LEASE_MIN: Duration = Duration::from_secs(1);
 /// While a worker waits for a message, it checks this often whether it should stop.
 const WAIT_STEP: Duration = Duration::from_secs(1);
 /// After the broker had no room, try again after this pause.
@@ -112,13 +105,6 @@ fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
             connected => return Ok(connected?),
         }
     }
-}
-
-fn lease(text: &str) -> Result<Duration, String> {
-    values::duration(text).and_then(|lease| match lease < LEASE_MIN {
-        true => Err("must be at least 1s".to_owned()),
-        false => Ok(lease),
-    })
 }
 
 /// What all jobs share.
@@ -224,7 +210,8 @@ fn summary(args: &Args, shared: &Shared, has_failed: bool) -> Result<(), Failure
 
 /// How a command has ended.
 enum Ended {
-    By(ExitStatus),
+    /// With the end of its standard error.
+    By(ExitStatus, String),
     /// The lease was lost while the command ran. Another worker may have the message.
     LeaseLost(Error),
     /// The command would fail for the next message too, so the worker stops.
@@ -237,6 +224,10 @@ struct Job<'a> {
     client: Client,
     /// The broker had no room, and that was reported already.
     was_full: bool,
+    /// The lease of the latest message.
+    lease: Duration,
+    /// The broker is too old to know the settings of a queue.
+    is_broker_old: bool,
 }
 
 impl<'a> Job<'a> {
@@ -245,7 +236,7 @@ impl<'a> Job<'a> {
         if let Some(from) = args.from {
             client.open(Some(&args.at.topic), &args.group, from)?;
         }
-        Ok(Job { args, shared, client, was_full: false })
+        Ok(Job { args, shared, client, was_full: false, lease: Duration::ZERO, is_broker_old: false })
     }
 
     fn topic(&self) -> Option<&'a str> {
@@ -283,12 +274,31 @@ impl<'a> Job<'a> {
         self.shared.delayed.store(delayed, Ordering::Release);
     }
 
+    /// Asks each time, so that `queue alter` reaches a running worker.
+    fn settings(&mut self) -> Result<Settings, Error> {
+        if self.is_broker_old {
+            return Ok(Settings::default());
+        }
+        match self.client.configure(self.topic(), &self.args.group, &[]) {
+            // The next request creates the queue, or meets the same refusal and handles it.
+            Err(error @ Error::Broker(_)) => {
+                self.is_broker_old = error.is(Code::BadRequest);
+                Ok(Settings::default())
+            }
+            listed => listed.map(Settings),
+        }
+    }
+
     /// Waits a short time for a message and reserves it.
     fn next(&mut self) -> Result<Option<Task>, Failure> {
-        let Args { group, lease, wait, .. } = self.args;
+        let Args { group, terms, wait, .. } = self.args;
+        match if terms.lease.is_some() { Ok(Settings::default()) } else { self.settings() } {
+            Ok(settings) => self.lease = terms.lease(&settings),
+            Err(error) => return self.go_on_after(error).map(|()| None),
+        }
         let step = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
         let topic = self.topic();
-        let reserved = self.client.reserve(topic, group, 1, ms(step), ms(*lease), true).map(|batch| {
+        let reserved = self.client.reserve(topic, group, 1, ms(step), ms(self.lease), true).map(|batch| {
             let mut task = None;
             for delivered in batch.iter() {
                 match delivered {
@@ -339,6 +349,8 @@ impl<'a> Job<'a> {
     /// Tries until the broker answers again, or a signal comes.
     fn connect_again(&mut self, error: &Error) {
         complain("queue work", format_args!("{error}; connecting again"));
+        // It may be upgraded.
+        self.is_broker_old = false;
         while !self.shared.is_stopping() {
             match self.client.ping() {
                 Err(Error::Connect { .. }) => thread::sleep(LOOK),
@@ -354,27 +366,26 @@ impl<'a> Job<'a> {
     fn carry_out(&mut self, task: &Task) -> Result<(), Failure> {
         let begun = Instant::now();
         let ended = self.run_command(task);
-        let (topic, group, offset) = (self.topic(), &self.args.group, task.offset);
+        let (offset, mut is_dead) = (task.offset, false);
         let told = match &ended {
-            Ended::By(status) if status.success() => self.confirm(offset),
-            Ended::By(status) => {
+            Ended::By(status, _) if status.success() => self.confirm(offset),
+            Ended::By(status, stderr) => {
                 complain("queue work", format_args!("offset {offset}, delivery {}: {status}", task.deliveries));
-                let delay = ms(self.delay(task.deliveries));
-                self.client.abort(topic, group, offset, delay)
+                self.give_back(task, true, &reason(*status, stderr)).map(|is_last| is_dead = is_last)
             }
-            Ended::NotRun(_) => {
+            Ended::NotRun(failure) => {
                 self.shared.failed.store(true, Ordering::Release);
+                let reason = if let Failure::Usage(sentence) = failure { sentence } else { "the output was closed" };
                 // If it happens again, the message may be the cause. The delay lets the next worker get past it.
-                let delay = if task.deliveries > 1 { ms(self.delay(task.deliveries)) } else { 0 };
-                self.client.abort(topic, group, offset, delay)
+                self.give_back(task, task.deliveries > 1, reason).map(|is_last| is_dead = is_last)
             }
             Ended::LeaseLost(error) => Err(error.clone()),
         };
         let (outcome, count) = match (&ended, &told) {
-            (Ended::By(status), Ok(())) if status.success() => ("confirmed", &self.shared.confirmed),
-            (_, Ok(())) if self.is_last(task.deliveries) => ("dead letter", &self.shared.dead),
+            (Ended::By(status, _), Ok(())) if status.success() => ("confirmed", &self.shared.confirmed),
+            (_, Ok(())) if is_dead => ("dead letter", &self.shared.dead),
             (_, Ok(())) => ("given back", &self.shared.given_back),
-            (Ended::By(_), Err(error)) if error.is_indeterminate() || error.is(Code::Halted) => {
+            (Ended::By(..), Err(error)) if error.is_indeterminate() || error.is(Code::Halted) => {
                 ("unknown", &self.shared.unknown)
             }
             (_, Err(_)) => ("lost", &self.shared.lost),
@@ -382,7 +393,7 @@ impl<'a> Job<'a> {
         count.fetch_add(1, Ordering::AcqRel);
         if self.args.json {
             let (code, signal) = match ended {
-                Ended::By(status) => (status.code(), status.signal()),
+                Ended::By(status, _) => (status.code(), status.signal()),
                 _ => (None, None),
             };
             let mut out = output();
@@ -406,45 +417,47 @@ impl<'a> Job<'a> {
         }
     }
 
-    /// Whether a message that was delivered so often and is given back becomes a dead letter.
-    fn is_last(&mut self, deliveries: u64) -> bool {
-        let topic = &self.args.at.topic;
-        // If the settings can't be read, the message counts as given back, which it is.
-        let settings = self.client.settings(Some(topic)).unwrap_or_default();
-        let max = settings.iter().find(|(name, ..)| name == "max-deliveries").and_then(|(_, max, _)| max.parse().ok());
-        max.is_some_and(|max: u64| max > 0 && deliveries >= max) && !layout::is_of_dead_letters(topic)
+    /// Gives a message back. Returns whether it becomes a dead letter.
+    fn give_back(&mut self, task: &Task, is_delayed: bool, reason: &str) -> Result<bool, Error> {
+        let (topic, group, settings) = (self.topic(), &self.args.group, self.settings()?);
+        let delay = if is_delayed { ms(self.args.terms.delay(&settings, task.deliveries)) } else { 0 };
+        match self.is_broker_old {
+            true => self.client.abort(topic, group, task.offset, delay)?,
+            false => self.client.fail(topic, group, task.offset, delay, reason)?,
+        }
+        let max = settings.number("max-deliveries").or_else(|| self.max_deliveries_of_topic());
+        Ok(max.is_some_and(|max| max > 0 && task.deliveries >= max) && !layout::is_of_dead_letters(&self.args.at.topic))
+    }
+
+    /// If the settings can't be read, the message counts as given back, which it is.
+    fn max_deliveries_of_topic(&mut self) -> Option<u64> {
+        let settings = self.client.settings(self.topic()).ok()?;
+        settings.iter().find(|(name, ..)| name == "max-deliveries")?.1.parse().ok()
     }
 
     /// Confirms a message. While the broker's disk is too full to record that, extends the lease and tries again: if the lease ended, another
     /// worker would do the same work again.
     fn confirm(&mut self, offset: u64) -> Result<(), Error> {
-        let Args { group, lease, .. } = self.args;
-        let topic = self.topic();
+        let (topic, group, lease) = (self.topic(), &self.args.group, self.lease);
         loop {
             match self.client.confirm(topic, group, &[offset]) {
                 Err(error) if error.is(Code::DiskFull) && !self.shared.is_hurried() => self.tell_full(&error),
                 told => return told,
             }
-            self.client.extend(topic, group, offset, ms(*lease))?;
-            self.shared.pause(PAUSE.min(*lease / 3), Shared::is_hurried);
+            self.client.extend(topic, group, offset, ms(lease))?;
+            self.shared.pause(PAUSE.min(lease / 3), Shared::is_hurried);
         }
-    }
-
-    fn delay(&self, deliveries: u64) -> Duration {
-        let doubled = u32::try_from(deliveries.saturating_sub(1)).unwrap_or(u32::MAX).min(31);
-        self.args.delay.saturating_mul(1 << doubled).min(self.args.delay_max)
     }
 
     /// Runs the command, and extends the lease meanwhile.
     fn run_command(&mut self, task: &Task) -> Ended {
-        let Args { group, lease, .. } = self.args;
-        let topic = self.topic();
+        let (topic, group, lease) = (self.topic(), &self.args.group, self.lease);
         let mut extended = Instant::now();
         let mut lost = None;
-        let status = self.shared.runner.run(task, || {
-            if lost.is_none() && extended.elapsed() >= *lease / 3 {
+        let status = self.shared.runner.run_noting(task, || {
+            if lost.is_none() && extended.elapsed() >= lease / 3 {
                 extended = Instant::now();
-                lost = self.client.extend(topic, group, task.offset, ms(*lease)).err();
+                lost = self.client.extend(topic, group, task.offset, ms(lease)).err();
             }
             if lost.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
@@ -452,12 +465,18 @@ impl<'a> Job<'a> {
             (Some(error), _) => Ended::LeaseLost(error),
             (None, Err(failure)) => Ended::NotRun(failure),
             // As in `queue work | head`: every command that prints would die of SIGPIPE.
-            (None, Ok(status)) if !status.success() && stdout::is_abandoned() => {
+            (None, Ok((status, _))) if !status.success() && stdout::is_abandoned() => {
                 Ended::NotRun(Failure::Output(io::ErrorKind::BrokenPipe.into()))
             }
-            (None, Ok(status)) => Ended::By(status),
+            (None, Ok((status, stderr))) => Ended::By(status, stderr),
         }
     }
+}
+
+/// Why a command has failed: `exit code 1: no such address`.
+fn reason(status: ExitStatus, stderr: &str) -> String {
+    let how = status.code().map_or_else(|| status.to_string(), |code| format!("exit code {code}"));
+    if stderr.is_empty() { how } else { format!("{how}: {stderr}") }
 }
 
 fn ms(time: Duration) -> u64 {

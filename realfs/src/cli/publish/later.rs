@@ -1,0 +1,67 @@
+//! `pub --delay` and `--at`. The time travels in a header, which every kind of publish can carry.
+
+use super::super::failure::{Failure, complain};
+use super::super::{time, values};
+use plimsoll_client::{Client, Code};
+use plimsoll_core::format::job;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+/// The broker's limits. Checked here, a mistake is a usage error that names its flag.
+const DELAY_MAX: Duration = Duration::from_secs(3653 * 86_400);
+const TIMES_MS: RangeInclusive<i64> = 100_000_000_000..=7_258_118_400_000;
+
+/// When the messages are due.
+#[derive(clap::Args, Debug)]
+pub(super) struct Later {
+    /// Work queues deliver each message this long after the broker has accepted it: 30s, 10m, 2d
+    #[arg(long, value_name = "TIME", value_parser = delay)]
+    delay: Option<Duration>,
+    /// Work queues deliver the messages at this time: 2027-01-05T18:00 is in UTC, 2027-01-05T18:00+01:00 names a zone
+    #[arg(long, value_name = "DATE", value_parser = at, conflicts_with = "delay")]
+    pub(super) at: Option<i64>,
+}
+
+fn delay(text: &str) -> Result<Duration, String> {
+    let delay = values::duration(text)?;
+    if delay > DELAY_MAX { Err("must be at most ten years".to_owned()) } else { Ok(delay) }
+}
+
+fn at(text: &str) -> Result<i64, String> {
+    let ms = time::parse(text.strip_prefix("time=").unwrap_or(text))?;
+    let must = "must be from 1974 to 2199; a number counts milliseconds since 1970, not seconds";
+    if TIMES_MS.contains(&ms) { Ok(ms) } else { Err(must.to_owned()) }
+}
+
+impl Later {
+    /// The header that says it.
+    pub(super) fn header(&self) -> Option<(Vec<u8>, Vec<u8>)> {
+        // Rounded up, so that it is never early.
+        let delay = self.delay.map(|delay| (job::DELAY, delay.as_nanos().div_ceil(1_000_000).to_string()));
+        let (name, value) = delay.or(self.at.map(|ms| (job::AT, ms.to_string())))?;
+        Some((name.into(), value.into()))
+    }
+
+    /// A time in the past is allowed, but it may be meant in another zone.
+    pub(super) fn warn_if_past(&self) {
+        if let Some(at) = self.at.filter(|at| *at < time::now()).map(time::show) {
+            complain("pub", format_args!("warning: {at} has passed, so the messages are due at once"));
+        }
+    }
+}
+
+/// Whether these headers say when a message is due.
+pub(super) fn is_among(headers: &[(Vec<u8>, Vec<u8>)]) -> bool {
+    headers.iter().any(|(name, _)| name == job::DELAY.as_bytes() || name == job::AT.as_bytes())
+}
+
+/// Whether the broker would store the header like any other, and deliver at once. Such a broker also lacks `WAITING`, which changes
+/// nothing, and which everyone who may publish may send.
+pub(super) fn is_ignored(client: &mut Client, topic: Option<&str>) -> Result<bool, Failure> {
+    match client.scheduled(topic, "any", u64::MAX, 1) {
+        Ok(_) => Ok(false),
+        Err(error) if error.is(Code::BadRequest) => Ok(true),
+        Err(error) if error.is(Code::NoGroup) || error.is(Code::NoTopic) || error.is(Code::WrongKind) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}

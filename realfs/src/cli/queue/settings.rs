@@ -1,0 +1,159 @@
+//! `plimsoll queue create`, `alter` and `settings`. The flags are made from the core's table.
+
+use super::super::failure::{Failure, complain, output, say};
+use super::super::place::Place;
+use super::super::seek::seek_to;
+use super::super::table::Table;
+use super::super::{escape, values};
+use clap::{Arg, ArgMatches, Command};
+use plimsoll_client::SeekTo;
+use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
+use serde_json::{Map, Value, json};
+use std::io::Write;
+
+/// Create a work queue, with settings that hold for all its consumers
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  plimsoll queue create mails --topic orders --retry 10s --max-deliveries 5 --order key
+  plimsoll queue create again --topic orders --from time=2027-01-05T18:00
+
+A queue that exists stays as it is. If it has other settings than these, the exit code is 1.")]
+pub(super) struct CreateArgs {
+    /// The work queue
+    group: String,
+    /// Begin here: an offset, start, end, or a time as `seek` takes it [default: start]
+    #[arg(long, value_name = "FROM", value_parser = seek_to)]
+    from: Option<SeekTo>,
+    #[command(flatten)]
+    flags: Flags,
+    #[command(flatten)]
+    at: Place,
+}
+
+/// Change settings of a work queue. The value `default` removes a setting
+#[derive(clap::Args, Debug)]
+pub(super) struct AlterArgs {
+    /// The work queue
+    group: String,
+    #[command(flatten)]
+    flags: Flags,
+    #[command(flatten)]
+    at: Place,
+}
+
+/// Show the settings of a work queue
+#[derive(clap::Args, Debug)]
+pub(super) struct ShowArgs {
+    /// The work queue
+    group: String,
+    /// Print a JSON object
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    at: Place,
+}
+
+/// The settings that were named, with their values as a request has them.
+#[derive(Debug)]
+struct Flags(Vec<(&'static QueueDefinition, String)>);
+
+/// The word that removes a setting.
+const UNSET: &str = "default";
+
+impl Flags {
+    fn words(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(row, value)| (row.name, value.as_str()))
+    }
+}
+
+impl clap::Args for Flags {
+    fn augment_args(command: Command) -> Command {
+        command.args(QUEUE_SETTINGS.iter().map(|row| {
+            let read = move |text: &str| match text {
+                UNSET => Ok(UNSET.to_owned()),
+                _ => values::number(row.unit, &(0..=row.max), text).map(|value| row.show(value)),
+            };
+            Arg::new(row.flag)
+                .long(row.flag)
+                .value_name(values::placeholder(row.unit))
+                .help(row.help)
+                .value_parser(read)
+        }))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Flags::augment_args(command)
+    }
+}
+
+impl clap::FromArgMatches for Flags {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Flags, clap::Error> {
+        let named = QUEUE_SETTINGS.iter().filter_map(|row| Some((row, matches.get_one::<String>(row.flag)?.clone())));
+        Ok(Flags(named.collect()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Flags::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+/// A value of a request or a reply, as its flag takes it.
+fn for_people(row: &QueueDefinition, value: &str) -> String {
+    row.parse(value).map_or_else(|_| value.to_owned(), |number| row.unit.show(number))
+}
+
+pub(super) fn create(args: &CreateArgs) -> Result<(), Failure> {
+    let CreateArgs { group, from, flags, at } = args;
+    let (mut client, topic) = (at.connection.connect()?, Some(at.topic.as_str()));
+    let words: Vec<(&str, &str)> = flags.words().filter(|(_, value)| *value != UNSET).collect();
+    if client.create_queue(topic, group, from.unwrap_or(SeekTo::Start), &words)? {
+        return say(format_args!("created work queue {group} of {}", at.topic));
+    }
+    let held = if words.is_empty() { Vec::new() } else { client.configure(topic, group, &[])? };
+    let other = flags.0.iter().filter_map(|(row, asked)| {
+        let (_, value) = held.iter().find(|(name, value)| name == row.name && value != asked && asked != UNSET)?;
+        Some(format!("--{} {}", row.flag, for_people(row, value)))
+    });
+    let other = other.collect::<Vec<_>>().join(" ");
+    if !other.is_empty() {
+        return Err(Failure::Refused(format!(
+            "work queue {group} already exists, with {other}; nothing was changed; use `plimsoll queue alter`"
+        )));
+    }
+    if from.is_some() {
+        complain("queue create", "warning: --from does not move a queue that exists; for a replay, choose a new name");
+    }
+    say(format_args!("work queue {group} already exists; nothing was changed"))
+}
+
+pub(super) fn alter(args: &AlterArgs) -> Result<(), Failure> {
+    let AlterArgs { group, flags, at } = args;
+    if flags.0.is_empty() {
+        let all = QUEUE_SETTINGS.iter().map(|row| format!("--{}", row.flag)).collect::<Vec<_>>().join(", ");
+        return Err(Failure::Usage(format!("name a setting to change: {all}")));
+    }
+    at.connection.connect()?.configure(Some(&at.topic), group, &flags.words().collect::<Vec<_>>())?;
+    say(format_args!("altered work queue {group} of {}", at.topic))
+}
+
+pub(super) fn show(args: &ShowArgs) -> Result<(), Failure> {
+    let ShowArgs { group, json, at } = args;
+    let held = at.connection.connect()?.configure(Some(&at.topic), group, &[])?;
+    if *json {
+        let typed = |value: String| value.parse::<u64>().map_or_else(|_| value.into(), Value::from);
+        let settings: Map<_, _> = held.into_iter().map(|(name, value)| (name, typed(value))).collect();
+        return say(escape::json(&json!({ "topic": at.topic, "queue": group, "settings": settings })));
+    }
+    let mut table = Table::new(&["setting", "value"]);
+    for (name, value) in held {
+        table.row(match QUEUE_SETTINGS.iter().find(|row| row.name == name) {
+            Some(row) => [row.flag.to_owned(), for_people(row, &value)],
+            None => [name, value],
+        });
+    }
+    let mut out = output();
+    table.print(&mut out)?;
+    Ok(out.flush()?)
+}

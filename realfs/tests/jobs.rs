@@ -1,0 +1,189 @@
+//! Jobs on the command line: later, settings of a queue, and the ones that have failed.
+
+use crate::cli::Broker;
+use serde_json::{Value, json};
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::thread;
+use std::time::{Duration, Instant};
+
+impl Broker {
+    /// Runs a verb whose arguments have no spaces, and checks its exit code and a part of standard error. Returns standard output.
+    fn ends(&self, line: &str, code: i32, error: &str) -> String {
+        let told = self.run(&line.split(' ').collect::<Vec<_>>());
+        assert!(told.0 == code && told.2.contains(error), "{line}: {told:?}");
+        told.1
+    }
+
+    fn ok(&self, line: &str) -> String {
+        self.ends(line, 0, "")
+    }
+
+    fn json(&self, line: &str) -> Value {
+        serde_json::from_str(&self.ok(&format!("{line} --json"))).unwrap()
+    }
+
+    /// A message becomes a dead letter a moment after it was given back.
+    fn letters(&self, count: usize) -> Value {
+        let begun = Instant::now();
+        loop {
+            let letters = self.json("queue failed");
+            if letters.as_array().unwrap().len() == count {
+                return letters;
+            }
+            assert!(begun.elapsed() < Duration::from_secs(30), "{letters}");
+            thread::sleep(Duration::from_millis(10));
+        }
+    }
+}
+
+#[test]
+fn every_way_to_publish_can_be_for_later() {
+    let broker = Broker::start(&["--max-publish-batch", "100"]);
+    broker.ok("queue create q");
+    let out = broker.ok("pub a --at 2100-01-01T01:00+01:00");
+    assert!(out.ends_with("\ndue at 2100-01-01T00:00:00Z\n"), "{out}");
+    assert_eq!(broker.run_with(b"b\nc\n", &["pub", "--delay", "1h"]).0, 0);
+    assert_eq!(broker.run_with(b"d\ne", &["pub", "--delay", "1h", "--whole"]).0, 0);
+    // With their headers, five are more than a batch can hold.
+    for duplicates in [0, 5] {
+        assert_eq!(broker.json("pub 1 2 3 4 5 --delay 1h --batch 5 --producer 7")["duplicates"], duplicates);
+    }
+    let begun = Instant::now();
+    broker.ok("pub soon --delay 300ms");
+    assert_eq!(broker.ok("queue work q --count 1 --exec cat"), "soon1 confirmed, 0 given back\n");
+    assert!(begun.elapsed() >= Duration::from_millis(300));
+    assert_eq!(broker.json("queue list")[0]["scheduled"], 9);
+    assert_eq!(broker.ok("queue scheduled q --max 1"), "offset  due\n     0  2100-01-01T00:00:00Z\n");
+    let journal = broker._dir.path().join("data/topics/default/queues/q/log/00000000000000000000.log");
+    let dumped = broker.run(&["dump", journal.to_str().unwrap()]).1;
+    assert!(dumped.contains(" message=0 state=scheduled due=2100-01-01T00:00:00.000Z\n"), "{dumped}");
+    assert!(!dumped.contains("damage"), "{dumped}");
+}
+
+#[test]
+fn a_bad_time_or_one_id_for_many_stores_nothing() {
+    let broker = Broker::start(&[]);
+    for (flags, told) in [
+        ("--at 18:00", "'18:00' for '--at"),
+        ("--at 1799172000", "not seconds"),
+        ("--delay 5", "'5' for '--delay"),
+        ("--delay 11y", "at most ten years"),
+        ("--delay 1s --at 2100-01-01", "cannot be used with"),
+        ("b --id x", "--id is for one message"),
+    ] {
+        broker.ends(&format!("pub a {flags}"), 2, told);
+    }
+    assert_eq!(broker.run_with(b"a\nb\n", &["pub", "--id", "x"]).0, 2);
+    assert_eq!(broker.ok("consume"), "");
+    assert_eq!(broker.run_with(b"a\n", &["pub", "--id", "x"]).0, 0);
+    assert_eq!(broker.json("pub b --id x")["duplicates"], 1);
+    assert_eq!(broker.ok("consume"), "a\n");
+}
+
+#[test]
+fn cancel_names_what_it_could_not_cancel() {
+    let broker = Broker::start(&[]);
+    broker.ok("pub a b --delay 1h");
+    broker.ends("queue cancel --all-queues 0", 1, "no work queue");
+    broker.ok("queue create q");
+    broker.ok("queue create r");
+    assert_eq!(broker.ends("queue cancel q 9 0", 1, "9 was NOT cancelled in q"), "cancelled 0 in q\n");
+    let out = broker.ends("queue cancel --all-queues 0 1", 1, "0 was NOT cancelled in q");
+    assert_eq!(out, "cancelled 0 in r\ncancelled 1 in q\ncancelled 1 in r\n");
+    assert_eq!(broker.json("queue scheduled r"), json!([]));
+}
+
+#[test]
+fn a_queue_is_told_its_settings_and_the_worker_follows_them() {
+    let broker = Broker::start(&[]);
+    broker.ok("pub old new");
+    assert_eq!(broker.ok("queue create q --from 1 --retry 1h --lease 1h"), "created work queue q of default\n");
+    assert!(broker.ok("queue create q --retry 60m").contains("already exists"));
+    assert_eq!(broker.ends("queue create q --retry 1s", 1, "already exists, with --retry 1h;"), "");
+    broker.ends("queue alter q", 2, "--max-deliveries");
+    broker.ends("queue alter q --order time", 2, "must be none or key");
+
+    let exec = format!("'{}' queue pending q --json; echo why >&2; exit 3", env!("CARGO_BIN_EXE_plimsoll"));
+    let (code, out, error) = broker.run(&["queue", "work", "q", "--count", "1", "--exec", &exec]);
+    assert_eq!((code, error.as_str()), (0, "why\nplimsoll queue work: offset 1, delivery 1: exit status: 3\n"));
+    let running: Value = serde_json::from_str(out.lines().next().unwrap()).unwrap();
+    let delayed = broker.json("queue pending q");
+    assert!([&running, &delayed].iter().all(|list| list[0]["left_ms"].as_u64() > Some(3_000_000)), "{out}{delayed}");
+    assert!(broker.ok("queue pending q").ends_with("  exit code 3: why\n"));
+
+    broker.ok("queue alter q --max-deliveries 2 --lease default");
+    let settings = &broker.json("queue settings q")["settings"];
+    assert_eq!((&settings["lease-ms"], &settings["retry-ms"]), (&json!(30_000), &json!(3_600_000)));
+    broker.ok("queue steal q 1");
+    assert_eq!(broker.ok("queue work q --count 1 --exec false"), "0 confirmed, 0 given back, 1 dead letter\n");
+}
+
+#[test]
+fn a_failed_job_is_retried_for_its_queue_alone() {
+    let broker = Broker::start(&["--max-deliveries", "1"]);
+    broker.ok("pub a b c");
+    broker.ok("queue work ship --count 3 --exec true");
+    // The error is the end of a long output. A process that is left behind does not hold the worker up.
+    let exec =
+        r"seq 5000 >&2; printf '\033[2J%s!' $(cat) >&2; (while kill -0 $PPID 2>&-; do sleep 0.1; done) >&- & exit 1";
+    let (code, _, error) = broker.run(&["queue", "work", "mail", "--count", "3", "--exec", exec]);
+    assert_eq!((code, error.matches("\n2500\n").count()), (0, 3));
+    let letters = broker.letters(3);
+    let error = letters[0]["error"].as_str().unwrap();
+    assert!(error.starts_with("exit code 1: ") && error.contains("\n5000\n\x1b[2J"), "{error}");
+    let table = broker.ok("queue failed mail --text b!");
+    assert!(table.lines().count() == 2 && table.ends_with("5000\\n\\u{1b}[2Jb!\n"), "{table}");
+
+    broker.ends("queue retry mail", 2, "--all");
+    assert_eq!(broker.ends("queue retry ship 0", 1, "NOT retried"), "0 dead letters retried\n");
+    assert_eq!(broker.ok("queue retry mail --text b!"), "1 dead letter retried\n");
+    assert_eq!(broker.json("queue discard mail --text c!"), json!({ "discarded": 1 }));
+    let out = broker.ends("queue redrive --dry-run", 0, "`plimsoll queue retry`");
+    assert!(out.ends_with(" value=\"a\"\n1 dead letter would come back to default\n"), "{out}");
+
+    assert_eq!(broker.ok("queue work ship --wait 0s --exec cat"), "0 confirmed, 0 given back\n");
+    assert_eq!(broker.ok("queue work mail --count 1 --exec cat"), "b1 confirmed, 0 given back\n");
+    // For an ordered group the retry is no loss and no lag. A purge is a loss.
+    broker.ok("topic purge default 1");
+    assert_eq!(broker.run(&["consume", "--group", "g"]), (0, "b\nc\n".into(), "GAP 0 1\n".into()));
+    assert_eq!(broker.json("groups")[0]["lag"], 0);
+}
+
+/// A broker that has one message, and refuses what came with jobs. Returns the requests that it has carried out.
+fn old_broker() -> (String, thread::JoinHandle<Vec<String>>) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let serve = move || {
+        let (stream, mut done) = (listener.accept().unwrap().0, Vec::new());
+        for line in BufReader::new(&stream).lines().map_while(Result::ok) {
+            let reply = match line.split(' ').next().unwrap() {
+                "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
+                "ABORT" if !line.contains("reason=") => "ABORTED 0\n",
+                "PUBN" => "OK 0 DURABLE\n",
+                _ => "ERR BAD_REQUEST not understood\n",
+            };
+            done.extend((!reply.starts_with("ERR")).then_some(line));
+            (&stream).write_all(reply.as_bytes()).unwrap();
+        }
+        done
+    };
+    (address, thread::spawn(serve))
+}
+
+#[test]
+fn an_older_broker_gets_nothing_for_later_and_keeps_its_workers() {
+    let run = |line: &str| {
+        let (address, done) = old_broker();
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_plimsoll"));
+        let output = command.args(line.split(' ')).args(["--address", &address]).output().unwrap();
+        (output.status.code(), String::from_utf8(output.stderr).unwrap(), done.join().unwrap())
+    };
+    for flags in ["--delay 1h", "--at 2100-01-01 --batch 2", "--header plimsoll-delay=5"] {
+        let (code, error, done) = run(&format!("pub a {flags}"));
+        assert!(code == Some(1) && error.contains("too old") && done.is_empty(), "{flags}: {error} {done:?}");
+    }
+    let (code, error, done) = run("queue work q --count 1 --exec false");
+    assert_eq!(code, Some(0), "{error}");
+    assert_eq!(done, ["RESERVE @default q 1 1000 30000 META", "ABORT @default q 0 1000"]);
+}
