@@ -4,7 +4,7 @@ use crate::client::requests;
 use crate::level::Level;
 use crate::place::SeekTo;
 use crate::store::Receipt;
-use crate::wire::{Batch, Fields, Job, Word, encode_job, parse_number, words};
+use crate::wire::{Batch, Fields, Id, Job, Word, encode_job, encode_job_batch, parse_number, words};
 
 /// A message that a work queue has never delivered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -53,7 +53,12 @@ fn numbers<'a>(offsets: &[u64]) -> impl Iterator<Item = Word<'a>> {
 requests! {
     /// As `store`, for a message that is due later or has a text as its id.
     fn enqueue(topic: Option<&str>, level: Level, job: &Job<'_>) -> Receipt {
-        store(level, job.id.is_some() || job.message.id.is_some(), |out| encode_job(out, topic, level, job))
+        store(level, job.has_id(), |out| encode_job(out, topic, level, job))
+    }
+
+    /// As `store_batch`, for jobs: all are stored or none. The id is that of the whole batch, so the jobs have none.
+    fn enqueue_batch(topic: Option<&str>, level: Level, id: Option<&str>, jobs: &[Job<'_>]) -> Receipt {
+        store(level, id.is_some(), |out| encode_job_batch(out, topic, level, id.map(Id::Text), jobs, &[]))
     }
 
     /// As `open`, with settings such as `("order", "key")`. Returns whether the queue is new. One that was there keeps its settings.

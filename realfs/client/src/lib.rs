@@ -56,7 +56,20 @@
 //! # Work on a queue
 //!
 //! In a work queue many consumers share a group. The broker leases each message to one of them at a time, and hands it out
-//! again when the lease ends without a confirmation.
+//! again when the lease ends without a confirmation. A [`Worker`] runs a handler for each message, and does the rest:
+//!
+//! ```no_run
+//! use plimsoll_client::Worker;
+//! # fn send_mail(_: &[u8]) -> std::io::Result<()> { Ok(()) }
+//!
+//! Worker::new("127.0.0.1:7717", Some("mails"), "send").concurrency(4).run(|job| {
+//!     send_mail(&job.value)?;
+//!     Ok(())
+//! })?;
+//! # Ok::<(), plimsoll_client::Error>(())
+//! ```
+//!
+//! These are the requests that it is made of:
 //!
 //! ```no_run
 //! use plimsoll_client::{Client, Delivered, Options};
@@ -130,7 +143,7 @@
 //!
 //! # Features
 //!
-//! `tokio` (off by default) adds `AsyncClient`.
+//! `tokio` (off by default) adds `AsyncClient` and `Worker::run_async`.
 //!
 //! `tls` (off by default) adds `Options::tls`, for connections that are encrypted with TLS.
 //!
@@ -169,6 +182,7 @@ pub mod tls;
 mod transaction;
 mod transport;
 pub mod wire;
+mod worker;
 
 pub use admin::{GroupStatus, Hello, Measured, ScrubStatus, TopicStatus, TopicSummary};
 #[cfg(feature = "tokio")]
@@ -191,3 +205,4 @@ pub use socket::Socket;
 pub use store::Receipt;
 pub use transaction::Transaction;
 pub use wire::{Batch, Delivered, Due, Job, Message, Nulls, Publication};
+pub use worker::{Delivery, HandlerError, Notice, Stopper, Worker};

@@ -2,7 +2,9 @@
 
 use crate::error::Error;
 use crate::level::Level;
-use crate::wire::{Nulls, Publication, Word, encode_publish_with_nulls, encode_request};
+use crate::wire::{
+    Due, Job, Nulls, Publication, Word, encode_job_with_nulls, encode_publish_with_nulls, encode_request,
+};
 
 /// Publishes, acknowledgements and confirmations of which the broker does all or none, also in a crash. Nothing is sent before
 /// [`Client::commit`](crate::Client::commit), which also reports a mistake in a part.
@@ -11,6 +13,7 @@ use crate::wire::{Nulls, Publication, Word, encode_publish_with_nulls, encode_re
 #[derive(Clone, Debug, Default)]
 pub struct Transaction {
     id: Option<(u64, u32)>,
+    text_id: Option<String>,
     body: Vec<u8>,
     parts: usize,
     has_publish: bool,
@@ -31,6 +34,11 @@ impl Transaction {
         Transaction { id: Some(id), ..Transaction::default() }
     }
 
+    /// The same with a text as its id, as a [`Job`] can have.
+    pub fn with_text_id(id: &str) -> Transaction {
+        Transaction { text_id: Some(id.to_owned()), ..Transaction::default() }
+    }
+
     /// Publishes a message, which has no id of its own. Its result is the offset.
     pub fn publish(&mut self, topic: Option<&str>, message: &Publication<'_>) -> &mut Transaction {
         self.publish_with_nulls(topic, message, Nulls::NONE)
@@ -43,15 +51,26 @@ impl Transaction {
         message: &Publication<'_>,
         nulls: &Nulls,
     ) -> &mut Transaction {
-        let id = self.id.filter(|_| !self.has_publish);
-        self.has_publish = true;
-        let added = match message.id {
-            Some(_) => {
-                Err(Error::Request("the messages of a transaction have no ids: use Transaction::with_id".into()))
-            }
-            None => {
-                encode_publish_with_nulls(&mut self.body, topic, Level::Durable, &Publication { id, ..*message }, nulls)
-            }
+        self.enqueue_with_nulls(topic, &Job::from(*message), nulls)
+    }
+
+    /// As `publish`, for a job that may be due later.
+    pub fn enqueue(&mut self, topic: Option<&str>, job: &Job<'_>) -> &mut Transaction {
+        self.enqueue_with_nulls(topic, job, Nulls::NONE)
+    }
+
+    /// The same for a job with null parts.
+    pub fn enqueue_with_nulls(&mut self, topic: Option<&str>, job: &Job<'_>, nulls: &Nulls) -> &mut Transaction {
+        let is_first = !std::mem::replace(&mut self.has_publish, true);
+        let message = Publication { id: self.id.filter(|_| is_first), ..job.message };
+        let id = self.text_id.as_deref().filter(|_| is_first);
+        let added = if job.has_id() {
+            let sentence = "the messages of a transaction have no ids: use Transaction::with_id or with_text_id";
+            Err(Error::Request(sentence.into()))
+        } else if id.is_none() && job.due == Due::Now {
+            encode_publish_with_nulls(&mut self.body, topic, Level::Durable, &message, nulls)
+        } else {
+            encode_job_with_nulls(&mut self.body, topic, Level::Durable, &Job { message, id, ..*job }, nulls)
         };
         self.count(added)
     }
@@ -68,7 +87,7 @@ impl Transaction {
     }
 
     pub(crate) fn has_id(&self) -> bool {
-        self.id.is_some()
+        self.id.is_some() || self.text_id.is_some()
     }
 
     pub(crate) fn parts(&self) -> usize {

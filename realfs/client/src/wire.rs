@@ -17,6 +17,7 @@ pub(crate) use reply::{Fields, decoded_text, marked_publish_reply, number_and_le
 pub use reply::{expect_reply, parse_number, publish_reply};
 pub(crate) use request::has_id;
 pub use request::{
-    Due, Job, Publication, Word, append_to_batch, encode_batch, encode_job, encode_job_with_nulls, encode_publish,
-    encode_publish_batch, encode_publish_batch_with_nulls, encode_publish_with_nulls, encode_request,
+    Due, Id, Job, Publication, Word, append_to_batch, encode_batch, encode_job, encode_job_batch,
+    encode_job_with_nulls, encode_publish, encode_publish_batch, encode_publish_batch_with_nulls,
+    encode_publish_with_nulls, encode_request,
 };

@@ -87,6 +87,10 @@ impl<'a> Job<'a> {
     pub fn at(self, time: SystemTime) -> Job<'a> {
         Job { due: Due::At(time), ..self }
     }
+
+    pub(crate) fn has_id(&self) -> bool {
+        self.id.is_some() || self.message.id.is_some()
+    }
 }
 
 impl<'a> From<Publication<'a>> for Job<'a> {
@@ -121,16 +125,19 @@ pub fn encode_job_with_nulls(
     append_word(out, level.as_str().as_bytes());
     append_number(out, job.message.value.len() as u64);
     append_attributes(out, &job.message);
-    if let Some(id) = job.id {
-        // With its colon `17:1` would be two numbers.
-        for (index, part) in id.split(':').enumerate() {
-            out.extend_from_slice(if index == 0 { b" id=" } else { b"%3A" });
-            percent::encode(out, part.as_bytes());
-        }
-    }
+    append_id(out, job.id.map(Id::Text));
+    append_due(out, job.due);
+    nulls.append(out);
+    out.push(b'\n');
+    out.extend_from_slice(job.message.value);
+    out.push(b'\n');
+    Ok(())
+}
+
+fn append_due(out: &mut Vec<u8>, due: Due) {
     // Rounded up, so that it is never early.
     let ms = |time: Duration| time.as_nanos().div_ceil(1_000_000);
-    match job.due {
+    match due {
         Due::Now => {}
         Due::After(delay) => append_word(out, format!("delay={}", ms(delay)).as_bytes()),
         Due::At(time) => {
@@ -138,11 +145,15 @@ pub fn encode_job_with_nulls(
             append_word(out, format!("at={}", ms(since)).as_bytes());
         }
     }
-    nulls.append(out);
-    out.push(b'\n');
-    out.extend_from_slice(job.message.value);
-    out.push(b'\n');
-    Ok(())
+}
+
+/// The id of a publish, of either kind.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Id<'a> {
+    /// As [`Publication::id`].
+    Numbers((u64, u32)),
+    /// As the id of a [`Job`].
+    Text(&'a str),
 }
 
 /// One word of a request line.
@@ -263,7 +274,7 @@ fn append_attributes(out: &mut Vec<u8>, message: &Publication<'_>) {
         out.extend_from_slice(b" key=");
         percent::encode(out, key);
     }
-    append_id(out, message.id);
+    append_id(out, message.id.map(Id::Numbers));
     if let Some(sent_ms) = message.sent_ms {
         append_word(out, format!("sent={sent_ms}").as_bytes());
     }
@@ -294,7 +305,7 @@ pub fn encode_batch(
     count: u32,
     body: &[u8],
 ) -> Result<(), Error> {
-    append_batch(out, topic, level, id, (count, body), false)
+    append_batch(out, topic, level, id.map(Id::Numbers), (count, body), false)
 }
 
 /// Appends the request that publishes these messages as one batch. Their keys, times and headers are stored with them. The id is that of
@@ -324,24 +335,43 @@ pub fn encode_publish_batch_with_nulls(
     messages: &[Publication<'_>],
     nulls: &[Nulls],
 ) -> Result<(), Error> {
-    let count =
-        u32::try_from(messages.len()).map_err(|_| Error::Request("a batch can't have so many messages".into()))?;
-    if messages.iter().any(|message| message.id.is_some()) {
+    let jobs: Vec<Job<'_>> = messages.iter().copied().map(Job::from).collect();
+    encode_job_batch(out, topic, level, id.map(Id::Numbers), &jobs, nulls)
+}
+
+/// As [`encode_publish_batch_with_nulls`], for jobs. Each has its own time.
+///
+/// # Errors
+/// As [`encode_publish_batch`], and where the id is empty.
+pub fn encode_job_batch(
+    out: &mut Vec<u8>,
+    topic: Option<&str>,
+    level: Level,
+    id: Option<Id<'_>>,
+    jobs: &[Job<'_>],
+    nulls: &[Nulls],
+) -> Result<(), Error> {
+    let count = u32::try_from(jobs.len()).map_err(|_| Error::Request("a batch can't have so many messages".into()))?;
+    if jobs.iter().any(Job::has_id) {
         return Err(Error::Request("the messages of a batch have no ids: the batch has one".into()));
     }
+    if id == Some(Id::Text("")) {
+        return Err(Error::Request("an id can't be empty".into()));
+    }
     let has_attributes = nulls.iter().any(|nulls| !nulls.is_empty())
-        || messages
-            .iter()
-            .any(|message| message.key.is_some() || message.sent_ms.is_some() || !message.headers.is_empty());
+        || jobs.iter().any(|Job { message, due, .. }| {
+            message.key.is_some() || message.sent_ms.is_some() || !message.headers.is_empty() || *due != Due::Now
+        });
     let (mut body, mut attributes) = (Vec::new(), Vec::new());
-    for (index, message) in messages.iter().enumerate() {
+    for (index, job) in jobs.iter().enumerate() {
         if has_attributes {
             attributes.clear();
-            append_attributes(&mut attributes, message);
+            append_attributes(&mut attributes, &job.message);
+            append_due(&mut attributes, job.due);
             nulls.get(index).unwrap_or(Nulls::NONE).append(&mut attributes);
             append_to_batch(&mut body, &attributes);
         }
-        append_to_batch(&mut body, message.value);
+        append_to_batch(&mut body, job.message.value);
     }
     append_batch(out, topic, level, id, (count, &body), has_attributes)
 }
@@ -350,7 +380,7 @@ fn append_batch(
     out: &mut Vec<u8>,
     topic: Option<&str>,
     level: Level,
-    id: Option<(u64, u32)>,
+    id: Option<Id<'_>>,
     (count, body): (u32, &[u8]),
     has_attributes: bool,
 ) -> Result<(), Error> {
@@ -388,9 +418,17 @@ fn append_number(out: &mut Vec<u8>, number: u64) {
     append_word(out, number.to_string().as_bytes());
 }
 
-fn append_id(out: &mut Vec<u8>, id: Option<(u64, u32)>) {
-    if let Some((producer, sequence)) = id {
-        append_word(out, format!("id={producer}:{sequence}").as_bytes());
+fn append_id(out: &mut Vec<u8>, id: Option<Id<'_>>) {
+    match id {
+        None => {}
+        Some(Id::Numbers((producer, sequence))) => append_word(out, format!("id={producer}:{sequence}").as_bytes()),
+        // With its colon `17:1` would be two numbers.
+        Some(Id::Text(text)) => {
+            for (index, part) in text.split(':').enumerate() {
+                out.extend_from_slice(if index == 0 { b" id=" } else { b"%3A" });
+                percent::encode(out, part.as_bytes());
+            }
+        }
     }
 }
 

@@ -1,0 +1,126 @@
+//! Runs a handler for each job of a work queue.
+
+mod delivery;
+mod notice;
+mod slot;
+mod stopper;
+
+pub use delivery::{Delivery, HandlerError};
+pub use notice::Notice;
+pub use stopper::Stopper;
+
+use crate::client::Client;
+use crate::error::Error;
+use crate::options::Options;
+use slot::{Plan, Slot};
+use std::io::Write;
+use std::time::Duration;
+use std::{fmt, io, panic, thread};
+
+/// Runs a handler for each job of a work queue. It extends the lease while the handler runs, confirms the job after `Ok`, and gives it
+/// back after `Err` or a panic. The crate's documentation has an example.
+///
+/// A job can run more than once, so make that harmless. After a lost lease the two runs can overlap.
+#[must_use = "a worker does nothing before `run`"]
+pub struct Worker {
+    address: String,
+    options: Options,
+    concurrency: usize,
+    plan: Plan,
+}
+
+impl Worker {
+    /// A worker for this queue. If there is no such queue, `run` creates one that begins at the start of the log.
+    pub fn new(address: &str, topic: Option<&str>, queue: &str) -> Worker {
+        let plan = Plan {
+            topic: topic.map(str::to_owned),
+            queue: queue.to_owned(),
+            lease_ms: None,
+            // `eprintln!` would panic if nobody reads.
+            report: Box::new(|notice| drop(writeln!(io::stderr(), "plimsoll worker: {notice}"))),
+            stopper: Stopper::new(),
+        };
+        Worker { address: address.to_owned(), options: Options::default(), concurrency: 1, plan }
+    }
+
+    /// How many jobs run at a time. Each has a connection of its own. Default: 1.
+    pub fn concurrency(self, jobs: usize) -> Worker {
+        Worker { concurrency: jobs, ..self }
+    }
+
+    /// How it connects. [`Options::reconnect_for`] holds for the start; after that the worker tries for ever.
+    pub fn options(self, options: Options) -> Worker {
+        Worker { options, ..self }
+    }
+
+    /// How long a job stays with a worker that the broker no longer hears from. Default: the queue's `lease-ms`.
+    pub fn lease(mut self, lease: Duration) -> Worker {
+        self.plan.lease_ms = Some(u64::try_from(lease.as_millis()).unwrap_or(u64::MAX).max(1));
+        self
+    }
+
+    /// Is told of everything that goes wrong and does not end the worker. Default: a line on standard error.
+    pub fn on_notice(mut self, report: impl Fn(&Notice) + Send + Sync + 'static) -> Worker {
+        self.plan.report = Box::new(report);
+        self
+    }
+
+    /// The handle that stops this worker, from another thread or from the handler.
+    pub fn stopper(&self) -> Stopper {
+        self.plan.stopper.clone()
+    }
+
+    /// Works until it is [stopped](Worker::stopper).
+    ///
+    /// The text of a handler's error or panic is the job's reason of failure. The job comes again after the queue's `retry-ms`. If the
+    /// queue has none, it comes after a second, and each further time after twice as long, up to a minute.
+    ///
+    /// # Errors
+    /// The broker can't be reached at the start, or refuses what no repetition can mend, as with [`Code::Denied`](crate::Code::Denied) and
+    /// [`Code::NoTopic`](crate::Code::NoTopic). Running jobs are finished first.
+    pub fn run(self, handler: impl Fn(Delivery) -> Result<(), HandlerError> + Sync) -> Result<(), Error> {
+        if self.concurrency == 0 {
+            return Err(Error::Request("the concurrency of a worker must be at least 1".into()));
+        }
+        let connect = |_| Slot::new(Client::connect(&self.address, self.options.clone())?, &self.plan);
+        let slots: Vec<Slot<'_>> = (0..self.concurrency).map(connect).collect::<Result<_, _>>()?;
+        thread::scope(|scope| {
+            let threads: Vec<_> = slots.into_iter().map(|slot| scope.spawn(|| slot.work(&handler))).collect();
+            threads.into_iter().try_for_each(|thread| thread.join().unwrap_or_else(|it| panic::resume_unwind(it)))
+        })
+    }
+
+    /// As `run`, for a handler whose futures run as tasks of the current tokio runtime. The leases are kept by threads, so a busy
+    /// runtime loses none. To drop this future stops the worker, without waiting for the running jobs.
+    ///
+    /// # Errors
+    /// As `run`.
+    #[cfg(feature = "tokio")]
+    pub async fn run_async<F>(self, handler: impl Fn(Delivery) -> F + Send + Sync + 'static) -> Result<(), Error>
+    where
+        F: Future<Output = Result<(), HandlerError>> + Send + 'static,
+    {
+        let runtime = tokio::runtime::Handle::current();
+        let _stop = stopper::StopOnDrop(self.stopper());
+        let in_task = move |job| match runtime.block_on(async { runtime.spawn(handler(job)).await }) {
+            Ok(result) => result,
+            Err(error) => panic::resume_unwind(error.try_into_panic().map_err(|error| error.to_string())?),
+        };
+        match tokio::task::spawn_blocking(move || self.run(in_task)).await {
+            Ok(result) => result,
+            // Without a panic the runtime has ended before the worker began.
+            Err(error) => error.try_into_panic().map_or(Ok(()), |it| panic::resume_unwind(it)),
+        }
+    }
+}
+
+impl fmt::Debug for Worker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Worker")
+            .field("address", &self.address)
+            .field("topic", &self.plan.topic)
+            .field("queue", &self.plan.queue)
+            .field("concurrency", &self.concurrency)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,223 @@
+//! One job at a time, on one connection. A slot reserves only when it is free, so no job waits in a worker while another worker is idle.
+
+use super::delivery::{Delivery, HandlerError};
+use super::notice::Notice;
+use super::stopper::{StopOnDrop, Stopper};
+use crate::backoff::Backoff;
+use crate::client::Client;
+use crate::error::{Code, Error};
+use crate::place::SeekTo;
+use crate::wire::Delivered;
+use std::any::Any;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// How long the broker waits for a job. So long it can take until an idle slot sees a stop.
+const WAIT_MS: u64 = 500;
+/// After this time the queue's settings are read again.
+const SETTINGS_LAST: Duration = Duration::from_secs(1);
+/// The delays of a failed job in a queue without `retry-ms`, which would deliver it again at once.
+const RETRY_FIRST_MS: u64 = 1000;
+const RETRY_LONGEST_MS: u64 = 60_000;
+/// How often a worker that is stopping tries to settle a job: for about five seconds.
+const ATTEMPTS_AT_STOP: u32 = 9;
+
+/// What the slots of a worker share.
+pub(super) struct Plan {
+    pub(super) topic: Option<String>,
+    pub(super) queue: String,
+    /// `None`: that of the queue.
+    pub(super) lease_ms: Option<u64>,
+    pub(super) report: Box<dyn Fn(&Notice) + Send + Sync>,
+    pub(super) stopper: Stopper,
+}
+
+/// What a slot needs of the queue's settings.
+struct Settings {
+    lease_ms: u64,
+    has_retry_delay: bool,
+    read: Instant,
+}
+
+impl Settings {
+    fn read(client: &mut Client, plan: &Plan) -> Result<Settings, Error> {
+        let (topic, queue) = (plan.topic.as_deref(), &plan.queue);
+        let all = match client.configure(topic, queue, &[]) {
+            Err(error) if error.is(Code::NoGroup) => {
+                client.open(topic, queue, SeekTo::Start)?;
+                client.configure(topic, queue, &[])?
+            }
+            all => all?,
+        };
+        let number = |name: &str| {
+            let value = all.iter().find(|(it, _)| it == name).and_then(|(_, value)| value.parse::<u64>().ok());
+            value.ok_or_else(|| Error::Protocol(format!("the settings of a queue lack {name}")))
+        };
+        let lease_ms = plan.lease_ms.map_or_else(|| number("lease-ms"), Ok)?;
+        Ok(Settings { lease_ms, has_retry_delay: number("retry-ms")? > 0, read: Instant::now() })
+    }
+
+    /// The delay to ask for after this delivery has failed. With 0 the queue decides.
+    fn delay_ms(&self, deliveries: u64) -> u64 {
+        let doubled = RETRY_FIRST_MS << deliveries.saturating_sub(1).min(16);
+        if self.has_retry_delay { 0 } else { doubled.min(RETRY_LONGEST_MS) }
+    }
+}
+
+/// Failures of one request in a row.
+#[derive(Default)]
+struct Failures {
+    count: u32,
+    backoff: Backoff,
+}
+
+impl Failures {
+    /// Reports the first one, and returns the pause before the next attempt.
+    fn add(&mut self, plan: &Plan, error: Error) -> Duration {
+        if self.count == 0 {
+            (plan.report)(&Notice::Retrying(error));
+        }
+        self.count = self.count.saturating_add(1);
+        self.backoff.next_pause()
+    }
+}
+
+pub(super) struct Slot<'a> {
+    client: Client,
+    plan: &'a Plan,
+    settings: Settings,
+}
+
+impl<'a> Slot<'a> {
+    pub(super) fn new(mut client: Client, plan: &'a Plan) -> Result<Slot<'a>, Error> {
+        let settings = Settings::read(&mut client, plan)?;
+        // The slot repeats requests itself. A client that did so would not see a stop meanwhile.
+        (client.0.options.reconnect_for, client.0.options.start_timeout) = (Duration::ZERO, Duration::ZERO);
+        Ok(Slot { client, plan, settings })
+    }
+
+    /// Runs jobs until the worker stops. Whatever ends one slot ends the others too.
+    pub(super) fn work(
+        mut self,
+        handler: &(impl Fn(Delivery) -> Result<(), HandlerError> + Sync),
+    ) -> Result<(), Error> {
+        let _stop = StopOnDrop(self.plan.stopper.clone());
+        let mut failures = Failures::default();
+        while !self.plan.stopper.is_stopped() {
+            match self.reserve() {
+                Ok(job) => {
+                    failures = Failures::default();
+                    // Also after a stop: to give it back would use up one of its deliveries.
+                    if let Some(job) = job {
+                        self.run(job, handler);
+                    }
+                }
+                Err(error) if is_temporary(&error) => thread::sleep(failures.add(self.plan, error)),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    fn reserve(&mut self) -> Result<Option<Delivery>, Error> {
+        let Plan { topic, queue, report, .. } = self.plan;
+        if self.settings.read.elapsed() >= SETTINGS_LAST {
+            self.settings = Settings::read(&mut self.client, self.plan)?;
+        }
+        let mut job = None;
+        for delivered in self.client.reserve(topic.as_deref(), queue, 1, WAIT_MS, self.settings.lease_ms, true)?.iter()
+        {
+            match delivered {
+                Delivered::Message(message) => job = Some(Delivery::of(&message)),
+                Delivered::Gap { first, next } => report(&Notice::Gap { first, next }),
+            }
+        }
+        Ok(job)
+    }
+
+    /// Runs the handler on another thread, so that this one can extend the lease, and survives a panic.
+    fn run(&mut self, job: Delivery, handler: &(impl Fn(Delivery) -> Result<(), HandlerError> + Sync)) {
+        let (offset, delay_ms, report) = (job.offset, self.settings.delay_ms(job.deliveries), &self.plan.report);
+        let lost = |error| report(&Notice::LeaseLost { offset, error });
+        let (is_kept, failure) = thread::scope(|scope| {
+            let (running, ended) = channel();
+            let thread = scope.spawn(move || {
+                let _running = running;
+                handler(job).err().map(|error| error.to_string())
+            });
+            let is_kept = self.keep_lease(offset, &ended).map_err(lost).is_ok();
+            (is_kept, thread.join().unwrap_or_else(|panic| Some(text_of(&*panic))))
+        });
+        if let Some(reason) = &failure {
+            report(&Notice::Failed { offset, reason: reason.clone() });
+        }
+        if is_kept && let Err(error) = self.settle(offset, failure.as_deref(), delay_ms) {
+            lost(error);
+        }
+    }
+
+    /// Extends the lease until the sender of `ended` is dropped.
+    fn keep_lease(&mut self, offset: u64, ended: &Receiver<()>) -> Result<(), Error> {
+        let interval = Duration::from_millis(self.settings.lease_ms) / 3;
+        let (mut pause, mut failures) = (interval, Failures::default());
+        while ended.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
+            match self.extend(offset) {
+                Ok(()) => (pause, failures) = (interval, Failures::default()),
+                Err(error) if is_temporary(&error) => pause = failures.add(self.plan, error).min(interval),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    fn extend(&mut self, offset: u64) -> Result<(), Error> {
+        self.client.extend(self.plan.topic.as_deref(), &self.plan.queue, offset, self.settings.lease_ms)
+    }
+
+    /// Confirms the job, or gives it back.
+    fn settle(&mut self, offset: u64, failure: Option<&str>, delay_ms: u64) -> Result<(), Error> {
+        let Plan { topic, queue, stopper, .. } = self.plan;
+        let mut failures = Failures::default();
+        loop {
+            let result = match failure {
+                None => self.client.confirm(topic.as_deref(), queue, &[offset]),
+                Some(reason) => self.client.fail(topic.as_deref(), queue, offset, delay_ms, reason),
+            };
+            let is_patient = !stopper.is_stopped() || failures.count < ATTEMPTS_AT_STOP;
+            let error = match result {
+                Err(error) if is_patient && is_temporary(&error) => error,
+                result => return result,
+            };
+            // An extension needs no room on the disk. If it fails, the next attempt tells why.
+            let is_extended = error.is(Code::DiskFull) && self.extend(offset).is_ok();
+            let pause = failures.add(self.plan, error);
+            let interval = Duration::from_millis(self.settings.lease_ms) / 3;
+            thread::sleep(if is_extended { pause.min(interval) } else { pause });
+        }
+    }
+}
+
+/// Whether the same request can succeed later.
+fn is_temporary(error: &Error) -> bool {
+    use Code::{DiskFull, Halted, OverCapacity, OverMemory, QueueFull, Starting, Stopping, TooManyConnections};
+    let codes = [DiskFull, Halted, OverCapacity, OverMemory, QueueFull, Starting, Stopping, TooManyConnections];
+    error.is_indeterminate() || matches!(error, Error::Connect { .. }) || codes.into_iter().any(|code| error.is(code))
+}
+
+fn text_of(panic: &(dyn Any + Send)) -> String {
+    let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
+    text.map_or_else(|| "panic".to_owned(), |text| format!("panic: {text}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_delay_grows_unless_the_queue_has_one() {
+        let settings = |has_retry_delay| Settings { lease_ms: 1, has_retry_delay, read: Instant::now() };
+        assert_eq!([1, 2, 6, 7, u64::MAX].map(|it| settings(false).delay_ms(it)), [1000, 2000, 32_000, 60_000, 60_000]);
+        assert_eq!(settings(true).delay_ms(3), 0);
+    }
+}
