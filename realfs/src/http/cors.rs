@@ -26,7 +26,10 @@ pub(super) fn add_headers(head: &Parts, allowed: &Allowed, headers: &mut HeaderM
     add(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, "true");
     if is_preflight(head) {
         add(header::ACCESS_CONTROL_ALLOW_METHODS, "GET, POST, PUT, PATCH, DELETE");
-        add(header::ACCESS_CONTROL_ALLOW_HEADERS, "Authorization, Cache-Control, Content-Type, Last-Event-ID");
+        add(
+            header::ACCESS_CONTROL_ALLOW_HEADERS,
+            "Authorization, Cache-Control, Content-Type, Idempotency-Key, Last-Event-ID",
+        );
         add(header::ACCESS_CONTROL_MAX_AGE, "600");
     }
 }

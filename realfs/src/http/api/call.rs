@@ -6,11 +6,15 @@ use crate::http::answer::{Asked, Refusal};
 use crate::http::{Gateway, body};
 use axum::extract::{FromRequestParts, Query};
 use hyper::StatusCode;
+use hyper::header::HeaderValue;
 use hyper::http::request::Parts;
 use percent_encoding::percent_decode_str;
+use plimsoll_client::wire::Id;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::sync::Arc;
+
+const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 
 /// A request to the API that has arrived completely.
 pub(super) struct Call {
@@ -20,6 +24,8 @@ pub(super) struct Call {
     parameters: Vec<(String, String)>,
     /// `Last-Event-ID`: a browser that follows a topic sends it when it connects again.
     pub(super) last_event: Option<String>,
+    /// The values of the header `Idempotency-Key`.
+    idempotency_keys: Vec<HeaderValue>,
     /// The names in the path.
     pub(super) names: Vec<String>,
 }
@@ -35,7 +41,8 @@ impl FromRequestParts<Arc<Gateway>> for Call {
             .map_err(|error| Refusal::new(StatusCode::BAD_REQUEST, &error.body_text()))?;
         let last_event =
             head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
-        Ok(Call { gateway: gateway.clone(), asked, parameters, last_event, names })
+        let idempotency_keys = head.headers.get_all(IDEMPOTENCY_KEY).iter().cloned().collect();
+        Ok(Call { gateway: gateway.clone(), asked, parameters, last_event, idempotency_keys, names })
     }
 }
 
@@ -57,16 +64,35 @@ impl Call {
 
     /// The parameters behind the `?`. All of them are numbers.
     pub(super) fn query<T: DeserializeOwned>(&self) -> Result<T, Refusal> {
+        self.query_with_texts(&[])
+    }
+
+    /// The same, but these parameters are texts, also if they have only digits.
+    pub(super) fn query_with_texts<T: DeserializeOwned>(&self, texts: &[&str]) -> Result<T, Refusal> {
         let mut parameters = Map::new();
         for (name, value) in &self.parameters {
             // The sign of `+5` is decoded as a space.
-            let number = value.strip_prefix(' ').unwrap_or(value).parse::<u64>();
-            let value = number.map_or_else(|_| Value::from(value.as_str()), Value::from);
+            let number = value.strip_prefix(' ').unwrap_or(value).parse::<u64>().ok();
+            let number = number.filter(|_| !texts.contains(&name.as_str()));
+            let value = number.map_or_else(|| Value::from(value.as_str()), Value::from);
             if parameters.insert(name.to_owned(), value).is_some() {
                 return Err(Refusal::invalid(name, "duplicate parameter"));
             }
         }
         body::with_integers(parameters.into())
+    }
+
+    /// The id of a publish: that of the body, or else the header `Idempotency-Key`.
+    pub(super) fn id(&self, of_body: Option<(u64, u32)>) -> Result<Option<Id<'_>>, Refusal> {
+        let key = match &self.idempotency_keys[..] {
+            [key] if of_body.is_none() => str::from_utf8(key.as_bytes()),
+            [_, _, ..] if of_body.is_none() => return Err(Refusal::invalid(IDEMPOTENCY_KEY, "duplicate header")),
+            _ => return Ok(of_body.map(Id::Numbers)),
+        };
+        let key = key.map_err(|_| Refusal::invalid(IDEMPOTENCY_KEY, "must be UTF-8 text"))?;
+        // The IETF's draft puts the key in quotes, and most clients don't.
+        let key = key.strip_prefix('"').and_then(|key| key.strip_suffix('"')).unwrap_or(key);
+        Ok((!key.is_empty()).then_some(Id::Text(key)))
     }
 
     /// Refuses fields of the body in the address. To ignore `?level=REPLICATED` would report success for something that was not done.

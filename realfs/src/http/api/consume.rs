@@ -2,12 +2,13 @@
 
 use super::call::Call;
 use super::deliver::Wanted;
-use super::fields::{Consumer, LeaseMs, Max, Offset, Place, WaitMs};
+use super::fields::{Consumer, LeaseMs, Max, Offset, Place, WaitMs, present};
 use super::form::Messages;
 use super::level::{Level, Strict, Warning};
 use super::openapi::Json;
 use crate::http::answer::Refusal;
-use plimsoll_client::{PendingState, SeekTo};
+use plimsoll_client::{AsyncClient, Error, PendingState};
+use plimsoll_core::queue_settings::QUEUE_SETTINGS;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -117,13 +118,7 @@ pub(super) struct Committed {
 #[utoipa::path(post, path = "/v1/topics/{topic}/groups/{group}/seek", request_body = Seek)]
 pub(super) async fn seek(call: Call) -> Result<Json<Committed>, Refusal> {
     let Seek { consumer, to } = call.body()?;
-    let to = match to {
-        Place::Start => SeekTo::Start,
-        Place::End => SeekTo::End,
-        Place::Offset(offset) => SeekTo::Offset(offset),
-        Place::TimeMs(time_ms) => SeekTo::TimeMs(time_ms),
-    };
-    let committed = call.consumer(&consumer).await?.seek(call.topic(), call.group(), to).await?;
+    let committed = call.consumer(&consumer).await?.seek(call.topic(), call.group(), to.into()).await?;
     Ok(Json::new(&Committed { committed }))
 }
 
@@ -138,13 +133,30 @@ struct Reserve {
     #[serde(default)]
     #[schema(default = 0)]
     wait_ms: WaitMs,
-    #[serde(default)]
-    #[schema(default = LeaseMs::default)]
-    lease_ms: LeaseMs,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = LeaseMs)]
+    lease_ms: Option<LeaseMs>,
 }
 
 fn one() -> Max {
     Max(1)
+}
+
+/// The lease that was asked for, or else that of the queue.
+async fn lease(call: &Call, client: &mut AsyncClient, asked: Option<LeaseMs>) -> Result<u64, Refusal> {
+    // Programs rely on this default of the API, which is longer than that of a queue.
+    const DEFAULT_MS: u64 = 60_000;
+    if let Some(LeaseMs(lease_ms)) = asked {
+        return Ok(lease_ms);
+    }
+    let settings = match client.configure(call.topic(), call.group(), &[]).await {
+        // The first reserve creates the queue. Any other refusal comes again, for the request itself.
+        Err(Error::Broker(_)) => return Ok(DEFAULT_MS),
+        settings => settings?,
+    };
+    let row = QUEUE_SETTINGS.iter().find(|row| row.name == "lease-ms").expect("a queue has this setting");
+    let lease_ms = settings.iter().find(|(name, _)| name == row.name).and_then(|(_, value)| value.parse().ok());
+    Ok(lease_ms.filter(|lease_ms| *lease_ms != row.default).unwrap_or(DEFAULT_MS))
 }
 
 /// Reserve messages that nobody else has
@@ -152,7 +164,7 @@ fn one() -> Max {
 pub(super) async fn reserve(call: Call) -> Result<Json<Messages<'static>>, Refusal> {
     let Reserve { consumer, max, wait_ms, lease_ms } = call.body()?;
     let mut client = call.consumer(&consumer).await?;
-    let wanted = Wanted::OfQueue(call.group(), lease_ms.0);
+    let wanted = Wanted::OfQueue(call.group(), lease(&call, &mut client, lease_ms).await?);
     call.gateway.room.answer(&mut client, call.topic(), &wanted, (max.0, wait_ms.0)).await
 }
 
@@ -201,10 +213,12 @@ struct Abort {
     consumer: Consumer,
     /// The message
     offset: Offset,
-    /// How long nobody gets it
+    /// How long nobody gets it. With 0 the retry-ms of the queue decides
     #[serde(default)]
     #[schema(default = 0, maximum = 2592000000u64)]
     delay_ms: u64,
+    /// Why it has failed. The first 1,024 bytes are kept, also in a dead letter
+    reason: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -216,8 +230,16 @@ pub(super) struct Aborted {
 /// Give a reserved message back
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/abort", request_body = Abort)]
 pub(super) async fn abort(call: Call) -> Result<Json<Aborted>, Refusal> {
-    let Abort { consumer, offset: Offset(offset), delay_ms } = call.body()?;
-    call.consumer(&consumer).await?.abort(call.topic(), call.group(), offset, delay_ms).await?;
+    let Abort { consumer, offset: Offset(offset), delay_ms, reason } = call.body()?;
+    let mut client = call.consumer(&consumer).await?;
+    match reason.filter(|reason| !reason.is_empty()) {
+        Some(reason) => client.fail(call.topic(), call.group(), offset, delay_ms, &reason).await,
+        None => client.abort(call.topic(), call.group(), offset, delay_ms).await,
+    }
+    .map_err(|error| match error.to_string().contains("--max-delay") {
+        true => Refusal::of(&error).in_field("delay_ms"),
+        false => Refusal::of(&error),
+    })?;
     Ok(Json::new(&Aborted { aborted: offset }))
 }
 
@@ -229,9 +251,9 @@ struct Extend {
     /// The message
     offset: Offset,
     /// How long from now on
-    #[serde(default)]
-    #[schema(default = LeaseMs::default)]
-    lease_ms: LeaseMs,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = LeaseMs)]
+    lease_ms: Option<LeaseMs>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -244,8 +266,10 @@ pub(super) struct Extended {
 /// Keep a reserved message for longer
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/extend", request_body = Extend)]
 pub(super) async fn extend(call: Call) -> Result<Json<Extended>, Refusal> {
-    let Extend { consumer, offset: Offset(offset), lease_ms: LeaseMs(lease_ms) } = call.body()?;
-    call.consumer(&consumer).await?.extend(call.topic(), call.group(), offset, lease_ms).await?;
+    let Extend { consumer, offset: Offset(offset), lease_ms } = call.body()?;
+    let mut client = call.consumer(&consumer).await?;
+    let lease_ms = lease(&call, &mut client, lease_ms).await?;
+    client.extend(call.topic(), call.group(), offset, lease_ms).await?;
     Ok(Json::new(&Extended { extended: offset, lease_ms }))
 }
 
@@ -277,6 +301,8 @@ struct PendingMessage {
     state: State,
     consumer: Option<String>,
     left_ms: Option<u64>,
+    /// The last reason that a consumer has given for a failure
+    error: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -300,7 +326,14 @@ pub(super) async fn pending(call: Call) -> Result<Json<PendingMessages>, Refusal
             PendingState::Ready { due_ms } => (State::Delayed, None, Some(due_ms)),
             PendingState::Dying => (State::Dying, None, None),
         };
-        PendingMessage { offset: message.offset, deliveries: message.deliveries.into(), state, consumer, left_ms }
+        PendingMessage {
+            offset: message.offset,
+            deliveries: message.deliveries.into(),
+            state,
+            consumer,
+            left_ms,
+            error: message.error,
+        }
     });
     Ok(Json::new(&PendingMessages { pending: pending.collect() }))
 }

@@ -4,7 +4,7 @@ use super::form::Messages;
 use super::openapi::Json;
 use crate::http::answer::Refusal;
 use hyper::body::Bytes;
-use plimsoll_client::{AsyncClient, Batch, Delivered, Error};
+use plimsoll_client::{AsyncClient, Batch, Delivered, Error, Failed};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -31,6 +31,8 @@ pub(super) enum Wanted<'a> {
     OfGroup(&'a str),
     /// The next ones of a work queue, for so many milliseconds.
     OfQueue(&'a str, u64),
+    /// Dead letters, from this offset of their topic on.
+    Failed(Failed<'a>, u64),
 }
 
 impl Wanted<'_> {
@@ -45,6 +47,7 @@ impl Wanted<'_> {
             Wanted::From(offset) => client.read_wait(topic, offset, max, wait_ms, true).await,
             Wanted::OfGroup(group) => client.fetch(topic, group, max, wait_ms, true).await,
             Wanted::OfQueue(queue, lease_ms) => client.reserve(topic, queue, max, wait_ms, lease_ms, true).await,
+            Wanted::Failed(which, offset) => client.failed(topic, &which, offset, max).await,
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Fields of requests, each with its default, its bounds and its schema.
 
 use super::openapi::{NAME, reference, schema};
-use crate::http::body::INTEGER_MAX;
+use crate::http::body::{INTEGER_MAX, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
+use plimsoll_client::SeekTo;
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 
@@ -10,6 +11,16 @@ use serde_json::{Value, json};
 pub(super) struct Offset(pub(super) u64);
 
 schema!(Offset as "Offset", integer(0, INTEGER_MAX, "The position of a message in its topic"));
+
+/// An offset in a body that is read from its source text, to keep the numbers in values as they are. There 5.0 is no integer yet.
+pub(super) struct Whole(pub(super) u64);
+
+impl<'de> Deserialize<'de> for Whole {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Whole, D::Error> {
+        let number = optional_integer(deserializer)?.and_then(|number| u64::try_from(number).ok());
+        number.map(Whole).ok_or_else(|| de::Error::custom("expected a whole number, 0 or more"))
+    }
+}
 
 /// The schema of a time.
 pub(super) struct TimeMs;
@@ -32,16 +43,10 @@ pub(super) struct WaitMs(pub(super) u64);
 
 schema!(WaitMs as "WaitMs", integer(0, INTEGER_MAX, "How long to wait for the first message"));
 
-#[derive(Deserialize, Serialize)]
+#[derive(Deserialize)]
 pub(super) struct LeaseMs(#[serde(deserialize_with = "positive")] pub(super) u64);
 
-schema!(LeaseMs as "LeaseMs", integer(1, 86_400_000, "How long the messages stay reserved"));
-
-impl Default for LeaseMs {
-    fn default() -> LeaseMs {
-        LeaseMs(60_000)
-    }
-}
+schema!(LeaseMs as "LeaseMs", integer(1, 86_400_000, "How long the messages stay reserved. The default is the lease-ms of the queue if that was changed, or else 60000"));
 
 #[derive(Deserialize)]
 pub(super) struct Name(pub(super) String);
@@ -64,7 +69,7 @@ impl Default for Consumer {
     }
 }
 
-/// Where a group is moved to.
+/// Where a group is moved to, or a work queue begins.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub(super) enum Place {
@@ -72,6 +77,17 @@ pub(super) enum Place {
     End,
     Offset(u64),
     TimeMs(i64),
+}
+
+impl From<Place> for SeekTo {
+    fn from(place: Place) -> SeekTo {
+        match place {
+            Place::Start => SeekTo::Start,
+            Place::End => SeekTo::End,
+            Place::Offset(offset) => SeekTo::Offset(offset),
+            Place::TimeMs(time_ms) => SeekTo::TimeMs(time_ms),
+        }
+    }
 }
 
 // The derived schema would allow other fields beside `offset` and `time_ms`.
@@ -130,8 +146,13 @@ pub(super) fn only_field(name: &str, schema: Value) -> Value {
     json!({"type": "object", "properties": {name: schema}, "required": [name], "additionalProperties": false})
 }
 
-fn integer(minimum: i64, maximum: i64, description: &str) -> Value {
+pub(super) fn integer(minimum: i64, maximum: i64, description: &str) -> Value {
     json!({"type": "integer", "minimum": minimum, "maximum": maximum, "description": description})
+}
+
+/// Reads a field that may be left out. Unlike with serde's own `Option`, `null` does not stand for that.
+pub(super) fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }
 
 fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {

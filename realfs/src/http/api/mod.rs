@@ -7,6 +7,8 @@
 mod call;
 mod consume;
 mod deliver;
+mod due;
+mod failed;
 mod fields;
 mod follow;
 mod form;
@@ -14,6 +16,9 @@ mod level;
 mod openapi;
 mod pool;
 mod publish;
+mod queues;
+mod scheduled;
+mod settings;
 mod topics;
 mod transaction;
 
@@ -58,11 +63,17 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(consume::fetch))
         .routes(routes!(consume::ack))
         .routes(routes!(consume::seek))
+        .routes(routes!(queues::show, queues::create, queues::alter))
         .routes(routes!(consume::reserve))
         .routes(routes!(consume::confirm))
         .routes(routes!(consume::abort))
         .routes(routes!(consume::extend))
         .routes(routes!(consume::pending))
+        .routes(routes!(scheduled::list))
+        .routes(routes!(scheduled::cancel))
+        .routes(routes!(failed::list))
+        .routes(routes!(failed::retry))
+        .routes(routes!(failed::discard))
         .routes(routes!(transaction::commit))
 }
 
@@ -80,6 +91,8 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         Description, Problem, fields::OtherJson, form::Messages, publish::Message, publish::Published,
         topics::Altered, topics::Created, topics::Deleted, topics::Groups, topics::Topic, topics::Topics,
         consume::Aborted, consume::Acked, consume::Committed, consume::Confirmed, consume::Extended, consume::PendingMessages,
+        queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
+        scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
     ))
 )]

@@ -75,6 +75,14 @@ pub(super) fn complete(mut document: OpenApi) -> OpenApi {
     components.add_security_scheme("password", SecurityScheme::Http(Http::new(HttpAuthScheme::Basic)));
     let problem = response("The request was refused, or its outcome is unknown", PROBLEM, reference::<Problem>());
     components.responses.insert("Problem".into(), problem);
+    // A derived schema can't say that a message has only one of its two times.
+    for schema in components.schemas.values_mut() {
+        let mut keywords = json!(schema);
+        if ["delay_ms", "at_ms"].iter().all(|name| keywords["properties"].get(name).is_some()) {
+            keywords["not"] = json!({"required": ["delay_ms", "at_ms"]});
+            *schema = raw(keywords);
+        }
+    }
     for (name, description) in [("topic", "The topic"), ("group", "The group"), ("queue", "The work queue")] {
         let parameter = ParameterBuilder::new()
             .name(name)

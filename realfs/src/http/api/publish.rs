@@ -1,17 +1,18 @@
 //! Publishes one message, or several as one batch.
 
 use super::call::Call;
-use super::fields::TimeMs;
+use super::due::{AtMs, DelayMs, due};
+use super::fields::{TimeMs, present};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, schema};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
-use plimsoll_client::wire::{encode_publish_batch_with_nulls, encode_publish_with_nulls};
-use plimsoll_client::{Code, Error, Outcome, Publication};
+use plimsoll_client::wire::{Id, encode_job_batch, encode_job_with_nulls, encode_publish_with_nulls};
+use plimsoll_client::{Code, Due, Error, Job, Outcome, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
-use utoipa::{PartialSchema, ToSchema};
+use utoipa::{IntoParams, PartialSchema, ToSchema};
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -28,22 +29,44 @@ pub(super) struct Message {
     #[serde(default, deserialize_with = "optional_integer")]
     #[schema(value_type = Option<TimeMs>)]
     sent_ms: Option<i64>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = DelayMs)]
+    delay_ms: Option<DelayMs>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = AtMs)]
+    at_ms: Option<AtMs>,
 }
 
 impl Message {
-    fn publication(&self) -> Publication<'_> {
-        publication(&self.value, self.key.as_ref(), &self.headers, self.sent_ms)
+    /// `path` gives the beginning of the names of its fields, for an error.
+    fn job(&self, path: impl Fn() -> String) -> Result<Job<'_>, Refusal> {
+        let due = due(self.delay_ms, self.at_ms, path)?;
+        Ok(job(&self.value, self.key.as_ref(), &self.headers, self.sent_ms, due))
     }
 }
 
 /// The fields of a message for the client library. A part of a transaction has them too: serde can't flatten a struct that refuses unknown fields.
-pub(super) fn publication<'a>(
+pub(super) fn job<'a>(
     value: &'a Payload,
     key: Option<&'a Payload>,
     headers: &'a Headers,
     sent_ms: Option<i64>,
-) -> Publication<'a> {
-    Publication { value: &value.0, key: key.map(|key| &key.0[..]), headers: &headers.0, sent_ms, id: None }
+    due: Due,
+) -> Job<'a> {
+    let key = key.map(|key| &key.0[..]);
+    let mut job = Job::from(Publication { value: &value.0, key, headers: &headers.0, sent_ms, id: None });
+    job.due = due;
+    job
+}
+
+/// The header that [`Call::id`] reads, for the OpenAPI document.
+#[derive(IntoParams)]
+#[into_params(parameter_in = Header)]
+#[expect(dead_code, reason = "only its schema is used")]
+pub(super) struct IdempotencyKey {
+    /// A text such as `order-17`. The topic stores a request with the same text only once. An `id` in the body is used instead of it
+    #[param(rename = "Idempotency-Key", nullable = false, pattern = "^[ -~]*$")]
+    key: Option<String>,
 }
 
 // One message, or a list of them. One struct reads both shapes, so that an error can name the field that does not belong.
@@ -76,6 +99,12 @@ struct ToPublish {
     #[serde(default, deserialize_with = "optional_integer")]
     #[schema(value_type = Option<TimeMs>)]
     sent_ms: Option<i64>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = DelayMs)]
+    delay_ms: Option<DelayMs>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = AtMs)]
+    at_ms: Option<AtMs>,
 }
 
 /// The two shapes of [`ToPublish`], for the OpenAPI document.
@@ -92,7 +121,7 @@ struct PublishOne;
 struct PublishSeveral;
 
 schema!(PublishOne as "PublishOne", shape("value", &["messages"]));
-schema!(PublishSeveral as "PublishSeveral", shape("messages", &["value", "key", "headers", "nulls", "sent_ms"]));
+schema!(PublishSeveral as "PublishSeveral", shape("messages", &["value", "key", "headers", "nulls", "sent_ms", "delay_ms", "at_ms"]));
 
 fn shape(required: &str, without: &[&str]) -> Value {
     let mut schema = json!(ToPublish::schema());
@@ -103,7 +132,7 @@ fn shape(required: &str, without: &[&str]) -> Value {
 
 impl ToPublish {
     fn into_messages(self) -> Result<Vec<Message>, Refusal> {
-        let ToPublish { messages, value, key, headers, nulls, sent_ms, .. } = self;
+        let ToPublish { messages, value, key, headers, nulls, sent_ms, delay_ms, at_ms, .. } = self;
         let Some(messages) = messages else {
             let value =
                 value.ok_or_else(|| Refusal::invalid("value", "missing; send a value or a list of messages"))?;
@@ -113,6 +142,8 @@ impl ToPublish {
                 headers,
                 nulls,
                 sent_ms,
+                delay_ms,
+                at_ms,
             }]);
         };
         let beside = [
@@ -121,6 +152,8 @@ impl ToPublish {
             ("headers", !headers.0.is_empty()),
             ("nulls", !nulls.is_empty()),
             ("sent_ms", sent_ms.is_some()),
+            ("delay_ms", delay_ms.is_some()),
+            ("at_ms", at_ms.is_some()),
         ];
         match beside.iter().find(|(_, is_given)| *is_given) {
             Some((field, _)) => Err(Refusal::invalid(field, "belongs in each of the messages, not beside them")),
@@ -146,10 +179,6 @@ pub(super) struct Published {
     count: Option<usize>,
 }
 
-fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
-    T::deserialize(deserializer).map(Some)
-}
-
 /// A JSON number can't hold every number of a producer, so an id is text.
 pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u64, u32)>, D::Error> {
     let text = String::deserialize(deserializer)?;
@@ -160,20 +189,32 @@ pub(super) fn id<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<(u
 }
 
 /// Publish a message, or several of which all are stored or none
-#[utoipa::path(post, path = "/v1/topics/{topic}/messages", request_body = inline(Publish))]
+#[utoipa::path(post, path = "/v1/topics/{topic}/messages", params(IdempotencyKey), request_body = inline(Publish))]
 pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
-    call.refuse_in_query(&["level", "strict", "id", "key"])?;
+    call.refuse_in_query(&["level", "strict", "id", "key", "delay_ms", "at_ms"])?;
     let Object::<ToPublish>(request) = body::parse(&call.asked.body)?;
     let ToPublish { level, strict, id, .. } = request;
     let is_batch = request.messages.is_some();
     let messages = request.into_messages()?;
-    let publications: Vec<_> = messages.iter().map(Message::publication).collect();
+    let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
+    let jobs = messages.iter().enumerate().map(|(index, message)| message.job(|| path(index)));
+    let (jobs, id) = (jobs.collect::<Result<Vec<_>, _>>()?, call.id(id)?);
     let (nulls, mut encoded): (Vec<_>, _) = (messages.iter().map(|it| it.nulls.for_client()).collect(), Vec::new());
-    match &publications[..] {
-        [one] if !is_batch => {
-            encode_publish_with_nulls(&mut encoded, call.topic(), level.0, &Publication { id, ..*one }, &nulls[0])
+    match jobs[..] {
+        [mut one] if !is_batch => {
+            match id {
+                Some(Id::Numbers(numbers)) => one.message.id = Some(numbers),
+                Some(Id::Text(text)) => one.id = Some(text),
+                None => {}
+            }
+            match (one.id, one.due) {
+                (None, Due::Now) => {
+                    encode_publish_with_nulls(&mut encoded, call.topic(), level.0, &one.message, &nulls[0])
+                }
+                _ => encode_job_with_nulls(&mut encoded, call.topic(), level.0, &one, &nulls[0]),
+            }
         }
-        all => encode_publish_batch_with_nulls(&mut encoded, call.topic(), level.0, id, all, &nulls),
+        _ => encode_job_batch(&mut encoded, call.topic(), level.0, id, &jobs, &nulls),
     }?;
     let mut client = call.client().await?;
     client.publish_encoded(level.0, &encoded).await?;
@@ -195,7 +236,7 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
 fn refusal(error: &Error, is_batch: bool) -> Refusal {
     let refusal = Refusal::of(error);
     // A bad topic has the same code as a bad header.
-    let field = [("a header's name", "headers"), ("can be null", "nulls")];
+    let field = [("a header's name", "headers"), ("in the header", "headers"), ("can be null", "nulls")];
     match field.into_iter().find(|(words, _)| refusal.sentence.contains(words)) {
         Some((_, field)) if !is_batch => refusal.in_field(field),
         None if !error.is(Code::Empty) => refusal,

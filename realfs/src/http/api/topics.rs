@@ -2,10 +2,12 @@
 
 use super::call::Call;
 use super::openapi::{Json, raw, reference, schema};
+use super::queues::Queue;
+use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use hyper::StatusCode;
-use plimsoll_client::{Code, Error, GroupStatus, QueueStatus, TopicStatus, TopicSummary};
-use plimsoll_core::settings::{Definition, SETTINGS};
+use plimsoll_client::{Code, Error, GroupStatus, TopicStatus, TopicSummary};
+use plimsoll_core::settings::SETTINGS;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
@@ -63,47 +65,15 @@ pub(super) async fn show(call: Call) -> Result<Json<Topic>, Refusal> {
     Ok(Json::new(&Topic { name, start, durable, written, next, bytes, settings: Settings(settings.collect()) }))
 }
 
-/// The value of a setting: a number, or a word.
-fn shown(value: String) -> Value {
-    value.parse::<u64>().map_or_else(|_| Value::from(value), Value::from)
-}
-
 /// Settings by name.
 #[derive(Default, Deserialize, Serialize)]
 struct Settings(Map<String, Value>);
 
 schema!(Settings as "Settings", {
     "type": "object",
-    "properties": Map::from_iter(SETTINGS.iter().map(|row| (row.name.to_owned(), setting_schema(row)))),
+    "properties": Map::from_iter(SETTINGS.iter().map(|row| (row.name.to_owned(), setting_schema(row.words, row.max, row.help)))),
     "additionalProperties": false,
 });
-
-fn setting_schema(row: &Definition) -> Value {
-    let mut schema = match row.words {
-        [] => json!({"oneOf": [{"type": "integer", "minimum": 0, "maximum": row.max}, {"const": "default"}]}),
-        words => json!({"enum": words.iter().chain(&["default"]).collect::<Vec<_>>()}),
-    };
-    schema["description"] = row.help.into();
-    schema
-}
-
-impl Settings {
-    fn pairs(&self) -> Result<Vec<(&str, String)>, Refusal> {
-        let mut pairs = Vec::new();
-        for (name, value) in &self.0 {
-            let text = match value {
-                Value::Number(number) => number.to_string(),
-                Value::String(word) if word.parse::<u64>().is_err() => word.clone(),
-                _ => {
-                    let sentence = format!("must be a number or a word, not {value}");
-                    return Err(Refusal::invalid(&format!("settings.{name}"), &sentence));
-                }
-            };
-            pairs.push((name.as_str(), text));
-        }
-        Ok(pairs)
-    }
-}
 
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -131,7 +101,7 @@ pub(super) async fn create(call: Call) -> Result<Json<Created>, Refusal> {
     let Create { settings } = if call.asked.body.is_empty() { Create::default() } else { call.body()? };
     let mut client = call.client().await?;
     let existed = client.status(call.topic()).await.is_ok();
-    if let Err(error) = client.create_with(&call.names[0], &settings.pairs()?).await {
+    if let Err(error) = client.create_with(&call.names[0], &pairs(&settings.0)?).await {
         // If the topic is there, it is there with other settings.
         let is_there = error.is(Code::BadRequest) && client.status(call.topic()).await.is_ok();
         let refusal = settings_refusal(&error);
@@ -167,7 +137,7 @@ pub(super) struct Altered {
 #[utoipa::path(patch, path = "/v1/topics/{topic}", operation_id = "alterTopic", request_body = Alter)]
 pub(super) async fn alter(call: Call) -> Result<Json<Altered>, Refusal> {
     let Alter { settings } = call.body()?;
-    call.client().await?.alter(&call.names[0], &settings.pairs()?).await.map_err(|error| settings_refusal(&error))?;
+    call.client().await?.alter(&call.names[0], &pairs(&settings.0)?).await.map_err(|error| settings_refusal(&error))?;
     Ok(Json::new(&Altered { altered: call.names[0].clone() }))
 }
 
@@ -202,18 +172,6 @@ struct Group {
     paused: bool,
 }
 
-#[derive(Serialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct Queue {
-    name: String,
-    ready: u64,
-    reserved: u64,
-    delayed: u64,
-    dying: u64,
-    damaged: u64,
-    paused: bool,
-}
-
 /// List the groups and work queues of a topic
 #[utoipa::path(get, path = "/v1/topics/{topic}/groups", operation_id = "listGroups")]
 pub(super) async fn groups(call: Call) -> Result<Json<Groups>, Refusal> {
@@ -222,10 +180,7 @@ pub(super) async fn groups(call: Call) -> Result<Json<Groups>, Refusal> {
         let GroupStatus { group: name, committed, lag, held, paused, .. } = group;
         Group { name, committed, lag, held, paused }
     });
-    let queues = client.queues(call.topic()).await?.into_iter().map(|queue| {
-        let QueueStatus { group: name, ready, reserved, delayed, dying, damaged, paused, .. } = queue;
-        Queue { name, ready, reserved, delayed, dying, damaged, paused }
-    });
+    let queues = client.queues(call.topic()).await?.into_iter().map(Queue::from);
     Ok(Json::new(&Groups { groups: groups.collect(), queues: queues.collect() }))
 }
 

@@ -1,15 +1,17 @@
 //! Publishes, acknowledges and confirms, all or nothing (P21).
 
 use super::call::Call;
-use super::fields::{Consumer, Name, Offset, TimeMs, only_field};
+use super::due::{AtMs, DelayMs, due};
+use super::fields::{Consumer, Name, Offset, TimeMs, Whole, only_field, present};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, reference, schema};
-use super::publish::{id, publication};
+use super::publish::{IdempotencyKey, id, job};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
+use plimsoll_client::wire::Id;
 use plimsoll_client::{self as client, Error};
-use serde::{Deserialize, Deserializer, Serialize, de};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{PartialSchema, ToSchema};
 
@@ -73,6 +75,12 @@ pub(super) struct PublishPart {
     #[serde(default, deserialize_with = "optional_integer")]
     #[schema(value_type = Option<TimeMs>)]
     sent_ms: Option<i64>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = DelayMs)]
+    delay_ms: Option<DelayMs>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = AtMs)]
+    at_ms: Option<AtMs>,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -93,16 +101,6 @@ pub(super) struct AckPart {
     /// The last message that is done. It must not be acknowledged already
     #[schema(value_type = Offset)]
     offset: Whole,
-}
-
-/// An offset. The body is read from its source text, to keep the numbers in values as they are. So 5.0 is no integer yet.
-struct Whole(u64);
-
-impl<'de> Deserialize<'de> for Whole {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Whole, D::Error> {
-        let number = optional_integer(deserializer)?.and_then(|number| u64::try_from(number).ok());
-        number.map(Whole).ok_or_else(|| de::Error::custom("expected a whole number, 0 or more"))
-    }
 }
 
 #[derive(Serialize, ToSchema)]
@@ -130,20 +128,20 @@ enum PartResult {
 }
 
 impl Part {
-    fn add_to(&self, transaction: &mut client::Transaction) {
+    fn add_to(&self, transaction: &mut client::Transaction, index: usize) -> Result<(), Refusal> {
         match self {
-            Part::Publish(Object(PublishPart { topic, value, key, headers, nulls, sent_ms })) => transaction
-                .publish_with_nulls(
-                    Some(&topic.0),
-                    &publication(value, key.as_ref(), headers, *sent_ms),
-                    &nulls.for_client(),
-                ),
+            Part::Publish(Object(PublishPart { topic, value, key, headers, nulls, sent_ms, delay_ms, at_ms })) => {
+                let due = due(*delay_ms, *at_ms, || format!("parts[{index}].publish."))?;
+                let job = job(value, key.as_ref(), headers, *sent_ms, due);
+                transaction.enqueue_with_nulls(Some(&topic.0), &job, &nulls.for_client())
+            }
             Part::Confirm(Object(ConfirmPart { topic, queue, offsets })) => {
                 let offsets: Vec<u64> = offsets.iter().map(|offset| offset.0).collect();
                 transaction.confirm(Some(&topic.0), &queue.0, &offsets)
             }
             Part::Ack(Object(AckPart { topic, group, offset })) => transaction.ack(Some(&topic.0), &group.0, offset.0),
         };
+        Ok(())
     }
 
     fn result(&self, number: u64) -> PartResult {
@@ -156,12 +154,19 @@ impl Part {
 }
 
 /// Publish, acknowledge and confirm in several topics, all or nothing
-#[utoipa::path(post, path = "/v1/transactions", request_body = ToCommit)]
+#[utoipa::path(post, path = "/v1/transactions", params(IdempotencyKey), request_body = ToCommit)]
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
-    call.refuse_in_query(&["level", "strict", "id"])?;
+    call.refuse_in_query(&["level", "strict", "id", "delay_ms", "at_ms"])?;
     let Object(Transaction { consumer, level, strict, id, parts }) = body::parse(&call.asked.body)?;
-    let mut transaction = id.map_or_else(client::Transaction::new, client::Transaction::with_id);
-    parts.iter().for_each(|part| part.add_to(&mut transaction));
+    let mut transaction = match call.id(id)? {
+        Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
+        // Some clients send the header with every request. Without a publish no topic remembers it, and a repetition is refused anyway.
+        Some(Id::Text(text)) if parts.iter().any(|part| matches!(part, Part::Publish(_))) => {
+            client::Transaction::with_text_id(text)
+        }
+        _ => client::Transaction::new(),
+    };
+    parts.iter().enumerate().try_for_each(|(index, part)| part.add_to(&mut transaction, index))?;
     let (reached, results, duplicate) = match call.consumer(&consumer).await?.commit(level.0, &transaction).await {
         Ok(client::Committed { level, results, duplicate, .. })
         | Err(Error::CommittedBelowLevel { level, results, duplicate, .. }) => (level, results, duplicate),

@@ -1,0 +1,166 @@
+//! A work queue and its settings: create, show, change.
+
+use super::call::Call;
+use super::fields::{Place, present};
+use super::openapi::{Json, raw, schema};
+use super::settings::{pairs, setting_schema, shown};
+use crate::http::answer::Refusal;
+use hyper::StatusCode;
+use plimsoll_client::{Code, Error, QueueStatus, SeekTo};
+use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
+use plimsoll_core::settings::Unit;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use utoipa::ToSchema;
+use utoipa::openapi::{RefOr, Schema};
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Queue {
+    name: String,
+    ready: u64,
+    reserved: u64,
+    /// Messages that were given back, and wait for their delay
+    delayed: u64,
+    /// Messages that were published for later, and are not due
+    scheduled: u64,
+    /// Messages that wait for another one of their key
+    blocked: u64,
+    dying: u64,
+    damaged: u64,
+    paused: bool,
+}
+
+impl From<QueueStatus> for Queue {
+    fn from(queue: QueueStatus) -> Queue {
+        let QueueStatus { group: name, ready, reserved, delayed, scheduled, blocked, dying, damaged, paused, .. } =
+            queue;
+        Queue { name, ready, reserved, delayed, scheduled, blocked, dying, damaged, paused }
+    }
+}
+
+/// Settings by name.
+#[derive(Default, Deserialize, Serialize)]
+pub(super) struct QueueSettings(Map<String, Value>);
+
+schema!(QueueSettings as "QueueSettings", {
+    "type": "object",
+    "properties": Map::from_iter(QUEUE_SETTINGS.iter().map(|row| (row.name.to_owned(), schema_of(row)))),
+    "additionalProperties": false,
+});
+
+fn schema_of(row: &QueueDefinition) -> Value {
+    setting_schema(if let Unit::Words(words) = row.unit { words } else { &[] }, row.max, row.help)
+}
+
+impl QueueSettings {
+    fn of(all: Vec<(String, String)>) -> QueueSettings {
+        QueueSettings(all.into_iter().map(|(name, value)| (name, shown(value))).collect())
+    }
+
+    /// Names and values for the broker. Its own refusal would not name the field.
+    fn checked(&self) -> Result<Vec<(&str, String)>, Refusal> {
+        let pairs = pairs(&self.0)?;
+        for (name, value) in &pairs {
+            let wrong = |reason: &str| Refusal::invalid(&format!("settings.{name}"), reason);
+            let Some(row) = QUEUE_SETTINGS.iter().find(|row| row.name == *name) else {
+                let names: Vec<&str> = QUEUE_SETTINGS.iter().map(|row| row.name).collect();
+                return Err(wrong(&format!("a work queue has no such setting; it has {}", names.join(", "))));
+            };
+            if value != "default" {
+                row.parse(value).map_err(|reason| wrong(&reason))?;
+            }
+        }
+        Ok(pairs)
+    }
+
+    /// Finds the setting that is beyond the limits of this broker or topic.
+    fn refusal(&self, error: &Error) -> Refusal {
+        let refusal = Refusal::of(error);
+        match self.0.keys().find(|name| refusal.sentence.contains(*name)) {
+            Some(name) if error.is(Code::BadRequest) => refusal.in_field(&format!("settings.{name}")),
+            _ => refusal,
+        }
+    }
+}
+
+fn borrowed<'a>(pairs: &'a [(&str, String)]) -> Vec<(&'a str, &'a str)> {
+    pairs.iter().map(|(name, value)| (*name, value.as_str())).collect()
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ShownQueue {
+    name: String,
+    settings: QueueSettings,
+}
+
+/// Show the settings of a work queue
+#[utoipa::path(get, path = "/v1/topics/{topic}/queues/{queue}", operation_id = "showQueue")]
+pub(super) async fn show(call: Call) -> Result<Json<ShownQueue>, Refusal> {
+    let all = call.client().await?.configure(call.topic(), call.group(), &[]).await?;
+    Ok(Json::new(&ShownQueue { name: call.group().to_owned(), settings: QueueSettings::of(all) }))
+}
+
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CreateQueue {
+    /// Where a new queue begins. The default is the start of the log
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Place)]
+    from: Option<Place>,
+    #[serde(default)]
+    settings: QueueSettings,
+}
+
+#[derive(Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct CreatedQueue {
+    created: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(schema_with = existed_schema)]
+    existed: Option<bool>,
+}
+
+fn existed_schema() -> RefOr<Schema> {
+    raw(json!({"const": true, "description": "Present if the queue was there before this request. It keeps its place"}))
+}
+
+/// Create a work queue
+#[utoipa::path(put, path = "/v1/topics/{topic}/queues/{queue}", operation_id = "createQueue", request_body = CreateQueue)]
+pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
+    call.refuse_in_query(&["from", "settings"])?;
+    let CreateQueue { from, settings } = if call.asked.body.is_empty() { CreateQueue::default() } else { call.body()? };
+    let mut pairs = settings.checked()?;
+    pairs.retain(|(_, value)| value != "default");
+    let (mut client, from) = (call.client().await?, from.map_or(SeekTo::Start, SeekTo::from));
+    let created = client.create_queue(call.topic(), call.group(), from, &borrowed(&pairs)).await;
+    let existed = !created.map_err(|error| settings.refusal(&error))?;
+    if existed {
+        // A queue that was there keeps its settings. To answer 200 would say that it has those of the request.
+        let all = client.configure(call.topic(), call.group(), &[]).await?;
+        let differs = |(name, value): &&(String, String)| pairs.iter().any(|it| it.0 == name && it.1 != *value);
+        if let Some((name, value)) = all.iter().find(differs) {
+            let sentence =
+                format!("work queue {} is there already, with {name}={value}; PATCH changes it", call.group());
+            return Err(Refusal::new(StatusCode::CONFLICT, &sentence));
+        }
+    }
+    Ok(Json::new(&CreatedQueue { created: call.group().to_owned(), existed: existed.then_some(true) }))
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct AlterQueue {
+    settings: QueueSettings,
+}
+
+/// Change settings of a work queue
+#[utoipa::path(patch, path = "/v1/topics/{topic}/queues/{queue}", operation_id = "alterQueue", request_body = AlterQueue)]
+pub(super) async fn alter(call: Call) -> Result<Json<ShownQueue>, Refusal> {
+    let AlterQueue { settings } = call.body()?;
+    let pairs = settings.checked()?;
+    let all = call.client().await?.configure(call.topic(), call.group(), &borrowed(&pairs)).await;
+    let all = all.map_err(|error| settings.refusal(&error))?;
+    Ok(Json::new(&ShownQueue { name: call.group().to_owned(), settings: QueueSettings::of(all) }))
+}

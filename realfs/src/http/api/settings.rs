@@ -1,0 +1,36 @@
+//! The settings of a topic or a work queue as JSON.
+
+use crate::http::answer::Refusal;
+use serde_json::{Map, Value, json};
+
+/// The value of a setting: a number, or a word.
+pub(super) fn shown(value: String) -> Value {
+    value.parse::<u64>().map_or_else(|_| Value::from(value), Value::from)
+}
+
+/// The schema of a setting that is one of `words`, or without words a number.
+pub(super) fn setting_schema(words: &[&str], max: u64, help: &str) -> Value {
+    let mut schema = match words {
+        [] => json!({"oneOf": [{"type": "integer", "minimum": 0, "maximum": max}, {"const": "default"}]}),
+        words => json!({"enum": words.iter().chain(&["default"]).collect::<Vec<_>>()}),
+    };
+    schema["description"] = help.into();
+    schema
+}
+
+/// Names and values, as a request to the broker has them.
+pub(super) fn pairs(settings: &Map<String, Value>) -> Result<Vec<(&str, String)>, Refusal> {
+    let mut pairs = Vec::new();
+    for (name, value) in settings {
+        let text = match value {
+            Value::Number(number) => number.to_string(),
+            Value::String(word) if word.parse::<u64>().is_err() => word.clone(),
+            _ => {
+                let sentence = format!("must be a number or a word, not {value}");
+                return Err(Refusal::invalid(&format!("settings.{name}"), &sentence));
+            }
+        };
+        pairs.push((name.as_str(), text));
+    }
+    Ok(pairs)
+}
