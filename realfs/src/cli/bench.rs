@@ -11,6 +11,7 @@ mod delivery;
 mod disturb;
 mod flush;
 pub(super) mod interrupt;
+mod jobs;
 pub(super) mod load;
 mod mixed;
 mod publishing;
@@ -23,6 +24,7 @@ pub(super) mod speech;
 mod start;
 mod store;
 mod topics;
+mod workers;
 
 pub(crate) use args::Args;
 

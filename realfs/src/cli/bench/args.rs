@@ -7,7 +7,7 @@ use super::super::publish::LevelArg;
 use super::super::values;
 use super::load::Limit;
 use super::speech::Protocol;
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 use indicatif::ProgressBar;
 use plimsoll_core::config::Config;
 use std::path::PathBuf;
@@ -15,6 +15,17 @@ use std::time::Duration;
 
 /// One client may create this many topics, by default (`--max-topics-per-client`).
 const TOPICS_MAX: usize = 5_000;
+
+/// What `--queue` measures.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(super) enum QueueRow {
+    /// Messages that are due, in any order
+    Unordered,
+    /// The same with 10,000 keys and order=key, beside the unordered rows
+    Keys,
+    /// 64 producers publish with delays of 1, 2 and 3 s: their rate, and how late the messages come
+    Delays,
+}
 
 /// Measure how fast a broker is
 #[derive(Parser, Debug)]
@@ -32,6 +43,7 @@ Examples:
   plimsoll bench --flush
   plimsoll bench --retention
   plimsoll bench --queue
+  plimsoll bench --queue --rows keys --in-flight 1
   plimsoll bench --mixed --producers 64 --topics 64
   plimsoll bench --packing
   plimsoll bench --start
@@ -101,6 +113,9 @@ pub(crate) struct Args {
     /// Measure a work queue instead: consumers reserve messages and confirm each one separately
     #[arg(long, conflicts_with_all = ["store", "scrape", "backup", "packing", "retention", "flush", "address", "producers", "level", "seconds"])]
     pub(super) queue: bool,
+    /// With --queue: what to measure [default: all; with --consumers or --in-flight: unordered]
+    #[arg(long, value_name = "LIST", value_delimiter = ',', value_enum)]
+    rows: Vec<QueueRow>,
     /// Measure how long a start takes instead, with large logs and with many topics. Needs 5 GiB of disk
     #[arg(long, conflicts_with_all = ["queue", "scrape", "packing", "retention", "flush", "address", "producers", "in_flight", "size", "level", "seconds", "messages"])]
     pub(super) start: bool,
@@ -139,6 +154,7 @@ impl Args {
             Some(other) if self.mixed => format!("--mixed and {other} are different measurements; leave one out"),
             Some(other) if !self.topics.is_empty() => format!("{other} chooses its own topics; leave --topics out"),
             _ if self.mixed && self.address.is_some() => "--mixed starts its own broker; leave --address out".into(),
+            _ if !(self.rows.is_empty() || self.queue) => "--rows is for work queues; add --queue".into(),
             _ if !(self.consumers.is_empty() || self.queue || self.mixed) => {
                 "--consumers is for work queues; add --queue or --mixed".into()
             }
@@ -173,6 +189,17 @@ impl Args {
         let consumers = if self.consumers.is_empty() { &[16][..] } else { &self.consumers };
         let in_flight = if self.in_flight.is_empty() { &[64, 1][..] } else { &self.in_flight };
         consumers.iter().flat_map(|n| in_flight.iter().map(|each| (usize::from(*n), *each as usize))).collect()
+    }
+
+    /// Whether `--queue` measures this.
+    pub(super) fn has_row(&self, row: QueueRow) -> bool {
+        let is_standard = self.consumers.is_empty() && self.in_flight.is_empty();
+        match (&self.rows[..], row) {
+            ([], row) => is_standard || row == QueueRow::Unordered,
+            // The rows for keys are compared with these.
+            (rows, QueueRow::Unordered) => rows.contains(&row) || rows.contains(&QueueRow::Keys),
+            (rows, row) => rows.contains(&row),
+        }
     }
 
     /// Whether the arguments name cases, instead of the standard ones.

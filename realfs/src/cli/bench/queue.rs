@@ -1,43 +1,43 @@
-//! Measures a work queue. Several consumers reserve messages, and confirm each message with a request of its own.
+//! Measures a work queue: in any order, in order by key, and with delays.
 
 use super::super::failure::{Failure, output};
 use super::super::table::Table;
-use super::args::{Args, progress};
+use super::args::{Args, QueueRow, progress};
 use super::broker::Broker;
 use super::case::Variant;
 use super::interrupt::Interrupt;
+use super::jobs::{self, KEYS, PRODUCERS};
 use super::load::{self, Limit, Load, histogram};
 use super::report::{median, micros, rounded};
-use super::socket::{Socket, io_failure, not_silent, sleep};
 use super::speech::Protocol;
+use super::workers::{QUEUE, consume};
 use hdrhistogram::Histogram;
-use mio::{Events, Poll};
-use plimsoll_client::wire::{BatchParser, Progress, Word, encode_request, expect_reply};
-use plimsoll_client::{Client, Delivered, Error, Level, QueueStatus};
-use serde_json::json;
-use std::collections::VecDeque;
+use plimsoll_client::{Client, Level, QueueStatus, SeekTo};
+use serde_json::{Value, json};
 use std::io::Write;
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-const QUEUE: &str = "bench";
-/// Longer than any measurement.
-const LEASE_MS: u64 = 3_600_000;
 /// How many messages a case has in a round, without --messages ...
 const MESSAGES: u64 = 200_000;
 /// ... and the maximum for each message in flight. Cases with few messages in flight would otherwise take too long.
 const MESSAGES_EACH: u64 = 2_000;
+const MESSAGES_DELAYED: u64 = 20_000;
+/// With --quick there are so many times fewer.
+const QUICK: u64 = 10;
+const QUANTILES: [f64; 3] = [0.5, 0.99, 0.999];
 
 /// One case, and its results of all rounds.
 struct Case {
+    row: QueueRow,
     consumers: usize,
     in_flight: usize,
     topic: String,
-    /// Messages a second, by round.
+    /// Messages a second, by round. With delays: that were published. The delays decide how fast they are consumed.
     rates: Vec<f64>,
     confirms: u64,
     forces: u64,
-    /// The time from sending a CONFIRM to its reply, nanoseconds.
+    /// The time from sending a CONFIRM to its reply, nanoseconds. With delays: how late a message came.
     latency: Histogram<u64>,
 }
 
@@ -48,21 +48,27 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
     let mut client = broker.client()?;
     let size = args.size.first().map_or(128, |size| *size as usize);
     let mut cases = Vec::new();
-    for (consumers, in_flight) in args.consumers_and_in_flight() {
-        let topic = format!("{consumers}x{in_flight}");
-        client.create(&topic)?;
-        // The first RESERVE creates the queue.
-        client.reserve(Some(&topic), QUEUE, 1, 0, LEASE_MS, false)?;
-        let latency = histogram();
-        cases.push(Case { consumers, in_flight, topic, rates: vec![], confirms: 0, forces: 0, latency });
+    for row in [QueueRow::Unordered, QueueRow::Keys, QueueRow::Delays].into_iter().filter(|row| args.has_row(*row)) {
+        let count = if row == QueueRow::Delays { 1 } else { usize::MAX };
+        for (consumers, in_flight) in args.consumers_and_in_flight().into_iter().take(count) {
+            let topic = format!("{}-{consumers}x{in_flight}", name(row));
+            client.create(&topic)?;
+            let order = if row == QueueRow::Keys { "key" } else { "none" };
+            client.create_queue(Some(&topic), QUEUE, SeekTo::Start, &[("order", order)])?;
+            let latency = histogram();
+            cases.push(Case { row, consumers, in_flight, topic, rates: vec![], confirms: 0, forces: 0, latency });
+        }
     }
     let rounds = args.rounds();
     let bar = progress(u64::from(rounds) * cases.len() as u64);
     for _ in 0..rounds {
         for case in &mut cases {
             bar.set_message(case.topic.clone());
-            let each = MESSAGES_EACH * (case.consumers * case.in_flight) as u64;
-            let messages = args.messages.unwrap_or(MESSAGES.min(each));
+            let usual = match case.row {
+                QueueRow::Delays => MESSAGES_DELAYED,
+                _ => MESSAGES.min(MESSAGES_EACH * (case.consumers * case.in_flight) as u64),
+            };
+            let messages = args.messages.unwrap_or(if args.quick { usual / QUICK } else { usual });
             case.round(&broker, &mut client, size, messages, interrupt)?;
             bar.inc(1);
         }
@@ -70,25 +76,54 @@ pub(super) fn run(args: &Args, interrupt: &Interrupt) -> Result<(), Failure> {
     bar.finish_and_clear();
     let mut out = output();
     if args.json {
-        let rows: Vec<_> = cases.iter().map(|case| case.json(size)).collect();
-        writeln!(out, "{}", serde_json::Value::from(rows))?;
+        writeln!(out, "{}", cases.iter().map(|case| case.json(size, &cases)).collect::<Value>())?;
     } else {
-        let heads = ["consumers × in flight", "messages/s", "p50 µs", "p99 µs", "p99.9 µs", "forces a confirm"];
-        let mut table = Table::new(&heads);
-        for case in &cases {
-            let latency = [0.5, 0.99, 0.999].map(|quantile| format!("{:.0}", micros(&case.latency, quantile)));
-            let name = format!("{}×{}", case.consumers, case.in_flight);
-            let ends = [name, format!("{:.0}", median(case.rates.clone()))];
-            table.row(ends.into_iter().chain(latency).chain([format!("{:.4}", case.forces_per_confirm())]));
-        }
-        table.print(&mut out)?;
+        print(&cases, &mut out)?;
     }
     out.flush()?;
     broker.stop()
 }
 
+fn name(row: QueueRow) -> &'static str {
+    match row {
+        QueueRow::Unordered => "unordered",
+        QueueRow::Keys => "keys",
+        QueueRow::Delays => "delays",
+    }
+}
+
+fn print(cases: &[Case], out: &mut impl Write) -> Result<(), Failure> {
+    let (delayed, due): (Vec<&Case>, Vec<&Case>) = cases.iter().partition(|case| case.row == QueueRow::Delays);
+    let rate = |case: &Case| format!("{:.0}", median(case.rates.clone()));
+    if !due.is_empty() {
+        let heads =
+            ["consumers × in flight", "messages/s", "p50 µs", "p99 µs", "p99.9 µs", "forces a confirm", "ratio"];
+        let mut table = Table::new(&heads);
+        for case in &due {
+            let keys = if case.row == QueueRow::Keys { format!(", {KEYS} keys") } else { String::new() };
+            let mut cells = vec![format!("{}×{}{keys}", case.consumers, case.in_flight), rate(case)];
+            cells.extend(QUANTILES.map(|quantile| format!("{:.0}", micros(&case.latency, quantile))));
+            cells.push(format!("{:.4}", case.forces_per_confirm()));
+            cells.push(case.ratio(cases).map_or_else(|| "-".to_owned(), |ratio| format!("{ratio:.2}")));
+            table.row(cells);
+        }
+        table.print(out)?;
+    }
+    for case in delayed {
+        if !due.is_empty() {
+            writeln!(out)?;
+        }
+        let mut table = Table::new(&["delays of 1 to 3 s", "published/s", "late p50 ms", "p99 ms", "p99.9 ms"]);
+        let name = format!("{PRODUCERS}×1 to {}×{}", case.consumers, case.in_flight);
+        let late = QUANTILES.map(|quantile| format!("{:.1}", micros(&case.latency, quantile) / 1000.0));
+        table.row([name, rate(case)].into_iter().chain(late));
+        table.print(out)?;
+    }
+    Ok(())
+}
+
 impl Case {
-    /// Publishes messages, and measures how long the consumers take to confirm all of them.
+    /// Publishes messages, and lets the consumers confirm all of them.
     fn round(
         &mut self,
         broker: &Broker,
@@ -97,17 +132,32 @@ impl Case {
         messages: u64,
         interrupt: &Interrupt,
     ) -> Result<(), Failure> {
-        let base = client.status(Some(&self.topic))?.next;
-        let load = Load { producers: 4, in_flight: 256, size, level: Level::Written, protocol: Protocol::Line };
-        load::run(|| broker.socket(), &self.topic, &load, Limit::Messages(messages), base, interrupt)?;
-        while client.status(Some(&self.topic))?.durable < base + messages {
-            interrupt.check()?;
-            thread::sleep(Duration::from_millis(1));
-        }
+        let (topic, in_flight) = (self.topic.as_str(), self.in_flight);
+        let base = client.status(Some(topic))?.next;
+        let end = base + messages;
+        let sockets = |count| (0..count).map(|_| broker.socket()).collect::<Result<Vec<_>, _>>();
         let before = self.queue(client)?;
-        let elapsed = self.consume(broker, base..base + messages, interrupt)?;
+        let elapsed = if self.row == QueueRow::Delays {
+            let (producers, consumers) = (sockets(PRODUCERS)?, sockets(self.consumers)?);
+            let (published, consumed) = thread::scope(|scope| {
+                let consuming = scope.spawn(|| consume(consumers, topic, in_flight, base..end, interrupt));
+                let published = jobs::publish_delayed(producers, topic, size, base..end, interrupt);
+                (published, consuming.join().expect("it does not panic"))
+            });
+            let (elapsed, due) = published?;
+            jobs::record_lateness(base, &due, &consumed?.received, &mut self.latency)?;
+            elapsed
+        } else {
+            self.fill(broker, client, size, (base, messages), interrupt)?;
+            let consumed = consume(sockets(self.consumers)?, topic, in_flight, base..end, interrupt)?;
+            if self.row == QueueRow::Keys {
+                jobs::check_order(base, &consumed.received)?;
+            }
+            self.latency.add(consumed.latency).expect("all histograms have the same bounds");
+            consumed.elapsed
+        };
         let after = self.queue(client)?;
-        if (after.confirmed, after.next) != (base + messages, base + messages) {
+        if (after.confirmed, after.next) != (end, end) {
             return Err(Failure::Bench(format!("{} is not empty: {after:?}", self.topic)));
         }
         self.rates.push(messages as f64 / elapsed.as_secs_f64());
@@ -116,142 +166,59 @@ impl Case {
         Ok(())
     }
 
+    /// Publishes messages that are due, and waits until they can be delivered.
+    fn fill(
+        &self,
+        broker: &Broker,
+        client: &mut Client,
+        size: usize,
+        (base, messages): (u64, u64),
+        interrupt: &Interrupt,
+    ) -> Result<(), Failure> {
+        if self.row == QueueRow::Keys {
+            jobs::publish_keyed(client, &self.topic, size, messages, interrupt)?;
+        } else {
+            let load = Load { producers: 4, in_flight: 256, size, level: Level::Written, protocol: Protocol::Line };
+            load::run(|| broker.socket(), &self.topic, &load, Limit::Messages(messages), base, interrupt)?;
+        }
+        while client.status(Some(&self.topic))?.durable < base + messages {
+            interrupt.check()?;
+            thread::sleep(Duration::from_millis(1));
+        }
+        Ok(())
+    }
+
     fn queue(&self, client: &mut Client) -> Result<QueueStatus, Failure> {
         let queues = client.queues(Some(&self.topic))?;
         queues.into_iter().next().ok_or_else(|| Failure::Bench(format!("{} has no queue", self.topic)))
-    }
-
-    fn consume(
-        &mut self,
-        broker: &Broker,
-        messages: std::ops::Range<u64>,
-        interrupt: &Interrupt,
-    ) -> Result<Duration, Failure> {
-        let mut poll = Poll::new().map_err(io_failure)?;
-        let mut consumers = Vec::new();
-        for id in 0..self.consumers {
-            let socket = broker.socket()?;
-            socket.register(&poll, id)?;
-            consumers.push(Consumer { socket, asked: VecDeque::new(), parser: BatchParser::default() });
-        }
-        let base = messages.start;
-        let mut seen = vec![false; (messages.end - base) as usize];
-        let begun = Instant::now();
-        for consumer in &mut consumers {
-            consumer.reserve(self);
-            consumer.socket.write()?;
-        }
-        let mut events = Events::with_capacity(1024);
-        let mut last_reply = begun;
-        while consumers.iter().any(|consumer| !consumer.asked.is_empty()) {
-            sleep(&mut poll, &mut events)?;
-            interrupt.check()?;
-            for event in &events {
-                let consumer = &mut consumers[event.token().0];
-                if event.is_readable() {
-                    while let Some(drained) = consumer.socket.read()? {
-                        last_reply = Instant::now();
-                        consumer.take_replies(self, base, &mut seen, last_reply)?;
-                        if drained {
-                            break;
-                        }
-                    }
-                }
-                consumer.socket.write()?;
-            }
-            not_silent(last_reply)?;
-        }
-        match seen.iter().position(|seen| !seen) {
-            None => Ok(last_reply - begun),
-            Some(at) => Err(Failure::Bench(format!("offset {} was not delivered", base + at as u64))),
-        }
     }
 
     fn forces_per_confirm(&self) -> f64 {
         self.forces as f64 / self.confirms as f64
     }
 
-    fn json(&self, size: usize) -> serde_json::Value {
+    /// For keys: the rate as a share of that of the same consumers without order, round by round.
+    fn ratio(&self, cases: &[Case]) -> Option<f64> {
+        let same = (QueueRow::Unordered, self.consumers, self.in_flight);
+        let unordered = cases.iter().find(|case| (case.row, case.consumers, case.in_flight) == same)?;
+        let ratios = self.rates.iter().zip(&unordered.rates).map(|(keyed, unordered)| keyed / unordered);
+        (self.row == QueueRow::Keys).then(|| median(ratios.collect()))
+    }
+
+    fn json(&self, size: usize, cases: &[Case]) -> Value {
         json!({
+            "row": name(self.row),
             "consumers": self.consumers,
             "in_flight": self.in_flight,
             "size": size,
             "messages": self.confirms,
             "messages_per_second": rounded(median(self.rates.clone()), 1),
+            "latency_of": if self.row == QueueRow::Delays { "lateness" } else { "confirm" },
             "p50_us": rounded(micros(&self.latency, 0.5), 1),
             "p99_us": rounded(micros(&self.latency, 0.99), 1),
             "p999_us": rounded(micros(&self.latency, 0.999), 1),
             "forces_per_confirm": rounded(self.forces_per_confirm(), 5),
+            "ratio_to_unordered": self.ratio(cases).map(|ratio| rounded(ratio, 3)),
         })
-    }
-}
-
-/// A request whose reply has not come.
-enum Asked {
-    Reserve,
-    /// Sent at this time.
-    Confirm(Instant),
-}
-
-struct Consumer {
-    socket: Socket,
-    asked: VecDeque<Asked>,
-    parser: BatchParser,
-}
-
-impl Consumer {
-    fn reserve(&mut self, case: &Case) {
-        let words = [Word::Text(QUEUE), Word::Number(case.in_flight as u64), Word::Number(0), Word::Number(LEASE_MS)];
-        let encoded = encode_request(&mut self.socket.outbox, "RESERVE", Some(&case.topic), &words);
-        encoded.expect("the names are valid");
-        self.asked.push_back(Asked::Reserve);
-    }
-
-    fn take_replies(&mut self, case: &mut Case, base: u64, seen: &mut [bool], now: Instant) -> Result<(), Failure> {
-        loop {
-            match self.asked.front() {
-                None => return Ok(()),
-                Some(Asked::Confirm(sent)) => {
-                    let Some(end) = self.socket.inbox.line() else { return Ok(()) };
-                    let text = &self.socket.inbox.unused()[..end];
-                    expect_reply(text, "CONFIRMED 1", |rest| rest.is_empty().then_some(()))?;
-                    case.latency.saturating_record((now - *sent).as_nanos() as u64);
-                    self.socket.inbox.consume(end + 1);
-                    self.asked.pop_front();
-                }
-                Some(Asked::Reserve) => {
-                    let unused = self.socket.inbox.unused();
-                    let size = match self.parser.advance(unused)? {
-                        Progress::NeedMore => return Ok(()),
-                        Progress::Refused(error, _) => return Err(Error::Broker(error).into()),
-                        Progress::Whole(size) => size,
-                    };
-                    self.asked.pop_front();
-                    let out = &mut self.socket.outbox;
-                    for delivered in self.parser.batch(unused).iter() {
-                        let Delivered::Message(message) = delivered else {
-                            return Err(Failure::Bench(format!(
-                                "{delivered:?} in a topic from which nothing was removed"
-                            )));
-                        };
-                        let seen = message.offset.checked_sub(base).and_then(|at| seen.get_mut(at as usize));
-                        if seen.is_none_or(|seen| std::mem::replace(seen, true)) {
-                            return Err(Failure::Bench(format!("offset {} was delivered twice", message.offset)));
-                        }
-                        let words = [Word::Text(QUEUE), Word::Number(message.offset)];
-                        let encoded = encode_request(out, "CONFIRM", Some(&case.topic), &words);
-                        encoded.expect("the names are valid");
-                        self.asked.push_back(Asked::Confirm(now));
-                    }
-                    let is_empty = self.asked.is_empty();
-                    self.socket.inbox.consume(size);
-                    self.parser.clear();
-                    // Reserve the next messages. If no message came, this consumer has finished.
-                    if !is_empty {
-                        self.reserve(case);
-                    }
-                }
-            }
-        }
     }
 }
