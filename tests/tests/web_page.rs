@@ -1,8 +1,12 @@
 //! The web page, used in a browser as a person uses it, and attacked as another web site would.
 
-use plimsoll_client::{Client, Level, Options, Outcome, Publication};
-use plimsoll_tests::broker::Connection;
+use plimsoll_client::{Client, Level, Options, Outcome, Publication, SeekTo};
+use plimsoll_tests::broker::{Connection, PATIENCE, binary};
 use plimsoll_tests::web::{Browser, broker_with_page, get, request};
+use serde_json::{Value, json};
+use std::fs::{self, File};
+use std::process::Command;
+use std::time::{Duration, Instant};
 
 /// A shop: orders with a group that is behind, mails with a worker that hangs and with dead letters.
 fn shop(address: &str) -> Connection {
@@ -16,7 +20,7 @@ fn shop(address: &str) -> Connection {
         let order = Publication { key: Some(key.as_bytes()), ..Publication::new(value.as_bytes()) };
         assert!(matches!(client.publish(Some("orders"), Level::Durable, &order).unwrap(), Outcome::Stored { .. }));
     }
-    client.seek(Some("orders"), "billing", plimsoll_client::SeekTo::Offset(120)).unwrap();
+    client.seek(Some("orders"), "billing", SeekTo::Offset(120)).unwrap();
     for n in 0..6 {
         client.store(Some("mails"), Level::Durable, &Publication::new(format!("mail {n}").as_bytes())).unwrap();
     }
@@ -37,10 +41,9 @@ fn an_operator_finds_and_mends_what_is_wrong() {
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
 
-    // The overview shows who is behind.
-    browser.wait_for_text("orders / billing");
-    browser.wait_for_text("180 messages behind");
-    browser.wait_for_text("Published");
+    // The overview begins with what is wrong, and shows who is behind.
+    browser.wait_for_text("3 jobs have failed.");
+    browser.wait_for(&lag_is("orders", "180"));
     browser.picture("overview");
     fits(&mut browser);
 
@@ -67,6 +70,7 @@ fn an_operator_finds_and_mends_what_is_wrong() {
     browser.wait_for_text("They can still acknowledge what they have.");
     browser.click("Pause");
     browser.wait_for_text("billing is paused.");
+    browser.wait_for_text("300 messages wait.");
     assert!(client.groups(Some("orders")).unwrap()[0].paused);
     browser.click("Resume");
     browser.wait_for_text("billing gets messages again.");
@@ -75,7 +79,7 @@ fn an_operator_finds_and_mends_what_is_wrong() {
     // Search by text. What is in a message is shown as text, never as HTML.
     browser.fill("With text", "order 299 ");
     browser.press("Enter");
-    browser.wait_for_text("Found 1 message. Searched 300 of 300.");
+    browser.wait_for(&offsets_are(299..300));
     browser.wait_for_text("order 299 <b>&amp;</b>");
 
     // Publish a test message.
@@ -86,11 +90,37 @@ fn an_operator_finds_and_mends_what_is_wrong() {
     // Take a message from a worker that hangs.
     browser.click("All topics");
     browser.click("mails");
-    browser.click("Who has what");
+    browser.wait_for_text("Failed 3");
+    browser.click("Running 2");
     browser.wait_for_text("127.0.0.1:");
-    browser.wait_for_text("Take away");
     browser.picture("queue");
+    fits(&mut browser);
+    browser.click("Take away");
+    browser.wait_for_text("1 job is taken from ");
+    browser.click("Take away");
+    browser.wait_for_text("Offset 3 was taken away.");
+    browser.wait_for_text("Failed 4");
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+/// An expression: the row of this topic in the overview has this lag.
+fn lag_is(topic: &str, lag: &str) -> String {
+    let rows = "[...document.querySelector('.topics').rows]";
+    format!("{rows}.some((row) => row.cells[0].textContent === '{topic}' && row.cells[3].textContent === '{lag}')")
+}
+
+/// An expression: the first list of messages or jobs has these offsets.
+fn offsets_are(offsets: impl IntoIterator<Item = u64>) -> String {
+    let offsets: Vec<String> = offsets.into_iter().map(|offset| offset.to_string()).collect();
+    let rows = "[...document.querySelector('tbody:has(.message)').rows]";
+    format!("{rows}.map((row) => row.cells[0].textContent).join() === '{}'", offsets.join(","))
+}
+
+fn answer_to(page: &str, operation: &str, body: &Value) -> Value {
+    let line = format!("POST /api/{operation}");
+    let (status, _, answer) = request(page, &line, &[("Content-Type", "application/json")], &body.to_string());
+    assert_eq!(status, 200, "{answer}");
+    serde_json::from_str(&answer).unwrap()
 }
 
 /// Nothing is cut off, and nothing must be scrolled sideways, on a phone either.
@@ -104,39 +134,203 @@ fn fits(browser: &mut Browser) {
 }
 
 #[test]
-fn dead_letters_come_back_or_are_discarded() {
+fn failed_jobs_are_retried_for_one_queue_alone_or_discarded() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    let topic = Some("orders");
+    client.create_with("orders", &[("max-deliveries", "1".to_owned())]).unwrap();
+    for n in 0..6 {
+        client.store(topic, Level::Durable, &Publication::new(format!("order {n}").as_bytes())).unwrap();
+    }
+    for queue in ["ship", "receipt"] {
+        client.reserve(topic, queue, 6, 0, 60_000, false).unwrap();
+    }
+    client.confirm(topic, "ship", &[0, 1, 2, 3, 4]).unwrap();
+    client.fail(topic, "ship", 5, 0, "no parcel").unwrap();
+    for offset in 0..6 {
+        let error = if offset % 2 == 0 { "<b>no paper</b>" } else { "no ink" };
+        client.fail(topic, "receipt", offset, 0, error).unwrap();
+    }
+
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    browser.wait_for_text("7 jobs have failed.");
+    browser.click("7");
+    browser.wait_for_text("7 are neither retried nor discarded.");
+    browser.wait_for_text("no parcel");
+    assert!(!browser.text().contains("There are none"));
+    fits(&mut browser);
+    browser.click("receipt");
+    browser.wait_for_text("Failed 6");
+    browser.wait_for_text("<b>no paper</b>");
+    browser.picture("failed");
+    fits(&mut browser);
+
+    browser.click("Retry");
+    browser.wait_for_text("1 job is retried.");
+    browser.wait_for(&offsets_are(1..6));
+
+    browser.fill("With text", "no ink");
+    browser.press("Enter");
+    browser.click("Retry all found");
+    browser.click("Retry 3");
+    browser.wait_for_text("3 jobs are retried.");
+    assert_eq!(client.reserve(topic, "receipt", 10, 0, 60_000, false).unwrap().iter().count(), 4);
+    assert!(client.reserve(topic, "ship", 10, 0, 60_000, false).unwrap().is_empty(), "no parcel is shipped twice");
+
+    // A job that fails while the dialog is open was not counted, so it stays.
+    browser.value("document.querySelector('form').reset()");
+    browser.click("Search");
+    browser.click("Discard all");
+    browser.wait_for_text("Discard 2 failed jobs?");
+    client.fail(topic, "receipt", 6, 0, "still no paper").unwrap();
+    browser.wait_for_text("Failed 3");
+    browser.click("Discard 2");
+    browser.wait_for_text("2 jobs were discarded.");
+    browser.wait_for(&offsets_are([6]));
+    browser.click("Discard");
+    browser.click("Discard 1");
+    browser.wait_for_text("No failed job waits for a retry.");
+    assert_eq!(client.status(topic).unwrap().durable, 10, "discarding publishes nothing");
+    browser.click("All topics");
+    browser.wait_for_text("1 job has failed.");
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+#[test]
+fn programs_can_still_list_redrive_and_discard_dead_letters() {
     let data = tempfile::tempdir().unwrap();
     let (broker, page) = broker_with_page(data.path(), &[]);
     let _worker = shop(broker.address());
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
-    let mut browser = Browser::open(&format!("http://{page}/#topic/mails"), 1400);
-    browser.wait_for_text("Dead letters");
-
-    browser.click("Who has what");
-    browser.click("Take away");
-    browser.wait_for_text("1 message is taken from ");
-    browser.click("Take away");
-    browser.wait_for_text("Offset 3 was taken away.");
-
-    browser.fill("Only with text", "mail 1");
-    browser.press("Enter");
-    browser.wait_for_text("1 dead letter.");
-    browser.picture("letters");
-    browser.click("Publish again");
-    browser.wait_for_text("All groups of the topic get them.");
-    browser.click("Publish again");
-    browser.wait_for_text("1 dead letter came back to mails.");
+    let (all, begun) = (json!({"topic": "mails"}), Instant::now());
+    while answer_to(&page, "letters", &all)["count"] != 3 {
+        assert!(begun.elapsed() < PATIENCE, "the letters do not arrive");
+    }
+    assert_eq!(
+        answer_to(&page, "pending", &json!({"topic": "mails", "queue": "send", "from": 3}))["pending"][0]["state"],
+        "reserved"
+    );
+    assert_eq!(answer_to(&page, "redrive", &json!({"topic": "mails", "text": "mail 1"}))["done"], 1);
     assert_eq!(client.status(Some("mails")).unwrap().durable, 7);
+    assert_eq!(answer_to(&page, "discard", &json!({"topic": "mails", "text": "mail 2"}))["done"], 1);
+}
 
-    browser.fill("Only with text", "");
-    browser.value("document.activeElement.value = ''");
+#[test]
+fn jobs_are_listed_as_json_and_a_scheduled_one_is_cancelled() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let mut c = Connection::open(broker.address());
+    assert_eq!(c.ask("OPEN send start"), "OPENED 0 new");
+    assert_eq!(c.ask("PUBN DURABLE 5 delay=3600000\nlater"), "OK 0 DURABLE");
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    browser.wait_for_text("Nothing is wrong");
+    for n in 1..=30 {
+        assert_eq!(c.ask(&format!(r#"PUB DURABLE {{"n":{n},"id":12345678901234567890}}"#)), format!("OK {n} DURABLE"));
+    }
+
+    browser.wait_for_text("No consumer");
+    browser.click("default / send");
+    browser.wait_for(&offsets_are(1..=20));
+    browser.wait_for_text(r#"{ "n": 1, "id": 12345678901234567890 }"#);
+    browser.click("Next");
+    browser.wait_for(&offsets_are(21..=30));
+    browser.fill("With text", r#""n":3"#);
     browser.press("Enter");
-    browser.click("Discard");
-    browser.wait_for_text("will be marked as done, and nobody gets them again.");
-    browser.value("document.getElementById('dialog-yes').click()");
-    browser.wait_for_text("discarded.");
-    browser.wait_for_text("0 dead letters.");
-    assert_eq!(client.status(Some("mails")).unwrap().durable, 7, "discarding publishes nothing");
+    browser.wait_for(&offsets_are([3, 30]));
+
+    browser.click("Scheduled 1");
+    browser.wait_for_text("due in ");
+    browser.picture("scheduled");
+    browser.click("Cancel");
+    browser.click("Cancel the job");
+    browser.wait_for_text("Offset 0 was cancelled.");
+    browser.wait_for_text("No job is scheduled.");
+
+    // The topic lists the newest first.
+    browser.click("default");
+    browser.wait_for(&offsets_are((11..=30).rev()));
+    browser.click("Next");
+    browser.wait_for(&offsets_are((0..=10).rev()));
+    browser.click("Previous");
+    browser.wait_for(&offsets_are((11..=30).rev()));
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+#[test]
+fn the_history_is_there_before_a_page_is_open_and_only_for_who_may_observe() {
+    let dir = tempfile::tempdir().unwrap();
+    let (users, password) = (dir.path().join("users"), dir.path().join("password"));
+    fs::write(&password, "correct horse\n").unwrap();
+    for (user, right) in [("watcher", ["--observe", "*"]), ("shop", ["--publish", "default"])] {
+        let mut add = Command::new(binary());
+        add.args(["user", "add", user, "--users"]).arg(&users).args(right).stdin(File::open(&password).unwrap());
+        assert!(add.output().unwrap().status.success());
+    }
+    let (_broker, page) = broker_with_page(&dir.path().join("data"), &["--users", users.to_str().unwrap()]);
+    let (watcher, shop) = ("Basic d2F0Y2hlcjpjb3JyZWN0IGhvcnNl", "Basic c2hvcDpjb3JyZWN0IGhvcnNl");
+    let ask = |line: &str, login: &str, body: &str| {
+        request(&page, line, &[("Content-Type", "application/json"), ("Authorization", login)], body)
+    };
+    let history = |login: &str| ask("POST /api/history", login, r#"{"topics": ["default"]}"#);
+    let begun = Instant::now();
+    loop {
+        assert_eq!(ask("POST /api/publish", shop, r#"{"topic": "default", "value": "a"}"#).0, 200);
+        let found: Value = serde_json::from_str(&history(watcher).2).unwrap();
+        if found["topics"]["default"]["published"][0].as_f64().is_some_and(|rate| rate > 0.0) {
+            break;
+        }
+        assert!(begun.elapsed() < PATIENCE, "{found}");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    assert_eq!([history("").0, history(shop).0], [401, 403]);
+    let chosen = r#"{"topic": "default", "queue": "send", "offsets": [0]}"#;
+    assert_eq!(ask("POST /api/cancel", watcher, chosen).0, 403);
+}
+
+#[test]
+fn a_thousand_topics_and_odd_names_stay_usable() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &[]);
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    for n in 0..997 {
+        client.create(&format!("tenant-{n}")).unwrap();
+    }
+    let (odd, long) = ("a:b c/é", "x".repeat(249));
+    for name in [odd, long.as_str()] {
+        client.create(name).unwrap();
+        client.store(Some(name), Level::Durable, &Publication::new(b"a job")).unwrap();
+        client.create_queue(Some(name), name, SeekTo::Start, &[]).unwrap();
+        client.pause(Some(name), name, true).unwrap();
+    }
+
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    browser.wait_for_text("2 problems");
+    browser.wait_for_text("1 to 25 of 1,000");
+    browser.wait_for("document.querySelector('.chart .line')");
+    browser.picture("thousand");
+    fits(&mut browser);
+    browser.click("Next");
+    browser.wait_for_text("26 to 50 of 1,000");
+
+    // A refresh asks for the numbers, and at most once for the charts.
+    browser.value("performance.clearResourceTimings()");
+    let requests = "performance.getEntriesByType('resource')";
+    browser.wait_for(&format!("{requests}.filter((one) => one.name.endsWith('/status.json')).length >= 2"));
+    assert!(browser.value(&format!("{requests}.length")).as_u64().unwrap() <= 8);
+
+    for name in [odd, long.as_str()] {
+        browser.fill("Filter", name);
+        browser.wait_for("document.querySelector('.topics tbody').rows.length === 1");
+        browser.click(name);
+        browser.wait_for_text("Publish a test message");
+        fits(&mut browser);
+        browser.click(name);
+        browser.wait_for_text("Ready 1");
+        browser.wait_for_text("a job");
+        fits(&mut browser);
+        browser.click("All topics");
+    }
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
 }
 
@@ -152,9 +346,10 @@ fn the_page_shows_copies() {
 
     let mut browser = Browser::open(&format!("http://{page}/"), 1400);
     browser.wait_for_text(copy);
-    browser.wait_for_text("replicated 1");
     browser.picture("copies");
     fits(&mut browser);
+    browser.click("orders");
+    browser.wait_for_text("replicated 1");
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
 }
 
@@ -165,7 +360,7 @@ fn the_page_works_without_a_mouse() {
     let (broker, page) = broker_with_page(data.path(), &[]);
     let _worker = shop(broker.address());
     let mut browser = Browser::open(&format!("http://{page}/"), 400);
-    browser.wait_for_text("orders / billing");
+    browser.wait_for(&lag_is("orders", "180"));
     let focused = "document.activeElement.innerText";
     for _ in 0..30 {
         browser.press("Tab");
@@ -176,7 +371,7 @@ fn the_page_works_without_a_mouse() {
     assert_eq!(browser.value(focused), "orders");
     let mut client = Client::connect(broker.address(), Options::default()).unwrap();
     client.store(Some("orders"), Level::Durable, &Publication::new(b"one more")).unwrap();
-    browser.wait_for_text("181 messages behind");
+    browser.wait_for(&lag_is("orders", "181"));
     assert_eq!(browser.value(focused), "orders", "the list was drawn again");
     browser.press("Enter");
     browser.wait_for_text("Publish a test message");

@@ -62,8 +62,8 @@ function chart(title, name, values, now, write) {
     svg("rect", { x: points[at].x, width: x - points[at].x, height: HEIGHT }, svg("title", null, `${write(value)}, ${duration(ago)} ago`)));
   return el("figure", null,
     el("figcaption", null, title, el("b", null, now === null ? "–" : write(now))),
-    svg("svg", { class: `chart ${name}`, role: "img", "aria-label": `${title}: at most ${write(most)}`, ...FRAME }, shapes, hints),
-    el("p", null, shapes.length ? [el("span", null, `last ${duration(past.seconds_ago[0])}`), el("span", null, `peak ${write(most)}`)] : "No history yet"));
+    svg("svg", { class: `chart ${most ? name : "flat"}`, role: "img", "aria-label": `${title}: at most ${write(most)}`, ...FRAME }, shapes, hints),
+    el("p", null, shapes.length ? [el("span", null, `last ${duration(past.seconds_ago[0])}`), el("span", null, `peak ${write(Math.max(most, now ?? 0))}`)] : "No history yet"));
 }
 
 /** @param {Topic[]} topics Their sum is the value of now. @param {Topic | null} of Whose history is shown. Null: the broker's. */

@@ -70,8 +70,8 @@ export function show(node, children) {
   wanted.forEach((child, at) => {
     const old = node.childNodes[at];
     if (!old) node.appendChild(child);
-    else if (!(old instanceof Element) || !old.cloneNode().isEqualNode(child.cloneNode())) old.isEqualNode(child) || old.replaceWith(child);
-    else if (!old.hasAttribute("data-own")) show(old, [...child.childNodes]);
+    else if (!old.cloneNode().isEqualNode(child.cloneNode())) old.replaceWith(child);
+    else if (old instanceof Element && !old.hasAttribute("data-own")) show(old, [...child.childNodes]);
   });
   while (node.childNodes.length > wanted.length) node.lastChild?.remove();
   if (focused && node instanceof Element && document.activeElement === document.body) {

@@ -67,7 +67,7 @@ function failure(letter) {
 export function failedList(topic, queue) {
   /** @type {import("./dom.js").Column<Message>[]} */
   const columns = [
-    { head: "Offset", kind: "tight", cell: (letter) => noted(letter, "offset") ?? "–" },
+    { head: "Offset", kind: "tight", cell: (letter) => { const offset = noted(letter, "offset"); return offset ? count(Number(offset)) : "–"; } },
     { head: "Queue", kind: "label", cell: (letter) => { const name = noted(letter, "group"); return name ? named(name, address("queue", topic, name, "failed")) : "–"; } },
     { head: "Key", kind: "label", cell: (letter) => named(letter.key ?? "–") },
     { head: "Message", kind: "body", cell: (letter) => shown(topic + DEAD, { ...letter, headers: letter.headers.filter(([name]) => !name.startsWith("dead-")) }) },

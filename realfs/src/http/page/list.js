@@ -78,9 +78,16 @@ export function pagedList({ load, columns, empty, fields = [], actions = () => [
     if (search.getBoundingClientRect().top < 0) search.scrollIntoView();
   }
 
-  /** A search may read the whole log, so it is repeated only after a change by this page. */
-  const follow = () => { if (!isLoading && !isFiltered()) reload(); };
+  /** @type {unknown} */
+  let followed;
+  /** Loads the page again if `version` is new. A search may read the whole log, so it is not repeated. @param {unknown} version */
+  function follow(version) {
+    if (isLoading || isFiltered() || version === followed) return;
+    followed = version;
+    reload();
+  }
+
   const onChange = () => { if (result.isConnected) reload(); else removeEventListener("changed", onChange); };
   addEventListener("changed", onChange);
-  return { nodes: [search, result], reload, follow };
+  return { nodes: [search, result], follow };
 }

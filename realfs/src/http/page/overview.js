@@ -27,14 +27,17 @@ const COLUMNS = [
     cell: (topic) => el("div", { class: `dotted ${["", "warn", "bad"][trouble(topic)]}` }, named(topic.name, address("topic", topic.name))),
   },
   {
-    head: "In/s", kind: "number", size: (topic) => current(topic, "published") ?? 0,
-    cell: (topic) => [sparkline(topic, "published"), figure(rate(current(topic, "published")))],
+    head: "In/s", kind: "number charted", size: (topic) => current(topic, "published") ?? 0,
+    cell: (topic) => [figure(rate(current(topic, "published"))), sparkline(topic, "published")],
   },
   {
-    head: "Out/s", kind: "number wide", size: (topic) => current(topic, "delivered") ?? 0,
-    cell: (topic) => [sparkline(topic, "delivered"), figure(rate(current(topic, "delivered")))],
+    head: "Out/s", kind: "number charted wide", size: (topic) => current(topic, "delivered") ?? 0,
+    cell: (topic) => [figure(rate(current(topic, "delivered"))), sparkline(topic, "delivered")],
   },
-  { head: "Lag", kind: "number", size: (topic) => topic.lag, cell: (topic) => [sparkline(topic, "lag"), figure(topic.consumers.length ? count(topic.lag) : "–")] },
+  {
+    head: "Lag", kind: "number charted", size: (topic) => topic.lag,
+    cell: (topic) => [figure(topic.consumers.length ? count(topic.lag) : "–"), sparkline(topic, "lag")],
+  },
   { head: "Oldest", kind: "number", size: (topic) => topic.age ?? 0, cell: (topic) => figure(age(topic)) },
   {
     head: "Failed", kind: "number", size: (topic) => topic.failed,

@@ -72,7 +72,6 @@ const jobList = (topic, queue, tab) => pagedList({
 export function queueView(topic, name, wanted = "ready") {
   const tab = Object.hasOwn(TABS, wanted) ? wanted : "ready", head = el("div");
   const list = tab === "failed" ? failedList(topic, name) : jobList(topic, name, tab);
-  let version = "";
 
   function drawHead() {
     const queue = broker.topics.get(topic)?.consumers.find((one) => one.isQueue && one.name === name);
@@ -90,8 +89,7 @@ export function queueView(topic, name, wanted = "ready") {
 
   function update() {
     drawHead();
-    if (tab !== "failed" || version !== failedVersion(topic)) list.follow();
-    version = failedVersion(topic);
+    list.follow(tab === "failed" ? failedVersion(topic) : broker.status);
   }
   return { nodes: [trail(named(topic, address("topic", topic)), named(name)), head, ...list.nodes], update };
 }

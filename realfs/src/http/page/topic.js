@@ -25,7 +25,7 @@ function offsets(of) {
 /** @type {Column[]} */
 const LAST_COLUMNS = [
   { head: "Oldest", kind: "number", cell: age },
-  { head: "Consumer", cell: (one) => (one.metrics.paused ? "paused" : one.isServed ? "connected" : "none") },
+  { head: "Consumer", cell: (one) => (one.metrics.paused ? "paused" : one.isServed ? "connected" : "none now") },
   { head: "", kind: "buttons", cell: (one) => [one.isQueue ? null : resetButton(one), pauseButton(one)] },
 ];
 
@@ -53,21 +53,18 @@ const groupTable = (groups) => table([
 /** What a topic of dead letters has in the place of charts. @param {string} source @returns {View} */
 function openLetters(source) {
   const told = el("div"), list = failedList(source);
-  let version = "";
   function update() {
     const failed = broker.topics.get(source)?.failed ?? 0;
     show(told, [el("p", null, "This topic holds the failed jobs of ", named(source, address("topic", source)), `. ${many(failed, "is", "are")} neither retried nor discarded.`)]);
-    if (version !== failedVersion(source)) list.follow();
-    version = failedVersion(source);
+    list.follow(failedVersion(source));
   }
-  return { nodes: [told, el("div", { class: "letters" }, list.nodes)], update };
+  return { nodes: [told, ...list.nodes], update };
 }
 
 /** @param {string} name @returns {View} */
 export function topicView(name) {
   const marks = el("div"), problems = problemList(), curves = el("div", { class: "charts" }), consumers = el("div");
   const source = sourceOf(name), letters = source && openLetters(source.name), messages = messageList(name);
-  let hasMessages = false;
 
   function update() {
     const topic = broker.topics.get(name);
@@ -88,8 +85,7 @@ export function topicView(name) {
       recall([name], () => curves.isConnected && update());
     }
     // Once there are messages, they hold still to be read.
-    if (!hasMessages) messages.follow();
-    hasMessages = topic.metrics.durable_offset > topic.metrics.start_offset;
+    messages.follow(topic.metrics.durable_offset > topic.metrics.start_offset);
   }
 
   return {

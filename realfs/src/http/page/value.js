@@ -6,8 +6,8 @@ import { bytes } from "./format.js";
 
 /** /api/messages cuts a value off behind so many bytes. */
 const SHOWN_BYTES = 1000;
-/** JSON that is no longer than this stays in one line. */
-const LINE = 72;
+/** An object or an array that is no longer than this stays in one line. */
+const LINE = 48;
 /** Longer JSON gets no colours, and deeper JSON no more indentation: the browser would stall. */
 const COLOURED = 50_000, DEPTH_MAX = 20;
 const TOKEN = /"(?:[^"\\]|\\.)*"?|[{[]\s*[}\]]|[{}[\],:]|[^\s"{}[\],:]+/g;
@@ -22,14 +22,26 @@ function isJson(text, isCut) {
   }
 }
 
+/** Whether the object or array that begins at this token fits into a line. @param {string[]} tokens @param {number} at */
+function isShort(tokens, at) {
+  for (let length = 0, depth = 0; at < tokens.length; at++) {
+    length += tokens[at].length;
+    if (length > LINE) break;
+    depth += Number(tokens[at] === "{" || tokens[at] === "[") - Number(tokens[at] === "}" || tokens[at] === "]");
+    if (depth === 0) return true;
+  }
+  return false;
+}
+
 /** Moves only white space. JSON.stringify would round large numbers, reorder keys and drop double ones. @param {string} text */
 function formatted(text) {
-  const tokens = text.match(TOKEN) ?? [], isShort = tokens.join("").length <= LINE;
-  let depth = 0;
-  const gap = () => (isShort ? " " : `\n${"  ".repeat(Math.max(0, Math.min(depth, DEPTH_MAX)))}`);
+  const tokens = text.match(TOKEN) ?? [];
+  /** @type {boolean[]} For each object or array that is open: whether it is short. */
+  const open = [];
+  const gap = (inLine = open.at(-1)) => (inLine ? " " : `\n${"  ".repeat(Math.min(open.length, DEPTH_MAX))}`);
   const parts = tokens.map((token, at) => {
-    if (token === "{" || token === "[") { depth++; return token + gap(); }
-    if (token === "}" || token === "]") { depth--; return gap() + token; }
+    if (token === "{" || token === "[") { open.push(isShort(tokens, at)); return token + gap(); }
+    if (token === "}" || token === "]") return gap(open.pop()) + token;
     if (token === ",") return token + gap();
     if (token === ":") return ": ";
     if (text.length > COLOURED) return token;
