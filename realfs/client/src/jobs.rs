@@ -38,7 +38,13 @@ impl<'a> Failed<'a> {
     fn around(&self, between: impl IntoIterator<Item = Word<'a>>) -> Vec<Word<'a>> {
         let filters = [("key", self.key), ("text", self.text)];
         let filters = filters.into_iter().filter_map(|(name, bytes)| Some(Word::Bytes(name, bytes?)));
-        [self.queue.map_or(Word::Text("*"), Word::Name)].into_iter().chain(between).chain(filters).collect()
+        let queue = match self.queue {
+            None => Word::Text("*"),
+            // As it is, this name would stand for all queues.
+            Some("*") => Word::Text("%2A"),
+            Some(name) => Word::Name(name),
+        };
+        [queue].into_iter().chain(between).chain(filters).collect()
     }
 }
 
