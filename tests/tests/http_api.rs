@@ -1,7 +1,7 @@
 //! The HTTP API: what programs do with it, also when a connection, a consumer or the broker is lost. `tests/http_api/run` sends it everything
 //! that its description allows, and more.
 
-use plimsoll_tests::broker::Broker;
+use plimsoll_tests::broker::{Broker, PATIENCE};
 use plimsoll_tests::web::{broker_with_page, request};
 use plimsoll_tests::workspace;
 use serde_json::{Value, json};
@@ -280,6 +280,7 @@ fn any_json_is_a_value_and_an_object_gives_headers() {
 fn a_400_names_the_field_and_stores_nothing() {
     let (_data, broker, address) = started(&[]);
     let confirm = "POST /v1/topics/default/queues/q/confirm";
+    let (create, discard) = ("PUT /v1/topics/default/queues/q", "POST /v1/topics/default/queues/q/discard");
     for (line, body, field) in [
         (PUBLISH, "{}", "value"),
         (PUBLISH, r#"{"vaule": 1}"#, "vaule"),
@@ -302,6 +303,31 @@ fn a_400_names_the_field_and_stores_nothing() {
         (confirm, r#"{"offsets": [1], "consumer": ""}"#, "consumer"),
         ("GET /v1/topics/default/messages?max=0", "", "max"),
         ("PUT /v1/topics/new", r#"{"settings": {"fast": 1}}"#, "settings"),
+        (PUBLISH, r#"{"value": 1, "delay_ms": -1}"#, "delay_ms"),
+        (PUBLISH, r#"{"value": 1, "delay_ms": "10m"}"#, "delay_ms"),
+        (PUBLISH, r#"{"value": 1, "at_ms": 1800000000}"#, "at_ms"),
+        (PUBLISH, r#"{"value": 1, "at_ms": 1800000000000, "delay_ms": 1}"#, "at_ms"),
+        (PUBLISH, r#"{"value": 1, "headers": {"plimsoll-at": "soon"}}"#, "headers"),
+        (PUBLISH, r#"{"messages": [{"value": 1}, {"value": 2, "at_ms": 5}]}"#, "messages[1].at_ms"),
+        (PUBLISH, r#"{"messages": [{"value": 1}], "delay_ms": 5}"#, "delay_ms"),
+        (&format!("{PUBLISH}?delay_ms=5"), r#"{"value": 1}"#, "delay_ms"),
+        (
+            "POST /v1/transactions",
+            r#"{"parts": [{"publish": {"topic": "default", "value": 1, "at_ms": 5}}]}"#,
+            "parts[0].publish.at_ms",
+        ),
+        (create, r#"{"settings": {"fast": 1}}"#, "settings.fast"),
+        (create, r#"{"settings": {"order": "random"}}"#, "settings.order"),
+        (create, r#"{"settings": {"lease-ms": 0}}"#, "settings.lease-ms"),
+        (create, r#"{"settings": {"retry-ms": -5}}"#, "settings.retry-ms"),
+        (create, r#"{"from": "middle"}"#, "from"),
+        (discard, "{}", "all"),
+        (discard, r#"{"all": false}"#, "all"),
+        (discard, r#"{"all": true, "key": "k"}"#, "all"),
+        (discard, r#"{"offsets": []}"#, "offsets"),
+        (discard, r#"{"offsets": null}"#, "offsets"),
+        (discard, r#"{"text": ""}"#, "text"),
+        (&format!("{discard}?key=k"), r#"{"all": true}"#, "key"),
         ("POST /api/publish", r#"{"value": "a"}"#, "topic"),
     ] {
         let (status, _, answer) = request(&address, line, &JSON, body);
@@ -310,6 +336,7 @@ fn a_400_names_the_field_and_stores_nothing() {
         assert!(answer["code"].is_string(), "{answer}");
     }
     assert!(broker.read_all(None).is_empty());
+    assert_eq!(done(&address, "GET /v1/topics/default/groups", &Value::Null)["queues"], json!([]));
 }
 
 #[test]
@@ -370,4 +397,106 @@ fn p5_a_follower_that_reconnects_before_its_first_message_skips_none() {
         done(&address, PUBLISH, &json!({"value": "meanwhile"}));
         assert_eq!(first_id(&format!("Last-Event-ID: {id}\r\n")), offset);
     }
+}
+
+/// A request to the work queue `q` of the topic `default` that must succeed.
+fn of_queue(address: &str, method: &str, rest: &str, body: Value) -> Value {
+    done(address, &format!("{method} /v1/topics/default/queues/q{rest}"), &body)
+}
+
+#[test]
+fn p15_messages_for_later_are_listed_and_can_be_cancelled() {
+    let (_data, _broker, address) = started(&[]);
+    // The largest that the description allows.
+    let (delay_ms, at_ms) = (3653 * 86_400_000_u64, 7_258_118_400_000_u64);
+    of_queue(&address, "PUT", "", Value::Null);
+    done(&address, PUBLISH, &json!({"value": "a", "at_ms": at_ms}));
+    done(&address, PUBLISH, &json!({"id": "7:1", "messages": [{"value": "b", "delay_ms": delay_ms}, {"value": "c"}]}));
+    let parts = [json!({"publish": {"topic": "default", "value": "d", "at_ms": at_ms}})];
+    done(&address, "POST /v1/transactions", &json!({"parts": parts}));
+    let reserve = || offsets(&of_queue(&address, "POST", "/reserve", json!({"max": 9, "wait_ms": 30_000})));
+    assert_eq!(reserve(), [2]);
+    done(&address, PUBLISH, &json!({"value": "e", "delay_ms": 50}));
+    assert_eq!(reserve(), [4]);
+    assert_eq!(done(&address, "GET /v1/topics/default/groups", &Value::Null)["queues"][0]["scheduled"], 3);
+    assert_eq!(of_queue(&address, "POST", "/cancel", json!({"offsets": [1, 2]})), json!({"cancelled": 1}));
+    assert_eq!(
+        of_queue(&address, "GET", "/scheduled", Value::Null),
+        json!({"scheduled": [{"offset": 0, "at_ms": at_ms}, {"offset": 3, "at_ms": at_ms}]})
+    );
+}
+
+#[test]
+fn p16_an_idempotency_key_is_an_id() {
+    let (_data, broker, address) = started(&[]);
+    let is_duplicate = |line: &str, key: &str, body: &Value| {
+        let (status, _, answer) = request(&address, line, &[JSON[0], ("Idempotency-Key", key)], &body.to_string());
+        assert_eq!(status, 200, "{answer}");
+        serde_json::from_str::<Value>(&answer).unwrap()["duplicate"] == true
+    };
+    let transaction = "POST /v1/transactions";
+    for (line, key, body) in [
+        (PUBLISH, "order 17", json!({"value": "a"})),
+        (PUBLISH, "7:1", json!({"messages": [{"value": "b"}, {"value": "c"}]})),
+        (transaction, "100%", json!({"parts": [{"publish": {"topic": "default", "value": "d"}}]})),
+    ] {
+        assert!(!is_duplicate(line, key, &body), "{key}");
+        assert!(is_duplicate(line, key, &body) && is_duplicate(line, &format!("\"{key}\""), &body), "{key}");
+    }
+    // The id of the body is used instead, and it is not the text 7:1.
+    assert!(!is_duplicate(PUBLISH, "order 17", &json!({"value": "e", "id": "7:1"})));
+    assert_eq!(broker.read_all(None), [b"a", b"b", b"c", b"d", b"e"]);
+    of_queue(&address, "POST", "/reserve", json!({}));
+    let confirm = json!({"parts": [{"confirm": {"topic": "default", "queue": "q", "offsets": [0]}}]});
+    assert!(!is_duplicate(transaction, "without a publish", &confirm));
+}
+
+#[test]
+fn a_queue_has_a_start_and_settings() {
+    let (_data, _broker, address) = started(&[]);
+    done(&address, PUBLISH, &json!({"messages": [{"value": "a"}, {"value": "b"}, {"value": "c"}]}));
+    let wanted = json!({"from": {"offset": 1}, "settings": {"lease-ms": 7_200_000, "order": "key"}});
+    assert_eq!(of_queue(&address, "PUT", "", wanted.clone()), json!({"created": "q"}));
+    assert_eq!(of_queue(&address, "PUT", "", wanted), json!({"created": "q", "existed": true}));
+    let (status, answer) = ask(&address, "PUT /v1/topics/default/queues/q", &json!({"settings": {"order": "none"}}));
+    assert_eq!(status, 409, "{answer}");
+    assert_eq!(of_queue(&address, "GET", "", Value::Null)["settings"]["order"], "key");
+    assert_eq!(offsets(&of_queue(&address, "POST", "/reserve", json!({"wait_ms": 30_000}))), [1]);
+    assert!(of_queue(&address, "GET", "/pending", Value::Null)["pending"][0]["left_ms"].as_u64() > Some(60_000));
+    let lease = || of_queue(&address, "POST", "/extend", json!({"offset": 1}))["lease_ms"].take();
+    assert_eq!(lease(), 7_200_000);
+    let changed = of_queue(&address, "PATCH", "", json!({"settings": {"lease-ms": "default"}}));
+    assert_eq!((&changed["settings"]["lease-ms"], &changed["settings"]["order"]), (&json!(30_000), &json!("key")));
+    assert_eq!(lease(), 60_000);
+    of_queue(&address, "POST", "/abort", json!({"offset": 1, "delay_ms": 3_600_000, "reason": "no paper"}));
+    assert_eq!(of_queue(&address, "GET", "/pending", Value::Null)["pending"][0]["error"], "no paper");
+}
+
+#[test]
+fn p15_failed_messages_are_retried_or_discarded_for_one_queue() {
+    let (_data, _broker, address) = started(&[]);
+    of_queue(&address, "PUT", "", json!({"settings": {"max-deliveries": 1}}));
+    // Another queue, whose name means all queues in the line protocol.
+    let other = "/v1/topics/default/queues/*";
+    done(&address, &format!("PUT {other}"), &Value::Null);
+    let failed = |query: &str| offsets(&of_queue(&address, "GET", &format!("/failed{query}"), Value::Null));
+    for (offset, key, reason) in [(0, "007", "timed out"), (1, "7", "status 550"), (2, "8", "full"), (3, "9", "full")] {
+        done(&address, PUBLISH, &json!({"value": "mail", "key": key}));
+        of_queue(&address, "POST", "/reserve", json!({"wait_ms": 30_000}));
+        of_queue(&address, "POST", "/abort", json!({"offset": offset, "reason": reason}));
+        let begun = Instant::now();
+        while !failed("").contains(&offset) {
+            assert!(begun.elapsed() < PATIENCE, "{offset} is never listed");
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+    assert_eq!([failed("?key=007"), failed("?text=550"), failed("?offset=2&max=1")], [[0], [1], [2]]);
+    assert_eq!(done(&address, &format!("POST {other}/discard"), &json!({"all": true})), json!({"discarded": 0}));
+    assert_eq!(of_queue(&address, "POST", "/retry", json!({"text": "timed out"})), json!({"retried": 1}));
+    assert_eq!(of_queue(&address, "POST", "/discard", json!({"key": "7"})), json!({"discarded": 1}));
+    assert_eq!(of_queue(&address, "POST", "/discard", json!({"offsets": [2]})), json!({"discarded": 1}));
+    assert_eq!(failed(""), [3]);
+    assert_eq!(of_queue(&address, "POST", "/discard", json!({"all": true})), json!({"discarded": 1}));
+    assert_eq!(of_queue(&address, "POST", "/reserve", json!({"wait_ms": 30_000}))["messages"][0]["key"], "007");
+    assert_eq!(offsets(&done(&address, &format!("POST {other}/reserve"), &json!({"max": 9}))), [0, 1, 2, 3]);
 }

@@ -45,3 +45,4 @@ mod terminal;
 mod torn_tail;
 mod transactions;
 mod web_page;
+mod worker;
