@@ -321,6 +321,7 @@ fn a_400_names_the_field_and_stores_nothing() {
         (create, r#"{"settings": {"lease-ms": 0}}"#, "settings.lease-ms"),
         (create, r#"{"settings": {"retry-ms": -5}}"#, "settings.retry-ms"),
         (create, r#"{"from": "middle"}"#, "from"),
+        (create, "[]", ""),
         (discard, "{}", "all"),
         (discard, r#"{"all": false}"#, "all"),
         (discard, r#"{"all": true, "key": "k"}"#, "all"),

@@ -14,8 +14,6 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
-const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
-
 /// A request to the API that has arrived completely.
 pub(super) struct Call {
     pub(super) gateway: Arc<Gateway>,
@@ -24,8 +22,8 @@ pub(super) struct Call {
     parameters: Vec<(String, String)>,
     /// `Last-Event-ID`: a browser that follows a topic sends it when it connects again.
     pub(super) last_event: Option<String>,
-    /// The values of the header `Idempotency-Key`.
-    idempotency_keys: Vec<HeaderValue>,
+    /// `Idempotency-Key`. Empty if there is none.
+    idempotency_key: String,
     /// The names in the path.
     pub(super) names: Vec<String>,
 }
@@ -41,9 +39,16 @@ impl FromRequestParts<Arc<Gateway>> for Call {
             .map_err(|error| Refusal::new(StatusCode::BAD_REQUEST, &error.body_text()))?;
         let last_event =
             head.headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()).into_owned());
-        let idempotency_keys = head.headers.get_all(IDEMPOTENCY_KEY).iter().cloned().collect();
-        Ok(Call { gateway: gateway.clone(), asked, parameters, last_event, idempotency_keys, names })
+        let idempotency_key =
+            head.headers.get_all("idempotency-key").iter().map(text_of).collect::<Vec<_>>().join(", ");
+        Ok(Call { gateway: gateway.clone(), asked, parameters, last_event, idempotency_key, names })
     }
+}
+
+/// Browsers and Python send headers in Latin-1. A lossy conversion would make different keys equal.
+fn text_of(header: &HeaderValue) -> String {
+    let bytes = header.as_bytes();
+    str::from_utf8(bytes).map_or_else(|_| bytes.iter().copied().map(char::from).collect(), str::to_owned)
 }
 
 impl Call {
@@ -83,16 +88,11 @@ impl Call {
     }
 
     /// The id of a publish: that of the body, or else the header `Idempotency-Key`.
-    pub(super) fn id(&self, of_body: Option<(u64, u32)>) -> Result<Option<Id<'_>>, Refusal> {
-        let key = match &self.idempotency_keys[..] {
-            [key] if of_body.is_none() => str::from_utf8(key.as_bytes()),
-            [_, _, ..] if of_body.is_none() => return Err(Refusal::invalid(IDEMPOTENCY_KEY, "duplicate header")),
-            _ => return Ok(of_body.map(Id::Numbers)),
-        };
-        let key = key.map_err(|_| Refusal::invalid(IDEMPOTENCY_KEY, "must be UTF-8 text"))?;
+    pub(super) fn id(&self, of_body: Option<(u64, u32)>) -> Option<Id<'_>> {
+        let key = self.idempotency_key.as_str();
         // The IETF's draft puts the key in quotes, and most clients don't.
         let key = key.strip_prefix('"').and_then(|key| key.strip_suffix('"')).unwrap_or(key);
-        Ok((!key.is_empty()).then_some(Id::Text(key)))
+        of_body.map(Id::Numbers).or((!key.is_empty()).then_some(Id::Text(key)))
     }
 
     /// Refuses fields of the body in the address. To ignore `?level=REPLICATED` would report success for something that was not done.

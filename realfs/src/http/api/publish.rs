@@ -65,7 +65,7 @@ pub(super) fn job<'a>(
 #[expect(dead_code, reason = "only its schema is used")]
 pub(super) struct IdempotencyKey {
     /// A text such as `order-17`. The topic stores a request with the same text only once. An `id` in the body is used instead of it
-    #[param(rename = "Idempotency-Key", nullable = false, pattern = "^[ -~]*$")]
+    #[param(rename = "Idempotency-Key", nullable = false)]
     key: Option<String>,
 }
 
@@ -198,7 +198,7 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
     let messages = request.into_messages()?;
     let path = |index| if is_batch { format!("messages[{index}].") } else { String::new() };
     let jobs = messages.iter().enumerate().map(|(index, message)| message.job(|| path(index)));
-    let (jobs, id) = (jobs.collect::<Result<Vec<_>, _>>()?, call.id(id)?);
+    let (jobs, id) = (jobs.collect::<Result<Vec<_>, _>>()?, call.id(id));
     let (nulls, mut encoded): (Vec<_>, _) = (messages.iter().map(|it| it.nulls.for_client()).collect(), Vec::new());
     match jobs[..] {
         [mut one] if !is_batch => {

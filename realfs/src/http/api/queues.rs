@@ -5,8 +5,10 @@ use super::fields::{Place, present};
 use super::openapi::{Json, raw, schema};
 use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
+use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::{Code, Error, QueueStatus, SeekTo};
+use plimsoll_core::config::Config;
 use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use plimsoll_core::settings::Unit;
 use serde::{Deserialize, Serialize};
@@ -50,7 +52,13 @@ schema!(QueueSettings as "QueueSettings", {
 });
 
 fn schema_of(row: &QueueDefinition) -> Value {
-    setting_schema(if let Unit::Words(words) = row.unit { words } else { &[] }, row.max, row.help)
+    // The limits of a broker with its default settings, as for `lease_ms` and `delay_ms` in other requests.
+    let numbers = match row.name {
+        "lease-ms" => 1..=Config::default().lease_ms_max,
+        "retry-ms" | "retry-max-ms" => 0..=Config::default().delay_ms_max,
+        _ => 0..=row.max,
+    };
+    setting_schema(if let Unit::Words(words) = row.unit { words } else { &[] }, &numbers, row.help)
 }
 
 impl QueueSettings {
@@ -77,9 +85,12 @@ impl QueueSettings {
     /// Finds the setting that is beyond the limits of this broker or topic.
     fn refusal(&self, error: &Error) -> Refusal {
         let refusal = Refusal::of(error);
-        match self.0.keys().find(|name| refusal.sentence.contains(*name)) {
-            Some(name) if error.is(Code::BadRequest) => refusal.in_field(&format!("settings.{name}")),
-            _ => refusal,
+        let named: Vec<&String> = self.0.keys().filter(|name| refusal.sentence.contains(*name)).collect();
+        match named[..] {
+            _ if !error.is(Code::BadRequest) => refusal,
+            [] => refusal,
+            [name] => refusal.in_field(&format!("settings.{name}")),
+            _ => refusal.in_field("settings"),
         }
     }
 }
@@ -130,7 +141,8 @@ fn existed_schema() -> RefOr<Schema> {
 #[utoipa::path(put, path = "/v1/topics/{topic}/queues/{queue}", operation_id = "createQueue", request_body = CreateQueue)]
 pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
     call.refuse_in_query(&["from", "settings"])?;
-    let CreateQueue { from, settings } = if call.asked.body.is_empty() { CreateQueue::default() } else { call.body()? };
+    let CreateQueue { from, settings } =
+        if call.asked.body.is_empty() { CreateQueue::default() } else { call.body::<Object<_>>()?.0 };
     let mut pairs = settings.checked()?;
     pairs.retain(|(_, value)| value != "default");
     let (mut client, from) = (call.client().await?, from.map_or(SeekTo::Start, SeekTo::from));
@@ -158,7 +170,7 @@ struct AlterQueue {
 /// Change settings of a work queue
 #[utoipa::path(patch, path = "/v1/topics/{topic}/queues/{queue}", operation_id = "alterQueue", request_body = AlterQueue)]
 pub(super) async fn alter(call: Call) -> Result<Json<ShownQueue>, Refusal> {
-    let AlterQueue { settings } = call.body()?;
+    let Object(AlterQueue { settings }) = call.body()?;
     let pairs = settings.checked()?;
     let all = call.client().await?.configure(call.topic(), call.group(), &borrowed(&pairs)).await;
     let all = all.map_err(|error| settings.refusal(&error))?;

@@ -4,6 +4,7 @@ use super::call::Call;
 use super::fields::{Max, Offset};
 use super::openapi::Json;
 use crate::http::answer::Refusal;
+use crate::http::body::Object;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -60,7 +61,7 @@ pub(super) struct Cancelled {
 /// Take messages that no consumer has out of this work queue
 #[utoipa::path(post, path = "/v1/topics/{topic}/queues/{queue}/cancel", request_body = Cancel)]
 pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, Refusal> {
-    let Cancel { offsets } = call.body()?;
+    let Object(Cancel { offsets }) = call.body()?;
     if offsets.is_empty() {
         return Err(Refusal::invalid("offsets", "needs at least one offset"));
     }

@@ -2,16 +2,19 @@
 
 use crate::http::answer::Refusal;
 use serde_json::{Map, Value, json};
+use std::ops::RangeInclusive;
 
 /// The value of a setting: a number, or a word.
 pub(super) fn shown(value: String) -> Value {
     value.parse::<u64>().map_or_else(|_| Value::from(value), Value::from)
 }
 
-/// The schema of a setting that is one of `words`, or without words a number.
-pub(super) fn setting_schema(words: &[&str], max: u64, help: &str) -> Value {
+/// The schema of a setting that is one of `words`, or without words one of `numbers`.
+pub(super) fn setting_schema(words: &[&str], numbers: &RangeInclusive<u64>, help: &str) -> Value {
     let mut schema = match words {
-        [] => json!({"oneOf": [{"type": "integer", "minimum": 0, "maximum": max}, {"const": "default"}]}),
+        [] => {
+            json!({"oneOf": [{"type": "integer", "minimum": numbers.start(), "maximum": numbers.end()}, {"const": "default"}]})
+        }
         words => json!({"enum": words.iter().chain(&["default"]).collect::<Vec<_>>()}),
     };
     schema["description"] = help.into();

@@ -71,7 +71,7 @@ struct Settings(Map<String, Value>);
 
 schema!(Settings as "Settings", {
     "type": "object",
-    "properties": Map::from_iter(SETTINGS.iter().map(|row| (row.name.to_owned(), setting_schema(row.words, row.max, row.help)))),
+    "properties": Map::from_iter(SETTINGS.iter().map(|row| (row.name.to_owned(), setting_schema(row.words, &(0..=row.max), row.help)))),
     "additionalProperties": false,
 });
 

@@ -158,7 +158,7 @@ impl Part {
 pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     call.refuse_in_query(&["level", "strict", "id", "delay_ms", "at_ms"])?;
     let Object(Transaction { consumer, level, strict, id, parts }) = body::parse(&call.asked.body)?;
-    let mut transaction = match call.id(id)? {
+    let mut transaction = match call.id(id) {
         Some(Id::Numbers(numbers)) => client::Transaction::with_id(numbers),
         // Some clients send the header with every request. Without a publish no topic remembers it, and a repetition is refused anyway.
         Some(Id::Text(text)) if parts.iter().any(|part| matches!(part, Part::Publish(_))) => {
