@@ -77,7 +77,7 @@ groups:
         expr: increase(plimsoll_queue_dead_letters_total[10m]) > 0
         annotations:
           summary: Messages of work queue {{ $labels.queue }} in topic {{ $labels.topic }} have failed too often.
-          action: Find out why, then publish them again (plimsoll queue redrive --topic TOPIC).
+          action: Find out why, then give them back to this queue (plimsoll queue retry QUEUE --topic TOPIC --all).
 
       - alert: PlimsollTooManyConnections
         expr: increase(plimsoll_refused_total{code="TOO_MANY_CONNECTIONS"}[5m]) > 0

@@ -34,6 +34,8 @@ pub mod enumerate;
 #[cfg(feature = "checks")]
 pub mod harness;
 #[cfg(feature = "checks")]
+pub mod jobs;
+#[cfg(feature = "checks")]
 mod model;
 #[cfg(feature = "checks")]
 pub mod mutant;

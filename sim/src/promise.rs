@@ -38,3 +38,14 @@ pub(crate) type Check = Result<(), Broken>;
 pub(crate) fn broken<T>(promise: &'static str, what: impl Into<String>) -> Result<T, Broken> {
     Err(Broken { promise, what: what.into() })
 }
+
+/// What a run of clients of streams, or of jobs, has done.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Counts {
+    /// Replies that were checked.
+    pub replies: u64,
+    /// Messages that work queues have delivered.
+    pub delivered: u64,
+    /// Commands that were without a reply at a crash.
+    pub interrupted: u64,
+}

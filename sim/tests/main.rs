@@ -21,6 +21,7 @@ mod flush;
 mod fuzz_recovery;
 mod group_commit;
 mod groups;
+mod jobs;
 mod memory;
 mod metrics;
 mod packing;

@@ -159,9 +159,14 @@ fn every_bug_of_copies_is_found_by_a_seed() {
 }
 
 #[test]
-fn every_bug_of_streams_is_found() {
-    for (bug, promise) in Planted::ALL.into_iter().filter(|(bug, _)| format!("{bug:?}").starts_with("Stream")) {
-        let run = |seed| plimsoll_sim::streams::run(seed, &|config| config.planted = Some(bug), &|_| {}).err();
+fn every_bug_of_streams_and_of_jobs_is_found() {
+    for (bug, promise) in Planted::ALL {
+        let world = match format!("{bug:?}") {
+            name if name.starts_with("Stream") => plimsoll_sim::streams::run,
+            name if name.starts_with("Job") => plimsoll_sim::jobs::run,
+            _ => continue,
+        };
+        let run = |seed| world(seed, &|config| config.planted = Some(bug), &|_| {}).err();
         let broken = (0..2000).find_map(run).unwrap_or_else(|| panic!("{bug:?} was not found"));
         assert_eq!(broken.promise, promise, "{bug:?}: {}", broken.what);
     }

@@ -7,8 +7,9 @@ use crate::access::{Users, host};
 use crate::context::{Context, Phase};
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
+use crate::format::layout;
 use crate::operation::{Caller, Principal};
-use crate::protocol::{Request, SeekTo};
+use crate::protocol::{Request, SeekTo, name_of};
 use crate::timers::Timer;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -110,6 +111,10 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
         Request::Alter { change, .. } => Vec::from([("settings", FieldValue::Text(change.show()))]),
         Request::Configure { group, change, .. } if !change.is_empty() => {
             Vec::from([("group", text(group)), ("settings", FieldValue::Text(change.show()))])
+        }
+        // That is the end of a RETRY or DROP. Other cancellations are the everyday work of programs.
+        Request::Cancel { topic, group, offsets } if layout::is_of_dead_letters(name_of(topic)) => {
+            Vec::from([("group", text(group)), ("messages", FieldValue::Number(offsets.len() as u64))])
         }
         Request::Pause { group, .. } => Vec::from([("group", text(group))]),
         Request::Steal { group, offset, .. } => {

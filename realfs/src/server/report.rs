@@ -41,6 +41,7 @@ const URGENT: [(&str, Urgency); 25] = [
     ("CORRUPT_RECORD", Urgency::Error),
     ("DAMAGED", Urgency::Error),
     ("DEAD_LETTERS_WAIT", Urgency::Warning),
+    ("SCHEDULED_REMOVED", Urgency::Warning),
     ("DISK_FULL", Urgency::Error),
     ("HALTED", Urgency::Error),
     ("HEALED", Urgency::Warning),

@@ -57,6 +57,7 @@ verbs! {
     Run => run,
     Copies => copies,
     Streams => streams,
+    Jobs => jobs,
     Replay => replay,
     Shrink => shrink,
     Mutants => mutants,

@@ -92,6 +92,10 @@ pub struct Workload {
 /// The client of [`Workload::beside`].
 pub(super) const BESIDE: ClientId = 1;
 
+/// A message whose payload begins with this word is published with a delay of [`LATER_MS`].
+pub(super) const LATER: &str = "later";
+pub(super) const LATER_MS: i64 = 5000;
+
 /// The requests with their whole payloads: `name*100` becomes a payload of 100 bytes.
 pub(super) fn written_out(requests: &str) -> String {
     let word = |word: &str| match word.split_once('*') {
@@ -124,6 +128,8 @@ pub(super) fn on_the_wire(requests: &str) -> Vec<u8> {
             out.extend_from_slice(&[head.as_bytes(), &body].concat());
         } else if let Some([id, level, payload]) = with_id(line) {
             out.extend_from_slice(format!("PUBN {level} {} id={id}\n{payload}", payload.len()).as_bytes());
+        } else if let Some(payload) = line.strip_prefix("PUB DURABLE ").filter(|payload| payload.starts_with(LATER)) {
+            out.extend_from_slice(format!("PUBN DURABLE {} delay={LATER_MS}\n{payload}", payload.len()).as_bytes());
         } else {
             out.extend_from_slice(line.as_bytes());
         }

@@ -1,7 +1,7 @@
 //! The workloads, and the configurations that they need.
 
 use super::workload::Step::{Begins, Effects, Ms, Quiet, Reboot, Restart, Send, Stop};
-use super::workload::{BESIDE, Fails, Keeps, Step, Workload};
+use super::workload::{BESIDE, Fails, Keeps, LATER_MS, Step, Workload};
 use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
 use plimsoll_core::config::Config;
 use plimsoll_core::settings::Setting;
@@ -179,7 +179,7 @@ const SHARED: Workload =
     Workload { profile: &EXT4, config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
 
 /// All workloads, in the order in which they run.
-pub static WORKLOADS: [Workload; 42] = [
+pub static WORKLOADS: [Workload; 43] = [
     Workload {
         name: "levels",
         about: "publishes at all levels with group commit, and readers at the durable watermark",
@@ -586,6 +586,30 @@ pub static WORKLOADS: [Workload; 42] = [
             Send(1, "ABORT q 1\nRESERVE q 1 0 1000\n"),
             Effects(3),
             Send(2, "RESERVE q 1 0 1000\nCONFIRM q 2\n"),
+            Quiet,
+        ],
+        queues: &["q"],
+        ..PLAIN
+    },
+    Workload {
+        name: "scheduled",
+        about: "messages for later wait in the backlog while the journal begins a new segment, and one becomes due",
+        config: rotating,
+        sector_bytes: 4096,
+        before: Some(&[
+            Send(0, "PUB DURABLE m0\nPUB DURABLE later1\nPUB DURABLE m2\n"),
+            Quiet,
+            Send(1, "RESERVE q 2 0 1000\nCONFIRM q 0\n"),
+            Send(1, "ABORT q 2\nRESERVE q 1 0 1000\nABORT q 2\nRESERVE q 1 0 1000\n"),
+            Quiet,
+        ]),
+        steps: &[
+            Send(0, "PUB DURABLE later3\n"),
+            Quiet,
+            Send(1, "ABORT q 2\nRESERVE q 2 0 1000\nCONFIRM q 2\n"),
+            Quiet,
+            Ms(LATER_MS as u64),
+            Send(2, "RESERVE q 1 0 1000\nCONFIRM q 1\n"),
             Quiet,
         ],
         queues: &["q"],

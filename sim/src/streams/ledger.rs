@@ -5,9 +5,9 @@
 //! - What was confirmed is not delivered again, unless the group is moved back (P15).
 //! - Everything else is delivered in the end, also what a move that was answered has brought back (P6).
 
-use super::Counts;
-use super::resp::Reply;
-use crate::promise::{Check, broken};
+use super::resp::{self, Reply};
+use crate::driver::rig::Oracle;
+use crate::promise::{Check, Counts, broken};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -206,7 +206,7 @@ impl Ledger {
     }
 
     /// Notes a command, and returns its bytes.
-    pub(super) fn send(&mut self, client: usize, command: Command) -> (Sent, Vec<u8>) {
+    fn send(&mut self, client: usize, command: Command) -> (Sent, Vec<u8>) {
         self.moment += 1;
         let (at, consumer) = (self.moment, format!("worker {client}"));
         let words = |text: &str| text.split_whitespace().map(String::from).collect::<Vec<_>>();
@@ -263,7 +263,7 @@ impl Ledger {
     }
 
     /// The command gets no reply. It was carried out, or a part of it, or nothing.
-    pub(super) fn interrupted(&mut self, &Sent { ref command, at }: &Sent) {
+    fn interrupted(&mut self, &Sent { ref command, at }: &Sent) {
         self.moment += 1;
         self.counts.interrupted += 1;
         let times = (at, self.moment);
@@ -286,7 +286,7 @@ impl Ledger {
         }
     }
 
-    pub(super) fn replied(&mut self, &Sent { ref command, at }: &Sent, reply: &Reply) -> Check {
+    fn replied(&mut self, &Sent { ref command, at }: &Sent, reply: &Reply) -> Check {
         self.moment += 1;
         self.counts.replies += 1;
         let moment = self.moment;
@@ -384,5 +384,27 @@ impl Ledger {
             }
             _ => Ok(()),
         }
+    }
+}
+
+impl Oracle for Ledger {
+    type Command = Command;
+    type Sent = Sent;
+    type Reply = Reply;
+
+    fn send(&mut self, client: usize, command: Command) -> (Sent, Vec<u8>) {
+        Ledger::send(self, client, command)
+    }
+
+    fn take(received: &mut Vec<u8>) -> Option<Reply> {
+        resp::take(received)
+    }
+
+    fn replied(&mut self, sent: &Sent, reply: &Reply) -> Check {
+        Ledger::replied(self, sent, reply)
+    }
+
+    fn interrupted(&mut self, sent: &Sent) {
+        Ledger::interrupted(self, sent);
     }
 }

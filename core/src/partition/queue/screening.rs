@@ -12,7 +12,9 @@ use crate::units::Offset;
 use alloc::vec::Vec;
 
 /// An early message for which the backlog has no room stays pending, and is read again after this time.
-const EARLY_MS: u64 = 1_000;
+const NO_ROOM_MS: u64 = 500;
+/// The same if the journal is only busy.
+const BUSY_MS: u64 = 2;
 
 impl Queue {
     /// Takes those of the messages that this operation has read out of the reply that must not be delivered. Returns their
@@ -46,8 +48,12 @@ impl Queue {
             // There are probably more.
             self.look.suspected = topic.log.visible();
             early.sort_unstable_by_key(|entry| entry.offset);
-            if self.is_cramped(cx) || !matches!(self.defer(cx, &early), Appended::At(_)) {
-                let again = cx.now().after_ms(EARLY_MS);
+            let again_ms = match if self.is_cramped(cx) { Appended::Full } else { self.defer(cx, &early) } {
+                Appended::At(_) => None,
+                Appended::Later => Some(BUSY_MS),
+                Appended::Full => Some(NO_ROOM_MS),
+            };
+            if let Some(again) = again_ms.map(|ms| cx.now().after_ms(ms)) {
                 early.iter().for_each(|entry| self.share.postpone(Offset(entry.offset), again));
             }
         }

@@ -400,12 +400,20 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         ("PUBN DURABLE 1 key=a key=b\nx\n", BadRequest, "key= stands there twice"),
         ("PUBN DURABLE 1 key=%4\nx\n", BadRequest, "in 'key=%4' a % is not followed by two hex digits"),
         ("PUBN DURABLE 1 h.a=%zz\nx\n", BadRequest, "in 'h.a=%zz' a %"),
-        ("PUBN DURABLE 1 Key=v\nx\n", BadRequest, "'Key=v' is not key=…, id=…, sent=…, null=… or h.<name>=…"),
-        ("PUBN DURABLE 1 word\nx\n", BadRequest, "'word' is not key=…, id=…, sent=…, null=… or h.<name>=…"),
         (
-            "PUBN DURABLE 1 id=7\nx\n",
+            "PUBN DURABLE 1 Key=v\nx\n",
             BadRequest,
-            "'id=7' is not id=<producer>:<sequence> with whole numbers, the sequence up to 4294967295",
+            "'Key=v' is not key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…",
+        ),
+        (
+            "PUBN DURABLE 1 word\nx\n",
+            BadRequest,
+            "'word' is not key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…",
+        ),
+        (
+            "PUBN DURABLE 1 id=7:\nx\n",
+            BadRequest,
+            "'id=7:' is not id=<producer>:<sequence> with whole numbers, the sequence up to 4294967295",
         ),
         ("PUBN DURABLE 1 id=7:4294967296\nx\n", BadRequest, "is not id="),
         ("PUBN DURABLE 1 sent=now\nx\n", BadRequest, "'sent=now' is not sent=<ms since 1970>"),
@@ -539,7 +547,7 @@ fn every_mistake_gets_a_code_and_a_sentence_that_helps() {
         (
             "PUBB DURABLE 1 11 META\n\0\0\0\x06id=1:1\0\n",
             BadRequest,
-            "'id=1:1' is not key=…, sent=…, null=… or h.<name>=…; expected PUBB",
+            "'id=1:1' is not key=…, delay=…, at=…, sent=…, null=… or h.<name>=…; expected PUBB",
         ),
         ("PUBB DURABLE 1 5 META\n\0\0\0\x01x\n", BadRequest, "'x' is not key=…"),
         ("PUBB DURABLE 1 4 META\n\0\0\0\0\n", BadRequest, "message 1 of 1 does not end within the batch"),

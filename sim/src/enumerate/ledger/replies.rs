@@ -4,6 +4,7 @@ use super::{Awaited, Delivery, Ledger, SETTING};
 use crate::enumerate::contents::{Contents, Payload};
 use crate::enumerate::queue::Queue;
 use crate::enumerate::workload::{ClientId, Keeps};
+use crate::enumerate::workload::{LATER, LATER_MS};
 use crate::promise::{Broken, Check, broken};
 use std::ops::Range;
 
@@ -106,7 +107,10 @@ impl Ledger {
             }
             (Awaited::Reserve(queue, lease_ms, asked_ms), ["MSG", offset, payload]) => {
                 let offset = offset.parse().expect("an offset");
-                self.delivered(offset, payload)?;
+                let payload = self.delivered(offset, payload)?;
+                if payload.starts_with(LATER) && now_ms < self.sent_ms[&payload] + LATER_MS {
+                    return broken("P15", format!("{payload} is delivered before it is due"));
+                }
                 self.queue(queue).delivered(offset, client, *lease_ms, (*asked_ms, now_ms))?;
                 return Ok(false);
             }

@@ -1,0 +1,291 @@
+//! Jobs: messages for later, the order by key, the settings of a queue, texts as ids, and failed jobs (P6, P15, P16).
+
+use crate::common::{in_place, plain, reports, run_tool, started};
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::recovery::repair::Repairer;
+use plimsoll_sim::harness::Harness;
+
+struct Shop {
+    h: Harness,
+    client: ConnectionId,
+    config: Config,
+}
+
+impl Shop {
+    /// With the topic `t`.
+    fn new(config: Config) -> Shop {
+        let mut h = started(config.clone());
+        let client = h.connect();
+        assert_eq!(h.ask(client, b"CREATE @t\n"), "CREATED t\n");
+        Shop { h, client, config }
+    }
+
+    fn ask(&mut self, request: &str) -> String {
+        self.h.ask(self.client, format!("{request}\n").as_bytes()).trim_end().replace('\n', " | ")
+    }
+
+    #[track_caller]
+    fn expect(&mut self, request: &str, reply: &str) {
+        let got = self.ask(request);
+        assert!(
+            reply.split('…').all(|part| got.contains(part)) && (reply.contains('…') || got == reply),
+            "{request}: {got}"
+        );
+    }
+
+    #[track_caller]
+    fn publish(&mut self, attributes: &str, value: &str) {
+        self.expect(&format!("PUBN @t DURABLE {} {attributes}\n{value}", value.len()), "OK …");
+    }
+
+    /// So many messages in batches, each with these attributes.
+    fn publish_many(&mut self, count: usize, attributes: &str) {
+        let one = [&(attributes.len() as u32).to_be_bytes(), attributes.as_bytes(), &[0, 0, 0, 1, b'x']].concat();
+        for _ in 0..count / 500 {
+            let head = format!("PUBB @t DURABLE 500 {} META\n", 500 * one.len());
+            assert!(self.h.ask(self.client, &[head.as_bytes(), &one.repeat(500), b"\n"].concat()).starts_with("OK "));
+        }
+    }
+
+    fn restart(&mut self) {
+        self.h.kill_and_restart(self.config.clone());
+        self.client = self.h.connect();
+    }
+}
+
+#[test]
+fn p6_p15_random_jobs_keep_their_promises() {
+    let mut delivered = 0;
+    for seed in 0..150 {
+        let counts = plimsoll_sim::jobs::run(seed, &|_| {}, &|_| {});
+        delivered += counts.unwrap_or_else(|broken| panic!("seed {seed}: {broken:?}")).delivered;
+    }
+    assert!(delivered > 10_000, "{delivered}");
+}
+
+#[test]
+fn p15_a_message_comes_when_it_is_due_whenever_its_queue_was_made() {
+    for restarts in [false, true] {
+        let mut shop = Shop::new(plain());
+        shop.publish("delay=5000", "later");
+        shop.publish(&format!("at={}", shop.h.now().wall_ms + 3000), "soon");
+        shop.publish("", "now");
+        if restarts {
+            shop.restart();
+        }
+        shop.expect("RESERVE @t q 1 0 60000", "MSG 2 now | END 1");
+        shop.expect("QUEUES @t", "… ready=0 reserved=1 delayed=0 … pending=1 … scheduled=2");
+        shop.expect("RESERVE @t q 9 60000 60000", "");
+        shop.h.advance_ms(2999);
+        assert_eq!(shop.h.replies(shop.client), "");
+        shop.h.advance_ms(1);
+        assert_eq!(shop.h.replies(shop.client), "MSG 1 soon\nEND 1\n");
+        shop.expect("FETCH @t log 9 0", "MSG 0 later | MSG 1 soon | MSG 2 now | END 3");
+    }
+}
+
+#[test]
+fn p15_a_step_of_the_clock_is_followed_within_a_second() {
+    let mut shop = Shop::new(plain());
+    shop.publish("delay=10000", "job");
+    shop.expect("RESERVE @t q 9 60000 60000", "");
+    shop.h.step_wall_ms(-3_600_000);
+    shop.h.advance_ms(20_000);
+    assert_eq!(shop.h.replies(shop.client), "");
+    shop.h.step_wall_ms(3_600_000);
+    shop.h.advance_ms(500);
+    assert_eq!(shop.h.replies(shop.client), "MSG 0 job\nEND 1\n");
+}
+
+#[test]
+fn p6_many_scheduled_messages_block_nothing_and_survive_the_segments_of_the_journal() {
+    let mut shop = Shop::new(Config { pending_max: 2, journal_bytes: 4096, ..plain() });
+    shop.expect("OPEN @t q start", "OPENED 0 new");
+    shop.publish_many(20_000, "delay=3600000");
+    for offset in 20_000..20_003 {
+        shop.publish("", "now");
+        shop.restart();
+        shop.expect("RESERVE @t q 9 0 60000", &format!("MSG {offset} now | END 1"));
+        shop.expect(&format!("CONFIRM @t q {offset}"), "CONFIRMED 1");
+    }
+    shop.expect("QUEUES @t", "…confirmed=0 … scheduled=20000");
+    let journal = shop.h.disk.files().into_iter().filter(|(path, _)| path.contains("/q/") && path.ends_with(".log"));
+    assert!(journal.map(|(_, bytes)| bytes.len()).sum::<usize>() < 3 * 24 * 20_000);
+    shop.expect("CANCEL @t q 0 19999 20001", "CANCELLED 2");
+    shop.h.step_wall_ms(3_600_000);
+    shop.expect("RESERVE @t q 9 0 60000", "MSG 1 x | MSG 2 x | END 2");
+}
+
+#[test]
+fn p6_a_repair_of_the_journal_loses_no_scheduled_message_and_none_comes_early() {
+    let mut shop = Shop::new(Config { journal_bytes: 512, threshold_divisor: 1024, ..plain() });
+    shop.expect("OPEN @t q start", "OPENED 0 new");
+    (0..30).for_each(|_| shop.publish("delay=1000", "later"));
+    for offset in 30..60 {
+        shop.publish("", "now");
+        shop.expect("RESERVE @t q 9 0 60000", &format!("MSG {offset} now | END 1"));
+        shop.expect(&format!("CONFIRM @t q {offset}"), "CONFIRMED 1");
+    }
+    shop.h.stop();
+    let (whole, config) = (shop.h.disk.clone(), shop.config);
+    let journal = whole.files().into_iter().filter(|(path, _)| path.contains("/q/") && path.ends_with(".log"));
+    let places: Vec<_> =
+        journal.flat_map(|(path, bytes)| (0..bytes.len()).step_by(29).map(move |at| (path.clone(), at))).collect();
+    assert!(places.len() > 30 && !places[0].0.ends_with("000000.log"), "{places:?}");
+    for (path, at) in places {
+        let mut disk = whole.clone();
+        disk.file_mut(&path)[at] ^= 1;
+        run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
+        let mut h = Harness::with_disk(config.clone(), disk);
+        h.start();
+        let mut shop = Shop { client: h.connect(), h, config: config.clone() };
+        // Twice, because a reply may end where the queue has to look ahead.
+        let reserve = |shop: &mut Shop| [(); 2].map(|()| shop.ask("RESERVE @t q 99 0 60000")).concat();
+        assert!(!reserve(&mut shop).contains("later"), "{path} at {at}");
+        shop.h.advance_ms(2000);
+        let delivered: usize = (0..30).map(|_| reserve(&mut shop).matches("later").count()).sum();
+        assert_eq!(delivered, 30, "{path} at {at}");
+    }
+}
+
+#[test]
+fn p12_retention_removes_no_scheduled_message_silently() {
+    let mut shop = Shop::new(Config { segment_bytes: 512, ..plain() });
+    shop.expect("ALTER @t retain-consumed=yes retain-ms=60000", "ALTERED t");
+    shop.expect("OPEN @t q start", "OPENED 0 new");
+    shop.expect("PUBN @t DURABLE 1 delay=60000\nx", "ERR BAD_REQUEST …retain-ms");
+    shop.publish("delay=1000", "kept");
+    shop.publish("delay=2000", "purged");
+    for offset in 2..40 {
+        shop.publish("", "a job that fills the segments");
+        shop.expect("RESERVE @t q 9 0 60000", &format!("MSG {offset} …"));
+        shop.expect(&format!("CONFIRM @t q {offset}"), "CONFIRMED 1");
+    }
+    shop.h.advance_ms(1000);
+    shop.expect("RESERVE @t q 9 0 60000", "MSG 0 kept | END 1");
+    shop.expect("PURGE @t 40", "PURGED 40");
+    shop.h.advance_ms(1000);
+    assert_eq!(reports(&shop.h, "SCHEDULED_REMOVED"), ["SCHEDULED_REMOVED topic=t group=q messages=1"]);
+    shop.expect("RESERVE @t q 9 0 60000", "GAP 1 2 | END 0");
+}
+
+#[test]
+fn p15_a_failing_message_holds_back_only_its_key() {
+    let mut shop = Shop::new(Config { pending_max: 3, ..plain() });
+    shop.expect("OPEN @t q start order=key retry-ms=1000", "OPENED 0 new");
+    shop.publish_many(5000, "key=hot");
+    shop.publish("key=other", "y");
+    shop.expect("RESERVE @t q 9 0 default", "MSG 0 x | MSG 5000 y | END 2");
+    shop.expect("ABORT @t q 0 reason=down", "ABORTED 0");
+    shop.restart();
+    shop.expect("RESERVE @t q 9 0 default", "MSG 5000 y | END 1");
+    shop.expect("PENDING @t q 0 1", "PENDING 0 deliveries=1 state=delayed dueMs=1000 idleMs=0 error=down | END 1");
+    shop.expect("QUEUES @t", "… blocked=4999");
+    shop.expect("CANCEL @t q 0 1", "CANCELLED 2");
+    shop.expect("RESERVE @t q 9 0 default", "MSG 2 x | END 1");
+}
+
+#[test]
+fn a_queue_keeps_its_settings_and_its_delay_doubles() {
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t q time=0 lease-ms=700 retry-ms=100", "OPENED 0 new");
+    shop.expect("CONFIGURE @t q retry-max-ms=300 max-deliveries=9", "CONFIGURED …");
+    shop.restart();
+    shop.expect(
+        "CONFIGURE @t q",
+        "CONFIGURED lease-ms=700 retry-ms=100 retry-max-ms=300 max-deliveries=9 order=none expire-ms=0",
+    );
+    shop.publish("", "job");
+    for delay_ms in [100, 200, 300] {
+        shop.expect("RESERVE @t q 1 0 default", "MSG 0 job | END 1");
+        shop.h.advance_ms(700);
+        shop.expect("PENDING @t q", &format!("… dueMs={delay_ms} …"));
+        shop.h.advance_ms(delay_ms);
+    }
+    shop.expect("CONFIGURE @t q expire-ms=2000", "CONFIGURED …");
+    shop.publish("", "fresh");
+    shop.expect("RESERVE @t q 1 0 default", "MSG 1 fresh | END 1");
+    shop.expect("FAILED @t q 0 9", "…h.dead-reason=too-old …| job | END 1");
+}
+
+#[test]
+fn mistakes_are_named_and_change_nothing() {
+    let mut shop = Shop::new(plain());
+    for (request, named) in [
+        ("PUBN @t DURABLE 1 delay=10m\nx", "'delay=10m' is not a delay in milliseconds"),
+        ("PUBN @t DURABLE 1 delay=-1\nx", "delay=-1"),
+        ("PUBN @t DURABLE 1 at=1767225600\nx", "not seconds"),
+        ("PUBN @t DURABLE 1 at=1767225600000 delay=1\nx", "one time"),
+        ("PUBN @t DURABLE 1 h.plimsoll-at=soon\nx", "'soon' in the header"),
+        ("OPEN @t q start order=keys", "order must be none or key"),
+        ("OPEN @t q start lease=5", "'lease' is no setting"),
+        ("OPEN @t q start lease-ms=0", "lease-ms must be 1 to"),
+        ("RETRY @t q", "the offset is missing"),
+        ("RETRY @t q all", "no work queue q"),
+        ("CANCEL @t q 0", "no work queue q"),
+    ] {
+        shop.expect(request, &format!("ERR …{named}"));
+    }
+    shop.expect("QUEUES @t", "END 0");
+    shop.expect("READ @t 0 9", "END 0");
+}
+
+#[test]
+fn p16_texts_as_ids_have_a_window_of_their_own() {
+    let mut shop = Shop::new(Config { producers_max: 2, ..plain() });
+    shop.expect("ALTER @t dedup-texts=5", "ALTERED t");
+    shop.publish("id=7:1", "numbers");
+    (1..=6).for_each(|order| shop.publish(&format!("id=order-{order}"), "text"));
+    shop.expect("PURGE @t 7", "PURGED 7");
+    shop.restart();
+    for (id, offset) in [("7:1", 0), ("order-2", 2), ("order%2D6", 6), ("order-1", 7), ("7%3A1", 8)] {
+        shop.expect(&format!("PUBN @t DURABLE 1 id={id}\nx"), &format!("OK {offset} DURABLE"));
+    }
+}
+
+#[test]
+fn p15_a_retry_is_for_one_queue_alone() {
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t receipts start max-deliveries=1", "OPENED 0 new");
+    (0..250).for_each(|order| shop.publish(&format!("key={}", order % 2), "order"));
+    shop.expect("RESERVE @t parcels 250 0 60000", "…END 250");
+    shop.expect("FETCH @t audit 250 0", "…END 250");
+    shop.expect("RESERVE @t receipts 250 0 60000", "…END 250");
+    (0..250).for_each(|offset| shop.expect(&format!("ABORT @t receipts {offset} reason=smtp-{offset}."), "ABORTED …"));
+    shop.expect("FAILED @t parcels 0 999", "END 0");
+    shop.expect("FAILED @t receipts 0 999 text=smtp-207.", "MSGX 207 …END 1");
+    shop.expect("RETRY @t receipts 207 9999", "RETRIED 1");
+    shop.expect("RETRY @t receipts 207", "RETRIED 0");
+    shop.expect("DROP @t * all key=0", "DROPPED 125");
+    shop.restart();
+    shop.expect("FAILED @t * 200 999", "MSGX 201 …END 24");
+    shop.expect("RETRY @t receipts all", "RETRIED 124");
+    shop.expect("RESERVE @t receipts 999 0 60000", "MSG 250 order …END 125");
+    shop.expect("RESERVE @t parcels 999 0 60000", "…MSG 249 order | END 250");
+    shop.expect("FETCH @t audit 999 0", "…MSG 249 order | GAP 250 375 | END 250");
+}
+
+#[test]
+fn clients_of_redis_have_it_too() {
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+    shop.client = shop.h.connect();
+    shop.expect("XADD t * plimsoll-delay 1000 mail anna\r", "$3…0-1");
+    shop.expect("XREADGROUP GROUP q me STREAMS t >\r", "*-1");
+    shop.expect("WAITING @t q scheduled\r", "*1…offset…scheduled");
+    shop.h.advance_ms(1000);
+    shop.expect("XREADGROUP GROUP q me STREAMS t >\r", "…mail…anna");
+    shop.expect("ABORT @t q 0 \"reason=no such address\"\r", ":0");
+    shop.expect("FAILED @t q 0 9\r", "…dead-error…no such address");
+    shop.expect("RETRY @t q all\r", ":1");
+}
+
+#[test]
+fn a_start_reports_names_as_users_write_them() {
+    let mut shop = Shop::new(plain());
+    shop.expect("CREATE @a:b%20c", "CREATED …");
+    shop.restart();
+    let lines = reports(&shop.h, "RECOVERY");
+    assert!(lines.iter().any(|line| line.starts_with("RECOVERY topic=a:b c ")), "{lines:?}");
+}
