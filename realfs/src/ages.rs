@@ -1,7 +1,8 @@
 //! The age of the oldest message of each topic, group and work queue. The broker doesn't measure it, because it would have to read
 //! messages for that. So whoever shows it reads them: the web page with `/metrics`, and `plimsoll top`.
 
-use plimsoll_client::{Client, Delivered, Error, Measured};
+use plimsoll_client::{Client, Delivered, Error, Measured, Message};
+use plimsoll_core::format::job;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -15,7 +16,14 @@ type Place = (String, String, u64);
 
 /// The times of messages that were read. They never change, so each is read once.
 #[derive(Default)]
-pub(crate) struct Ages(BTreeMap<Place, i64>);
+pub(crate) struct Ages(BTreeMap<Place, Times>);
+
+#[derive(Clone, Copy)]
+struct Times {
+    accepted_ms: i64,
+    /// For a work queue a message is as old as it has been due.
+    due_ms: i64,
+}
 
 impl Ages {
     /// Adds the age of the oldest message to each topic, group and work queue of a reply to METRICS.
@@ -34,6 +42,10 @@ impl Ages {
                     Some(start)
                 }
                 "group" => number(of, "committed_offset"),
+                "queue" if number(of, "scheduled_messages") > Some(0) => match begun.elapsed() < READING {
+                    true => Some(first_due(client, of)?.unwrap_or(durable)),
+                    false => None,
+                },
                 "queue" => number(of, "confirmed_offset"),
                 _ => None,
             };
@@ -44,12 +56,13 @@ impl Ages {
             } else {
                 let place = (topic.to_owned(), created.clone(), offset);
                 let known = used.get(&place).or_else(|| self.0.get(&place)).copied();
-                let time_ms = match known {
+                let times = match known {
                     None if begun.elapsed() < READING => time_of(client, topic, offset)?,
                     known => known,
                 };
-                let Some(time_ms) = time_ms else { continue };
-                used.insert(place, time_ms);
+                let Some(times) = times else { continue };
+                used.insert(place, times);
+                let time_ms = if of.scope == "queue" { times.due_ms } else { times.accepted_ms };
                 now_ms.saturating_sub(time_ms).max(0)
             };
             of.fields.push((NAME.into(), format!("{}.{:03}", age_ms / 1000, age_ms % 1000)));
@@ -69,11 +82,37 @@ pub(crate) fn number(of: &Measured, name: &str) -> Option<u64> {
     value(of, name)?.parse().ok()
 }
 
+/// The first message of a work queue that is due and not confirmed.
+fn first_due(client: &mut Client, queue: &Measured) -> Result<Option<u64>, Error> {
+    let (topic, name) = (value(queue, "topic"), value(queue, "queue").unwrap_or_default());
+    let first = client.pending(topic, name, 0, 1).and_then(|pending| {
+        // Otherwise the broker would go through all scheduled messages for nothing.
+        let has_due = ["ready_messages", "blocked_messages"].iter().any(|count| number(queue, count) > Some(0));
+        let due = if has_due { client.due(topic, name, 0, 1)? } else { Vec::new() };
+        Ok(pending.iter().map(|it| it.offset).chain(due.iter().map(|it| it.offset)).min())
+    });
+    match first {
+        // The queue was deleted meanwhile.
+        Err(Error::Broker(_)) => Ok(None),
+        first => first,
+    }
+}
+
+fn times(message: &Message<'_>) -> Option<Times> {
+    let accepted_ms = message.time_ms()?;
+    let header = |name: &str| {
+        let (_, text) = message.headers().find(|(known, _)| *known == name.as_bytes())?;
+        str::from_utf8(text).ok()?.parse::<i64>().ok()
+    };
+    let delayed_ms = accepted_ms.saturating_add(header(job::DELAY).unwrap_or(0).max(0));
+    Some(Times { accepted_ms, due_ms: delayed_ms.max(header(job::AT).unwrap_or(0)) })
+}
+
 /// When the first message from `offset` on was accepted. `None` if it can't be read.
-fn time_of(client: &mut Client, topic: &str, offset: u64) -> Result<Option<i64>, Error> {
+fn time_of(client: &mut Client, topic: &str, offset: u64) -> Result<Option<Times>, Error> {
     match client.read(Some(topic), offset, 1, true) {
         Ok(batch) => Ok(batch.iter().find_map(|delivered| match delivered {
-            Delivered::Message(message) => message.time_ms(),
+            Delivered::Message(message) => times(&message),
             Delivered::Gap { .. } => None,
         })),
         // The topic was deleted meanwhile, or the message is damaged.

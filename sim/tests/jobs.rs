@@ -261,6 +261,7 @@ fn p15_a_retry_is_for_one_queue_alone() {
     shop.restart();
     shop.expect("FAILED @t * 200 999", "MSGX 201 …END 24");
     shop.expect("RETRY @t receipts all", "RETRIED 124");
+    shop.expect("QUEUES @t", "QUEUE name=parcels confirmed=0 next=375 ready=250 …");
     shop.expect("RESERVE @t receipts 999 0 60000", "MSG 250 order …END 125");
     shop.expect("RESERVE @t parcels 999 0 60000", "…MSG 249 order | END 250");
     shop.expect("FETCH @t audit 999 0", "…MSG 249 order | GAP 250 375 | END 250");

@@ -54,7 +54,8 @@ fn links_lead_somewhere() {
                 continue;
             }
             let there = if file.is_empty() { page.clone() } else { page.parent().expect("a folder").join(file) };
-            let text = std::fs::read_to_string(&there).unwrap_or_else(|e| panic!("{}: {target}: {e}", page.display()));
+            let bytes = std::fs::read(&there).unwrap_or_else(|e| panic!("{}: {target}: {e}", page.display()));
+            let text = String::from_utf8_lossy(&bytes);
             let anchors = text.lines().filter(|line| line.starts_with('#')).map(|heading| {
                 let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
                 words.chars().filter(|c| c.is_alphanumeric() || *c == '-').collect::<String>()

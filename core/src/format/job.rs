@@ -31,6 +31,8 @@ pub(crate) fn is_header(name: &[u8]) -> bool {
 pub(crate) struct Due {
     delay_ms: i64,
     at_ms: i64,
+    /// One of them is for one queue alone. It is never due in the others.
+    is_for_one: bool,
 }
 
 impl Due {
@@ -42,6 +44,7 @@ impl Due {
         } else if name == AT.as_bytes() {
             (&mut self.at_ms, TIMES_MS, "a time in milliseconds (not seconds) since 1970, before the year 2200")
         } else {
+            self.is_for_one |= name == QUEUE.as_bytes();
             return Ok(());
         };
         let number = str::from_utf8(value).ok().and_then(|text| text.parse().ok());

@@ -217,7 +217,7 @@ pub(crate) struct Log {
     torn: Option<anchor::SlotRole>,
     packing: PackState,
     mending: Mending,
-    /// The offset behind the last scheduled message that was published since the start.
+    /// The offset behind the last message with a job header that was published since the start.
     scheduled_end: u64,
     /// The publishes with an id that are remembered.
     dedup: Dedup,

@@ -33,7 +33,7 @@ const SILENCE: Metric = Metric {
 const AGE: Metric = Metric {
     name: ages::NAME,
     kind: Kind::Gauge,
-    help: "Age of the oldest message that is not acknowledged or confirmed. 0: there is none",
+    help: "Age of the oldest message that is not acknowledged or confirmed, in a work queue since it is due. 0: there is none",
 };
 const AGE_IN_TOPIC: Metric = Metric { help: "Age of the first message that is still there. 0: there is none", ..AGE };
 

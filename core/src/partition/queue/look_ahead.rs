@@ -11,6 +11,7 @@ use super::Queue;
 use crate::context::Context;
 use crate::effect::FieldValue;
 use crate::format::backlog::Entry;
+use crate::format::journal;
 use crate::format::message::Message;
 use crate::format::queue_state::Extension;
 use crate::io::{Home, Io, LogKey, TaskId};
@@ -44,18 +45,31 @@ pub(super) struct LookAhead {
     pub(super) suspected: Offset,
     /// A CANCEL needs the messages below this offset in the backlog.
     pub(super) needed: Offset,
-    tasks: Tasks<Vec<Entry>>,
+    tasks: Tasks<Found>,
     /// What waits for room in the journal.
-    found: Vec<Entry>,
+    found: Found,
     is_disk_full: bool,
     /// The loss of scheduled messages below this offset was reported.
     reported: Offset,
 }
 
+#[derive(Default)]
+struct Found {
+    entries: Vec<Entry>,
+    /// Those of them that are for another queue.
+    foreign: Vec<u64>,
+}
+
+impl Found {
+    fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+}
+
 impl LookAhead {
     pub(super) fn new(journal: LogKey) -> LookAhead {
         let (tasks, none) = (Tasks::new(Home::Log(journal)), Offset(0));
-        LookAhead { suspected: none, needed: none, tasks, found: Vec::new(), is_disk_full: false, reported: none }
+        LookAhead { suspected: none, needed: none, tasks, found: Found::default(), is_disk_full: false, reported: none }
     }
 
     pub(super) fn is_reading(&self) -> bool {
@@ -68,11 +82,7 @@ impl LookAhead {
     }
 }
 
-/// The entry for a message of the queue with this name.
-pub(super) fn entry(offset: u64, message: &Message<'_>, queue: &str, is_ordered: bool) -> Entry {
-    if message.only_queue().is_some_and(|only| only != queue.as_bytes()) {
-        return Entry { offset, due_ms: 0, key: 0 };
-    }
+pub(super) fn entry(offset: u64, message: &Message<'_>, is_ordered: bool) -> Entry {
     let key = message.key.filter(|_| is_ordered).map_or(0, |key| SipHasher24::new().hash(key).max(1));
     Entry { offset, due_ms: message.due_ms().unwrap_or(0), key }
 }
@@ -178,19 +188,31 @@ impl Queue {
             return;
         }
         // The queue may have moved meanwhile.
-        let (mut entries, next) = (core::mem::take(&mut self.look.found), self.share.next());
+        let (Found { mut entries, mut foreign }, next) = (core::mem::take(&mut self.look.found), self.share.next());
         entries.retain(|entry| entry.offset >= next.0);
         self.look.is_disk_full = false;
         if entries.first().is_some_and(|first| first.offset == next.0) && self.is_open(cx) {
             let appended = self.defer(cx, &entries);
             self.look.is_disk_full = appended == Appended::Full;
-            if !matches!(appended, Appended::At(_)) {
-                self.look.found = entries;
+            if let Appended::At(_) = appended {
+                foreign.retain(|offset| *offset >= next.0);
+                self.skip_foreign(cx, &foreign);
+            } else {
+                self.look.found = Found { entries, foreign };
             }
         }
         self.changed(cx, topic);
         if self.look.found.is_empty() || self.look.is_disk_full {
             topic.wake(cx, &Cause::Reads(self.key()));
+        }
+    }
+
+    /// Confirms messages that are for another queue. Their offsets are in order.
+    pub(super) fn skip_foreign(&mut self, cx: &mut Context, offsets: &[u64]) {
+        if !offsets.is_empty() {
+            offsets.iter().for_each(|offset| self.share.finish(Offset(*offset)));
+            self.journal.push_confirm(&journal::runs(offsets.iter().copied()), self.share.floor());
+            self.journal.flush(cx, &self.share);
         }
     }
 
@@ -209,7 +231,7 @@ impl Queue {
 
 /// An entry for each of the first of these offsets, and at least one. A message that is gone or damaged is ready: its delivery
 /// finds that out.
-async fn look(io: Io, log: SharedLog, offsets: Range<u64>, queue: String, is_ordered: bool) -> Vec<Entry> {
+async fn look(io: Io, log: SharedLog, offsets: Range<u64>, queue: String, is_ordered: bool) -> Found {
     let Range { start, end } = offsets;
     let wanted = Wanted { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
     let delivered = read::deliver(io.clone(), log.clone(), wanted).await;
@@ -218,10 +240,15 @@ async fn look(io: Io, log: SharedLog, offsets: Range<u64>, queue: String, is_ord
         None => delivered.next.min(end),
     };
     let mut entries: Vec<Entry> = (start..seen).map(|offset| Entry { offset, due_ms: 0, key: 0 }).collect();
-    delivered.messages.for_each(|item| {
-        if let Item::Message { offset, message, .. } = item {
-            entries[(offset - start) as usize] = entry(offset, &message, &queue, is_ordered);
+    let mut foreign = Vec::new();
+    delivered.messages.for_each(|item| match item {
+        Item::Message { offset, message, .. } if message.only_queue().is_some_and(|only| only != queue.as_bytes()) => {
+            foreign.push(offset);
         }
+        Item::Message { offset, message, .. } => {
+            entries[(offset - start) as usize] = entry(offset, &message, is_ordered)
+        }
+        _ => {}
     });
-    entries
+    Found { entries, foreign }
 }

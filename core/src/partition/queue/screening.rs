@@ -3,7 +3,6 @@
 use super::Queue;
 use super::look_ahead::entry;
 use crate::context::Context;
-use crate::format::journal;
 use crate::log::admit::Appended;
 use crate::partition::topic::Topic;
 use crate::protocol::{Item, Messages, Ticket};
@@ -33,17 +32,14 @@ impl Queue {
             } else if message.only_queue().is_some_and(|only| only != name.as_bytes()) {
                 foreign.push(offset);
             } else if deliveries == Some(1) && due_ms.is_some_and(|due_ms| due_ms > now_ms) {
-                early.push(entry(offset, &message, &name, self.is_ordered()));
+                early.push(entry(offset, &message, self.is_ordered()));
             } else if due_ms.unwrap_or(message.timestamp_ms) < oldest_ms {
                 old.push(offset);
             }
         });
         old.iter().for_each(|offset| self.share.outdate(Offset(*offset)));
-        if !foreign.is_empty() {
-            foreign.sort_unstable();
-            foreign.iter().for_each(|offset| self.share.finish(Offset(*offset)));
-            self.journal.push_confirm(&journal::runs(foreign.iter().copied()), self.share.floor());
-        }
+        foreign.sort_unstable();
+        self.skip_foreign(cx, &foreign);
         if !early.is_empty() {
             // There are probably more.
             self.look.suspected = topic.log.visible();

@@ -10,7 +10,6 @@
  * @property {Metrics} metrics
  * @property {number} lag Messages that are due and wait for it.
  * @property {number | null} age Of its oldest message that is not done, in seconds. Null: not known.
- * @property {boolean} isAgeBound That message may be one that is not due, so `age` is only an upper bound.
  * @property {boolean} isServed Somebody reads for it.
  */
 
@@ -21,7 +20,6 @@
  * @property {Consumer[]} consumers
  * @property {number} lag The largest of its consumers.
  * @property {number | null} age
- * @property {boolean} isAgeBound
  * @property {number} failed Its failed jobs that were neither retried nor discarded.
  * @property {number} open For a topic of dead letters: how many of them are such jobs.
  * @property {Record<Counter, number>} counters
@@ -46,7 +44,7 @@ let recent = [];
 /** @param {Metrics} metrics @returns {Consumer} */
 const group = (metrics) => ({
   name: metrics.group, topic: metrics.topic, isQueue: false, metrics,
-  lag: metrics.lag_messages, age: metrics.oldest_message_age_seconds ?? null, isAgeBound: false, isServed: metrics.held > 0,
+  lag: metrics.lag_messages, age: metrics.oldest_message_age_seconds ?? null, isServed: metrics.held > 0,
 });
 
 /** @param {Metrics} metrics @returns {Consumer} */
@@ -55,7 +53,7 @@ function queue(metrics) {
   const hasWork = lag + metrics.reserved_messages + metrics.delayed_messages > 0;
   return {
     name: metrics.queue, topic: metrics.topic, isQueue: true, metrics, lag,
-    age: hasWork ? metrics.oldest_message_age_seconds ?? null : 0, isAgeBound: metrics.scheduled_messages > 0,
+    age: hasWork ? metrics.oldest_message_age_seconds ?? null : 0,
     isServed: metrics.reserved_messages + metrics.waiting_consumers > 0,
   };
 }
@@ -77,7 +75,7 @@ export function learn(status) {
   for (const metrics of status.topic) {
     const counters = { published: metrics.published_messages_total, delivered: metrics.delivered_messages_total, failed: 0 };
     const open = metrics.topic.endsWith(DEAD) ? metrics.durable_offset - metrics.start_offset : 0;
-    topics.set(metrics.topic, { name: metrics.topic, metrics, consumers: [], lag: 0, age: 0, isAgeBound: false, failed: 0, open, counters });
+    topics.set(metrics.topic, { name: metrics.topic, metrics, consumers: [], lag: 0, age: 0, failed: 0, open, counters });
   }
   for (const consumer of [...status.queue.map(queue), ...status.group.map(group)]) {
     const topic = topics.get(consumer.topic);
@@ -89,7 +87,7 @@ export function learn(status) {
     topic.consumers.push(consumer);
     topic.counters.failed += consumer.metrics.dead_letters_total ?? 0;
     topic.lag = Math.max(topic.lag, consumer.lag);
-    if (consumer.age === null ? !topic.age : consumer.age > (topic.age ?? 0)) [topic.age, topic.isAgeBound] = [consumer.age, consumer.isAgeBound];
+    if (consumer.age === null ? !topic.age : consumer.age > (topic.age ?? 0)) topic.age = consumer.age;
   }
   for (const topic of topics.values()) topic.failed = topics.get(topic.name + DEAD)?.open ?? 0;
   Object.assign(broker, { status, topics });

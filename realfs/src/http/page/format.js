@@ -32,10 +32,10 @@ export function duration(seconds) {
   return `${Math.round(seconds / 86400)} days`;
 }
 
-/** The age of the oldest message that waits. @param {{lag: number, age: number | null, isAgeBound?: boolean}} of */
+/** The age of the oldest message that waits. @param {{lag: number, age: number | null}} of */
 export function age(of) {
   if (of.age === null) return of.lag ? "?" : "–";
-  return of.age ? `${of.isAgeBound ? "≤ " : ""}${duration(of.age)}` : "–";
+  return of.age ? duration(of.age) : "–";
 }
 
 /** A date and a time in the browser's zone. Swedish writes them as ISO 8601 does. @param {number | null} ms */

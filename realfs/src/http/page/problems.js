@@ -42,7 +42,7 @@ function* ofConsumer(one) {
   const about = { where: `${one.topic} / ${one.name}`, href, size: one.lag };
   const waits = one.isQueue ? many(one.lag, "job waits", "jobs wait") : many(one.lag, "message waits", "messages wait");
   const text = `${waits}.${one.age ? ` Oldest: ${age(one)}.` : ""}`;
-  const lasts = (one.age ?? Infinity) >= GRACE_SECONDS, isOld = !one.isAgeBound && (one.age ?? 0) >= OLD_SECONDS;
+  const lasts = (one.age ?? Infinity) >= GRACE_SECONDS, isOld = (one.age ?? 0) >= OLD_SECONDS;
   const damaged = one.metrics.damaged_messages;
   if (damaged) yield { ...about, level: "bad", what: "Damaged", text: `${many(damaged, "job")} can't be read: see plimsoll repair.` };
   if (one.metrics.paused) yield { ...about, level: "warn", what: "Paused", text };
