@@ -113,7 +113,7 @@ fn p6_many_scheduled_messages_block_nothing_and_survive_the_segments_of_the_jour
     let journal = shop.h.disk.files().into_iter().filter(|(path, _)| path.contains("/q/") && path.ends_with(".log"));
     assert!(journal.map(|(_, bytes)| bytes.len()).sum::<usize>() < 3 * 24 * 20_000);
     shop.expect("CANCEL @t q 0 19999 20001", "CANCELLED 2");
-    shop.h.step_wall_ms(3_600_000);
+    shop.h.step_wall_ms(3_600_001);
     shop.expect("RESERVE @t q 9 0 60000", "MSG 1 x | MSG 2 x | END 2");
 }
 
@@ -162,10 +162,10 @@ fn p12_retention_removes_no_scheduled_message_silently() {
         shop.expect("RESERVE @t q 9 0 60000", &format!("MSG {offset} …"));
         shop.expect(&format!("CONFIRM @t q {offset}"), "CONFIRMED 1");
     }
-    shop.h.advance_ms(1000);
+    shop.h.advance_ms(1001);
     shop.expect("RESERVE @t q 9 0 60000", "MSG 0 kept | END 1");
     shop.expect("PURGE @t 40", "PURGED 40");
-    shop.h.advance_ms(1000);
+    shop.h.advance_ms(1001);
     assert_eq!(reports(&shop.h, "SCHEDULED_REMOVED"), ["SCHEDULED_REMOVED topic=t group=q messages=1"]);
     shop.expect("RESERVE @t q 9 0 60000", "GAP 1 2 | END 0");
 }
@@ -275,7 +275,7 @@ fn clients_of_redis_have_it_too() {
     shop.expect("XADD t * plimsoll-delay 1000 mail anna\r", "$3…0-1");
     shop.expect("XREADGROUP GROUP q me STREAMS t >\r", "*-1");
     shop.expect("WAITING @t q scheduled\r", "*1…offset…scheduled");
-    shop.h.advance_ms(1000);
+    shop.h.advance_ms(1001);
     shop.expect("XREADGROUP GROUP q me STREAMS t >\r", "…mail…anna");
     shop.expect("ABORT @t q 0 \"reason=no such address\"\r", ":0");
     shop.expect("FAILED @t q 0 9\r", "…dead-error…no such address");

@@ -62,7 +62,8 @@ impl Due {
     /// The time for messages that were accepted at `accepted_ms`. `None`: they are due at once.
     #[inline]
     pub(crate) fn time_ms(self, accepted_ms: i64) -> Option<i64> {
-        let delayed = if self.delay_ms > 0 { accepted_ms.saturating_add(self.delay_ms) } else { 0 };
+        // The time of acceptance is rounded down.
+        let delayed = if self.delay_ms > 0 { accepted_ms.saturating_add(self.delay_ms + 1) } else { 0 };
         Some(delayed.max(self.at_ms)).filter(|time_ms| *time_ms > accepted_ms.max(0))
     }
 }

@@ -608,7 +608,7 @@ pub static WORKLOADS: [Workload; 43] = [
             Quiet,
             Send(1, "ABORT q 2\nRESERVE q 2 0 1000\nCONFIRM q 2\n"),
             Quiet,
-            Ms(LATER_MS as u64),
+            Ms(LATER_MS as u64 + 1),
             Send(2, "RESERVE q 1 0 1000\nCONFIRM q 1\n"),
             Quiet,
         ],
