@@ -102,7 +102,7 @@ fn times(message: &Message<'_>) -> Option<Times> {
     let accepted_ms = message.time_ms()?;
     let header = |name: &str| {
         let (_, text) = message.headers().find(|(known, _)| *known == name.as_bytes())?;
-        str::from_utf8(text).ok()?.parse::<i64>().ok()
+        str::from_utf8(&text).ok()?.parse::<i64>().ok()
     };
     let delayed_ms = accepted_ms.saturating_add(header(job::DELAY).unwrap_or(0).max(0));
     Some(Times { accepted_ms, due_ms: delayed_ms.max(header(job::AT).unwrap_or(0)) })

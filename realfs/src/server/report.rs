@@ -30,7 +30,7 @@ enum Urgency {
 }
 
 /// The lines that somebody should see. All others inform.
-const URGENT: [(&str, Urgency); 25] = [
+const URGENT: [(&str, Urgency); 26] = [
     ("CLIENT_OVER_MEMORY", Urgency::Warning),
     ("CONFIG_REFUSED", Urgency::Warning),
     ("COPY_DIFFERED", Urgency::Warning),
