@@ -11,6 +11,7 @@ mod http;
 mod json;
 mod letters;
 mod owner;
+mod replay;
 pub mod server;
 mod text;
 

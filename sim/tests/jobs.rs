@@ -203,7 +203,7 @@ fn a_queue_keeps_its_settings_and_its_delay_doubles() {
         shop.expect("PENDING @t q", &format!("… dueMs={delay_ms} …"));
         shop.h.advance_ms(delay_ms);
     }
-    shop.expect("CONFIGURE @t q expire-ms=2000", "CONFIGURED …");
+    shop.expect("CONFIGURE @t q expire-ms=2000 retry-ms=7200000 retry-max-ms=default", "… retry-max-ms=7200000 …");
     shop.publish("", "fresh");
     shop.expect("RESERVE @t q 1 0 default", "MSG 1 fresh | END 1");
     shop.expect("FAILED @t q 0 9", "…h.dead-reason=too-old …| job | END 1");
@@ -222,6 +222,7 @@ fn mistakes_are_named_and_change_nothing() {
         ("OPEN @t q start lease=5", "'lease' is no setting"),
         ("OPEN @t q start lease-ms=0", "lease-ms must be 1 to"),
         ("RETRY @t q", "the offset is missing"),
+        ("DROP @t * all text=", "text= is empty"),
         ("RETRY @t q all", "no work queue q"),
         ("CANCEL @t q 0", "no work queue q"),
     ] {

@@ -104,7 +104,7 @@ fn the_client_understands_every_field_of_a_status() {
     same_fields!(
         QueueStatus,
         group,
-        [confirmed, next, ready, reserved, delayed, dying, waiting, journal_bytes, journal_forces, damaged, pending, consumers],
+        [confirmed, next, ready, reserved, delayed, dying, waiting, journal_bytes, journal_forces, damaged, pending, consumers, scheduled, blocked],
         { paused: true },
         { paused: true },
         |queue| Reply::Queues(vec![queue]),
@@ -133,9 +133,11 @@ fn the_client_understands_every_state_of_a_pending_message() {
         (Sent::Dying, Found::Dying),
     ];
     for (sent, state) in states {
-        let message = protocol::PendingStatus { offset: 1, deliveries: 2, idle_ms: 7, state: sent };
+        let message =
+            protocol::PendingStatus { offset: 1, deliveries: 2, idle_ms: 7, state: sent, error: Some("a b\n".into()) };
         let found = understood(Reply::Pending(vec![message]), |client| client.pending(None, "q", 0, 1));
         let [found] = &found[..] else { panic!("{found:?}") };
         assert_eq!((found.offset, found.deliveries, found.idle_ms, &found.state), (1, 2, 7, &state));
+        assert_eq!(found.error.as_deref(), Some("a b\n"));
     }
 }

@@ -23,7 +23,8 @@ use core::ops::Range;
 /// Roughly how many bytes a reply needs for a gap, or for a message in addition to its key, headers and value.
 const ITEM_BYTES: u64 = 24;
 
-/// Where the frame that contains `offset` begins. A consumer that continues there needs no search.
+/// Where the frame that contains `offset` begins. A consumer that continues there needs no search, and one that skips
+/// some messages only a short one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Hint {
     origin: Origin,
@@ -524,7 +525,8 @@ async fn locate(io: &Io, log: &SharedLog, offset: u64, hint: Option<Hint>) -> Op
             _ if offset == origin.base => (offset, 0),
             _ => {
                 let entry = sidecar::begin(io, log, origin.base, |places| places.locate(offset)).await;
-                (entry.offset, entry.position)
+                let is_closer = |hint: &Hint| hint.origin == origin && (entry.offset..offset).contains(&hint.offset);
+                hint.filter(is_closer).map_or((entry.offset, entry.position), |hint| (hint.offset, hint.position))
             }
         };
         let log = log.borrow();

@@ -87,7 +87,9 @@ fn advice(error: &Error) -> &'static str {
     } else if error.to_string().contains("sign in first") {
         "; on the command line, use --user"
     } else if error.to_string().contains("* stands for all") {
-        "; on the command line, name no queue for that"
+        "; on the command line, name no queue for that, and choose with --key, --text or --all"
+    } else if error.to_string().contains("RESERVE makes it") {
+        "; `plimsoll queue list` shows those that there are, and `plimsoll queue create` makes one"
     } else if error.to_string().contains("is not a verb") {
         "; the broker is older than this command, so upgrade it"
     } else {

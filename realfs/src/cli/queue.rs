@@ -223,12 +223,16 @@ fn text(value: Option<String>) -> String {
     value.unwrap_or_else(|| "-".to_owned())
 }
 
-/// The beginning and the end of a long error. That of `queue work` begins with the exit code, and ends with the command's last words.
+/// The gist of a long error. That of `queue work` begins with the exit code, and ends with the command's last words. Others say in their
+/// first line what has happened.
 fn brief(error: &str) -> String {
     const HEAD: usize = 13;
     const TAIL: usize = 46;
+    let is_of_command = error.starts_with("exit status") || error.starts_with("signal");
+    let error = if is_of_command { error } else { error.lines().next().unwrap_or_default() };
     let chars: Vec<char> = error.chars().collect();
     match chars.len() > HEAD + 1 + TAIL {
+        true if !is_of_command => chars[..HEAD + TAIL].iter().chain(&['…']).collect(),
         true => chars[..HEAD].iter().chain(&['…']).chain(&chars[chars.len() - TAIL..]).collect(),
         false => error.to_owned(),
     }

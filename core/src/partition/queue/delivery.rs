@@ -367,7 +367,7 @@ impl Queue {
 /// Reads the messages that were taken for a consumer, in the same order, until the reply has about `bytes_max`. A work
 /// queue has no order, so this goes on behind a damaged message.
 async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offset, mut bytes_max: u64) -> Read {
-    let mut read = Read::default();
+    let (mut read, mut hint) = (Read::default(), None);
     for run in taken.chunk_by(|one, next| one.offset + 1 == next.offset) {
         let Offset(begin) = run[0].offset;
         let end = begin + run.len() as u64;
@@ -378,9 +378,9 @@ async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offs
             if bytes_max == 0 {
                 return read;
             }
-            let wanted =
-                Wanted { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint: None };
+            let wanted = Wanted { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint };
             let mut delivered = read::deliver(io.clone(), log.clone(), wanted).await;
+            hint = delivered.hint;
             let is_gone = |offset: &u64| delivered.messages.gaps().any(|gap| gap.contains(offset));
             let offsets: Vec<u64> = (first..delivered.next.min(end)).filter(|offset| !is_gone(offset)).collect();
             read.messages.push_deliveries(offsets.iter().map(|offset| run[(offset - begin) as usize].deliveries));

@@ -36,6 +36,8 @@ const STEP_BYTES: u64 = 1 << 20;
 /// It looks no further while so many messages are ready, or blocked (P13).
 const READY_MAX: u64 = 1 << 16;
 const BLOCKED_MAX: u64 = 1 << 20;
+/// If it looks only for keys, it stops earlier: then what it has seen is still in the processor's caches when it is delivered.
+const READY_FOR_KEYS_MAX: u64 = 1 << 10;
 /// Timers follow the monotonic clock, and times of messages the wall clock. A step of that is noticed within this time.
 const CLOCK_CHECK_MS: u64 = 500;
 
@@ -90,8 +92,12 @@ pub(super) fn entry(offset: u64, message: &Message<'_>, is_ordered: bool) -> Ent
 impl Queue {
     #[inline]
     fn must_look(&self, topic: &Topic) -> bool {
-        let end = self.look.suspected.max(self.look.needed).max(topic.log.scheduled_end());
-        self.is_ordered() || self.share.next() < end
+        self.is_ordered() || self.expects_times(topic)
+    }
+
+    #[inline]
+    fn expects_times(&self, topic: &Topic) -> bool {
+        self.share.next() < self.look.suspected.max(self.look.needed).max(topic.log.scheduled_end())
     }
 
     /// Whether the backlog can't grow.
@@ -119,7 +125,8 @@ impl Queue {
         if !self.must_look(topic) || !(topic.log.start()..topic.log.visible()).contains(&next) {
             return;
         }
-        let is_enough = backlog.ready() >= cx.io.scaled(READY_MAX) || backlog.blocked() >= BLOCKED_MAX;
+        let ready_max = if self.expects_times(topic) { READY_MAX } else { READY_FOR_KEYS_MAX };
+        let is_enough = backlog.ready() >= cx.io.scaled(ready_max) || backlog.blocked() >= BLOCKED_MAX;
         let is_idle = !self.look.is_reading() && self.look.found.is_empty();
         if is_idle && (!is_enough || next < self.look.needed) && !self.is_cramped(cx) && self.is_open(cx) {
             let offsets = next.0..topic.log.visible().0.min(next.0 + cx.io.scaled(STEP_MESSAGES));

@@ -43,9 +43,10 @@ impl Queue {
     }
 
     pub(super) fn apply_settings(&mut self, cx: &Context) {
-        let [first_ms, longest_ms] =
-            [QueueSetting::RetryMs, QueueSetting::RetryMaxMs].map(|it| self.toml.queue.get(it));
-        self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.max(first_ms).min(cx.config.delay_ms_max) };
+        let (settings, longest) = (&self.toml.queue, QueueSetting::RetryMaxMs);
+        let first_ms = settings.get(QueueSetting::RetryMs);
+        let longest_ms = settings.own(longest).unwrap_or(settings.get(longest).max(first_ms));
+        self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
     }
 
     fn configured(&self, cx: &Context, topic: &Topic) -> Reply {
@@ -53,6 +54,7 @@ impl Queue {
             QueueSettings(core::array::from_fn(|at| self.toml.queue.0[at].or(Some(QUEUE_SETTINGS[at].default))));
         all.0[QueueSetting::LeaseMs as usize] = Some(self.lease_ms(cx, 0));
         all.0[QueueSetting::MaxDeliveries as usize] = Some(self.deliveries_max(topic).unwrap_or(0));
+        all.0[QueueSetting::RetryMaxMs as usize] = Some(self.share.backoff.longest_ms);
         Reply::Configured(Box::new(all))
     }
 

@@ -41,6 +41,10 @@ fn words(mut words: Words<'_>) -> Result<Failed, RequestError> {
             (_, Some(text)) if failed.text.is_none() => (&mut failed.text, text),
             _ => return Err(words.wrong(format_args!("{} is one word too many", quoted(word)))),
         };
+        // Probably a variable was not set, and every letter has the empty text.
+        if word == b"text=" {
+            return Err(words.wrong(format_args!("text= is empty")));
+        }
         *filter = Some(words.decoded(word, value)?);
     }
     Ok(failed)

@@ -16,8 +16,6 @@ pub(super) const KEYS: usize = 10_000;
 pub(super) const PRODUCERS: usize = 64;
 /// Whole seconds, because beanstalkd has no others: tests/peers/beanstalkd gives it the same.
 const DELAYS: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(3)];
-/// The broker's times are whole milliseconds.
-const TICK: Duration = Duration::from_millis(1);
 const KEYED_IN_FLIGHT: u64 = 256;
 
 /// The key of the message with this number. If the keys took turns, no message would ever have to wait for its key.
@@ -117,7 +115,7 @@ pub(super) fn record_lateness(
 ) -> Result<(), Failure> {
     for (offset, (due, received)) in (base..).zip(due.iter().zip(received)) {
         let early = due.saturating_duration_since(*received);
-        if early > TICK {
+        if !early.is_zero() {
             return Err(Failure::Bench(format!("offset {offset} was delivered {early:?} before it was due")));
         }
         lateness.saturating_record(received.saturating_duration_since(*due).as_nanos() as u64);
@@ -133,7 +131,7 @@ mod tests {
     #[test]
     fn a_message_that_overtakes_its_key_or_comes_early_fails_the_run() {
         let begun = Instant::now();
-        let mut received: Vec<Instant> = (0..2 * KEYS as u32).map(|at| begun + 2 * TICK * at).collect();
+        let mut received: Vec<Instant> = (0..2 * KEYS as u32).map(|at| begun + Duration::from_millis(2) * at).collect();
         let due = received.clone();
         assert!(check_order(0, &received).is_ok() && record_lateness(0, &due, &received, &mut histogram()).is_ok());
         let again = (1..received.len()).find(|at| (0..*at).any(|before| key_of(before) == key_of(*at))).unwrap();

@@ -23,6 +23,9 @@ pub(super) struct Later {
 }
 
 fn delay(text: &str) -> Result<Duration, String> {
+    if text.ends_with('M') {
+        return Err("M would be months; write m for minutes, or d for days".to_owned());
+    }
     let delay = values::duration(text)?;
     if delay > DELAY_MAX { Err("must be at most ten years".to_owned()) } else { Ok(delay) }
 }

@@ -106,6 +106,7 @@ fn for_people(row: &QueueDefinition, value: &str) -> String {
 
 pub(super) fn create(args: &CreateArgs) -> Result<(), Failure> {
     let CreateArgs { group, from, flags, at } = args;
+    from.map_or(Ok(()), crate::replay::check_start).map_err(|what| Failure::Usage(format!("--from {what}")))?;
     let (mut client, topic) = (at.connection.connect()?, Some(at.topic.as_str()));
     let words: Vec<(&str, &str)> = flags.words().filter(|(_, value)| *value != UNSET).collect();
     if client.create_queue(topic, group, from.unwrap_or(SeekTo::Start), &words)? {

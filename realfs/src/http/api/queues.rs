@@ -146,6 +146,8 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
     let mut pairs = settings.checked()?;
     pairs.retain(|(_, value)| value != "default");
     let (mut client, from) = (call.client().await?, from.map_or(SeekTo::Start, SeekTo::from));
+    crate::replay::check_start(from)
+        .map_err(|what| Refusal::new(StatusCode::BAD_REQUEST, &format!("from.time_ms {what}")))?;
     let created = client.create_queue(call.topic(), call.group(), from, &borrowed(&pairs)).await;
     let existed = !created.map_err(|error| settings.refusal(&error))?;
     if existed {
