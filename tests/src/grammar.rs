@@ -165,7 +165,8 @@ mod tests {
             let verb = request.split(|byte| b" \n".contains(byte)).next().expect("a verb").to_vec();
             let mut input = Input::default();
             input.push(request.into());
-            if let Next::Request(_) = LineCodec::new(limits).next(&mut input) {
+            // The second is a script.
+            if let Next::Request(_) | Next::Answered(_) = LineCodec::new(limits).next(&mut input) {
                 valid += 1;
                 verbs.insert(verb);
             }

@@ -1,4 +1,4 @@
-//! All that the journal of a work queue says: the state of [`journal`](super::journal), the [backlog](super::backlog), and why
+//! All that the journal of a work queue says: the state of [`journal`], the [backlog](super::backlog), and why
 //! deliveries have failed. The last two don't fit into a checkpoint. So pages with them follow each checkpoint, between other
 //! operations, and the older segments stay until the last page is forced. docs/file-format.md describes the bytes.
 

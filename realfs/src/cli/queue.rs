@@ -228,7 +228,7 @@ fn text(value: Option<String>) -> String {
 fn brief(error: &str) -> String {
     const HEAD: usize = 13;
     const TAIL: usize = 46;
-    let is_of_command = error.starts_with("exit status") || error.starts_with("signal");
+    let is_of_command = error.starts_with("exit code") || error.starts_with("signal");
     let error = if is_of_command { error } else { error.lines().next().unwrap_or_default() };
     let chars: Vec<char> = error.chars().collect();
     match chars.len() > HEAD + 1 + TAIL {

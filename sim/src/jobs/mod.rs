@@ -18,7 +18,7 @@ type World<'a> = Rig<'a, Ledger>;
 pub fn run(seed: u64, change: &dyn Fn(&mut Config), tell: &dyn Fn(&str)) -> Result<Counts, Broken> {
     let mut random = Seeded::new(seed, 0);
     let mut config = small_config(&mut random);
-    config.threshold_divisor = [1, 1024, 16_384][random.below(3) as usize];
+    config.threshold_divisor = [1, 1024, 4096][random.below(3) as usize];
     config.pending_max = [4, 1000][random.below(2) as usize];
     change(&mut config);
     let mut world = World::start(random, config, tell)?;

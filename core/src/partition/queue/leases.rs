@@ -145,10 +145,12 @@ impl Queue {
         // The error of a dead letter is freed soon.
         let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
         if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(Use::State)) {
-            self.share.note_error(offset, error);
             let record = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
-            self.journal.push(record.encode(), None);
-            self.journal.flush(cx, &self.share);
+            // If it waited, a checkpoint could take its place. That says that the message is dying, but not why.
+            if self.journal.append(cx, &record.encode()) == Appended::Later {
+                return Ok(self.journal.wait_for_room(cx));
+            }
+            self.share.note_error(offset, error);
         }
         self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
         // Without a delay there is nothing to record: a restart makes the message available anyway.

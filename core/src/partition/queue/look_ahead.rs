@@ -34,7 +34,7 @@ use siphasher::sip::SipHasher24;
 const STEP_MESSAGES: u64 = 1024;
 const STEP_BYTES: u64 = 1 << 20;
 /// It looks no further while so many messages are ready, or blocked (P13).
-const READY_MAX: u64 = 1 << 16;
+const READY_MAX: u64 = 1 << 13;
 const BLOCKED_MAX: u64 = 1 << 20;
 /// If it looks only for keys, it stops earlier: then what it has seen is still in the processor's caches when it is delivered.
 const READY_FOR_KEYS_MAX: u64 = 1 << 10;

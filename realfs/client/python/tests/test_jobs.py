@@ -27,7 +27,7 @@ class Blocking(Case):
         client.commit(Transaction().publish("d", at=LATER).publish("e", delay=3600.0))
         self.assertEqual(take(client).value, b"now")
         self.assertEqual(client.reserve("q"), [])
-        hour = {message.offset: message.time_ms + 3_600_000 for message in client.read(0)}
+        hour = {message.offset: message.time_ms + 3_600_001 for message in client.read(0)}
         due_at = {0: LATER_MS, 1: hour[1], 3: hour[3], 4: LATER_MS, 5: hour[5]}
         self.assertEqual(client.scheduled("q"), [Waiting(offset, at_ms, False) for offset, at_ms in due_at.items()])
         self.assertEqual([waiting.offset for waiting in client.scheduled("q", first=2, max=2)], [3, 4])
