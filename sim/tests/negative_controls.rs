@@ -82,12 +82,11 @@ fn every_control_is_found_and_can_be_replayed() {
 
 /// Bugs that few seeds show, and one that does. The search begins there, because it takes long. After a change of the broker it can be another
 /// one, and the test prints which.
-const RARE: [(Planted, u64); 9] = [
+const RARE: [(Planted, u64); 8] = [
     (Planted::TooFewCopies, 82),
-    (Planted::RunNotTried, 150),
+    (Planted::RunNotTried, 653),
     (Planted::RunOfTooFew, 496),
-    (Planted::CopyOutOfOrder, 294),
-    (Planted::CleanWithoutCopies, 141),
+    (Planted::CopyOutOfOrder, 587),
     (Planted::StoreOfAnother, 126),
     (Planted::HealedPastEpoch, 189),
     (Planted::StaleCopyIsCurrent, 193),

@@ -18,8 +18,9 @@ use std::time::{Duration, Instant};
 const BUDGET_KIB: u64 = 64 << 10;
 /// What the process needs beside it. The build for tests needs more than that for people.
 const BESIDE_KIB: u64 = 40 << 10;
-/// How much more memory than before may stay in use after an attack: caches that are full now, and what was created.
-const STAYS_KIB: u64 = 32 << 10;
+/// How much more memory than before may stay in use after an attack: caches that are full now, and what was created. A `CANCEL` of
+/// offset 50,000 in each of three work queues creates 10 MiB of that.
+const STAYS_KIB: u64 = 42 << 10;
 
 /// One attack.
 pub struct Attack {

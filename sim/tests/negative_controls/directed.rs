@@ -9,7 +9,8 @@ use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 3] = [
+pub(super) const STORIES: [(Planted, Story); 4] = [
+    (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
     (Planted::TakeoverUnfinished, a_takeover_finishes_the_exchange),
     (Planted::BrokenRunForgotten, a_copy_that_was_lost_is_not_current),
@@ -45,6 +46,19 @@ fn starts(machine: &mut Machine) -> bool {
 fn wait(machine: &mut Machine, seconds: u64) {
     let until_ns = machine.now().monotonic_ns + seconds * 1_000_000_000;
     assert!(machine.run_until(|machine| machine.now().monotonic_ns > until_ns && machine.runnable().is_empty()));
+}
+
+fn a_stop_waits_for_a_copy_that_is_behind(planted: Option<Planted>) -> bool {
+    let (mut machine, client) = serving(planted, 2);
+    machine.directories[1].condition = Condition::Hangs;
+    for topic in 0..40 {
+        machine.ask(client, &format!("CREATE @t{topic}\n"));
+    }
+    machine.stop();
+    machine.run_until(|machine| machine.runnable().is_empty());
+    machine.directories[1].condition = Condition::Works;
+    machine.run_until(|machine| !machine.is_running());
+    machine.directories[1].disk.read_file("topics/t39/topic.toml").is_some()
 }
 
 /// Healing would fetch the newer messages, but the groups would go back.

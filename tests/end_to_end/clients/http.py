@@ -123,6 +123,8 @@ class Page(Http):
     def show_form(self):
         url = f"http://{self.lane.proxy.address}/"
         self.browser = self.browser or Browser(self.lane.processes, url)
+        self.browser.evaluate("var publisher, ended = false; import('/messages.js').then((it) => { publisher = it.publisher; }).finally(() => { ended = true; })")
+        wait_until(lambda: self.browser.evaluate("window.ended !== false"))
         if self.browser.evaluate("typeof publisher") != "function":
             self.browser.load(url)
             raise CallError("the script of the page was cut off")
@@ -131,7 +133,7 @@ class Page(Http):
     def submit(self, value):
         self.browser.evaluate(f"form.elements.value.value = {json.dumps(value)}; form.querySelector('button').click()")
         assert wait_until(lambda: not self.browser.evaluate("form.querySelector('button').disabled")), "the form stays disabled"
-        notice, failure = self.browser.evaluate("[byId('toast').textContent, failure.textContent]")
+        notice, failure = self.browser.evaluate("[document.getElementById('toast').textContent, failure.textContent]")
         assert bool(notice) != bool(failure), (notice, failure)
         return Receipt(int(re.sub(r"\D", "", notice))) if notice else None
 
