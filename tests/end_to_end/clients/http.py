@@ -123,7 +123,8 @@ class Page(Http):
     def show_form(self):
         url = f"http://{self.lane.proxy.address}/"
         self.browser = self.browser or Browser(self.lane.processes, url)
-        self.browser.evaluate("var publisher, ended = false; import('/messages.js').then((it) => { publisher = it.publisher; }).finally(() => { ended = true; })")
+        load = "import('/messages.js').then((it) => { publisher = it.publisher; }).finally(() => { ended = true; })"
+        self.browser.evaluate(f"var publisher, ended = false; {load}")
         wait_until(lambda: self.browser.evaluate("window.ended !== false"))
         if self.browser.evaluate("typeof publisher") != "function":
             self.browser.load(url)
