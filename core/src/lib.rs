@@ -46,6 +46,7 @@ pub mod secret;
 mod session;
 pub mod settings;
 mod sharing;
+mod sorted_map;
 mod statistics;
 mod tasks;
 #[cfg(test)]

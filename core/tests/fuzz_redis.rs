@@ -164,7 +164,7 @@ fn check(next: &Next) {
             transaction.parts().iter().for_each(|part| check(&Next::Request(part.clone())));
         }
         Next::InForm(Request::Confirm { offsets, .. }, _) => assert!(!offsets.is_empty()),
-        Next::InForm(_, Form::Stream(_)) => {}
+        Next::InForm(_, Form::Id | Form::Stream(_)) => {}
         Next::Refused(error) | Next::Broken(error) => {
             assert!(!error.sentence.contains(char::is_control) && error.sentence.len() < 500, "{error}");
         }

@@ -212,6 +212,9 @@ pub struct Batch {
 }
 
 impl Batch {
+    /// What a message takes in it, beside its head and its value.
+    pub(crate) const MESSAGE_BYTES: usize = 5;
+
     /// An empty batch with room for so many bytes.
     pub fn with_capacity(bytes: usize) -> Batch {
         Batch { bytes: Vec::with_capacity(bytes), ..Batch::default() }

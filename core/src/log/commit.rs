@@ -28,6 +28,7 @@ use crate::log::gather::Gather;
 use crate::log::recent::{Recent, RecentBatches};
 use crate::log::rules::Flush;
 use crate::log::{CleanMark, Log, Roll, Trouble};
+use crate::memory::Use;
 use crate::protocol::{ByLevel, Level, Ticket};
 use crate::sharing::Sharing;
 use crate::units::Instant;
@@ -41,6 +42,9 @@ const GATHER_STALE_NS: u64 = 5_000_000;
 
 /// How many writes of full batches can be in flight. More of them would only wait in front of a slow disk.
 const WRITES_MAX: u64 = 16;
+
+/// So much of a log that shares waits in memory before it is written.
+pub(super) const HELD_BYTES_MAX: u64 = 32 << 10;
 
 /// Frames that are written together.
 #[derive(Debug)]
@@ -128,6 +132,8 @@ pub(crate) enum Answer {
 #[derive(Debug, Default)]
 pub(crate) struct Commit {
     queue: VecDeque<Batch>,
+    /// The size of the last batch that the log has held back. The next one begins that large, and so is not copied while it grows.
+    expected_bytes: u64,
     writes: VecDeque<Write>,
     /// Writes were emitted for everything below this offset.
     emitted: u64,
@@ -214,7 +220,7 @@ impl Commit {
                 && self.share.barriers.back().is_none_or(|barrier| barrier.position <= batch.position)
         });
         if !fits {
-            let capacity = size.max(512) as usize;
+            let capacity = size.max(512).max(self.expected_bytes) as usize;
             self.queue.push_back(Batch { bytes: Vec::with_capacity(capacity), position, first: offset, end: offset });
         }
         self.planned_position = position + size;
@@ -229,6 +235,15 @@ impl Commit {
     /// How many bytes have an offset but are not written.
     pub(crate) fn queued_bytes(&self) -> u64 {
         self.planned_position.saturating_sub(self.written_position)
+    }
+
+    pub(super) fn is_one_batch_queued(&self) -> bool {
+        self.queue.len() == 1
+    }
+
+    /// The size of the buffer that takes the next frame.
+    pub(super) fn open_capacity(&self) -> u64 {
+        self.queue.back().map_or(0, |batch| batch.bytes.capacity() as u64)
     }
 
     /// Where the frames begin for which no write was emitted.
@@ -434,6 +449,8 @@ impl Log {
         if batch.end > batch.first.max(self.commit.share.covered.offset) {
             self.commit.unforced_since_ns.get_or_insert(self.io.now().monotonic_ns);
         }
+        let is_held = self.is_sharing() && !self.weight.memory.is_tight(Use::Messages);
+        self.commit.expected_bytes = if is_held { (batch.bytes.len() as u64).min(HELD_BYTES_MAX) * 9 / 8 } else { 0 };
         self.commit.emitted = batch.end;
         self.emit_write(batch.bytes, batch.position, batch.first..batch.end);
     }

@@ -10,7 +10,7 @@
 //! - **A barrier** keeps the part of a transaction, and everything behind it, out of the file until the whole record is
 //!   forced. Otherwise a crash could leave this part alone (crash story: *the part that came first*).
 
-use super::commit::Commit;
+use super::commit::{Commit, HELD_BYTES_MAX};
 use super::coverage::Boundary;
 use super::recent::{self, Recent};
 use super::{Log, Roll};
@@ -23,8 +23,6 @@ use bytes::Bytes;
 
 /// To write more than this twice takes about as long as a force.
 const SHARED_BYTES_MAX: u64 = 64 << 10;
-/// So much waits in memory before it is written.
-const HELD_BYTES_MAX: u64 = 32 << 10;
 
 impl Log {
     /// Keeps a write for the next record, unless there is too much for one.
@@ -54,6 +52,16 @@ impl Log {
         if !core::mem::replace(&mut self.commit.share.is_listed, true) {
             sharing.logs.push(self.key);
         }
+    }
+
+    /// Whether a message that was just admitted needs no pump, because the log waits for the next round anyway.
+    #[inline]
+    pub(crate) fn joins_round(&mut self) -> bool {
+        let joins = self.commit.share.is_listed && self.may_hold() && self.commit.is_one_batch_queued();
+        if joins {
+            self.weigh_messages();
+        }
+        joins
     }
 
     /// Whether it has messages that nothing covers.

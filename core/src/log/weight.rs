@@ -37,15 +37,20 @@ impl Log {
         self.weigh();
     }
 
+    #[inline]
+    pub(super) fn weigh_messages(&mut self) {
+        // A buffer that grows can have twice the size of its content.
+        let queued = (2 * self.commit.queued_bytes()).max(self.commit.open_capacity());
+        self.weight.messages.set(queued + self.commit.share.kept_memory);
+    }
+
     /// Updates the parts of the log.
     pub(crate) fn weigh(&mut self) {
         let state =
             LOG_BYTES + self.segments.len() as u64 * SEGMENT_BYTES + self.active().index.memory() + self.dedup.memory();
-        // A buffer that grows can have twice the size of its content.
-        let messages = 2 * self.commit.queued_bytes() + self.commit.share.kept_memory;
+        self.weigh_messages();
         let weight = &mut self.weight;
         weight.state.set(state);
-        weight.messages.set(messages);
         weight.caches.set(self.commit.recent.memory());
         if self.dedup.room.bytes() != self.size.producers() {
             self.recount_active();

@@ -28,7 +28,9 @@ pub(super) fn publish(
 ) -> Result<Outcome, NotPublished> {
     let (level, mut usage) = (publish.level, op.caller.usage());
     let admission = log.borrow_mut().admit(op.id.connection, &mut usage.batch, publish);
-    cx.pump_soon(log.key());
+    if !(matches!(admission, Admission::Admitted(_)) && level >= Level::Durable && log.borrow_mut().joins_round()) {
+        cx.pump_soon(log.key());
+    }
     if log.borrow().is_sharing() {
         cx.sharing.expect(&mut usage.batch);
     }

@@ -10,6 +10,7 @@ use crate::io::{LogKey, PartitionId};
 use crate::log::LogHandle;
 use crate::operation::{Caller, Consumer};
 use crate::recovery::inspect::Damage;
+use crate::sorted_map::{Key, SortedMap};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -17,13 +18,19 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Bound;
 
+impl Key for PartitionId {
+    fn hash(&self) -> u64 {
+        self.0
+    }
+}
+
 /// The table of partitions. `broker/catalogue.rs` decides what is in it.
 #[derive(Default)]
 pub(crate) struct Partitions {
     /// Also those that are being deleted, until their files are closed.
-    by_id: BTreeMap<PartitionId, Box<Partition>>,
+    by_id: SortedMap<PartitionId, Box<Partition>>,
     /// Those that requests can find, by their folders.
-    names: BTreeMap<String, PartitionId>,
+    names: SortedMap<String, PartitionId>,
     /// The partition of the commit log. No request finds it, and it is no topic for lists and limits.
     commit_log: Option<PartitionId>,
     /// The topics that are not served, because they are damaged.
@@ -33,11 +40,10 @@ pub(crate) struct Partitions {
 impl Partitions {
     pub(crate) fn add(&mut self, partition: Partition) {
         let id = partition.id();
-        let before = match partition.name() {
-            layout::COMMIT_LOG => self.commit_log.replace(id),
+        match partition.name() {
+            layout::COMMIT_LOG => assert!(self.commit_log.replace(id).is_none(), "there is one commit log"),
             name => self.names.insert(name.into(), id),
-        };
-        assert!(before.is_none(), "a name has one topic");
+        }
         self.by_id.insert(id, Box::new(partition));
     }
 
@@ -127,13 +133,13 @@ impl Partitions {
 
     /// Those that have a name, sorted by it.
     pub(crate) fn by_name(&self) -> impl Iterator<Item = &Partition> {
-        self.names.values().map(|id| &*self.by_id[id])
+        self.names.values().filter_map(|id| self.get(*id))
     }
 
     /// The next names behind this one, sorted, also those of quarantined topics.
     pub(crate) fn names_behind(&self, last: &str, count: usize) -> Vec<String> {
         let behind = (Bound::Excluded(last), Bound::Unbounded);
-        let served = self.names.range::<str, _>(behind).take(count).map(|(name, _)| name);
+        let served = self.names.keys_behind(last).take(count);
         let quarantined = self.quarantined.range::<str, _>(behind).take(count).map(|(name, _)| name);
         let mut names: Vec<String> = served.chain(quarantined).cloned().collect();
         names.sort();

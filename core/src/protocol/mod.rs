@@ -68,7 +68,7 @@ pub trait Codec {
     fn encode_as(&self, out: &mut Vec<u8>, reply: &Reply, form: &Form) {
         match form {
             Form::Nothing => {}
-            Form::Stream(_) => self.encode(out, reply),
+            Form::Id | Form::Stream(_) => self.encode(out, reply),
         }
     }
 
@@ -88,6 +88,8 @@ pub enum Form {
     Nothing,
     /// As a command for streams of Redis expects it.
     Stream(Box<StreamForm>),
+    /// The same as [`StreamForm::Id`], which most replies to these commands have, without an allocation.
+    Id,
 }
 
 /// What a codec finds at the front of the input.

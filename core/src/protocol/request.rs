@@ -56,7 +56,7 @@ pub enum Content {
     },
     /// Several messages. After any crash, either all of them are stored or none.
     Batch(Batch),
-    /// One message with an empty value or with null parts, encoded as a batch of one.
+    /// One message, encoded as a batch of one. Only this can have an empty value or null parts.
     Single(Batch),
 }
 
@@ -71,6 +71,15 @@ impl Content {
         single.push_with_nulls(&attributes.head(id), nulls, value.len(), |out| {
             value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
         });
+        Content::Single(single)
+    }
+
+    /// One message without an id, which keeps nothing of its arguments.
+    #[inline]
+    pub(crate) fn encoded(attributes: &Attributes, value: &[u8]) -> Content {
+        let head = attributes.head(None);
+        let mut single = Batch::with_capacity(Batch::MESSAGE_BYTES + head.bytes() + value.len());
+        single.push(&head, value.len(), |out| out.extend_from_slice(value));
         Content::Single(single)
     }
 

@@ -30,8 +30,9 @@ use crate::memory::Use;
 use crate::notice::Notice;
 use crate::operation::{Block, Caller, CallerControl, Operation, Outcome, Output, Principal};
 use crate::protocol::{CodecFor, Reply, Request, Ticket};
+use crate::sorted_map::{Key, SortedMap};
 use crate::units::Instant;
-use alloc::collections::BTreeMap;
+use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -44,6 +45,12 @@ use turns::{Step, Turn, Turns};
 /// How many operators can connect when all places are taken.
 const OPERATORS: usize = 8;
 
+impl Key for ConnectionId {
+    fn hash(&self) -> u64 {
+        self.0
+    }
+}
+
 /// All sessions.
 ///
 /// # How to drive them
@@ -53,7 +60,7 @@ const OPERATORS: usize = 8;
 ///    until it returns `None`. Run each operation before you ask for the next one.
 /// 3. Call [`Sessions::deliver`] whenever the outbox has results.
 pub(crate) struct Sessions {
-    by_id: BTreeMap<ConnectionId, Session>,
+    by_id: SortedMap<ConnectionId, Box<Session>>,
     codec_for: CodecFor,
     turns: Turns,
     /// Whether requests are answered, if only with an error. Those that arrive earlier wait.
@@ -69,7 +76,7 @@ pub(crate) struct Sessions {
 impl Sessions {
     pub(crate) fn new(codec_for: CodecFor) -> Sessions {
         Sessions {
-            by_id: BTreeMap::new(),
+            by_id: SortedMap::default(),
             codec_for,
             turns: Turns::default(),
             takes_requests: false,
@@ -113,7 +120,7 @@ impl Sessions {
         self.connections += 1;
         let mut session = Session::new(cx, CallerControl::new(connection, peer, principal), identity);
         session.arm(cx);
-        self.by_id.insert(connection, session);
+        self.by_id.insert(connection, Box::new(session));
     }
 
     /// Fails if a client can't be served, because there are too many others (P13). The operator always has a place, so

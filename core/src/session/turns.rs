@@ -163,7 +163,7 @@ impl Turn {
         if let Some(rest) = session.open_rest() {
             self.rest = Some(Box::new(Rest { requests: rest.into_iter(), last: id, topics: BTreeSet::new() }));
         }
-        self.admit(cx, session, id, matches!(self.next, Next::InForm(_, Form::Stream(_))))
+        self.admit(cx, session, id, matches!(self.next, Next::InForm(_, Form::Id | Form::Stream(_))))
     }
 
     /// The next operation of the last request. They all run in one turn, whatever flow control says.

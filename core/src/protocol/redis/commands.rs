@@ -2,6 +2,7 @@
 
 use super::arguments::{Meaning, Strings, answer, word};
 use super::encode::{Dialect, Write};
+use super::fields::LastField;
 use super::multi::{self, Multi, Part, Step};
 use super::streams::{self, Add, Setup};
 use crate::error::{Code, RequestError};
@@ -144,6 +145,7 @@ pub(super) struct Commands {
     /// What the client calls itself.
     name: Vec<u8>,
     last_topic: LastTopic,
+    last_field: LastField,
     /// The words of a publish. It is kept, because a new one would cost an allocation for each of them.
     line: Vec<u8>,
 }
@@ -159,6 +161,7 @@ impl Commands {
             script: None,
             name: Vec::new(),
             last_topic: LastTopic::default(),
+            last_field: LastField::default(),
             line: Vec::new(),
         }
     }
@@ -198,7 +201,8 @@ impl Commands {
     fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestError> {
         let is_name = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
         if is_name(XADD) {
-            Add::parse(command, strings, &self.limits, &mut self.last_topic).map(|add| add.meaning(self.setup()))
+            Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))
+                .map(|add| add.meaning(self.setup()))
         } else if let Some(published) = self.publish(command, name, strings.clone()) {
             published.map(Meaning::Request)
         } else if let Some((_, read)) = COMMANDS.iter().find(|(name, _)| is_name(name)) {
@@ -229,7 +233,7 @@ impl Commands {
                 _ => Part::NoSuchMessage,
             });
         }
-        match Add::parse(command, strings, &self.limits, &mut self.last_topic)? {
+        match Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))? {
             Add { publish, trim, creates: true } => Ok(Part::Request(Request::Publish(publish), trim)),
             _ => Err(RequestError::new(Code::BadRequest, "NOMKSTREAM is not supported after MULTI: ask EXISTS before")),
         }
@@ -239,7 +243,7 @@ impl Commands {
     fn quiet(&mut self, command: &Bytes, mut strings: Strings<'_>) -> Option<Next> {
         let name = strings.next().unwrap_or_default();
         let published = match name.eq_ignore_ascii_case(XADD.as_bytes()) {
-            true => match Add::parse(command, strings, &self.limits, &mut self.last_topic) {
+            true => match Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field)) {
                 Ok(Add { trim: Some(_), .. }) => None,
                 add => Some(add.map(|add| Request::Publish(add.publish))),
             },

@@ -54,6 +54,29 @@ pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes,
     Ok(Some((attributes, fields[value].1)))
 }
 
+/// What [`to_message`] has made of the last small entry with one field. Most clients send the same name each time, and its header would
+/// take three allocations.
+#[derive(Debug, Default)]
+pub(super) struct LastField(Attributes);
+
+impl LastField {
+    /// The same as [`to_message`] for such an entry. `None`: it is another one.
+    #[inline]
+    pub(super) fn only<'a>(&mut self, strings: Strings<'a>) -> Option<(&Attributes, &'a [u8])> {
+        /// To copy more once more takes longer than the allocations.
+        const BYTES_MAX: usize = 1024;
+        let mut rest = strings.clone();
+        let (name, value) = rest.next().zip(rest.next())?;
+        if name == VALUE || value.is_empty() || name.len() + value.len() > BYTES_MAX || rest.next().is_some() {
+            return None;
+        }
+        if self.0.headers.first().is_none_or(|(_, last)| last != name) {
+            self.0 = to_message(strings).ok()??.0;
+        }
+        Some((&self.0, value))
+    }
+}
+
 /// Calls `visit` with the name and the content of each field. Any message has such fields, whoever has published it.
 pub(super) fn of_message(message: &Message<'_>, mut visit: impl FnMut(&[u8], &[u8])) {
     let marks = || message.headers().enumerate().filter(|(_, (name, _))| *name == FIELD);

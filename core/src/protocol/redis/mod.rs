@@ -90,6 +90,7 @@ impl Codec for RedisCodec {
     fn encode_as(&self, out: &mut Vec<u8>, reply: &Reply, form: &Form) {
         match form {
             Form::Nothing => {}
+            Form::Id => self.commands.dialect.encode_for_stream(out, reply, &StreamForm::Id),
             Form::Stream(form) => self.commands.dialect.encode_for_stream(out, reply, form),
         }
     }

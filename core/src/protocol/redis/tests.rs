@@ -268,7 +268,7 @@ fn the_fields_of_an_entry_are_the_parts_of_a_message() {
         ("WAITAOF 1 0 0", b"FORCE\n"),
     ] {
         let found = decode(&words(line));
-        let [Next::InForm(request, Form::Stream(_))] = &found[..] else { panic!("{line}: {found:?}") };
+        let [Next::InForm(request, Form::Id | Form::Stream(_))] = &found[..] else { panic!("{line}: {found:?}") };
         let expected = decode_with(&mut LineCodec::new(LIMITS), [expected]);
         assert_eq!([Next::Request(request.clone())], expected[..], "{line}");
     }

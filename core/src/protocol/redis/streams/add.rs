@@ -2,16 +2,16 @@
 
 use super::ids::Place;
 use super::words::{Key, Words, without_at};
-use super::{Parsed, Run, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_in, unless};
+use super::{Parsed, Run, Setup, StreamForm, error_of_redis, refuse, script, script_in, unless};
 use crate::error::{Code, RequestError};
 use crate::format::message::Nulls;
 use crate::protocol::line::names::Form;
 use crate::protocol::line::{LastTopic, check_size};
 use crate::protocol::redis::arguments::{Meaning, Strings};
 use crate::protocol::redis::encode::Write;
-use crate::protocol::redis::fields;
+use crate::protocol::redis::fields::{self, LastField};
 use crate::protocol::script::Order;
-use crate::protocol::{Body, Content, Level, Limits, Publish, Reply, Request, TopicRef, Transaction};
+use crate::protocol::{self, Body, Content, Level, Limits, Publish, Reply, Request, TopicRef, Transaction};
 use alloc::format;
 use bytes::Bytes;
 
@@ -33,7 +33,7 @@ impl Add {
         command: &Bytes,
         strings: Strings<'_>,
         limits: &Limits,
-        last_topic: &mut LastTopic,
+        (last_topic, last_field): (&mut LastTopic, &mut LastField),
     ) -> Result<Add, RequestError> {
         let mut words = Words::new("XADD", strings);
         let topic = last_topic.or_new(without_at(words.next()?), Form::Raw)?;
@@ -53,10 +53,19 @@ impl Add {
                 }
             }
         }
-        let (attributes, value) = fields::to_message(words.rest.clone())?.ok_or_else(|| words.wrong_number())?;
-        check_size(&attributes, value.len(), limits)?;
-        let value = if value.is_empty() { Body::default() } else { Body::from(command.slice_ref(value)) };
-        let content = Content::message(attributes, &Nulls::NONE, value, None);
+        let content = match last_field.only(words.rest.clone()) {
+            Some((attributes, value)) => {
+                check_size(attributes, value.len(), limits)?;
+                Content::encoded(attributes, value)
+            }
+            None => {
+                let (attributes, value) =
+                    fields::to_message(words.rest.clone())?.ok_or_else(|| words.wrong_number())?;
+                check_size(&attributes, value.len(), limits)?;
+                let value = if value.is_empty() { Body::default() } else { Body::from(command.slice_ref(value)) };
+                Content::message(attributes, &Nulls::NONE, value, None)
+            }
+        };
         Ok(Add { publish: Publish { topic, level: Level::Durable, id: None, content }, trim, creates })
     }
 
@@ -64,7 +73,7 @@ impl Add {
     pub(in crate::protocol::redis) fn meaning(self, setup: Setup) -> Meaning {
         let Add { publish, trim, creates } = self;
         if trim.is_none() && creates {
-            return in_form(Request::Publish(publish), StreamForm::Id);
+            return Meaning::InForm(Request::Publish(publish), protocol::Form::Id);
         }
         script_in(Order::Pipelined, setup, async move |run, out| {
             let topic = publish.topic.clone();
