@@ -1,10 +1,11 @@
 //! The age of the oldest message of each topic, group and work queue. The broker doesn't measure it, because it would have to read
 //! messages for that. So whoever shows it reads them: the web page with `/metrics`, and `plimsoll top`.
 
+use crate::clock;
 use plimsoll_client::{Client, Delivered, Error, Measured, Message};
 use plimsoll_core::format::job;
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 /// The name of the metric.
 pub(crate) const NAME: &str = "oldest_message_age_seconds";
@@ -29,7 +30,7 @@ impl Ages {
     /// Adds the age of the oldest message to each topic, group and work queue of a reply to METRICS.
     pub(crate) fn add(&mut self, client: &mut Client, all: &mut [Measured]) -> Result<(), Error> {
         let begun = Instant::now();
-        let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_millis() as i64);
+        let now_ms = clock::now_ms();
         let mut used = BTreeMap::new();
         // Groups and work queues come behind their topic.
         let (mut created, mut start, mut durable) = (String::new(), 0, 0);
@@ -100,12 +101,7 @@ fn first_due(client: &mut Client, queue: &Measured) -> Result<Option<u64>, Error
 
 fn times(message: &Message<'_>) -> Option<Times> {
     let accepted_ms = message.time_ms()?;
-    let header = |name: &str| {
-        let (_, text) = message.headers().find(|(known, _)| *known == name.as_bytes())?;
-        str::from_utf8(&text).ok()?.parse::<i64>().ok()
-    };
-    let delayed_ms = accepted_ms.saturating_add(header(job::DELAY).unwrap_or(0).max(0));
-    Some(Times { accepted_ms, due_ms: delayed_ms.max(header(job::AT).unwrap_or(0)) })
+    Some(Times { accepted_ms, due_ms: job::due_ms(message.decoded_headers(), accepted_ms).unwrap_or(accepted_ms) })
 }
 
 /// When the first message from `offset` on was accepted. `None` if it can't be read.

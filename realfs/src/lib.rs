@@ -5,6 +5,7 @@
 mod ages;
 mod calls;
 pub mod cli;
+mod clock;
 mod escape;
 mod exit;
 mod http;

@@ -1,19 +1,19 @@
 //! Checks the time at which a new work queue is to begin. The broker takes any, and a wrong one runs every job again, or none.
 
+use crate::clock;
 use plimsoll_client::SeekTo;
-use std::time::{SystemTime, UNIX_EPOCH};
+use plimsoll_core::format::job;
 
 /// The clocks of the client and the broker may differ by so much.
 const SKEW_MS: i64 = 60_000;
 
 /// The error is half a sentence.
 pub(crate) fn check_start(from: SeekTo) -> Result<(), &'static str> {
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_millis() as i64);
     match from {
-        SeekTo::TimeMs(1_000_000_000..100_000_000_000) => {
+        SeekTo::TimeMs(ms @ 1_000_000_000..) if ms < *job::TIMES_MS.start() => {
             Err("looks like seconds; a number counts milliseconds since 1970")
         }
-        SeekTo::TimeMs(ms) if ms > now_ms + SKEW_MS => {
+        SeekTo::TimeMs(ms) if ms > clock::now_ms() + SKEW_MS => {
             Err("is in the future; a queue can begin at the end at the latest")
         }
         _ => Ok(()),

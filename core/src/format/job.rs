@@ -15,10 +15,15 @@ pub const QUEUE: &str = "plimsoll-queue";
 /// The beginning of the names of the headers that the broker adds to a dead letter.
 pub(crate) const DEAD: &str = "dead-";
 
-/// Ten years.
-const DELAYS_MS: RangeInclusive<i64> = 0..=3653 * 86_400_000;
-/// From 1973 to 2200. A number outside is in seconds or microseconds.
-const TIMES_MS: RangeInclusive<i64> = 100_000_000_000..=7_258_118_400_000;
+/// The values of [`DELAY`]: up to ten years.
+pub const DELAYS_MS: RangeInclusive<i64> = 0..=3653 * 86_400_000;
+/// The values of [`AT`]: from 1973 to 2200. A number outside is in seconds or microseconds.
+pub const TIMES_MS: RangeInclusive<i64> = 100_000_000_000..=7_258_118_400_000;
+
+/// When a message with these headers is due, in milliseconds since 1970. `None`: it was due when it was accepted.
+pub fn due_ms<N: AsRef<[u8]>>(headers: impl Iterator<Item = (N, N)>, accepted_ms: i64) -> Option<i64> {
+    Due::default().with(headers).time_ms(accepted_ms)
+}
 
 /// Whether it is the name of one of these headers.
 #[inline]
@@ -65,5 +70,19 @@ impl Due {
         // The time of acceptance is rounded down.
         let delayed = if self.delay_ms > 0 { accepted_ms.saturating_add(self.delay_ms + 1) } else { 0 };
         Some(delayed.max(self.at_ms)).filter(|time_ms| *time_ms > accepted_ms.max(0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_latest_valid_time_counts_and_a_delay_is_never_early() {
+        const NOW: i64 = 1_800_000_000_000;
+        let due = |headers: &[(&str, &str)]| due_ms(headers.iter().copied(), NOW);
+        assert_eq!(due(&[(DELAY, "5")]), Some(NOW + 6));
+        assert_eq!(due(&[(DELAY, "5"), (DELAY, "70"), (AT, "1800000000020")]), Some(NOW + 71));
+        assert_eq!(due(&[(DELAY, "0"), (AT, "1700000000000"), (AT, "1800000000000000")]), None);
     }
 }

@@ -1,6 +1,7 @@
 //! Points in time as people write and read them. They count milliseconds since 1970.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use crate::clock;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// Reads a date such as `2027-01-05T18:00` or `2027-01-05 18:00:30+01:00`, or a number of milliseconds. Without a zone a date is in
 /// UTC, so that a script means the same on every machine.
@@ -19,7 +20,7 @@ pub(crate) fn date(text: &str) -> Option<i64> {
     let (clock, zone) = rest.split_at(rest.find(['Z', '+', '-']).unwrap_or(rest.len()));
     let seconds = if clock.len() == "18:00".len() { ":00" } else { "" };
     let time = humantime::parse_rfc3339_weak(&format!("{day}T{clock}{seconds}")).ok()?;
-    Some(ms(time) - ahead_ms(zone)?)
+    Some(clock::ms(time) - ahead_ms(zone)?)
 }
 
 /// How far a zone such as `+01:00` or `-0330` is ahead of UTC.
@@ -34,15 +35,6 @@ fn ahead_ms(zone: &str) -> Option<i64> {
     let number = |tens: u8, ones: u8| Some(char::from(tens).to_digit(10)? * 10 + char::from(ones).to_digit(10)?);
     let (hours, minutes) = (number(a, b)?, number(c, d)?);
     (hours < 24 && minutes < 60).then(|| sign * i64::from(hours * 60 + minutes) * 60_000)
-}
-
-/// By the clock of this machine.
-pub(crate) fn now() -> i64 {
-    ms(SystemTime::now())
-}
-
-fn ms(time: SystemTime) -> i64 {
-    i64::try_from(time.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis()).unwrap_or(i64::MAX)
 }
 
 /// A date in UTC, to the second. The number itself if it is outside of the years that can be written.

@@ -3,11 +3,12 @@
 use super::answer::{Asked, Done, Refusal};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::{Gateway, body};
+use crate::clock;
 use plimsoll_client::{Client, Code, Delivered, Error, PendingState, PendingStatus, Waiting};
 use plimsoll_core::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
 /// How many offsets are listed at once.
 const AT_ONCE: usize = 1000;
@@ -97,7 +98,7 @@ impl Search {
 }
 
 fn never_delivered(job: &Waiting) -> Job {
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |now| now.as_millis() as i64);
+    let now_ms = clock::now_ms();
     let state = match job.at_ms {
         Some(_) => "scheduled",
         None if job.is_blocked => "blocked",

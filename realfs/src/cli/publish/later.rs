@@ -2,16 +2,12 @@
 
 use super::super::failure::{Failure, complain};
 use super::super::{time, values};
+use crate::clock;
 use plimsoll_client::{Client, Code};
 use plimsoll_core::format::job;
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// The broker's limits. Checked here, a mistake is a usage error that names its flag.
-const DELAY_MAX: Duration = Duration::from_secs(3653 * 86_400);
-const TIMES_MS: RangeInclusive<i64> = 100_000_000_000..=7_258_118_400_000;
-
-/// When the messages are due.
+/// When the messages are due. The broker's limits are checked here too, so that a mistake is a usage error that names its flag.
 #[derive(clap::Args, Debug)]
 pub(super) struct Later {
     /// Work queues deliver each message this long after the broker has accepted it: 30s, 10m, 2d
@@ -27,13 +23,14 @@ fn delay(text: &str) -> Result<Duration, String> {
         return Err("M would be months; write m for minutes, or d for days".to_owned());
     }
     let delay = values::duration(text)?;
-    if delay > DELAY_MAX { Err("must be at most ten years".to_owned()) } else { Ok(delay) }
+    let longest = Duration::from_millis(job::DELAYS_MS.end().unsigned_abs());
+    if delay > longest { Err("must be at most ten years".to_owned()) } else { Ok(delay) }
 }
 
 fn at(text: &str) -> Result<i64, String> {
     let ms = time::parse(text.strip_prefix("time=").unwrap_or(text))?;
     let must = "must be from 1974 to 2199; a number counts milliseconds since 1970, not seconds";
-    if TIMES_MS.contains(&ms) { Ok(ms) } else { Err(must.to_owned()) }
+    if job::TIMES_MS.contains(&ms) { Ok(ms) } else { Err(must.to_owned()) }
 }
 
 impl Later {
@@ -47,7 +44,7 @@ impl Later {
 
     /// A time in the past is allowed, but it may be meant in another zone.
     pub(super) fn warn_if_past(&self) {
-        if let Some(at) = self.at.filter(|at| *at < time::now()).map(time::show) {
+        if let Some(at) = self.at.filter(|at| *at < clock::now_ms()).map(time::show) {
             complain("pub", format_args!("warning: {at} has passed, so the messages are due at once"));
         }
     }

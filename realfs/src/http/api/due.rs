@@ -1,18 +1,16 @@
 //! The time of a message that is published for later.
 //!
-//! The broker has the same bounds. They are checked here too, because its refusal does not say which message of several is wrong.
+//! The bounds of the broker are checked here too, because its refusal does not say which message of several is wrong.
 
 use super::fields::integer;
 use super::openapi::schema;
 use crate::http::answer::Refusal;
 use crate::http::body::optional_integer;
 use plimsoll_client::Due;
+use plimsoll_core::format::job::{DELAYS_MS, TIMES_MS};
 use serde::{Deserialize, Deserializer, de};
 use std::ops::RangeInclusive;
 use std::time::{Duration, SystemTime};
-
-const DELAYS_MS: RangeInclusive<i64> = 0..=3653 * 86_400_000;
-const TIMES_MS: RangeInclusive<i64> = 100_000_000_000..=7_258_118_400_000;
 
 #[derive(Clone, Copy)]
 pub(super) struct DelayMs(Duration);
