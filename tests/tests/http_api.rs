@@ -421,10 +421,21 @@ fn p15_messages_for_later_are_listed_and_can_be_cancelled() {
     assert_eq!(reserve(), [4]);
     assert_eq!(done(&address, "GET /v1/topics/default/groups", &Value::Null)["queues"][0]["scheduled"], 3);
     assert_eq!(of_queue(&address, "POST", "/cancel", json!({"offsets": [1, 2]})), json!({"cancelled": 1}));
+    assert_eq!(ask(&address, "POST /v1/topics/default/queues/q/cancel", &json!({"offsets": [1, 2]})).0, 409);
     assert_eq!(
         of_queue(&address, "GET", "/scheduled", Value::Null),
         json!({"scheduled": [{"offset": 0, "at_ms": at_ms}, {"offset": 3, "at_ms": at_ms}]})
     );
+}
+
+#[test]
+fn the_index_of_a_null_header_is_any_whole_number() {
+    let (_data, _broker, address) = started(&[]);
+    let message = |index: f64| json!({"value": "a", "headers": {"h": ""}, "nulls": {"headers": [index]}});
+    done(&address, PUBLISH, &message(0.0));
+    assert_eq!([0.5, 1.0, 65_536.0].map(|index| ask(&address, PUBLISH, &message(index)).0), [400; 3]);
+    let read = done(&address, "GET /v1/topics/default/messages?offset=0", &Value::Null);
+    assert_eq!(read["messages"][0]["nulls"], json!({"headers": [0]}));
 }
 
 #[test]
@@ -495,9 +506,16 @@ fn p15_failed_messages_are_retried_or_discarded_for_one_queue() {
     assert_eq!(done(&address, &format!("POST {other}/discard"), &json!({"all": true})), json!({"discarded": 0}));
     assert_eq!(of_queue(&address, "POST", "/retry", json!({"text": "timed out"})), json!({"retried": 1}));
     assert_eq!(of_queue(&address, "POST", "/discard", json!({"key": "7"})), json!({"discarded": 1}));
-    assert_eq!(of_queue(&address, "POST", "/discard", json!({"offsets": [2]})), json!({"discarded": 1}));
+    assert_eq!(of_queue(&address, "POST", "/discard", json!({"offsets": [2, 2]})), json!({"discarded": 1}));
+    let named = |verb: &str, offsets: &[u64]| {
+        ask(&address, &format!("POST /v1/topics/default/queues/q/{verb}"), &json!({"offsets": offsets}))
+    };
+    // One that is dealt with, and one that never was.
+    assert_eq!([named("retry", &[2]).0, named("retry", &[99]).0, named("discard", &[99]).0], [404; 3]);
     assert_eq!(failed(""), [3]);
-    assert_eq!(of_queue(&address, "POST", "/discard", json!({"all": true})), json!({"discarded": 1}));
+    let (status, answer) = named("discard", &[3, 99]);
+    assert!(status == 409 && answer["detail"].as_str().unwrap().starts_with("discarded 1 of the 2 named"), "{answer}");
+    assert_eq!(of_queue(&address, "POST", "/discard", json!({"all": true})), json!({"discarded": 0}));
     assert_eq!(of_queue(&address, "POST", "/reserve", json!({"wait_ms": 30_000}))["messages"][0]["key"], "007");
     assert_eq!(offsets(&done(&address, &format!("POST {other}/reserve"), &json!({"max": 9}))), [0, 1, 2, 3]);
 }

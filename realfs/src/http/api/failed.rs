@@ -8,9 +8,11 @@ use super::openapi::{Json, reference, schema};
 use crate::http::answer::Refusal;
 use crate::http::body::{self, Object};
 use crate::json::Payload;
+use hyper::StatusCode;
 use plimsoll_client::Failed;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use std::collections::BTreeSet;
 use utoipa::{IntoParams, ToSchema};
 
 #[derive(Deserialize, IntoParams)]
@@ -28,7 +30,7 @@ struct List {
     #[param(nullable = false)]
     key: Option<String>,
     /// Only those with this text in the value or in the error
-    #[param(nullable = false)]
+    #[param(nullable = false, min_length = 1)]
     text: Option<String>,
 }
 
@@ -63,7 +65,7 @@ schema!(Choice as "FailedChoice", {"oneOf": [
         "type": "object",
         "description": "Those that match every field",
         "properties": {
-            "offsets": {"type": "array", "minItems": 1, "items": reference::<Offset>(), "description": "As the list of failed messages has them"},
+            "offsets": {"type": "array", "minItems": 1, "items": reference::<Offset>(), "description": "As the list of failed messages has them. If one is not in that list, the others are dealt with and the status is 409; without others it is 404"},
             "key": reference::<Payload>(),
             "text": {"type": "string", "minLength": 1, "description": "A part of the value or of the error"},
         },
@@ -95,6 +97,19 @@ impl Choice {
     fn offsets(&self) -> Option<Vec<u64>> {
         self.offsets.as_ref().map(|offsets| offsets.iter().map(|offset| offset.0).collect())
     }
+
+    /// Fails unless every letter that was named is among the `count` that were `done`. A search may find nothing.
+    fn check(&self, count: u64, done: &str) -> Result<(), Refusal> {
+        let named = self.offsets.iter().flatten().map(|offset| offset.0).collect::<BTreeSet<_>>().len() as u64;
+        if count >= named {
+            return Ok(());
+        }
+        let status = if count == 0 { StatusCode::NOT_FOUND } else { StatusCode::CONFLICT };
+        let rest = "the rest is dealt with already, or is no such dead letter of this queue";
+        let sentence =
+            format!("{done} {count} of the {named} named: {rest}; take offsets from the list of failed messages");
+        Err(Refusal::new(status, &sentence))
+    }
 }
 
 #[derive(Serialize, ToSchema)]
@@ -109,6 +124,7 @@ pub(super) struct Retried {
 pub(super) async fn retry(call: Call) -> Result<Json<Retried>, Refusal> {
     let choice = Choice::of(&call)?;
     let retried = call.client().await?.retry(call.topic(), &choice.filter(&call), choice.offsets().as_deref()).await?;
+    choice.check(retried, "retried")?;
     Ok(Json::new(&Retried { retried }))
 }
 
@@ -125,5 +141,6 @@ pub(super) async fn discard(call: Call) -> Result<Json<Discarded>, Refusal> {
     let choice = Choice::of(&call)?;
     let mut client = call.client().await?;
     let discarded = client.discard(call.topic(), &choice.filter(&call), choice.offsets().as_deref()).await?;
+    choice.check(discarded, "discarded")?;
     Ok(Json::new(&Discarded { discarded }))
 }

@@ -101,7 +101,7 @@ schema!(Place as "Place", {"oneOf": [
 
 schema!(Nulls as "Nulls", {
     "type": "object",
-    "description": "Which empty parts of the message are null: its value, and headers by their indexes",
+    "description": "Which empty parts of the message are null: its value, and headers by their indexes. A part that is missing or not empty is refused",
     "properties": {"value": {"type": "boolean"}, "headers": {"type": "array", "items": integer(0, 999, "The first header has 0")}},
     "additionalProperties": false,
 });
@@ -153,6 +153,21 @@ pub(super) fn integer(minimum: i64, maximum: i64, description: &str) -> Value {
 /// Reads a field that may be left out. Unlike with serde's own `Option`, `null` does not stand for that.
 pub(super) fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
     T::deserialize(deserializer).map(Some)
+}
+
+/// Reads [`Nulls`] with indexes such as 5.0 too.
+pub(super) fn nulls<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Nulls, D::Error> {
+    #[derive(Default, Deserialize)]
+    #[serde(default, deny_unknown_fields)]
+    struct Given {
+        value: bool,
+        headers: Vec<Whole>,
+    }
+    let Given { value, headers } = Given::deserialize(deserializer)?;
+    let index =
+        |Whole(index)| u16::try_from(index).map_err(|_| de::Error::custom(format!("no header has the index {index}")));
+    Ok(plimsoll_client::Nulls { value, headers: headers.into_iter().map(index).collect::<Result<_, D::Error>>()? }
+        .into())
 }
 
 fn positive<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {

@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
-use super::fields::{TimeMs, present};
+use super::fields::{TimeMs, nulls, present};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, schema};
 use crate::http::answer::Refusal;
@@ -23,7 +23,7 @@ pub(super) struct Message {
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "nulls")]
     nulls: Nulls,
     /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]
@@ -93,7 +93,7 @@ struct ToPublish {
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "nulls")]
     nulls: Nulls,
     /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]

@@ -5,6 +5,7 @@ use super::fields::{Max, Offset};
 use super::openapi::Json;
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
+use hyper::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -54,7 +55,7 @@ struct Cancel {
 #[derive(Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Cancelled {
-    /// How many were taken out. The others are reserved, or done
+    /// How many were taken out. The others are reserved, or done. If none was, the status is 409
     cancelled: u64,
 }
 
@@ -66,5 +67,9 @@ pub(super) async fn cancel(call: Call) -> Result<Json<Cancelled>, Refusal> {
         return Err(Refusal::invalid("offsets", "needs at least one offset"));
     }
     let cancelled = call.client().await?.cancel(call.topic(), call.group(), &offsets).await?;
+    if cancelled == 0 {
+        let sentence = "nothing was cancelled: a consumer has these messages, or they are done; the list of pending messages tells which";
+        return Err(Refusal::new(StatusCode::CONFLICT, sentence));
+    }
     Ok(Json::new(&Cancelled { cancelled }))
 }

@@ -2,7 +2,7 @@
 
 use super::call::Call;
 use super::due::{AtMs, DelayMs, due};
-use super::fields::{Consumer, Name, Offset, TimeMs, Whole, only_field, present};
+use super::fields::{Consumer, Name, Offset, TimeMs, Whole, nulls, only_field, present};
 use super::level::{Level, Strict, Warning};
 use super::openapi::{Json, reference, schema};
 use super::publish::{IdempotencyKey, id, job};
@@ -69,7 +69,7 @@ pub(super) struct PublishPart {
     key: Option<Payload>,
     #[serde(default)]
     headers: Headers,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "nulls")]
     nulls: Nulls,
     /// A time that you choose, milliseconds since 1970
     #[serde(default, deserialize_with = "optional_integer")]

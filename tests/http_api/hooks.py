@@ -1,0 +1,17 @@
+"""The refusals of valid requests that schemathesis must accept, because no schema can state their rules."""
+
+import schemathesis
+from schemathesis.openapi.checks import RejectedPositiveData
+
+RULES = [
+    # An index in `nulls` must be that of an empty header of the same message.
+    "can be null",
+    # The clock decides where a queue can begin.
+    "from.time_ms is in the future",
+    "from.time_ms looks like seconds",
+]
+
+
+@schemathesis.hook
+def filter_failure(context, failure, case, response):
+    return not (isinstance(failure, RejectedPositiveData) and any(rule in response.text for rule in RULES))
