@@ -1,10 +1,14 @@
 //! The web page, used in a browser as a person uses it, and attacked as another web site would.
 
-use plimsoll_client::{Client, Level, Options, Outcome, Publication, SeekTo};
+use plimsoll_client::{Client, Code, Failed, Level, Options, Outcome, Publication, SeekTo};
+use plimsoll_core::format::layout;
 use plimsoll_tests::broker::{Connection, PATIENCE, binary};
+use plimsoll_tests::mount::{Image, Mounted};
 use plimsoll_tests::web::{Browser, broker_with_page, get, request};
 use serde_json::{Value, json};
 use std::fs::{self, File};
+use std::os::unix::fs::FileExt;
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -188,12 +192,26 @@ fn failed_jobs_are_retried_for_one_queue_alone_or_discarded() {
     browser.click("Discard 2");
     browser.wait_for_text("2 jobs were discarded.");
     browser.wait_for(&offsets_are([6]));
+    // The error of a dialog that was closed meanwhile is not lost.
+    browser.click("Discard");
+    browser.value("window.real = fetch; fetch = (...asked) => asked[0].includes('discard') ? new Promise((_, fail) => { window.fail = fail }) : real(...asked); 0");
+    browser.click("Discard 1");
+    browser.click("Back");
+    browser.value("fail(); fetch = real; 0");
+    browser.wait_for_text("may or may not have been carried out");
     browser.click("Discard");
     browser.click("Discard 1");
     browser.wait_for_text("No failed job waits for a retry.");
     assert_eq!(client.status(topic).unwrap().durable, 10, "discarding publishes nothing");
     browser.click("All topics");
     browser.wait_for_text("1 job has failed.");
+
+    // Somebody else is faster.
+    browser.click("1");
+    browser.click("Discard");
+    assert_eq!(client.retry(topic, &Failed::of("ship"), None), Ok(1));
+    browser.click("Discard 1");
+    browser.wait_for_text("Nothing was discarded");
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
 }
 
@@ -350,6 +368,118 @@ fn the_page_shows_copies() {
     fits(&mut browser);
     browser.click("orders");
     browser.wait_for_text("replicated 1");
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+/// An expression: the problems have these levels and names, in this order.
+fn problems_are(expected: &str) -> String {
+    let rows = "[...document.querySelectorAll('.problems li')]";
+    format!("{rows}.map((row) => row.className + ' ' + row.firstChild.textContent).join(', ') === '{expected}'")
+}
+
+#[test]
+fn the_page_shows_a_full_disk_until_there_is_room() {
+    let disk = Mounted::tmpfs(64 << 20);
+    let (broker, page) = broker_with_page(&disk.path().join("data"), &[]);
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    browser.wait_for_text("Nothing is wrong");
+    fs::write(disk.path().join("other"), vec![1; 54 << 20]).unwrap();
+    browser.wait_for(&problems_are("warn Disk"));
+
+    let (mut client, value) = (Client::connect(broker.address(), Options::default()).unwrap(), vec![b'x'; 100_000]);
+    let mut publish = || client.store(None, Level::Durable, &Publication::new(&value));
+    assert!((0..1000).find_map(|_| publish().err()).unwrap().is(Code::DiskFull));
+    browser.wait_for(&problems_are("bad Disk full"));
+    browser.wait_for_text("Publishing is refused. Make room");
+    browser.picture("full");
+    fits(&mut browser);
+
+    fs::remove_file(disk.path().join("other")).unwrap();
+    browser.wait_for_text("Nothing is wrong");
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+#[test]
+fn the_page_shows_damage_and_the_messages_beside_it() {
+    let data = tempfile::tempdir().unwrap();
+    let flags = ["--serve-healthy", "--segment-bytes", "4KiB"];
+    let (broker, _) = broker_with_page(data.path(), &flags);
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    for topic in ["orders", "mails"] {
+        client.create(topic).unwrap();
+    }
+    for _ in 0..8 {
+        client.store(Some("mails"), Level::Durable, &Publication::new(&[b'x'; 1500])).unwrap();
+    }
+    assert!(broker.stop().success());
+    fs::write(data.path().join(layout::log_toml(&layout::topic("orders"))), "").unwrap();
+    let (broker, page) = broker_with_page(data.path(), &flags);
+    let first = data.path().join(layout::log(&layout::topic("mails"))).join("00000000000000000000.log");
+    File::options().write(true).open(first).unwrap().write_all_at(b"y", 100).unwrap();
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    client.reserve(Some("mails"), "send", 8, 0, 600_000, false).unwrap();
+    let scrub = plimsoll_tests::broker::run(["scrub", "--now", "--address", broker.address()]);
+    assert!(!scrub.status.success());
+
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    for text in ["1 topic is not served: plimsoll status", "1 segment can't be read", "1 job can't be read"] {
+        browser.wait_for_text(text);
+    }
+    browser.picture("damage");
+    fits(&mut browser);
+    browser.click("mails / send");
+    browser.wait_for_text("Scheduled 1");
+    browser.wait_for_text("It is gone or damaged");
+    browser.click("mails");
+    browser.wait_for(&offsets_are((0..8).rev()));
+    browser.wait_for_text("offset 0 of topic mails can't be read");
+    browser.picture("damaged-topic");
+    fits(&mut browser);
+    browser.value("location.hash = 'topic/orders'");
+    browser.wait_for_text("or it is damaged and not served");
+}
+
+/// A file system on which every write waits, until this is dropped.
+struct Frozen<'a>(&'a Path);
+
+impl Frozen<'_> {
+    fn new(path: &Path) -> Frozen<'_> {
+        assert!(Command::new("fsfreeze").arg("--freeze").arg(path).status().unwrap().success());
+        Frozen(path)
+    }
+}
+
+impl Drop for Frozen<'_> {
+    fn drop(&mut self) {
+        let _ = Command::new("fsfreeze").arg("--unfreeze").arg(self.0).status();
+    }
+}
+
+#[test]
+fn the_page_shows_a_copy_that_has_failed_before_one_that_lags() {
+    let dir = tempfile::tempdir().unwrap();
+    let (image, lost) = (Image::ext4(dir.path(), 64 << 20), dir.path().join("lost"));
+    fs::create_dir(&lost).unwrap();
+    let copies = [image.path().join("copy"), lost.join("copy")];
+    let [slow, failing] = copies.each_ref().map(|copy| copy.to_str().unwrap());
+    let flags = ["--copy", slow, "--copy", failing, "--copy-timeout", "10m"];
+    let (broker, page) = broker_with_page(&dir.path().join("data"), &flags);
+    broker.wait_for_line("COPIES needed=2 complete=3");
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    browser.wait_for_text("Nothing is wrong");
+
+    // It is dropped before the broker, which can't end while it waits for a write.
+    let frozen = Frozen::new(image.path());
+    fs::remove_dir_all(&lost).unwrap();
+    fs::write(&lost, "no directory").unwrap();
+    Client::connect(broker.address(), Options::default()).unwrap().create("orders").unwrap();
+    browser.wait_for(&problems_are("bad Copy, warn Copy"));
+    browser.wait_for_text(" s behind.");
+    browser.picture("copies-in-trouble");
+    fits(&mut browser);
+
+    drop(frozen);
+    browser.wait_for(&problems_are("bad Copy"));
     assert!(browser.errors().is_empty(), "{:?}", browser.errors());
 }
 

@@ -8,6 +8,7 @@
  * @property {[string, string][]} headers
  * @property {string} value Only its beginning, if it is long.
  * @property {number} bytes
+ * @property {string} [damage] Why it can't be read. Only the page sets that.
  */
 
 /** @param {string} operation @param {object} body @returns {Promise<any>} */
@@ -19,7 +20,7 @@ export async function api(operation, body) {
   if (!answer || !value) {
     throw new Error(`No reply from the broker${answer ? ` (HTTP ${answer.status})` : ""}. The request may or may not have been carried out.`);
   }
-  if (!answer.ok) throw new Error(value.detail || `The broker answered ${answer.status}.`);
+  if (!answer.ok) throw new Error(value.detail || `The broker answered ${answer.status}.`, { cause: value.code });
   return value;
 }
 

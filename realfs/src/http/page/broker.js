@@ -58,10 +58,10 @@ function queue(metrics) {
   };
 }
 
-/** How many jobs each tab of a work queue has. @param {Consumer} of */
+/** How many jobs each tab of a work queue has. A damaged one waits for its next attempt. @param {Consumer} of */
 export const jobs = ({ lag, metrics }) => ({
   ready: lag,
-  scheduled: metrics.scheduled_messages + metrics.delayed_messages,
+  scheduled: metrics.scheduled_messages + metrics.delayed_messages + metrics.damaged_messages,
   running: metrics.reserved_messages + metrics.dying_messages,
 });
 

@@ -120,16 +120,20 @@ export function confirmed({ title, body, yes, danger, act }) {
   doIt.className = danger ? "danger" : "main";
   doIt.disabled = false;
   byId("dialog-no").onclick = () => dialog.close();
-  doIt.onclick = async () => {
+  // While the act runs, the dialog can be closed, and opened for another question.
+  const isShown = () => dialog.open && doIt.onclick === onYes;
+  async function onYes() {
     doIt.disabled = true;
     try {
       await done(act);
-      dialog.close();
+      if (isShown()) dialog.close();
     } catch (error) {
+      if (!isShown()) return toast(sentence(error));
       byId("dialog-error").textContent = sentence(error);
       doIt.disabled = false;
     }
-  };
+  }
+  doIt.onclick = onYes;
   dialog.showModal();
   (dialog.querySelector("select") ?? byId("dialog-no")).focus();
 }

@@ -24,21 +24,29 @@ async function through(operation, chosen) {
 /** @param {Chosen} chosen @param {number} expected */
 async function retry(chosen, expected) {
   const { sum } = await through("retry-failed", chosen);
-  const rest = sum < expected ? ` ${count(expected - sum)} could not be: their queue is gone, or somebody else has dealt with them.` : "";
-  return `${many(sum, "job is", "jobs are")} retried.${rest}`;
+  const why = "the queue is gone, or somebody else was faster.";
+  if (!sum) throw new Error(`Nothing was retried: ${why}`);
+  return `${many(sum, "job is", "jobs are")} retried.${sum < expected ? ` ${count(expected - sum)} could not be: ${why}` : ""}`;
+}
+
+/** @param {Chosen} chosen @param {number} expected */
+async function discard(chosen, expected) {
+  const { sum } = await through("discard-failed", chosen), why = "somebody else was faster, and may have retried.";
+  if (!sum) throw new Error(`Nothing was discarded: ${why}`);
+  return `${many(sum, "job was", "jobs were")} discarded.${sum < expected ? ` ${count(expected - sum)} could not be: ${why}` : ""}`;
 }
 
 /** @param {Chosen} chosen @param {number} number */
 const askToDiscard = (chosen, number) => confirmed({
   title: `Discard ${many(number, "failed job")}?`, yes: `Discard ${count(number)}`, danger: true,
   body: [`${many(number, "job")} will be marked as done, and can't be retried any more.`],
-  act: async () => `${many((await through("discard-failed", chosen)).sum, "job was", "jobs were")} discarded.`,
+  act: () => discard(chosen, number),
 });
 
 /** @param {Chosen} chosen @param {number} number */
 const askToRetry = (chosen, number) => confirmed({
   title: `Retry ${many(number, "failed job")}?`, yes: `Retry ${count(number)}`,
-  body: [`Each goes back to ${chosen.queue ?? "its own work queue"}. No other work queue runs it again. Ordered groups see it as a new message.`],
+  body: [`Each goes back to ${chosen.queue ?? "its own work queue"}. No other work queue or group gets it again.`],
   act: () => retry(chosen, number),
 });
 

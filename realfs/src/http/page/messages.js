@@ -13,9 +13,28 @@ import { shown } from "./value.js";
 async function newest(topic, end, max) {
   // The page's own number may be two seconds old.
   const below = end ?? (await api("messages", { topic, from: broker.topics.get(topic)?.metrics.durable_offset, max: 1 })).durable;
-  const part = await api("messages", { topic, from: Math.max(0, below - max), max });
-  const rows = /** @type {Message[]} */ (part.messages).filter(({ offset }) => offset < below).reverse();
-  return { rows, next: part.first > part.start ? part.first : null };
+  return between(topic, Math.max(0, below - max), below);
+}
+
+/**
+ * A damaged message fails the whole request. Then each half is asked for, so that it does not hide the others.
+ * @param {string} topic @param {number} from @param {number} below @returns {Promise<{rows: Message[], next: number | null}>}
+ */
+async function between(topic, from, below) {
+  try {
+    const part = await api("messages", { topic, from, max: below - from });
+    const rows = /** @type {Message[]} */ (part.messages).filter(({ offset }) => offset < below).reverse();
+    return { rows, next: part.first > part.start ? part.first : null };
+  } catch (error) {
+    if (!(error instanceof Error && error.cause === "CORRUPT")) throw error;
+    const start = broker.topics.get(topic)?.metrics.start_offset ?? 0;
+    if (below <= start) return { rows: [], next: null };
+    if (below - from === 1) {
+      return { rows: [{ offset: from, time_ms: null, key: null, headers: [], value: "", bytes: 0, damage: error.message }], next: from > start ? from : null };
+    }
+    const middle = Math.floor((from + below) / 2), newer = await between(topic, middle, below), older = await between(topic, from, middle);
+    return { rows: [...newer.rows, ...older.rows], next: older.next };
+  }
 }
 
 /** A search goes from old to new. @param {string} topic @param {import("./list.js").Filter} filter @param {number | undefined} from @param {number} max */
@@ -34,7 +53,7 @@ export const messageList = (topic) => pagedList({
     { head: "Offset", kind: "tight", cell: (one) => count(one.offset) },
     { head: "Time", kind: "tight", cell: (one) => moment(one.time_ms) },
     { head: "Key", kind: "label", cell: (one) => named(one.key ?? "–") },
-    { head: "Message", kind: "body", cell: (one) => shown(topic, one) },
+    { head: "Message", kind: "body", cell: (one) => (one.damage ? el("p", { class: "error" }, one.damage) : shown(topic, one)) },
   ],
 });
 

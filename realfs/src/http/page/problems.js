@@ -18,17 +18,18 @@ const SHOWN = 6;
 function* ofBroker() {
   const { broker: all, disk, copy, list } = broker.status, where = "The broker", size = Infinity;
   const free = disk?.free_bytes === undefined ? "" : ` ${bytes(disk.free_bytes)} are free.`;
-  if (all.disk_full) yield { level: "bad", what: "Disk full", where, size, text: `Publishing is refused.${free}` };
+  // A full disk has free bytes too: the ballast that the broker has given back, so that consumers can go on.
+  if (all.disk_full) yield { level: "bad", what: "Disk full", where, size, text: "Publishing is refused. Make room, and it resumes by itself." };
   else if (disk?.alert_level) yield { level: "warn", what: "Disk", where, size, text: `More than 90 % of the disk is used.${free}` };
   if (all.total_capacity_bytes && all.disk_bytes > 0.9 * all.total_capacity_bytes) {
-    yield { level: "warn", what: "Capacity", where, size, text: `The topics take ${bytes(all.disk_bytes)} of the ${bytes(all.total_capacity_bytes)} that --total-capacity allows.` };
+    yield { level: "warn", what: "Capacity", where, size, text: `The topics take ${bytes(all.disk_bytes)} of the ${bytes(all.total_capacity_bytes)} that --total-capacity allows. What does not fit is refused.` };
   }
   if (all.quarantined_topics) {
-    yield { level: "bad", what: "Damaged", where, size, text: `${many(all.quarantined_topics, "topic is", "topics are")} not served: see plimsoll repair.` };
+    yield { level: "bad", what: "Damaged", where, size, text: `${many(all.quarantined_topics, "topic is", "topics are")} not served: plimsoll status says which; then see plimsoll repair.` };
   }
   for (const one of copy) {
     const about = { what: "Copy", where: one.directory, size };
-    if (!one.complete) yield { ...about, level: "bad", text: "It is not complete: it is being made, or can't be reached." };
+    if (!one.complete) yield { ...about, level: "bad", text: "It is not complete: it is being made, or has failed. The line COPY_LOST in the broker's output says why." };
     else if (one.behind_bytes && one.behind_seconds >= GRACE_SECONDS) yield { ...about, level: "warn", text: `It is ${duration(one.behind_seconds)} behind.` };
   }
   if (list?.left_out) {
@@ -44,7 +45,7 @@ function* ofConsumer(one) {
   const text = `${waits}.${one.age ? ` Oldest: ${age(one)}.` : ""}`;
   const lasts = (one.age ?? Infinity) >= GRACE_SECONDS, isOld = (one.age ?? 0) >= OLD_SECONDS;
   const damaged = one.metrics.damaged_messages;
-  if (damaged) yield { ...about, level: "bad", what: "Damaged", text: `${many(damaged, "job")} can't be read: see plimsoll repair.` };
+  if (damaged) yield { ...about, href: `${href}/scheduled`, level: "bad", what: "Damaged", text: `${many(damaged, "job")} can't be read: see plimsoll repair.` };
   if (one.metrics.paused) yield { ...about, level: "warn", what: "Paused", text };
   else if (one.isQueue && one.metrics.ready_messages && !one.isServed && lasts) yield { ...about, level: "bad", what: "No consumer", text };
   else if (one.lag >= LAG && (lasts || !one.isServed)) yield { ...about, level: "warn", what: "Lag", text: one.isServed ? text : `${text} No consumer is connected.` };
@@ -80,8 +81,8 @@ function worstFirst(problems) {
   /** @type {Map<string, number>} */
   const kinds = new Map();
   const ranked = bySize.map((problem) => {
-    const before = kinds.get(problem.what) ?? 0;
-    kinds.set(problem.what, before + 1);
+    const kind = `${problem.level} ${problem.what}`, before = kinds.get(kind) ?? 0;
+    kinds.set(kind, before + 1);
     return { problem, rank: 2 * before + Number(problem.level === "warn") };
   });
   return ranked.sort((one, other) => one.rank - other.rank).map(({ problem }) => problem);

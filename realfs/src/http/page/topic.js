@@ -68,7 +68,8 @@ export function topicView(name) {
 
   function update() {
     const topic = broker.topics.get(name);
-    if (!topic) return show(marks, [el("p", { class: "error" }, "There is no topic of this name.")]);
+    const or = broker.status.broker.quarantined_topics ? ", or it is damaged and not served: plimsoll status tells" : "";
+    if (!topic) return show(marks, [el("p", { class: "error" }, `There is no topic of this name${or}.`)]);
     show(marks, [offsets(topic.metrics)]);
     problems.update([...problemsOf(topic)]);
     const queues = topic.consumers.filter((one) => one.isQueue), groups = topic.consumers.filter((one) => !one.isQueue);
