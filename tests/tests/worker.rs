@@ -218,7 +218,8 @@ fn p15_an_error_or_a_panic_is_the_reason_and_a_retry_is_for_one_queue() {
     let sending = Working::start(shop.worker("send"), sends.handler());
     shop.publish(&["last"]);
     ["send", "ship"].into_iter().for_each(|queue| shop.wait_for_confirmed(queue, 5));
-    assert_eq!((sending.stop(), shipping.stop()), (vec![], vec![]));
+    let created = Notice::QueueCreated { queue: "ship".into(), jobs: 2, others: vec!["send".into()] };
+    assert_eq!((sending.stop(), shipping.stop()), (vec![], vec![created]));
     assert_eq!((sends.came(), ships.came()), (vec![(2, 1), (3, 1), (4, 1)], vec![(0, 1), (1, 1), (4, 1)]));
 }
 
@@ -258,6 +259,8 @@ fn a_mistake_ends_the_worker() {
     let run = |worker: Worker| worker.run(|_| Ok(())).unwrap_err();
     assert!(run(Worker::new(&shop.address, Some("nowhere"), "send")).is(Code::NoTopic));
     assert!(run(shop.worker("send").concurrency(2).lease(Duration::from_secs(2 * 86_400))).is(Code::BadRequest));
+    assert!(run(shop.worker("sned").create_queue(false)).is(Code::NoGroup));
+    assert_eq!(shop.client().queues(MAILS).unwrap().len(), 1);
     assert!(matches!(run(shop.worker("send").concurrency(0)), Error::Request(_)));
 }
 

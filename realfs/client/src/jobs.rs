@@ -118,7 +118,8 @@ requests! {
         messages("FAILED", topic, &which.around([Word::Number(from), Word::Number(max)]), 0)
     }
 
-    /// Gives dead letters back, each to its own work queue alone. `offsets`: only these, as `failed` has them. Returns their number.
+    /// Gives dead letters back, each to its own work queue alone. `offsets`: only these, as `failed` has them. Returns their number,
+    /// without those that are unknown or dealt with already: that is no error.
     /// After a lost reply, call it again.
     fn retry(topic: Option<&str>, which: &Failed<'_>, offsets: Option<&[u64]>) -> u64 {
         ask("RETRY", topic, &chosen(which, offsets), "RETRIED ", parse_number)

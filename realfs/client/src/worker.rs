@@ -30,12 +30,14 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// A worker for this queue. If there is no such queue, `run` creates one that begins at the start of the log.
+    /// A worker for this queue. If there is no such queue, `run` creates one that begins at the start of the log:
+    /// see [`Worker::create_queue`].
     pub fn new(address: &str, topic: Option<&str>, queue: &str) -> Worker {
         let plan = Plan {
             topic: topic.map(str::to_owned),
             queue: queue.to_owned(),
             lease_ms: None,
+            creates_queue: true,
             // `eprintln!` would panic if nobody reads.
             report: Box::new(|notice| drop(writeln!(io::stderr(), "plimsoll worker: {notice}"))),
             stopper: Stopper::new(),
@@ -56,6 +58,13 @@ impl Worker {
     /// How long a job stays with a worker that the broker no longer hears from. Default: the queue's `lease-ms`.
     pub fn lease(mut self, lease: Duration) -> Worker {
         self.plan.lease_ms = Some(u64::try_from(lease.as_millis()).unwrap_or(u64::MAX).max(1));
+        self
+    }
+
+    /// Whether a missing queue is created. With a misspelt name that runs every job of the topic again, so beside other queues it is
+    /// [reported](Notice::QueueCreated). With `false`, `run` fails with [`Code::NoGroup`](crate::Code::NoGroup) instead. Default: `true`.
+    pub fn create_queue(mut self, is_allowed: bool) -> Worker {
+        self.plan.creates_queue = is_allowed;
         self
     }
 

@@ -10,6 +10,7 @@ import math
 import time
 import traceback
 from collections.abc import Awaitable, Coroutine
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, Callable, Optional
 
@@ -44,6 +45,7 @@ class Shared:
     topic: str
     queue: str
     lease_ms: int | None
+    creates_queue: bool
     settings: dict[str, str]
     read_at: float = -math.inf
     is_stopping: bool = False
@@ -82,6 +84,8 @@ class Slot:
                     elif not await self._work(found):
                         # The connection would go on counting the job as its own.
                         self._client.close()
+                        # The reason may be that the queue was deleted.
+                        self._shared.read_at = -math.inf
                         await asyncio.sleep(PAUSE)
         except BaseException:
             self._shared.is_stopping = True
@@ -93,14 +97,18 @@ class Slot:
         shared = self._shared
         try:
             if time.monotonic() - shared.read_at > SETTINGS_AGE:
-                await self._client.create_queue(shared.queue, topic=shared.topic)
+                if shared.creates_queue and await self._client.create_queue(shared.queue, topic=shared.topic):
+                    await self._warn_of_new_queue()
                 shared.settings, shared.read_at = await self._client.configure(shared.queue, topic=shared.topic), time.monotonic()
             # A number and not "default": the slot must know when the lease ends, also if the setting has just changed.
             self._lease_ms = shared.lease_ms or int(shared.settings["lease-ms"])
             found = await self._client.reserve(shared.queue, topic=shared.topic, wait_ms=WAIT_MS, lease_ms=self._lease_ms)
         except PlimsollError as error:
-            if not _is_temporary(error):
+            is_missing = isinstance(error, Refused) and error.code == "NO_GROUP"
+            if not _is_temporary(error) or (is_missing and not shared.creates_queue):
                 raise
+            # The queue may be gone now, and the next reserve would silently create it.
+            shared.read_at = -math.inf
             if not shared.is_failing:
                 log.warning("%s: %s; the worker keeps trying", shared, error)
             shared.is_failing = True
@@ -111,6 +119,15 @@ class Slot:
         shared.is_failing = False
         self._begin_lease()
         return found
+
+    async def _warn_of_new_queue(self) -> None:
+        shared = self._shared
+        queues = {queue["name"]: queue for queue in await self._client.queues(shared.topic)}
+        if len(queues) > 1:
+            # The list shortens a very long name.
+            own = queues.pop(shared.queue, None)
+            jobs = sum(int(own[count]) for count in ("ready", "scheduled", "pending")) if own else "all"
+            log.warning("%s is new, beside %s; jobs to deliver: %s; create_queue=False refuses a misspelt name", shared, list(queues), jobs)
 
     async def _work(self, job: Message) -> bool:
         """Whether the job was confirmed or given back."""
@@ -146,6 +163,12 @@ class Slot:
                 if not (may_have_lease and _is_temporary(error) and time.monotonic() < deadline):
                     log.warning("%s: the lease of job %d is lost, so it may run again: %s", self._shared, job.offset, error)
                     return False
+                is_full = isinstance(error, Refused) and error.code == "DISK_FULL"
+            if is_full:
+                # An extension needs no room. Without one, a job that is done would run again. If it fails, the next attempt tells why.
+                with suppress(PlimsollError):
+                    await self._client.extend(self._shared.queue, job.offset, self._lease_ms, topic=self._shared.topic)
+                    self._begin_lease()
             await asyncio.sleep(min(PAUSE, self._lease_ms / 10_000))
 
     def _begin_lease(self) -> None:

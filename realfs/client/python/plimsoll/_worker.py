@@ -18,6 +18,7 @@ from ._slot import Attempt, Shared, Slot
 
 Result = TypeVar("Result")
 IS_ASYNC = "the handler is async, and Worker can't await it; use AsyncWorker"
+IS_GENERATOR = "the handler has a yield, so calling it does not run it; make it a function that returns"
 
 
 class BaseWorker(Generic[Result]):
@@ -30,6 +31,7 @@ class BaseWorker(Generic[Result]):
         topic: str | None = None,
         concurrency: int = 1,
         lease_ms: int | None = None,
+        create_queue: bool = True,
     ) -> None:
         if not isinstance(client, (Client, AsyncClient)):
             raise TypeError(check.wrong("client", 'a client, such as Client("127.0.0.1:7717")', client))
@@ -37,11 +39,13 @@ class BaseWorker(Generic[Result]):
             raise TypeError(check.wrong("handler", "a function that takes a Message", handler))
         if isinstance(self, Worker) and inspect.iscoroutinefunction(handler):
             raise TypeError(IS_ASYNC)
+        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+            raise TypeError(IS_GENERATOR)
         self._options = client._options
         self._handler = handler
         self._concurrency = check.integer("concurrency", concurrency, 1, 10_000)
         lease_ms = None if lease_ms is None else check.integer("lease_ms", lease_ms, 1)
-        self._shared = Shared(topic_name(topic), check.name("queue", queue), lease_ms, {})
+        self._shared = Shared(topic_name(topic), check.name("queue", queue), lease_ms, create_queue, {})
 
     def stop(self) -> None:
         """Makes `run` return when the running jobs are done and confirmed. It is final, does not wait, and can be called from anywhere."""
@@ -62,6 +66,9 @@ class Worker(BaseWorker[object]):
 
     A job is confirmed when the handler returns. If it raises, the job is given back with the exception as the reason, and is retried later.
     The lease is the queue's, or `lease_ms`, and is extended while the handler runs. A job can run more than once.
+
+    A missing queue is created, at the start of the log. With a misspelt name that runs every job again, so beside other queues a warning is
+    logged. With `create_queue=False`, `run` raises `Refused` instead.
 
     The worker opens a connection for each thread, with the address and the options of `client`, and reconnects for as long as it runs.
     """

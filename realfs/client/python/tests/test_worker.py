@@ -189,10 +189,29 @@ class Threads(Case):
 
     def test_a_gap_is_logged_and_a_refused_confirm_is_repeated(self):
         settings = "CONFIGURED lease-ms=600000 retry-ms=0"
-        sent = self.script("OPENED 0 old", settings, "GAP 0 5\nMSGX 5 1 time=1 deliveries=1\nx\nEND 1", "ERR DISK_FULL full", "CONFIRMED 1")
+        job = "GAP 0 5\nMSGX 5 1 time=1 deliveries=1\nx\nEND 1"
+        sent = self.script("OPENED 0 old", settings, job, "ERR DISK_FULL full", "EXTENDED 5", "CONFIRMED 1")
         self.work(lambda job: self.worker.stop(), self.connect()).result(PATIENCE)
         self.assertEqual(self.logged, ["queue q of topic default: jobs 0 to 4 were removed before they were done"])
-        self.assertEqual(sent[3:], [b"CONFIRM @default q 5\n"] * 2)
+        self.assertEqual(sent[3:], [b"CONFIRM @default q 5\n", b"EXTEND @default q 5 600000\n", b"CONFIRM @default q 5\n"])
+
+    def test_a_misspelt_queue_is_logged_or_refused(self):
+        self.client.publish_batch(["x", "y"])
+        self.client.create_queue("queue")
+        self.assertRaisesRegex(Refused, "NO_GROUP", self.work(self.hold, create_queue=False).result, PATIENCE)
+        self.assertEqual(len(self.client.queues()), 1)
+        self.work(self.hold, concurrency=2)
+        self.wait_for_log("queue q of topic default is new, beside ['queue']; jobs to deliver: 2;")
+
+    def test_a_handler_that_yields_is_refused(self):
+        def plain(job):
+            yield job
+
+        async def awaited(job):
+            yield job
+
+        for handler in (plain, awaited):
+            self.assertRaisesRegex(TypeError, "yield", self.worker_type, self.client, "q", handler)
 
     def test_a_mistake_ends_it(self):
         self.assertRaisesRegex(Refused, "NO_TOPIC", self.work(self.hold, topic="missing", concurrency=2).result, PATIENCE)

@@ -31,6 +31,15 @@ pub enum Notice {
     },
     /// A request has failed, for example while the broker restarts, and is sent again. Its further failures are not reported.
     Retrying(Error),
+    /// The worker has created its queue, in a topic that has others. If the name is misspelt, their jobs run again.
+    QueueCreated {
+        /// The name of the new queue.
+        queue: String,
+        /// How many messages it has to deliver.
+        jobs: u64,
+        /// The names of the other queues.
+        others: Vec<String>,
+    },
 }
 
 impl fmt::Display for Notice {
@@ -42,6 +51,10 @@ impl fmt::Display for Notice {
                 write!(f, "offsets {first} to {} were removed before they were delivered", next.saturating_sub(1))
             }
             Notice::Retrying(error) => write!(f, "{error}; trying again"),
+            Notice::QueueCreated { queue, jobs, others } => write!(
+                f,
+                "{queue:?} is a new queue beside {others:?}, jobs to deliver: {jobs}; create_queue(false) refuses a misspelt name"
+            ),
         }
     }
 }

@@ -29,6 +29,7 @@ pub(super) struct Plan {
     pub(super) queue: String,
     /// `None`: that of the queue.
     pub(super) lease_ms: Option<u64>,
+    pub(super) creates_queue: bool,
     pub(super) report: Box<dyn Fn(&Notice) + Send + Sync>,
     pub(super) stopper: Stopper,
 }
@@ -44,8 +45,8 @@ impl Settings {
     fn read(client: &mut Client, plan: &Plan) -> Result<Settings, Error> {
         let (topic, queue) = (plan.topic.as_deref(), &plan.queue);
         let all = match client.configure(topic, queue, &[]) {
-            Err(error) if error.is(Code::NoGroup) => {
-                client.open(topic, queue, SeekTo::Start)?;
+            Err(error) if error.is(Code::NoGroup) && plan.creates_queue => {
+                create_queue(client, plan)?;
                 client.configure(topic, queue, &[])?
             }
             all => all?,
@@ -196,6 +197,25 @@ impl<'a> Slot<'a> {
             thread::sleep(if is_extended { pause.min(interval) } else { pause });
         }
     }
+}
+
+fn create_queue(client: &mut Client, plan: &Plan) -> Result<(), Error> {
+    let Plan { topic, queue, report, .. } = plan;
+    if !client.create_queue(topic.as_deref(), queue, SeekTo::Start, &[])? {
+        return Ok(());
+    }
+    let mut others: Vec<String> = client.queues(topic.as_deref())?.into_iter().map(|it| it.group).collect();
+    // By number, because the list shortens a long name.
+    if others.len() > 1 {
+        others.retain(|other| other != queue);
+        let status = client.status(topic.as_deref())?;
+        report(&Notice::QueueCreated {
+            queue: queue.clone(),
+            jobs: status.durable.saturating_sub(status.start),
+            others,
+        });
+    }
+    Ok(())
 }
 
 /// Whether the same request can succeed later.
