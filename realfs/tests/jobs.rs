@@ -150,6 +150,65 @@ fn a_failed_job_is_retried_for_its_queue_alone() {
     assert_eq!(broker.json("groups")[0]["lag"], 0);
 }
 
+#[test]
+fn a_misspelt_queue_or_group_is_told_or_refused() {
+    let broker = Broker::start(&[]);
+    broker.ok("pub a b");
+    broker.ok("queue work send --count 2 --exec true");
+    broker.ends("queue work sned --no-create --exec true", 1, "no work queue sned, only send; correct the name");
+    let work =
+        |line: &str| broker.run(&format!("queue work {line} --wait 0s --exec true").split(' ').collect::<Vec<_>>());
+    assert_eq!(work("send --no-create"), (0, "0 confirmed, 0 given back\n".into(), String::new()));
+    let told = "sned is a new work queue of default, with 2 messages to deliver; the topic already has send;";
+    let (code, _, error) = work("sned --jobs 3 --lease 1m");
+    assert!(code == 0 && error.contains(told) && error.lines().count() == 1, "{error}");
+    assert_eq!(work("sned").2, "");
+    assert!(work("late --from 1").2.contains("with 1 message to deliver; the topic already has send, sned;"));
+
+    // A list has only the short form of such a name.
+    let long = "g".repeat(249);
+    for group in ["billing", &long] {
+        assert_eq!(broker.ends(&format!("consume --group {group} --no-create"), 1, "has no group"), "");
+        broker.ok(&format!("consume --group {group} --count 1"));
+        assert_eq!(broker.ok(&format!("consume --group {group} --no-create")), "b\n");
+    }
+}
+
+#[test]
+fn a_batch_that_was_never_sent_is_named() {
+    let broker = Broker::start(&["--max-publish-batch", "1000"]);
+    let input = broker._dir.path().join("input");
+    std::fs::write(&input, format!("a\nb\nc\nd\ne\n{}\n", "x".repeat(2000))).unwrap();
+    for later in ["", " --delay 1h"] {
+        let told = "3 messages published, nothing after line 5 was sent, nor the incomplete batch of 2 messages";
+        broker.ends(&format!("pub --batch 3 --file {}{later}", input.display()), 1, told);
+    }
+}
+
+#[test]
+fn a_worker_does_not_ask_for_the_settings_before_each_message() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (address, begun) = (listener.local_addr().unwrap().to_string(), Instant::now());
+    let asked = thread::spawn(move || {
+        let (stream, mut asked) = (listener.accept().unwrap().0, 0);
+        for line in BufReader::new(&stream).lines().map_while(Result::ok) {
+            let verb = line.split(' ').next().unwrap();
+            asked += u64::from(verb == "CONFIGURE");
+            let reply = match verb {
+                "CONFIGURE" => "CONFIGURED lease-ms=3600000\n",
+                "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
+                _ => "CONFIRMED 1\n",
+            };
+            (&stream).write_all(reply.as_bytes()).unwrap();
+        }
+        asked
+    });
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_plimsoll"));
+    command.args(["queue", "work", "q", "--count", "30", "--exec", "true", "--address", &address]);
+    assert_eq!(command.output().unwrap().stdout, b"30 confirmed, 0 given back\n");
+    assert!(asked.join().unwrap() <= 1 + begun.elapsed().as_secs());
+}
+
 /// A broker that has one message, and refuses what came with jobs. Returns the requests that it has carried out.
 fn old_broker() -> (String, thread::JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -202,6 +202,17 @@ fn commands_run_in_a_sandbox_and_with_sigchld_ignored() {
 }
 
 #[test]
+fn a_terminal_is_told_of_a_new_group_or_queue() {
+    let shell = Shell::new(&[]);
+    shell.ok("plimsoll consume --group billing");
+    let shown = |verb: &str| shell.ok(&format!("script -qec 'plimsoll {verb}' /dev/null"));
+    let told = "biling is a new group of default, with 3 messages to deliver; the topic already has billing;";
+    assert!(shown("consume --group biling").contains(told));
+    assert_eq!(shown("consume --group biling"), "");
+    assert!(shown("queue work q --wait 0s --exec true").contains("q is a new work queue of default, with 3 messages"));
+}
+
+#[test]
 fn a_terminal_gets_control_characters_escaped() {
     let shell = Shell::new(&[]);
     let value = "é\x1b[2J\u{9b}\u{202e}\r\n.";

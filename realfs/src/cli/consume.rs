@@ -5,6 +5,7 @@ mod gaps;
 mod sink;
 
 use super::failure::{Failure, complain, exit_code};
+use super::first_use;
 use super::place::Place;
 use super::values;
 use format::Format;
@@ -49,6 +50,9 @@ pub(crate) struct Args {
     /// Print this group's messages, beginning at its committed offset
     #[arg(long, value_name = "GROUP", conflicts_with = "offset")]
     group: Option<String>,
+    /// Fail if the group doesn't exist. Otherwise a misspelt name is a new group, which gets every message
+    #[arg(long, requires = "group")]
+    no_create: bool,
     /// Without a group: begin at this offset [default: the first message]
     #[arg(long, value_name = "OFFSET")]
     offset: Option<u64>,
@@ -106,6 +110,9 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     let mut client = args.at.connection.connect()?;
     if args.follow {
         client = client.with_failover();
+    }
+    if let Some(group) = &args.group {
+        first_use::check_group(&mut client, &args.at.topic, group, !args.no_create)?;
     }
     let mut left = args.count.unwrap_or(u64::MAX);
     let mut position = match (&args.group, args.offset) {

@@ -14,6 +14,7 @@ mod exec;
 mod export;
 mod failure;
 mod find;
+mod first_use;
 mod generate;
 mod groups;
 mod import;

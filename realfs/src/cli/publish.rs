@@ -319,6 +319,13 @@ impl Lines {
                 messages(summary.stored - summary.duplicates)
             ),
         };
+        // Whoever went on behind that line would lose the batch that was being gathered.
+        let rest = match summary.unsent {
+            unsent @ 1.. if !matches!(failure, Failure::Client(_)) => {
+                format!("{rest}, nor the incomplete batch of {} that ends there", messages(unsent))
+            }
+            _ => rest,
+        };
         match failure {
             Failure::Client(Error::Broker(error)) => {
                 let line = summary.refused_label.unwrap_or(self.done);

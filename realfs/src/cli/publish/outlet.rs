@@ -160,6 +160,8 @@ impl Outlet for Stepwise<'_> {
     }
 
     fn finish(self: Box<Self>) -> (Summary, Option<Error>) {
-        (self.summary, None)
+        let mut summary = self.summary;
+        summary.unsent += self.gathered.0.len() as u64;
+        (summary, None)
     }
 }

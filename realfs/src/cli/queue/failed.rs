@@ -93,9 +93,22 @@ fn preview(bytes: &[u8]) -> String {
     }
 }
 
+/// A table is printed when all rows are known. With whole values, it would hold the topic in memory.
+fn cut_for_preview(value: &mut Vec<u8>) {
+    // A character has at most four bytes.
+    value.truncate(4 * (PREVIEW + 1));
+    value.shrink_to_fit();
+}
+
 pub(super) fn list(ListArgs { filter, part }: &ListArgs) -> Result<(), Failure> {
     part.shown.print("queue failed", &part.at.connection, |client, out| {
-        let ask = |from, max| letters::failed(client, &part.at.topic, &filter.which(), from, max);
+        let ask = |from, max| {
+            let mut letters = letters::failed(client, &part.at.topic, &filter.which(), from, max)?;
+            if !part.shown.json {
+                letters.iter_mut().for_each(|letter| cut_for_preview(&mut letter.value));
+            }
+            Ok(letters)
+        };
         let found = part.collect(ask, |letter| letter.offset)?;
         if part.shown.json {
             return Ok(writeln!(out, "{}", escape::json(&found.iter().map(object).collect::<Value>()))?);
@@ -141,4 +154,17 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         return Err(Failure::Refused(format!("NOT {done}: {} of the {asked} named; {advice}", asked - count)));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_table_keeps_only_what_it_shows_of_a_value() {
+        let whole = "𝄞".repeat(10_000).into_bytes();
+        let mut cut = whole.clone();
+        cut_for_preview(&mut cut);
+        assert!(cut.capacity() < 200 && preview(&cut) == preview(&whole));
+    }
 }

@@ -6,6 +6,7 @@
 
 use super::super::exec::{Runner, Task};
 use super::super::failure::{Failure, complain, exit_code, messages, output};
+use super::super::first_use;
 use super::super::place::Place;
 use super::super::seek::seek_to;
 use super::super::stdout;
@@ -57,6 +58,9 @@ pub(super) struct Args {
     /// If the work queue doesn't exist, begin here: an offset, start, end, or a time as `seek` takes it
     #[arg(long, value_name = "FROM", value_parser = seek_to)]
     from: Option<SeekTo>,
+    /// Fail if the work queue doesn't exist. Otherwise a misspelt name is a new queue, which runs every message again
+    #[arg(long, conflicts_with = "from")]
+    no_create: bool,
     /// The command for each message
     #[arg(long, value_name = "COMMAND")]
     exec: String,
@@ -85,6 +89,8 @@ pub(super) struct Args {
 const WAIT_STEP: Duration = Duration::from_secs(1);
 /// After the broker had no room, try again after this pause.
 const PAUSE: Duration = Duration::from_secs(1);
+/// After this time the queue's settings are read again, so that `queue alter` reaches a running worker.
+const SETTINGS_LAST: Duration = Duration::from_secs(1);
 /// During a pause, the worker checks this often whether it should stop.
 const LOOK: Duration = Duration::from_millis(200);
 
@@ -228,15 +234,35 @@ struct Job<'a> {
     lease: Duration,
     /// The broker is too old to know the settings of a queue.
     is_broker_old: bool,
+    settings: Settings,
+    /// When the settings were read. `None`: not since the start or the last error, so the queue may be missing.
+    settings_read: Option<Instant>,
 }
 
 impl<'a> Job<'a> {
     fn new(args: &'a Args, shared: &'a Shared) -> Result<Job<'a>, Failure> {
-        let mut client = connect(args, shared)?;
+        let mut job = Job {
+            args,
+            shared,
+            client: connect(args, shared)?,
+            was_full: false,
+            lease: Duration::ZERO,
+            is_broker_old: false,
+            settings: Settings::default(),
+            settings_read: None,
+        };
         if let Some(from) = args.from {
-            client.open(Some(&args.at.topic), &args.group, from)?;
+            job.create_queue(from)?;
         }
-        Ok(Job { args, shared, client, was_full: false, lease: Duration::ZERO, is_broker_old: false })
+        Ok(job)
+    }
+
+    /// Of several jobs only one finds the queue new, so that is told once.
+    fn create_queue(&mut self, from: SeekTo) -> Result<(), Error> {
+        match self.client.create_queue(self.topic(), &self.args.group, from, &[])? {
+            true => first_use::tell_of_queue(&mut self.client, &self.args.at.topic, &self.args.group),
+            false => Ok(()),
+        }
     }
 
     fn topic(&self) -> Option<&'a str> {
@@ -274,28 +300,40 @@ impl<'a> Job<'a> {
         self.shared.delayed.store(delayed, Ordering::Release);
     }
 
-    /// Asks each time, so that `queue alter` reaches a running worker.
-    fn settings(&mut self) -> Result<Settings, Error> {
-        if self.is_broker_old {
-            return Ok(Settings::default());
+    /// Reads the settings again if they are old. Returns whether the queue is missing.
+    fn read_settings(&mut self) -> Result<bool, Error> {
+        if self.settings_read.is_some_and(|read| self.is_broker_old || read.elapsed() < SETTINGS_LAST) {
+            return Ok(false);
         }
-        match self.client.configure(self.topic(), &self.args.group, &[]) {
-            // The next request creates the queue, or meets the same refusal and handles it.
-            Err(error @ Error::Broker(_)) => {
-                self.is_broker_old = error.is(Code::BadRequest);
-                Ok(Settings::default())
+        self.settings = match self.client.configure(self.topic(), &self.args.group, &[]) {
+            Err(error) if error.is(Code::NoGroup) => return Ok(true),
+            Err(error) if error.is(Code::BadRequest) => {
+                self.is_broker_old = true;
+                if self.args.no_create
+                    && first_use::is_missing(&mut self.client, &self.args.at.topic, &self.args.group)?
+                {
+                    return Ok(true);
+                }
+                Settings::default()
             }
-            listed => listed.map(Settings),
-        }
+            listed => Settings(listed?),
+        };
+        self.settings_read = Some(Instant::now());
+        Ok(false)
     }
 
     /// Waits a short time for a message and reserves it.
     fn next(&mut self) -> Result<Option<Task>, Failure> {
-        let Args { group, terms, wait, .. } = self.args;
-        match if terms.lease.is_some() { Ok(Settings::default()) } else { self.settings() } {
-            Ok(settings) => self.lease = terms.lease(&settings),
-            Err(error) => return self.go_on_after(error).map(|()| None),
+        let Args { group, terms, wait, from, no_create, at, .. } = self.args;
+        let prepared = match self.read_settings() {
+            Ok(true) if *no_create => return Err(first_use::no_queue(&mut self.client, &at.topic, group)),
+            Ok(true) => self.create_queue(from.unwrap_or(SeekTo::Start)).and_then(|()| self.read_settings()),
+            read => read,
+        };
+        if let Err(error) = prepared {
+            return self.go_on_after(error).map(|()| None);
         }
+        self.lease = terms.lease(&self.settings);
         let step = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
         let topic = self.topic();
         let reserved = self.client.reserve(topic, group, 1, ms(step), ms(self.lease), true).map(|batch| {
@@ -319,6 +357,7 @@ impl<'a> Job<'a> {
 
     /// After an error that can pass, waits or connects again. Returns other errors.
     fn go_on_after(&mut self, error: Error) -> Result<(), Failure> {
+        self.settings_read = None;
         let code = match &error {
             Error::Broker(refused) => refused.known(),
             _ => None,
@@ -419,13 +458,15 @@ impl<'a> Job<'a> {
 
     /// Gives a message back. Returns whether it becomes a dead letter.
     fn give_back(&mut self, task: &Task, is_delayed: bool, reason: &str) -> Result<bool, Error> {
-        let (topic, group, settings) = (self.topic(), &self.args.group, self.settings()?);
-        let delay = if is_delayed { ms(self.args.terms.delay(&settings, task.deliveries)) } else { 0 };
+        // The command may have run for long. If the queue is gone, the next request says so.
+        self.read_settings()?;
+        let (topic, group) = (self.topic(), &self.args.group);
+        let delay = if is_delayed { ms(self.args.terms.delay(&self.settings, task.deliveries)) } else { 0 };
         match self.is_broker_old {
             true => self.client.abort(topic, group, task.offset, delay)?,
             false => self.client.fail(topic, group, task.offset, delay, reason)?,
         }
-        let max = settings.number("max-deliveries").or_else(|| self.max_deliveries_of_topic());
+        let max = self.settings.number("max-deliveries").or_else(|| self.max_deliveries_of_topic());
         Ok(max.is_some_and(|max| max > 0 && task.deliveries >= max) && !layout::is_of_dead_letters(&self.args.at.topic))
     }
 
