@@ -49,7 +49,7 @@ pub(super) fn check_group(client: &mut Client, topic: &str, name: &str, may_crea
     }
     let others: Vec<_> = client.groups(Some(topic))?.into_iter().map(|it| it.group).collect();
     if !may_create {
-        return Err(refused("group", topic, name, &others, "`plimsoll seek`"));
+        return Err(refused("group", topic, name, &others, "`plimsoll seek --create`"));
     }
     complain("consume", created("group", topic, name, stored(client, topic)?, &others));
     Ok(())
