@@ -9,6 +9,7 @@
 
 use super::share::Share;
 use crate::context::Context;
+use crate::format::frame;
 use crate::format::journal::{Run, encode_confirm};
 use crate::format::queue_state::{PAGE_ENTRIES, encode_checkpoint, encode_page};
 use crate::log::admit::Appended;
@@ -153,6 +154,10 @@ impl Journal {
             return;
         }
         let (page, next) = encode_page(share.backlog.index(), share.errors(), from, cx.io.scaled(PAGE_ENTRIES));
+        // Each page has a frame and a force of its own. Without room for these, and for the padding of the force before it, the page
+        // would begin a new segment. That begins with a checkpoint, whose page begins the next one, for ever.
+        self.checkpoint_bytes += frame::OVERHEAD_BYTES as u64 + u64::from(cx.config.pad_forces);
+        self.apply_rules(cx);
         let Appended::At(at) = self.append_now(cx, &page) else { return };
         self.checkpoint =
             next.map_or(Checkpoint::At { offset: Offset(at), base }, |from| Checkpoint::Paging { base, from });
