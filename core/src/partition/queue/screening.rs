@@ -3,6 +3,8 @@
 use super::Queue;
 use super::look_ahead::entry;
 use crate::context::Context;
+use crate::format::journal;
+use crate::format::queue_state::Extension;
 use crate::log::admit::Appended;
 use crate::partition::topic::Topic;
 use crate::protocol::{Item, Messages, Ticket};
@@ -37,6 +39,12 @@ impl Queue {
                 old.push(offset);
             }
         });
+        if !old.is_empty() {
+            // A message that was taken unseen is not in the journal, and a start ignores that such a one is dying. After a crash it
+            // would die again, with another sequence, and have two dead letters.
+            old.sort_unstable();
+            self.journal.push(Extension::Take(journal::runs(old.iter().copied())).encode(), None);
+        }
         old.iter().for_each(|offset| self.share.outdate(Offset(*offset)));
         foreign.sort_unstable();
         self.skip_foreign(cx, &foreign);
