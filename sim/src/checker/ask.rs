@@ -67,6 +67,20 @@ pub(crate) enum Ask {
         /// At the end of the topic, or else at its start.
         at_end: bool,
     },
+    /// `CANCEL` of one message.
+    Cancel {
+        queue: String,
+        offset: u64,
+    },
+    Configure {
+        queue: String,
+        /// It gives the queue the settings of the world. Otherwise it only asks.
+        sets: bool,
+    },
+    /// `RETRY` of all dead letters of the queue.
+    Retry {
+        queue: String,
+    },
     Force,
     Abort {
         queue: String,

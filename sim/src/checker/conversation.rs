@@ -22,6 +22,8 @@ pub(super) struct Asked {
     pub(super) generation: u32,
     /// The topic existed.
     pub(super) existed: bool,
+    /// For `RETRY`: its work queue existed.
+    pub(super) queue_existed: bool,
     /// Every message below was durable.
     pub(super) firm_end: u64,
     /// Every message below was removed.
@@ -116,6 +118,11 @@ impl Checker {
             }
             self.largest_batch = self.largest_batch.max(self.model.together(number).len() as u64);
         }
+        let mut queue_existed = false;
+        if let Ask::Retry { queue } = &ask {
+            self.retry_asked(topic, queue);
+            queue_existed = self.queue(topic, queue).exists;
+        }
         self.asked_of_queues(id, connection, topic, &ask);
         let moment = self.asked_for_a_change(id, connection, topic, &ask);
         let moments = match ask {
@@ -135,8 +142,20 @@ impl Checker {
         };
         let topic = topic.to_owned();
         if let Some(conversation) = self.conversations.get_mut(&connection) {
-            let asked =
-                Asked { id, topic, ask, parts: 0, generation, existed, firm_end, start, moment, moments, topics };
+            let asked = Asked {
+                id,
+                topic,
+                ask,
+                parts: 0,
+                generation,
+                existed,
+                queue_existed,
+                firm_end,
+                start,
+                moment,
+                moments,
+                topics,
+            };
             conversation.asked.push_back(asked);
         }
     }

@@ -65,9 +65,12 @@ impl Checker {
         // The id of the message is replaced by one of the broker.
         let is_published = |word: &&String| !word.starts_with("h.dead-") && !word.starts_with("id=");
         let published: Vec<String> = words.iter().filter(is_published).cloned().collect();
-        self.meta(number, offset, &published, None)?;
+        self.meta(number, offset, &published, None, false)?;
         if !was_deleted {
             self.model.stamped(topic, offset, time as i64)?;
+            if reason == "too-old" {
+                self.has_expired(topic, offset, time as i64)?;
+            }
         }
         let letter = Letter { offset, deliveries, reason };
         let known = self.queues.letters.entry(topic.to_owned()).or_default();
@@ -102,6 +105,11 @@ impl Checker {
         }
     }
 
+    /// Whether packing has removed dead letters of a topic, because they were retried.
+    pub(super) fn letters_were_packed(&self, topic: &str) -> bool {
+        self.model.logs.get(&layout::dead_letters(topic)).is_some_and(|log| !log.packed.is_empty())
+    }
+
     /// The offset after the last dead letter of a topic that a reader has seen.
     pub(crate) fn letters_end(&self, topic: &str) -> u64 {
         self.queues.letters.get(topic).and_then(|letters| letters.keys().last()).map_or(0, |last| last + 1)
@@ -115,7 +123,7 @@ impl Checker {
         }
         let keys: Vec<(String, String)> = self.queues.all.keys().cloned().collect();
         for (topic, queue) in keys {
-            let messages_die = self.queue_limits(&topic).deliveries_max.is_some();
+            let messages_die = self.queue_limits(&topic).has_letters();
             let (end, start_max) = self.model.logs.get(&topic).map_or((0, 0), |log| (log.firm_end, log.start_max));
             let state = self.queue(&topic, &queue);
             if !messages_die || state.deletions > 0 {
@@ -129,7 +137,7 @@ impl Checker {
             }
             let letters = stored::dead_letters(Layer::Platter, &topic, disk);
             // Retention has removed some dead letters, so a missing one proves nothing.
-            if letters.start > 0 {
+            if letters.start > 0 || self.letters_were_packed(&topic) {
                 continue;
             }
             let was_read = |offset: u64| {

@@ -31,6 +31,7 @@ impl Checker {
                 asked.ask,
                 Ask::Confirm { .. } | Ask::ConfirmAny { .. } | Ask::Open { .. } | Ask::Force | Ask::DeleteQueue { .. }
             );
+        let acknowledges = acknowledges || matches!(asked.ask, Ask::Cancel { .. } | Ask::Configure { sets: true, .. });
         if acknowledges && let Some(failure) = &self.life.failure {
             return broken("P10", format!("the reply {seen:?} came after {failure}"));
         }
@@ -113,6 +114,7 @@ impl Checker {
                 }
                 Ok(())
             }
+            (Ask::Retry { queue }, _) => self.retried(topic, queue, seen),
             (Ask::Status, Seen::Lines(lines)) => self.status(asked, &lines[0]),
             (Ask::Topics, Seen::Lines(lines)) => self.topics(asked, lines),
             (Ask::Groups, Seen::Lines(lines)) => self.groups(asked, lines, disk),
@@ -138,6 +140,9 @@ impl Checker {
     pub(super) fn judge_error(&mut self, asked: &Asked, code: Code, is_of_other: bool) -> Check {
         if let Some(result) = self.judge_queue_error(asked, code, is_of_other) {
             return result;
+        }
+        if let Ask::Retry { queue } = &asked.ask {
+            return self.judge_retry_error(asked, queue, code);
         }
         let topic = &asked.topic;
         let log = self.model.log(topic);

@@ -1,8 +1,8 @@
 //! Messages: whether they have reached the level that a reply names (P3), and whether readers are sent the right ones (P1, P2, P4).
 
-use super::Checker;
 use super::conversation::Asked;
 use super::reply::{Delivery, Message, unpercent};
+use super::{Ask, Checker};
 use crate::disk::SimDisk;
 use crate::model::{Level, Model};
 use crate::promise::{Broken, Check, broken};
@@ -55,21 +55,21 @@ impl Checker {
                 return broken("P2", format!("{topic} delivers {} after {}", pair[1].0, pair[0].1 - 1));
             }
         }
-        self.gaps(topic, delivery)?;
+        self.gaps(topic, delivery, matches!(asked.ask, Ask::Fetch { .. }))?;
         delivery.has_at_most(max)?;
         let Some(last) = messages.last() else { return Ok(()) };
         self.is_durable(topic, last.offset, disk)?;
         messages.iter().try_for_each(|message| self.message(topic, message, asked.start, disk))
     }
 
-    /// Offsets that a reply says are gone: packing or retention has removed them.
-    pub(super) fn gaps(&mut self, topic: &str, delivery: &Delivery) -> Check {
+    /// Offsets that a reply says are gone: packing or retention has removed them. `is_group`: the reply is for an ordered group.
+    pub(super) fn gaps(&mut self, topic: &str, delivery: &Delivery, is_group: bool) -> Check {
         for (_, first, next) in &delivery.gaps {
             if next <= first {
                 return broken("P14", format!("{topic} has a gap from {first} to {next}"));
             }
             if !self.damaged {
-                self.model.lacks(topic, *first..*next)?;
+                self.model.lacks(topic, *first..*next, is_group)?;
             }
         }
         Ok(())
@@ -92,7 +92,13 @@ impl Checker {
         let number = self.delivered(topic, message.offset, &message.value, asked_start, disk)?;
         if let Some(words) = &message.meta {
             let id = self.model.attempts[number].repeats.as_ref().map(|repeats| repeats.id);
-            self.meta(number, message.offset, words, id)?;
+            if let Some(only) = self.model.logs[topic].retries.get(&message.offset) {
+                let is_own = |word: &&String| !word.starts_with("id=") && **word != format!("h.plimsoll-queue={only}");
+                let own: Vec<String> = words.iter().filter(is_own).cloned().collect();
+                self.meta(number, message.offset, &own, None, false)?;
+            } else {
+                self.meta(number, message.offset, words, id, true)?;
+            }
             let time = words.iter().find_map(|word| word.strip_prefix("time=")?.parse().ok());
             let Some(time) = time else { return broken("P14", format!("no time in {words:?}")) };
             self.model.stamped(topic, message.offset, time)?;
@@ -113,7 +119,7 @@ impl Checker {
         let is_in_window = |model: &Model, number: usize| producers.is_in_window(clock, limits, model, number);
         let number = self.model.delivered(topic, offset, value, asked_start, &is_in_window)?;
         let end = offset + (self.model.together(number).end - number) as u64;
-        if end > offset + 1 && !self.damaged {
+        if end > offset + 1 && !self.damaged && !self.is_retry(topic, offset) {
             let durable = self.end(topic, Layer::Platter, end, disk);
             if durable < end {
                 let what = format!(
@@ -125,14 +131,21 @@ impl Checker {
         Ok(number)
     }
 
-    /// The key, the headers and the id of a delivered message.
-    pub(super) fn meta(&self, number: usize, offset: u64, words: &[String], id: Option<(u64, u32)>) -> Check {
+    /// The key, the headers and the id of a delivered message. `has_time`: it is no dead letter and no retry, which are not scheduled.
+    pub(super) fn meta(
+        &self,
+        number: usize,
+        offset: u64,
+        words: &[String],
+        id: Option<(u64, u32)>,
+        has_time: bool,
+    ) -> Check {
         let attempt = &self.model.attempts[number];
         let text = |bytes: &[u8]| bytes.escape_ascii().to_string();
         let mut expected: Vec<(String, String)> = Vec::new();
         expected.extend(id.map(|(producer, sequence)| ("id".into(), format!("{producer}:{sequence}"))));
         expected.extend(attempt.key.iter().map(|key| ("key".into(), text(key))));
-        for (name, value) in &attempt.headers {
+        for (name, value) in attempt.headers.iter().filter(|_| has_time || attempt.due_ms.is_none()) {
             expected.push((format!("h.{}", String::from_utf8_lossy(name)), text(value)));
         }
         let found: Vec<(String, String)> = words

@@ -15,6 +15,7 @@
 //! | topics and groups that are deleted | `deletion.rs` |
 //! | repeated publishes | `producers.rs` |
 //! | work queues, dead letters | `queues.rs`, `dead_letters.rs` |
+//! | times, keys, settings and retries of jobs | `jobs.rs` |
 //! | transactions | `transactions.rs` |
 //! | packed segments | `packing.rs` |
 //! | starts, failures and halts | `process.rs` |
@@ -24,6 +25,7 @@ mod conversation;
 mod dead_letters;
 mod deletion;
 mod groups;
+mod jobs;
 mod judge;
 mod messages;
 mod packing;
@@ -38,9 +40,11 @@ pub(crate) use ask::{Ask, SETTING};
 pub(crate) use reply::Seen;
 
 use crate::model::Model;
+use crate::model::work_queue::JobSettings;
 use crate::promise::{Check, broken};
 use crate::stored::{Layer, StoredLog};
 use conversation::{Asked, Conversation};
+use jobs::Jobs;
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::ConnectionId;
 use plimsoll_core::settings::Setting;
@@ -64,6 +68,7 @@ pub(crate) struct Checker {
     last_request: u64,
     producers: Producers,
     queues: Queues,
+    jobs: Jobs,
     /// The transactions since the last start, each with its parts.
     transactions: Vec<Vec<Asked>>,
     /// The groups that a client has asked to SEEK, by topic and name.
@@ -82,13 +87,16 @@ pub(crate) struct Checker {
 #[derive(Clone, Copy, Debug, Default)]
 struct Clock {
     now_ns: u64,
+    /// The wall time that the broker was told last, and the latest that it was ever told.
+    wall_ms: i64,
+    wall_max_ms: i64,
     /// How often the wall clock was set.
     times_set: u32,
 }
 
 impl Checker {
-    /// A checker of a broker with this configuration.
-    pub(crate) fn new(config: &Config) -> Checker {
+    /// A checker of a broker with this configuration, whose clients may give their work queues these settings.
+    pub(crate) fn new(config: &Config, settings: Option<JobSettings>) -> Checker {
         Checker {
             model: Model::default(),
             limits: config.clone(),
@@ -99,6 +107,7 @@ impl Checker {
             last_request: 0,
             producers: Producers::default(),
             queues: Queues::default(),
+            jobs: Jobs::new(settings),
             transactions: Vec::new(),
             moved_back: BTreeSet::new(),
             has_deletions: false,
@@ -111,6 +120,12 @@ impl Checker {
     /// Time has passed.
     pub(crate) fn time_is(&mut self, now_ns: u64) {
         self.clock.now_ns = now_ns;
+    }
+
+    /// The broker is told this wall time.
+    pub(crate) fn wall_time_is(&mut self, wall_ms: i64) {
+        self.clock.wall_ms = wall_ms;
+        self.clock.wall_max_ms = self.clock.wall_max_ms.max(wall_ms);
     }
 
     /// The wall clock was set. From then on nobody can tell how old the broker believes a message to be.

@@ -96,6 +96,7 @@ impl Checker {
             self.life.ready = true;
             self.stored.clear();
             self.model.ready();
+            self.find_retries(disk)?;
             self.everything_survived(disk)?;
             self.deletions_are_done(disk)?;
             self.transactions_are_whole(disk)?;

@@ -4,7 +4,7 @@ use super::Clock;
 use crate::model::Model;
 use plimsoll_core::config::Config;
 use plimsoll_core::settings::{Policy, Setting, Settings};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The publishes with an id that clients have sent.
 #[derive(Clone, Debug, Default)]
@@ -13,6 +13,8 @@ pub(super) struct Producers {
     sent: BTreeMap<String, BTreeMap<u64, u64>>,
     /// When each message was sent for the first time.
     first_sent: BTreeMap<usize, Clock>,
+    /// The topics for which a RETRY was sent.
+    retried: BTreeSet<String>,
 }
 
 impl Producers {
@@ -20,6 +22,11 @@ impl Producers {
     pub(super) fn sent(&mut self, topic: &str, producer: u64, number: usize, clock: Clock) {
         *self.sent.entry(topic.to_owned()).or_default().entry(producer).or_default() += 1;
         self.first_sent.entry(number).or_insert(clock);
+    }
+
+    /// A retry has the id of its dead letter, so each work queue may be one more producer.
+    pub(super) fn retry_sent(&mut self, topic: &str) {
+        self.retried.insert(topic.to_owned());
     }
 
     /// Whether the broker must still recognise this publish: since then its producer has not sent too many others, there are not too many
@@ -34,8 +41,10 @@ impl Producers {
         let age_ms = (clock.now_ns - first.now_ns).div_ceil(1_000_000);
         // After the clock was set, nobody can tell how old the broker believes the publish to be.
         let is_young = |max: u64| clock.times_set == first.times_set && age_ms <= max;
+        // No world has so many work queues, even with those that are deleted.
+        let queues = if self.retried.contains(&attempt.topic) { 500 } else { 0 };
         sent <= policy.get(Setting::DedupSequences)
-            && of_topic.len() as u64 <= u64::from(limits.producers_max)
+            && of_topic.len() as u64 + queues <= u64::from(limits.producers_max)
             && policy.bound(Setting::DedupMs).is_none_or(is_young)
     }
 }

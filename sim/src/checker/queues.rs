@@ -6,9 +6,9 @@ use super::reply::{Delivery, field};
 use super::{Ask, Checker, Seen};
 use crate::disk::SimDisk;
 use crate::model::End;
-use crate::model::work_queue::{Letter, Limits, Pending, Reply, Request, TopicState, WorkQueue};
+use crate::model::work_queue::{JobSettings, Letter, Limits, Pending, Reply, Request, TopicState, WorkQueue};
 use crate::promise::{Check, broken};
-use crate::stored::{Journal, Layer};
+use crate::stored::{self, Journal, Layer};
 use plimsoll_core::effect::ConnectionId;
 use plimsoll_core::error::Code;
 use plimsoll_core::format::layout;
@@ -19,6 +19,8 @@ use std::ops::RangeInclusive;
 const MILLIS: u64 = 1_000_000;
 /// The most bytes that one operation takes in a journal, apart from a checkpoint.
 const OPERATION_BYTES_MAX: u64 = 16 << 10;
+/// The bytes of a page with one entry, in its frame.
+const PAGE_BYTES: u64 = 80;
 /// How long the broker holds back a message that it could not read. A checkpoint may round this up.
 const HELD_BACK_NS: u64 = 60_001 * MILLIS;
 /// The most lines that a client asks of `PENDING`, and the bytes of one line.
@@ -50,6 +52,8 @@ fn request_of(ask: &Ask) -> Option<(&str, Request)> {
         }
         Ask::Confirm { queue, offsets } => (queue, Request::Confirm(offsets.clone())),
         Ask::ConfirmAny { queue, offset } => (queue, Request::ConfirmAny(*offset)),
+        Ask::Cancel { queue, offset } => (queue, Request::Cancel(*offset)),
+        Ask::Configure { queue, .. } => (queue, Request::Configure),
         Ask::Open { queue, .. } => (queue, Request::Open),
         Ask::Abort { queue, offset, delay_ms } => {
             (queue, Request::Abort { offset: *offset, delay_ns: delay_ms * MILLIS })
@@ -82,15 +86,30 @@ impl Checker {
     }
 
     pub(super) fn queue(&mut self, topic: &str, queue: &str) -> &mut WorkQueue {
-        self.queues.all.entry((topic.to_owned(), queue.to_owned())).or_default()
+        self.queues.all.entry((topic.to_owned(), queue.to_owned())).or_insert_with(|| {
+            // A new queue gets no message that was packed away before, and no retry for another one.
+            let mut new = WorkQueue::default();
+            if let Some(log) = self.model.logs.get(topic) {
+                let for_others = log.retries.iter().filter(|(_, only)| *only != queue).map(|(offset, _)| offset);
+                log.packed.iter().chain(for_others).for_each(|offset| new.may_be_gone(*offset));
+            }
+            new
+        })
     }
 
     pub(super) fn queue_limits(&self, topic: &str) -> Limits {
         let policy = Policy::new(&Settings::NONE, &self.limits.topic_defaults);
+        let own_max = self.jobs.settings.and_then(|settings| settings.deliveries_max);
+        let retry_ms = self.jobs.settings.map_or(0, |settings| settings.retry_ms);
         Limits {
+            is_of_queue: own_max.is_some(),
+            retry_ns: (retry_ms * MILLIS, if retry_ms > 0 { JobSettings::RETRY_MS_MAX * MILLIS } else { 0 }),
+            expires: self.jobs.settings.is_some_and(|settings| settings.expire_ms > 0),
             reserved_max: u64::from(self.limits.reserved_max),
             pending_max: u64::from(self.limits.pending_max),
-            deliveries_max: policy.bound(Setting::MaxDeliveries).filter(|_| !layout::is_of_dead_letters(topic)),
+            deliveries_max: own_max
+                .or(policy.bound(Setting::MaxDeliveries))
+                .filter(|_| !layout::is_of_dead_letters(topic)),
             whole_replies: self.limits.fetch_bytes_max >= 1 << 20 && self.limits.memory_bytes == 0,
         }
     }
@@ -101,7 +120,13 @@ impl Checker {
         let is_well = !(self.damaged || life.stopping || life.halted || life.read_failed || life.failure.is_some());
         let begins_max = self.queues.all.get(&(topic.to_owned(), queue.to_owned())).map_or(0, |queue| queue.begins_max);
         let start_max = self.model.logs.get(topic).map_or(0, |log| log.start_max).max(begins_max);
-        TopicState { firm_end, start_max, is_well, reads_failed: self.queues.read_failed_ns.is_some() }
+        TopicState {
+            firm_end,
+            start_max,
+            is_well,
+            reads_failed: self.queues.read_failed_ns.is_some(),
+            looks_ahead: self.jobs.settings.is_some(),
+        }
     }
 
     /// Whether the broker may hold back a message that it could not read. A checkpoint keeps such a delay for the next process.
@@ -126,12 +151,10 @@ impl Checker {
         }
         let Some((queue, request)) = request_of(ask) else { return };
         // The broker creates the topic of dead letters when it needs it.
-        self.model.log(&layout::dead_letters(topic)).may_exist |= self.queue_limits(topic).deliveries_max.is_some();
-        if !self.queues.all.contains_key(&(topic.to_owned(), queue.to_owned())) {
-            // A new queue does not get messages that were packed away before.
-            let packed: Vec<u64> = self.model.log(topic).packed.iter().copied().collect();
-            packed.into_iter().for_each(|offset| self.queue(topic, queue).may_be_gone(offset));
-        }
+        self.model.log(&layout::dead_letters(topic)).may_exist |= self.queue_limits(topic).has_letters();
+        let has_settings =
+            matches!(ask, Ask::Open { .. } | Ask::Configure { sets: true, .. }) && self.jobs.settings.is_some();
+        self.queue(topic, queue).may_be_configured |= has_settings;
         self.queue(topic, queue).asked(id, sender, now_ns, request);
     }
 
@@ -204,6 +227,15 @@ impl Checker {
                     self.queue(topic, queue).not_confirmed(&reply, *offset)
                 }
             }
+            (Ask::Cancel { offset, .. }, _) if is_line("CANCELLED 1".into()) => {
+                self.confirmed(topic, queue, &reply, &[*offset], disk)
+            }
+            (Ask::Cancel { offset, .. }, _) if is_line("CANCELLED 0".into()) => {
+                self.queue(topic, queue).not_cancelled(&reply, *offset)
+            }
+            (Ask::Configure { sets, .. }, Seen::Lines(lines)) if lines[0].starts_with("CONFIGURED ") => {
+                self.configured((topic, queue), &reply, *sets, &lines[0], disk)
+            }
             (Ask::Open { at_end, .. }, Seen::Lines(lines)) if lines[0].starts_with("OPENED ") => {
                 let places = if *at_end { asked.firm_end..=u64::MAX } else { 0..=reply.topic.start_max };
                 self.opened((topic, queue), &reply, &lines[0], &places, disk)
@@ -250,7 +282,13 @@ impl Checker {
         let writes = is_reserve
             || matches!(
                 request,
-                Request::Confirm(_) | Request::ConfirmAny(_) | Request::Open | Request::Delete | Request::Abort { .. }
+                Request::Confirm(_)
+                    | Request::ConfirmAny(_)
+                    | Request::Open
+                    | Request::Delete
+                    | Request::Abort { .. }
+                    | Request::Cancel(_)
+                    | Request::Configure
             );
         let (legal, promise) = match code {
             _ if is_of_other => (true, "P21"),
@@ -259,13 +297,22 @@ impl Checker {
             Code::Starting => (!life.ready, "P14"),
             Code::NoTopic => (!existed, "P1"),
             Code::NoGroup => (!open.existed || !queue.is_certain(&open), "P15"),
+            Code::OutOfRange => {
+                (matches!(request, Request::Cancel(offset) if offset >= asked.firm_end || !existed), "P1")
+            }
             Code::DiskFull => (life.full && writes, "P11"),
             // Also for a part of a request, if the client takes too much memory.
             Code::OverMemory => (has_budget, "P13"),
             Code::Corrupt => ((life.read_failed || damaged) && is_reserve, "P1"),
             Code::QueueFull => {
                 // Messages that could not be read are pending, though they were never delivered.
-                let pending = if life.read_failed { u64::MAX } else { queue.pending_at_most(&open) };
+                // So are those that have expired, and those that are early if the backlog has no room for them.
+                let is_cramped = topic_state.looks_ahead && (life.full || has_budget);
+                let pending = if life.read_failed || limits.expires || is_cramped {
+                    u64::MAX
+                } else {
+                    queue.pending_at_most(&open)
+                };
                 let is_full = pending >= limits.pending_max || !queue.is_certain(&open);
                 (is_reserve && (is_full || self.reserved_at_most(open.consumer) >= limits.reserved_max), "P13")
             }
@@ -308,7 +355,7 @@ impl Checker {
     ) -> Check {
         let topic = &asked.topic;
         if !across {
-            self.gaps(topic, delivery)?;
+            self.gaps(topic, delivery, false)?;
         }
         delivery.has_at_most(max)?;
         let mut delivered: Vec<(u64, Option<u64>)> = Vec::new();
@@ -319,6 +366,7 @@ impl Checker {
             if !across {
                 self.is_durable(topic, message.offset, disk)?;
                 self.message(topic, message, asked.start, disk)?;
+                self.job_delivered((topic, queue), &reply, message, disk)?;
             }
             let count = match &message.meta {
                 None => None,
@@ -341,6 +389,7 @@ impl Checker {
         {
             self.queue(topic, queue).has_claimed_all(&reply, &delivered)?;
         }
+        self.note_what_may_wait(asked, queue, &reply);
         self.queue(topic, queue).delivered(&reply, &delivered)?;
         // The broker writes a delivery into the journal before it replies. If the disk is full, it delivers without that.
         if self.life.full || self.life.cache_doubtful {
@@ -395,6 +444,12 @@ impl Checker {
         if age != "new" || !is_certain {
             return Ok(());
         }
+        if self.jobs.settings.is_some() {
+            self.queue(topic, queue).has_settings(reply, 0);
+            if !stored::has_settings(Layer::Platter, topic, queue, disk) {
+                return broken("P3", format!("{line} of {}, but the platter has no settings", reply.name));
+            }
+        }
         if !places.contains(&next) {
             return broken("P15", format!("{line} of {}, but it has to begin at {places:?}", reply.name));
         }
@@ -404,12 +459,15 @@ impl Checker {
         }
     }
 
-    /// CONFIRMED comes only after no power loss can undo it.
+    /// CONFIRMED and CANCELLED come only after no power loss can undo them.
     fn confirmed(&mut self, topic: &str, queue: &str, reply: &Reply<'_>, offsets: &[u64], disk: &SimDisk) -> Check {
         if self.damaged {
             return Ok(());
         }
-        self.queue(topic, queue).confirmed_by(reply)?;
+        match reply.open.request {
+            Request::Cancel(offset) => self.queue(topic, queue).cancelled(reply, offset)?,
+            _ => self.queue(topic, queue).confirmed_by(reply)?,
+        }
         if !self.queue(topic, queue).is_certain(reply.open) {
             return Ok(());
         }
@@ -482,7 +540,9 @@ impl Checker {
                 state.is_at(&Reply { name, open: &open, topic: topic_state, limits, now_ns }, (floor, next))?;
             }
             state.drained =
-                ["ready", "reserved", "delayed", "dying", "damaged"].iter().all(|word| number(word) == Some(0));
+                ["ready", "reserved", "delayed", "dying", "damaged"].iter().all(|word| number(word) == Some(0))
+                    && number("scheduled").is_none()
+                    && number("blocked").is_none();
         }
         for ((of, queue), state) in self.queues.all.iter_mut().filter(|((of, _), _)| of == topic) {
             let Some(open) = state.take(asked.id, now_ns) else { continue };
@@ -497,7 +557,11 @@ impl Checker {
     pub(crate) fn journal_bytes_max(&self, dir: &str, disk: &SimDisk) -> u64 {
         let messages = self.model.logs.values().map(|log| log.firm_end).max().unwrap_or(0);
         let pending = u64::from(self.limits.pending_max).min(messages);
-        let segment = self.limits.journal_bytes + 2 * (100 + 25 * pending) + OPERATION_BYTES_MAX;
+        // Each message of the backlog has an entry, and with small thresholds a page of its own.
+        let backlog = if self.jobs.settings.is_some() { messages } else { 0 };
+        let segment = self.limits.journal_bytes
+            + 2 * (100 + 25 * pending + (PAGE_BYTES + u64::from(self.limits.pad_forces)) * backlog)
+            + OPERATION_BYTES_MAX;
         // Each start may leave a segment, with the padding of its last force.
         let segments = disk.cached_names(&layout::log(dir)).map_or(0, |names| names.len() as u64);
         let padding = segments * u64::from(self.limits.pad_forces);

@@ -26,6 +26,8 @@ pub(crate) struct Attempt {
     pub(crate) key: Option<Vec<u8>>,
     /// The headers.
     pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
+    /// When it is due at the earliest, in wall time. `None`: it is not scheduled.
+    pub(crate) due_ms: Option<i64>,
     /// What is known of it.
     pub(crate) fate: AttemptFate,
     /// For a message of a batch: the number of the first message, and how many there are.
@@ -44,11 +46,18 @@ impl Attempt {
             payload: payload.into(),
             key: None,
             headers: Vec::new(),
+            due_ms: None,
             fate: AttemptFate::Unanswered,
             batch: None,
             repeats: None,
             generations: (0, 0),
         }
+    }
+
+    /// The delay that it was published with.
+    pub(crate) fn delay_ms(&self) -> Option<i64> {
+        let (_, delay) = self.headers.iter().find(|(name, _)| name == b"plimsoll-delay")?;
+        str::from_utf8(delay).ok()?.parse().ok()
     }
 
     /// Whether the topic was deleted while the request was on its way, so that nobody can tell which log has the message.

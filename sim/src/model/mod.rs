@@ -81,6 +81,8 @@ pub(crate) struct Log {
     pub(crate) start_max: u64,
     /// Offsets that packing removed. A power loss may bring them back.
     pub(crate) packed: BTreeSet<u64>,
+    /// The messages that a RETRY has stored, each with the only work queue that gets it.
+    pub(crate) retries: BTreeMap<u64, String>,
     /// Everything below was acknowledged WRITTEN or better, and survives a kill of the process.
     written_end: u64,
     /// Everything below was acknowledged, and survives a clean stop.
@@ -316,6 +318,13 @@ impl Model {
             let what = format!("{topic} delivers message {number} of an earlier topic of that name, which was deleted");
             return broken("P12", what);
         }
+        if let Some(log) = self.logs.get_mut(topic).filter(|log| log.retries.contains_key(&offset)) {
+            // It has the value of another message, and nothing to do with the request that has published that.
+            log.store(topic, offset, number, "P1")?;
+            log.firm_end = log.firm_end.max(offset + 1);
+            log.acknowledged_end = log.acknowledged_end.max(log.firm_end);
+            return Ok(number);
+        }
         let is_ambiguous = attempt.is_ambiguous();
         match attempt.fate {
             AttemptFate::Refused => {
@@ -372,9 +381,14 @@ impl Model {
         Ok(())
     }
 
-    /// A reader was told that these offsets are gone: they were packed away, or the log begins after them.
-    pub(crate) fn lacks(&mut self, topic: &str, mut gone: Range<u64>) -> Check {
-        let (end, packed) = (gone.end, &self.log(topic).packed);
+    /// A reader was told that these offsets are gone: they were packed away, or the log begins after them. An ordered group is told
+    /// that also of a retry.
+    pub(crate) fn lacks(&mut self, topic: &str, mut gone: Range<u64>, is_group: bool) -> Check {
+        let Log { packed, retries, .. } = self.log(topic);
+        while is_group && !gone.is_empty() && retries.contains_key(&(gone.end - 1)) {
+            gone.end -= 1;
+        }
+        let end = gone.end;
         if gone.all(|offset| packed.contains(&offset)) { Ok(()) } else { self.begins_at(topic, end) }
     }
 

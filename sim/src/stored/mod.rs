@@ -13,6 +13,7 @@ use plimsoll_core::format::layout;
 use plimsoll_core::format::offset_file::parse_offset;
 use plimsoll_core::format::topic_file::TopicToml;
 use plimsoll_core::format::watermark::{self, Watermark};
+use plimsoll_core::queue_settings::QueueSettings;
 use std::collections::{BTreeMap, BTreeSet};
 
 const READ_BYTES: u64 = 8 << 10;
@@ -47,6 +48,13 @@ fn frames(bytes: &[u8], salt: Salt) -> impl Iterator<Item = (usize, Frame<'_>)> 
     })
 }
 
+/// The offset and the work queue, if the frame is a retry.
+fn retry(frame: &Frame<'_>) -> Option<(u64, String)> {
+    let (offset, message) = frame.messages()?.next()?;
+    let (_, queue) = message.headers().find(|(name, _)| *name == b"plimsoll-queue")?;
+    Some((offset, String::from_utf8_lossy(queue).into_owned()))
+}
+
 /// One topic's log. It remembers how far it was read, and continues there.
 #[derive(Clone, Debug)]
 pub(crate) struct StoredLog {
@@ -60,22 +68,41 @@ pub(crate) struct StoredLog {
     /// What the commit log has for it, and how far that reaches.
     recorded: Option<Box<Recorded>>,
     recorded_end: u64,
+    /// The retries as far as it was read, each with the name of its work queue.
+    pub(crate) retries: BTreeMap<u64, String>,
 }
 
 impl StoredLog {
     pub(crate) fn new(layer: Layer, topic: &str) -> StoredLog {
         let dir = layout::topic(topic);
-        StoredLog { layer, dir, log_id: None, base: None, position: 0, end: 0, recorded: None, recorded_end: 0 }
+        StoredLog {
+            layer,
+            dir,
+            log_id: None,
+            base: None,
+            position: 0,
+            end: 0,
+            recorded: None,
+            recorded_end: 0,
+            retries: BTreeMap::new(),
+        }
     }
 
     /// The offset after the last valid frame without a hole before it. Reads on only if that is below `wanted` so far.
     pub(crate) fn end(&mut self, disk: &SimDisk, wanted: u64) -> u64 {
-        while self.end.max(self.recorded_end) < wanted && self.advance(disk, &mut |_| {}) {}
+        let mut retries = Vec::new();
+        while self.end.max(self.recorded_end) < wanted && self.advance(disk, &mut |frame| retries.extend(retry(frame)))
+        {
+        }
+        self.retries.extend(retries);
         self.recorded_end = self.recorded_end.max(self.end);
         if let Some(log_id) = self.log_id.filter(|_| self.recorded_end < wanted) {
             let recorded = self.recorded.get_or_insert_with(|| Box::new(Recorded::new(self.layer)));
             recorded.read_on(&log_id, disk);
-            self.recorded_end += recorded.behind(self.recorded_end).map(|frame| frame.count).sum::<u64>();
+            for frame in recorded.behind(self.recorded_end) {
+                self.retries.extend(retry(&frame));
+                self.recorded_end += frame.count;
+            }
         }
         self.recorded_end
     }
@@ -261,6 +288,8 @@ pub(crate) struct Journal {
     pub(crate) next: u64,
     /// The pending messages below that, with their numbers of deliveries.
     pub(crate) pending: BTreeMap<u64, u32>,
+    /// The messages below `next` that it has only looked at.
+    backlog: BTreeSet<u64>,
     /// The queue never delivers a message below this one.
     pub(crate) begins: u64,
 }
@@ -298,22 +327,30 @@ impl Journal {
 
     /// Whether the queue is done with the message.
     pub(crate) fn is_done(&self, offset: u64) -> bool {
-        offset < self.next && !self.pending.contains_key(&offset)
+        offset < self.next && !self.pending.contains_key(&offset) && !self.backlog.contains(&offset)
+    }
+
+    /// The queue is done with every message below this offset.
+    pub(crate) fn floor(&self) -> u64 {
+        self.pending.keys().chain(&self.backlog).copied().fold(self.next, u64::min)
     }
 
     fn apply(&mut self, operation: &[u8]) -> Option<()> {
         let (kind, mut rest) = operation.split_first()?;
         match kind {
-            // RESERVE and CONFIRM: runs of offsets.
-            1 | 2 => {
+            // RESERVE, CONFIRM and TAKE: runs of offsets.
+            1 | 2 | 8 => {
                 while !rest.is_empty() {
                     let first = u64::from_be_bytes(take(&mut rest)?);
                     let count = u64::from(u32::from_be_bytes(take(&mut rest)?));
                     let reached = self.next..first.max(self.next);
                     self.pending.extend(reached.map(|offset| (offset, 0)));
                     for offset in first..first + count {
+                        self.backlog.remove(&offset);
                         if *kind == 2 {
                             self.pending.remove(&offset);
+                        } else if *kind == 8 {
+                            self.pending.entry(offset).or_default();
                         } else if offset >= self.next {
                             self.pending.insert(offset, 1);
                         } else if let Some(deliveries) = self.pending.get_mut(&offset) {
@@ -334,11 +371,40 @@ impl Journal {
                     let _due_and_dying: [u8; 13] = take(&mut rest)?;
                 }
                 (self.next, self.pending) = (next, pending);
+                self.backlog.clear();
+            }
+            // A checkpoint that keeps the backlog.
+            6 => {
+                let mut backlog = std::mem::take(&mut self.backlog);
+                self.apply(rest.get(8..)?)?;
+                backlog.retain(|offset| !self.pending.contains_key(offset));
+                self.backlog = backlog;
+            }
+            // Entries of the backlog.
+            7 => {
+                let _page: [u8; 16] = take(&mut rest)?;
+                for _ in 0..u32::from_be_bytes(take(&mut rest)?) {
+                    let offset = u64::from_be_bytes(take(&mut rest)?);
+                    let holds_its_key = i64::from_be_bytes(take(&mut rest)?) == i64::MIN;
+                    let _key: [u8; 8] = take(&mut rest)?;
+                    self.pending.extend((self.next..offset).map(|offset| (offset, 0)));
+                    self.next = self.next.max(offset + 1);
+                    if !holds_its_key || !self.pending.contains_key(&offset) {
+                        self.pending.remove(&offset);
+                        self.backlog.insert(offset);
+                    }
+                }
             }
             _ => {}
         }
         Some(())
     }
+}
+
+/// Whether a work queue has settings of its own.
+pub(crate) fn has_settings(layer: Layer, topic: &str, queue: &str, disk: &SimDisk) -> bool {
+    let file = layer.file(disk, &layout::log_toml(&layout::queue(&layout::topic(topic), queue)), 0, 4096);
+    TopicToml::parse(&file.unwrap_or_default()).is_ok_and(|toml| toml.queue != QueueSettings::default())
 }
 
 /// The committed offset of an ordered group. `None`: it has no file that can be read.

@@ -245,7 +245,9 @@ impl Rollback {
             let files = disk.tree().into_iter().filter(|(path, bytes)| bytes.is_some() && path.starts_with(&dir));
             files.map(|(path, _)| path).filter(|path| is_part(path) && !path.ends_with(".tmp")).collect()
         };
-        let restored = parts(backup);
+        let mut restored = parts(backup);
+        // The backup may have a work queue that was just being made or deleted.
+        restored.retain(|path| path.rsplit_once('/').is_some_and(|(dir, _)| disk.cached_names(dir).is_some()));
         let deleted = parts(disk).into_iter().filter(|path| !restored.contains(path)).collect();
         Some(Rollback { restored, deleted, flipped })
     }

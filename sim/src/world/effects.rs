@@ -108,6 +108,9 @@ impl World {
         }
         let result = self.disk.execute(id, fault);
         self.check_removal(&effect, result.is_ok())?;
+        if is_force {
+            self.checker.find_retries(&self.disk)?;
+        }
         self.stats.forces += u64::from(is_force);
         let lane = if is_force { Lane::Disk } else { Lane::Cache };
         match &result {

@@ -268,7 +268,7 @@ impl World {
         // All clients are operators, but for one (see `stranger.rs`).
         plan.config.users = Some(Users::default());
         let options = Options { sector_bytes: plan.sector_bytes, root_is_new: true, ..Options::new(plan.profile) };
-        let checker = Checker::new(&plan.config);
+        let checker = Checker::new(&plan.config, plan.jobs);
         // Those at the end, because the first one is a producer.
         let first_named = plan.clients.len().saturating_sub(plan.named);
         let clients = plan.clients.iter().enumerate();
@@ -456,6 +456,7 @@ impl World {
         self.enter(Part::Audit);
         self.disconnect_clients();
         self.raise_memory()?;
+        self.make_jobs_due();
         self.evidence.backup = Some(self.disk.clone());
         self.audit.begin();
         self.at(self.now_ns, Todo::AuditTurn);

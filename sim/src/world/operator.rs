@@ -76,6 +76,17 @@ impl World {
         Ok(())
     }
 
+    /// Sets the clock forward if the auditor would have to wait too long for a scheduled message.
+    pub(super) fn make_jobs_due(&mut self) {
+        let scheduled = self.checker.model.attempts.iter().filter(|attempt| attempt.due_ms.is_some());
+        // A delay begins when the broker accepts the message, and the clock may have been set since it was sent.
+        let due = scheduled.map(|job| job.delay_ms().map(|delay_ms| self.wall_max_ms + delay_ms).or(job.due_ms));
+        let left_ms = due.flatten().max().map_or(0, |due_ms| due_ms - self.now().wall_ms);
+        if left_ms > 10_000 {
+            self.set_clock(left_ms);
+        }
+    }
+
     fn set_clock(&mut self, by_ms: i64) {
         self.checker.clock_was_set();
         self.wall_offset_ms += by_ms;

@@ -4,6 +4,7 @@
 //! tiny in some runs and at their defaults in others.
 
 use crate::disk::Profile;
+use crate::model::work_queue::JobSettings;
 use crate::tape::{Concern, Decider, Rate};
 use plimsoll_core::config::Config;
 use plimsoll_core::settings::{Setting, Settings};
@@ -143,6 +144,8 @@ pub(super) struct Plan {
     pub(super) groups: Vec<String>,
     /// The work queues that clients use in each topic. Empty: this world has none.
     pub(super) queues: Vec<String>,
+    /// The settings that clients give work queues. `None`: they use nothing of jobs.
+    pub(super) jobs: Option<JobSettings>,
     /// The clients.
     pub(super) clients: Vec<Role>,
     /// How many of them consume under a name, and go on with what they have reserved when their connection is lost.
@@ -220,6 +223,7 @@ impl Plan {
             actions: budget / clients as u32,
             clients: roles,
             named: 0,
+            jobs: None,
             window: number(d, "requests under way", &[1, 2, 4, 16]),
             payload_bytes: number(d, "payload bytes", &[64, 12, 200, 700, 3000]).min(config.payload_bytes_max),
             producers: [1, 7, u64::MAX, 8, 9][..number(d, "producers with ids", &[0, 0, 1, 2, 5])].to_vec(),
@@ -283,7 +287,27 @@ impl Plan {
         }
         plan.transacts = one_of(d, "transactions", &[NO, NO, YES]);
         plan.config.commit_log_bytes = number(d, "commit log bytes", &[64 << 20, 0, 2000, 2000, 16 << 10]);
+        if !plan.queues.is_empty() && one_of(d, "jobs", &[NO, NO, YES]) {
+            plan.draw_jobs(d);
+        }
         plan
+    }
+
+    fn draw_jobs(&mut self, d: &mut Decider) {
+        let has_limit = self.config.topic_defaults.get(Setting::MaxDeliveries) > Some(0);
+        let deliveries_max = number(d, "max deliveries of a queue", &[0, 1, 2]);
+        self.jobs = Some(JobSettings {
+            is_ordered: one_of(d, "order by key", &[NO, YES, YES]),
+            retry_ms: number(d, "retry ms", &[0, 0, 3, 150]),
+            deliveries_max: Some(deliveries_max).filter(|max| *max > 0 && !has_limit),
+            expire_ms: number(d, "expire ms", &[0, 0, 0, 0, 10, 2000]),
+        });
+        if self.jobs.is_some_and(|settings| settings.expire_ms > 0) {
+            // An expired message is pending until it is a dead letter. With a tiny limit the auditor would need one try for each.
+            self.config.pending_max = self.config.pending_max.max(1000);
+        }
+        // Little happens to jobs without a consumer.
+        self.clients.push(Role::Consumer);
     }
 
     /// Whether the start of a log may move.

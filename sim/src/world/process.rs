@@ -63,6 +63,7 @@ impl World {
     pub(super) fn tell(&mut self, event: Event) -> Flow {
         let now = self.now();
         self.wall_max_ms = self.wall_max_ms.max(now.wall_ms);
+        self.checker.wall_time_is(now.wall_ms);
         let Some(broker) = &mut self.process.broker else { return Ok(()) };
         let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
         IN_CORE.set(true);

@@ -3,7 +3,7 @@
 use super::{Flow, SECONDS, World};
 use crate::paths;
 use crate::promise::broken;
-use crate::stored::{self, Layer, StoredLog};
+use crate::stored::{self, Journal, Layer, StoredLog};
 use plimsoll_core::effect::Effect;
 use plimsoll_core::format::layout;
 use plimsoll_core::format::watermark::{self, Watermark};
@@ -203,7 +203,9 @@ impl World {
         });
         let there = self.disk.cached_names(&layout::queues(dir)).unwrap_or_default();
         let done = self.checker.queues_are_done_up_to(dir.trim_start_matches("topics/"), &there);
-        committed.chain(done).min()
+        // The broker itself keeps this queue of a topic of dead letters. It is done with those that were retried.
+        let retried = Journal::read(Layer::Cache, dir.trim_start_matches("topics/"), "redrive", &self.disk);
+        committed.chain(done).chain(retried.map(|journal| journal.floor())).min()
     }
 
     /// While segments are about to be removed that were consumed, a group may be moved back below them, a work queue may begin there, and the last

@@ -69,17 +69,28 @@ impl World {
             }
         };
         // Otherwise a person has to decide.
-        if repaired.is_ok_and(|repair| repair.questions.is_empty()) && !self.verifies(disk) {
-            return Ok(broken("P7", "verify finds damage after a repair")?);
+        if repaired.is_ok_and(|repair| repair.questions.is_empty())
+            && let Some(damage) = self.damage_in(disk)
+        {
+            return Ok(broken("P7", format!("verify finds damage after a repair: {damage}"))?);
         }
         Ok(())
     }
 
-    fn verifies(&self, mut disk: SimDisk) -> bool {
+    fn verifies(&self, disk: SimDisk) -> bool {
+        self.damage_in(disk).is_none()
+    }
+
+    /// Why `verify` does not accept the disk.
+    fn damage_in(&self, mut disk: SimDisk) -> Option<String> {
         #[cfg(feature = "planted")]
         let _switched = plimsoll_core::planted::switch_on(self.plan.config.planted);
         let found = self.run_tool(Inspector::with_config(self.plan.config.clone()), &mut disk, 0);
-        found.is_some_and(|found| found.is_ok_and(|found| found.refusal().is_none()))
+        match found {
+            Some(Ok(found)) => found.corrupt().next().map(|topic| format!("{} has {:?}", topic.name, topic.damage)),
+            Some(Err(why)) => Some(why),
+            None => Some("it changes the disk".into()),
+        }
     }
 
     /// Runs a tool in a new process. `None`: it was killed, because it needs more than so many changes of the disk.

@@ -8,11 +8,13 @@
 //! A queue that may have been deleted begins a new *epoch*. Nothing is certain any more about requests of earlier epochs.
 //!
 //! This file has the state and what requests, disconnections and ends of processes do to it. `possible.rs` says what may be true at a
-//! moment, and `replies.rs` judges replies.
+//! moment, and `replies.rs` judges replies. `jobs.rs` has the settings and CANCEL.
 
+mod jobs;
 mod possible;
 mod replies;
 
+pub(crate) use jobs::JobSettings;
 pub(crate) use replies::Reply;
 
 use crate::model::End;
@@ -41,6 +43,10 @@ pub(crate) enum Request {
     Confirm(Vec<u64>),
     /// `CONFIRM` of a message, whoever has it.
     ConfirmAny(u64),
+    /// `CANCEL` of one message.
+    Cancel(u64),
+    /// `CONFIGURE`, with the settings or without any.
+    Configure,
     /// `OPEN`.
     Open,
     /// `ABORT`.
@@ -77,6 +83,8 @@ pub(crate) struct OpenRequest {
     pub(crate) request: Request,
     /// The queue certainly existed when it was sent.
     pub(crate) existed: bool,
+    /// It certainly had its settings then.
+    pub(crate) was_configured: bool,
     epoch: u32,
 }
 
@@ -118,6 +126,8 @@ struct Item {
     was_confirmed: bool,
     /// When it could be delivered again: at the earliest, and at the latest. `None`: nobody can tell.
     due: Option<(u64, u64)>,
+    /// When its last ABORT was answered, and until when that delays it at least.
+    delayed: (u64, u64),
     stolen_ns: u64,
     /// An ABORT of it was sent.
     may_be_aborted: bool,
@@ -150,6 +160,12 @@ pub(crate) struct Limits {
     pub(crate) pending_max: u64,
     /// How often a message is delivered before it becomes a dead letter.
     pub(crate) deliveries_max: Option<u64>,
+    /// That limit is a setting of the queue. A message may have had more deliveries before the queue got it.
+    pub(crate) is_of_queue: bool,
+    /// With its settings, the queue delays a message that has failed at least and at most this long.
+    pub(crate) retry_ns: (u64, u64),
+    /// With its settings, messages that have waited for too long become dead letters.
+    pub(crate) expires: bool,
     /// Replies are never cut short by a limit on their bytes, so that the order of their messages can be checked.
     pub(crate) whole_replies: bool,
 }
@@ -165,6 +181,8 @@ pub(crate) struct TopicState {
     pub(crate) is_well: bool,
     /// A read has failed in some process. So a message may have been taken for delivery and put back.
     pub(crate) reads_failed: bool,
+    /// The queue may read ahead. Then new messages may come first in a reply.
+    pub(crate) looks_ahead: bool,
 }
 
 /// One work queue, as far as clients know it.
@@ -201,6 +219,12 @@ pub(crate) struct WorkQueue {
     may_be_claimed: bool,
     /// When consumers may have taken over messages last.
     claimed_ns: u64,
+    /// A request with its settings was sent.
+    pub(crate) may_be_configured: bool,
+    /// It certainly has its settings, and had them before the message of this number was published.
+    pub(crate) configured_from: Option<usize>,
+    /// The messages that may wait for their time or for their key, as of the reply that is being judged.
+    pub(crate) may_wait: BTreeSet<u64>,
 }
 
 impl Request {
@@ -208,7 +232,7 @@ impl Request {
     fn confirms(&self) -> &[u64] {
         match self {
             Request::Confirm(offsets) => offsets,
-            Request::ConfirmAny(offset) => std::slice::from_ref(offset),
+            Request::ConfirmAny(offset) | Request::Cancel(offset) => std::slice::from_ref(offset),
             _ => &[],
         }
     }
@@ -216,6 +240,13 @@ impl Request {
     /// Whether it delivers messages.
     fn delivers(&self) -> bool {
         matches!(self, Request::Reserve { .. } | Request::Claim { .. })
+    }
+}
+
+impl Limits {
+    /// Whether messages can become dead letters.
+    pub(crate) fn has_letters(&self) -> bool {
+        self.deliveries_max.is_some() || self.expires
     }
 }
 
@@ -247,7 +278,9 @@ impl WorkQueue {
             _ => {}
         }
         let (existed, epoch) = (self.exists, self.epoch);
-        self.open.insert(id, OpenRequest { consumer, connection, asked_ns: now_ns, request, existed, epoch });
+        let was_configured = self.configured_from.is_some();
+        let open = OpenRequest { consumer, connection, asked_ns: now_ns, request, existed, was_configured, epoch };
+        self.open.insert(id, open);
     }
 
     /// The queue may have been deleted. Only that messages were confirmed once remains certain.
@@ -255,11 +288,12 @@ impl WorkQueue {
         self.epoch += 1;
         self.exists = false;
         self.begins = 0;
+        self.configured_from = None;
         self.drained = false;
         self.dead.clear();
         for item in self.items.values_mut() {
             item.leases.iter_mut().for_each(|lease| lease.doubtful = true);
-            (item.counted, item.confirmed_ns, item.due) = (0, None, None);
+            (item.counted, item.confirmed_ns, item.due, item.delayed) = (0, None, None, (0, 0));
             item.maybe_confirmed |= item.was_confirmed;
         }
     }
@@ -316,7 +350,7 @@ impl WorkQueue {
                     item.due = None;
                 }
             }
-            Request::Confirm(_) | Request::ConfirmAny(_) => {
+            Request::Confirm(_) | Request::ConfirmAny(_) | Request::Cancel(_) => {
                 for offset in open.request.confirms() {
                     let item = self.item(*offset);
                     item.maybe_confirmed = true;
@@ -337,7 +371,7 @@ impl WorkQueue {
                 leases.for_each(|lease| (lease.doubtful, lease.until_max) = (true, u64::MAX));
             }
             // A DELETE may be carried out until the process ends.
-            Request::Delete | Request::Look => {}
+            Request::Delete | Request::Look | Request::Configure => {}
         }
     }
 
@@ -384,6 +418,9 @@ impl WorkQueue {
                 item.counted = 0;
             }
             item.past.clear();
+            item.delayed = (0, 0);
+            // A checkpoint may have the delay after a failure.
+            item.due = item.due.filter(|_| !self.may_be_configured);
         }
     }
 
@@ -391,7 +428,7 @@ impl WorkQueue {
         self.items.entry(offset).or_default()
     }
 
-    /// The message was packed away, so it can't be delivered any more. That is true also for a queue that is created later.
+    /// The message was packed away or is for another queue, so it can't be delivered any more. That is true also for a queue that is created later.
     pub(crate) fn may_be_gone(&mut self, offset: u64) {
         self.item(offset).maybe_confirmed = true;
     }

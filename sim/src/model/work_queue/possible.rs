@@ -7,7 +7,9 @@ impl WorkQueue {
     /// Open requests that name the message.
     pub(super) fn open_for(&self, offset: u64) -> impl Iterator<Item = &OpenRequest> {
         self.open.values().filter(move |open| match &open.request {
-            Request::Confirm(_) | Request::ConfirmAny(_) => open.request.confirms().contains(&offset),
+            Request::Confirm(_) | Request::ConfirmAny(_) | Request::Cancel(_) => {
+                open.request.confirms().contains(&offset)
+            }
             Request::Claim { .. } => true,
             Request::Abort { offset: of, .. } | Request::Extend { offset: of, .. } | Request::Steal(of) => {
                 *of == offset
@@ -21,6 +23,7 @@ impl WorkQueue {
         let ends = |open: &OpenRequest| match open.request {
             Request::Steal(_) | Request::ConfirmAny(_) => true,
             Request::Claim { idle_ns: Some(idle_ns), .. } => lease.since_ns + idle_ns <= now_ns,
+            Request::Cancel(_) => false,
             // A CLAIM of its own messages can make one a dead letter.
             Request::Extend { lease_ns, .. } => lease.is_of(open.consumer) && open.asked_ns + lease_ns <= now_ns,
             _ => lease.is_of(open.consumer),
@@ -60,9 +63,10 @@ impl WorkQueue {
         self.items.get(&offset).map_or(0, |item| item.answers) + self.unknown + open
     }
 
-    /// Whether the message may have been delivered often enough to become a dead letter.
+    /// Whether the message may have been delivered often enough to become a dead letter, or may have expired.
     pub(super) fn may_be_dying(&self, offset: u64, limits: &Limits) -> bool {
         limits.deliveries_max.is_some_and(|max| self.deliveries_at_most(offset) >= max)
+            || limits.expires && self.may_be_configured
     }
 
     /// Whether the queue may be done with the message, so that retention may remove it (P12).
@@ -112,10 +116,11 @@ impl WorkQueue {
                     leases if leases.iter().any(|lease| lease.doubtful) => None,
                     leases => leases.iter().map(|lease| self.runs_out_at_the_latest(offset, lease)).max(),
                 };
-                due.is_some_and(|due| due < since_ns)
+                due.is_some_and(|due| due.saturating_add(limits.retry_ns.1) < since_ns)
             }
         };
         is_free
+            && !self.may_wait.contains(&offset)
             && self.deleting == 0
             && offset >= topic.start_max
             && !self.may_be_confirmed(offset)

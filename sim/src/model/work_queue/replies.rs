@@ -74,12 +74,14 @@ impl WorkQueue {
             return Ok(());
         }
         let earliest = |offset: u64| match self.items.get(&offset) {
+            // A delivery that a crash has taken from the journal counts as new again.
+            Some(item) if item.counted == 0 && topic.looks_ahead => 0,
             Some(item) if item.answers > 0 => match &item.leases[..] {
                 [] => item.due.map_or(0, |(min, _)| min),
                 leases if leases.iter().any(|lease| lease.doubtful) => 0,
                 leases => leases.iter().map(|lease| lease.until_min).min().unwrap_or(0),
             },
-            _ if topic.reads_failed => 0,
+            _ if topic.reads_failed || topic.looks_ahead => 0,
             _ => now_ns,
         };
         let place = |offset: u64| messages.iter().position(|(other, _)| *other == offset);
@@ -88,7 +90,7 @@ impl WorkQueue {
             if !self.is_ready(offset, open.asked_ns, topic, limits) {
                 continue;
             }
-            let due = self.due_at_the_latest(offset);
+            let due = self.due_at_the_latest(offset).saturating_add(limits.retry_ns.1);
             let before = &messages[..place(offset).unwrap_or(messages.len())];
             if let Some((other, _)) = before.iter().find(|(other, _)| earliest(*other) > due) {
                 let later_us = (earliest(*other) - due) / 1000;
@@ -172,6 +174,10 @@ impl WorkQueue {
             if let Some(letter) = self.dead.get(&offset) {
                 return broken("P15", what(&format!("but it is dead letter {letter}")));
             }
+            let (aborted_ns, until_ns) = item.delayed;
+            if aborted_ns < open.asked_ns && now_ns < until_ns && !item.may_be_stolen {
+                return broken("P15", what(&format!("but it is delayed for {} µs more", (until_ns - now_ns) / 1000)));
+            }
             if offset < self.begins {
                 return broken("P15", what(&format!("but it begins at {}", self.begins)));
             }
@@ -210,7 +216,9 @@ impl WorkQueue {
             }
         }
         let of_max = told.unwrap_or(if certain && is_in_order { counted + 1 } else { 1 });
-        if let Some(max) = limits.deliveries_max.filter(|max| of_max > *max) {
+        if let Some(max) =
+            limits.deliveries_max.filter(|max| of_max > *max && (!limits.is_of_queue || certain && open.was_configured))
+        {
             return broken("P15", what(&format!("as delivery {of_max}, over max-deliveries={max}")));
         }
         let mut leases: Vec<Lease> = Vec::new();
@@ -278,7 +286,7 @@ impl WorkQueue {
             }
             if let Request::Confirm(_) = open.request {
                 self.has(name, open, *offset, "confirmed")?;
-            } else if certain && self.deliveries_at_most(*offset) == 0 {
+            } else if certain && open.request != Request::Cancel(*offset) && self.deliveries_at_most(*offset) == 0 {
                 return broken("P15", format!("offset {offset} of {name} was confirmed, and nobody has got it"));
             }
         }
@@ -331,9 +339,13 @@ impl WorkQueue {
 
     /// ABORTED.
     pub(crate) fn aborted(&mut self, reply: &Reply<'_>) -> Check {
-        let Reply { name, open, now_ns, .. } = *reply;
+        let Reply { name, open, now_ns, limits, .. } = *reply;
         let Request::Abort { offset, delay_ns } = open.request else { return Ok(()) };
         self.has(name, open, offset, "given back")?;
+        if self.is_certain(open) {
+            let least_ns = if delay_ns == 0 && open.was_configured { limits.retry_ns.0 } else { delay_ns };
+            self.item(offset).delayed = (now_ns, open.asked_ns + least_ns);
+        }
         let due = (open.asked_ns + delay_ns, now_ns + delay_ns);
         let consumer = open.consumer;
         self.item(offset).end_leases(|lease| lease.is_of(consumer).then_some(due), now_ns);
@@ -361,7 +373,7 @@ impl WorkQueue {
 
     /// STOLEN.
     pub(crate) fn stolen(&mut self, reply: &Reply<'_>) -> Check {
-        let Reply { name, open, now_ns, topic, .. } = *reply;
+        let Reply { name, open, now_ns, topic, limits } = *reply;
         let Request::Steal(offset) = open.request else { return Ok(()) };
         let certain = self.is_certain(open);
         let was_reserved = self.items.get(&offset).is_some_and(|item| {
@@ -371,9 +383,11 @@ impl WorkQueue {
             || self.reserves_ended.iter().any(|(_, at_ns)| *at_ns >= open.asked_ns)
             || self.unaware.values().any(|until_ns| *until_ns >= open.asked_ns);
         let asked_ns = open.asked_ns;
+        let backs_off = self.may_be_configured && limits.retry_ns.1 > 0;
         let item = self.item(offset);
-        // Without an ABORT a message is only delayed if it could not be read.
-        let was_delayed = item.due.is_none_or(|(_, max)| max > asked_ns) && item.may_be_aborted;
+        // Without an ABORT or `retry-ms` a message is only delayed if it could not be read.
+        let was_delayed = item.due.is_none_or(|(_, max)| max.saturating_add(limits.retry_ns.1) > asked_ns)
+            && (item.may_be_aborted || backs_off);
         if !was_reserved && !was_delayed && !reserves && !topic.reads_failed && certain {
             return broken(
                 "P15",
@@ -434,7 +448,7 @@ impl WorkQueue {
         }
         let at_most = self.deliveries_at_most(offset)
             + self.reserves_ended.iter().filter(|(_, at_ns)| *at_ns >= open.asked_ns).count() as u64;
-        if deliveries > at_most || limits.deliveries_max.is_some_and(|max| deliveries > max) {
+        if deliveries > at_most || limits.deliveries_max.is_some_and(|max| deliveries > max && !limits.is_of_queue) {
             return broken("P15", what(&format!("had {deliveries} deliveries, but there were at most {at_most}")));
         }
         let item = self.items.get(&offset);
@@ -534,7 +548,7 @@ impl WorkQueue {
             return broken("P15", what("but that was confirmed"));
         }
         let at_most = self.deliveries_at_most(offset);
-        let max = limits.deliveries_max.unwrap_or(u64::MAX);
+        let max = if letter.reason == "too-old" { 0 } else { limits.deliveries_max.unwrap_or(u64::MAX) };
         if letter.deliveries < max || letter.deliveries > at_most {
             let told = letter.deliveries;
             return broken("P15", what(&format!("after {told} deliveries; {max} to {at_most} would be right")));
@@ -542,6 +556,7 @@ impl WorkQueue {
         let item = self.items.get(&offset);
         let is_possible = match &letter.reason[..] {
             "expired" | "disconnected" | "restarted" => true,
+            "too-old" => limits.expires && self.may_be_configured,
             "aborted" => item.is_some_and(|item| item.may_be_aborted),
             "stolen" => self.may_be_claimed || item.is_some_and(|item| item.may_be_stolen),
             _ => false,

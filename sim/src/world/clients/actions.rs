@@ -1,6 +1,7 @@
 //! What a client may do next, how likely that is, and the requests that it sends for it.
 
 use super::choices::NO_OR_YES;
+use super::jobs::JobAction;
 use super::work_queues::QueueAction;
 use super::{GroupKey, InFlight, Turn, World};
 use crate::checker::{Ask, SETTING};
@@ -58,10 +59,11 @@ enum Action {
     Snapshot,
     Transact,
     Queue(QueueAction),
+    Job(JobAction),
 }
 
 /// Every action with its name in tapes, and how likely it is for a producer, a consumer, a reader and a rude client.
-const ACTIONS: [(Action, &str, [u32; 4]); 54] = [
+const ACTIONS: [(Action, &str, [u32; 4]); 58] = [
     (Action::Rest, "rests", [2, 2, 2, 2]),
     (Action::Publish(Level::Durable), "publishes DURABLE", [30, 3, 3, 4]),
     (Action::Publish(Level::Written), "publishes WRITTEN", [10, 1, 1, 2]),
@@ -116,6 +118,10 @@ const ACTIONS: [(Action, &str, [u32; 4]); 54] = [
     (Action::Force, "forces", [6, 1, 1, 1]),
     (Action::Snapshot, "makes or ends a snapshot", [6, 6, 12, 6]),
     (Action::Transact, "sends a transaction", [25, 30, 3, 3]),
+    (Action::Job(JobAction::Publish), "publishes a job", [150, 30, 10, 10]),
+    (Action::Job(JobAction::Cancel), "cancels", [10, 8, 4, 4]),
+    (Action::Job(JobAction::Configure), "configures a work queue", [15, 15, 8, 4]),
+    (Action::Job(JobAction::Retry), "retries dead letters", [6, 10, 4, 2]),
 ];
 
 impl World {
@@ -183,6 +189,7 @@ impl World {
                 self.ask(turn, &topic, Ask::Purge { before }, format!("PURGE @{topic} {before}\n"));
             }
             Action::Queue(action) => self.use_queue(turn, action),
+            Action::Job(action) => self.use_jobs(turn, action),
             Action::CreateTopic => {
                 let topic = self.topic(turn);
                 self.create(turn, &topic);
@@ -292,6 +299,9 @@ impl World {
             Action::Snapshot => plan.snapshots,
             Action::DeleteTopic | Action::RecreateTopic => plan.deletes,
             Action::DeleteGroup => plan.deletes && !plan.groups.is_empty(),
+            // The checker can't tell which of two logs with one name has a retry.
+            Action::Job(JobAction::Retry) => plan.jobs.is_some() && !plan.deletes,
+            Action::Job(_) => plan.jobs.is_some(),
             Action::Queue(_) => !plan.queues.is_empty(),
             Action::Fetch { .. }
             | Action::AcknowledgeAll

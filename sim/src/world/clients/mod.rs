@@ -3,6 +3,7 @@
 
 mod actions;
 mod choices;
+mod jobs;
 mod publishes;
 mod transactions;
 mod work_queues;

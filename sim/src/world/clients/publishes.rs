@@ -155,7 +155,10 @@ impl World {
         }
         head.push_str(&id);
         for (name, value) in headers {
-            write!(head, " h.{}={}", String::from_utf8_lossy(name), percent(value)).expect("a string");
+            let name = String::from_utf8_lossy(name);
+            // The time of a job is stored as a header, and has a word of its own in the request.
+            let word = name.strip_prefix("plimsoll-").map_or_else(|| format!("h.{name}"), str::to_owned);
+            write!(head, " {word}={}", percent(value)).expect("a string");
         }
         head.push('\n');
         [head.as_bytes(), payload, b"\n"].concat()

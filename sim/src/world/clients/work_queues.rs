@@ -42,7 +42,11 @@ impl World {
             QueueAction::Open => {
                 let (topic, queue) = (self.topic(turn), self.queue(turn));
                 let at_end = self.one_from(turn, "at", &[(true, "the end"), (false, "the start")]);
-                let line = format!("OPEN @{topic} {queue} {}\n", if at_end { "end" } else { "start" });
+                let line = format!(
+                    "OPEN @{topic} {queue} {}{}\n",
+                    if at_end { "end" } else { "start" },
+                    self.settings_of_queues()
+                );
                 self.ask(turn, &topic, Ask::Open { queue, at_end }, line);
             }
             QueueAction::ConfirmAll
