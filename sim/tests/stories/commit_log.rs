@@ -1,7 +1,7 @@
 //! The stories of the commit log and of transactions.
 
 use super::scene::{Scene, Told, broken};
-use super::{is_force, is_write};
+use super::{SEGMENT, is_force, is_write};
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, HaltKind};
 use plimsoll_sim::disk::POSIX;
@@ -124,6 +124,30 @@ pub(super) fn freed_too_early(config: Config) -> Told {
     assert_eq!(scene.ask_as(client, &tx("PUB @b DURABLE t1\nACK g 1\n")), "COMMITTED DURABLE 0 2");
     assert!(scene.ask("METRICS").contains(" commit_log_bytes=0 "));
     after_power_losses(&mut scene, |scene| must_have(scene, "b", "t1").and_then(|()| group_is_at(scene, 2, "P5")))
+}
+
+/// After the checkpoint only the topic's own file has the message. If a power loss takes the last slot, nothing says that it
+/// was durable, and a flipped bit in it looks like a torn tail.
+pub(super) fn freed_before_the_anchor(config: Config) -> Told {
+    let mut scene = sharing(config);
+    let value = "last".repeat(20);
+    assert_eq!(scene.ask(&tx(&format!("PUB DURABLE {value}\n"))), "COMMITTED DURABLE 2");
+    assert!(scene.ask("METRICS").contains(" commit_log_bytes=0 "));
+    let before = scene.disk.clone();
+    (0..SEEDS).try_for_each(|seed| {
+        scene.disk = before.clone();
+        scene.lose_power_by_seed(seed);
+        let segment = scene.disk.read_file(SEGMENT).expect("the segment");
+        let position = segment.windows(value.len()).position(|bytes| bytes == value.as_bytes());
+        scene.vandal().flip(SEGMENT, position.expect("the checkpoint has forced it") as u64, 1);
+        scene.begin_start();
+        scene.run();
+        let is_refused = scene.halted.as_ref().is_some_and(|halt| halt.kind == HaltKind::Corrupt);
+        if is_refused || scene.ask("READ 2 1").starts_with("ERR CORRUPT ") {
+            return Ok(());
+        }
+        broken("P7", "a damaged durable message was dropped as a torn tail")
+    })
 }
 
 pub(super) fn the_ack_under_the_clean_mark(config: Config) -> Told {

@@ -115,6 +115,7 @@ stories! {
     freed_too_early(Config { commit_log_bytes: 100, ..plain() }) {
         CommitLogFreedBeforeForce => "P1", CommitLogFreedBeforeGroups => "P5"
     }
+    freed_before_the_anchor(Config { commit_log_bytes: 100, ..plain() }) { CommitLogFreedBeforeAnchor => "P7" }
     the_ack_under_the_clean_mark(plain()) { CommitLogUnderCleanMark => "P5" }
     the_version_that_knew_no_commit_log(plain()) { CommitLogNotNamed => "P7", CommitLogNotMissed => "P7" }
     the_message_that_was_only_in_memory(plain()) { CommitLogHidesFrames => "P4" }
