@@ -55,6 +55,14 @@ impl Shop {
 }
 
 #[test]
+fn p15_p18_jobs_survive_the_loss_of_a_disk() {
+    for seed in 0..20 {
+        let counts = plimsoll_sim::copies::jobs::run(seed, &|_| {}, &|_| {});
+        assert!(counts.as_ref().is_ok_and(|counts| counts.delivered > 0), "seed {seed}: {counts:?}");
+    }
+}
+
+#[test]
 fn p6_p15_random_jobs_keep_their_promises() {
     let mut delivered = 0;
     for seed in 0..150 {

@@ -18,7 +18,7 @@ use std::thread;
 
 /// The planted bug, the workload that shows it, the number of crashes that this takes, and the promise that is broken
 /// first.
-const CONTROLS: [(Planted, &str, usize, &str); 35] = [
+const CONTROLS: [(Planted, &str, usize, &str); 44] = [
     (Planted::AcknowledgeBeforeForce, "levels", 1, "P1"),
     (Planted::LengthOnlyRecovery, "ahead", 1, "P8"),
     (Planted::NoByteSearch, "rot", 1, "P1"),
@@ -54,6 +54,15 @@ const CONTROLS: [(Planted, &str, usize, &str); 35] = [
     (Planted::RenameBeforePackForce, "packing", 1, "P8"),
     (Planted::CommitLogBehindParts, "transaction", 1, "P21"),
     (Planted::CommitLogFreedBeforeForce, "checkpoint", 1, "P1"),
+    (Planted::JobKeyFreedBeforeForce, "order-by-key", 1, "P15"),
+    (Planted::JobKeyForgotten, "order-by-key", 1, "P15"),
+    (Planted::JobCancelledBeforeForce, "cancel", 1, "P15"),
+    (Planted::JobSettingsNotStored, "configure", 1, "P3"),
+    (Planted::NoDirectoryForceAtAlter, "configure", 1, "P3"),
+    (Planted::JobReasonForgotten, "reason", 1, "P15"),
+    (Planted::JobExpiresUnrecorded, "expire", 1, "P16"),
+    (Planted::JobRetryNotForced, "retry", 1, "P6"),
+    (Planted::JobRetriedEverywhere, "retry", 1, "P15"),
 ];
 
 #[test]
@@ -159,7 +168,9 @@ fn every_bug_of_copies_is_found_by_a_seed() {
 
 #[test]
 fn every_bug_of_streams_and_of_jobs_is_found() {
-    for (bug, promise) in Planted::ALL {
+    // In `jobs` nobody asks for the settings, and no message expires. These two have workloads.
+    let elsewhere = [Planted::JobSettingsNotStored, Planted::JobExpiresUnrecorded];
+    for (bug, promise) in Planted::ALL.into_iter().filter(|(bug, _)| !elsewhere.contains(bug)) {
         let world = match format!("{bug:?}") {
             name if name.starts_with("Stream") => plimsoll_sim::streams::run,
             name if name.starts_with("Job") => plimsoll_sim::jobs::run,
@@ -167,6 +178,15 @@ fn every_bug_of_streams_and_of_jobs_is_found() {
         };
         let run = |seed| world(seed, &|config| config.planted = Some(bug), &|_| {}).err();
         let broken = (0..2000).find_map(run).unwrap_or_else(|| panic!("{bug:?} was not found"));
+        assert_eq!(broken.promise, promise, "{bug:?}: {}", broken.what);
+    }
+}
+
+#[test]
+fn bugs_of_jobs_are_found_after_the_loss_of_a_disk() {
+    for (bug, promise) in [(Planted::JobKeyForgotten, "P15"), (Planted::JobSettingsNotStored, "P18")] {
+        let run = |seed| copies::jobs::run(seed, &|config| config.planted = Some(bug), &|_| {}).err();
+        let broken = (0..200).find_map(run).unwrap_or_else(|| panic!("{bug:?} was not found"));
         assert_eq!(broken.promise, promise, "{bug:?}: {}", broken.what);
     }
 }

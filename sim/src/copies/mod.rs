@@ -11,6 +11,7 @@
 //! - A message that was answered `DURABLE` is still on the disk that had it, even if a broker had to go on without that disk.
 
 pub mod damage;
+pub mod jobs;
 mod machine;
 pub mod mutant;
 mod operator;

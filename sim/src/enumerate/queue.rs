@@ -2,7 +2,7 @@
 //!
 //! Reservations are not forced. So after a power loss counts of deliveries may be too low, and messages that were not confirmed
 //! may be delivered again. Three things hold over every crash:
-//! - A message whose CONFIRM was answered is never delivered again.
+//! - A message whose CONFIRM or CANCEL was answered is never delivered again.
 //! - A message that nobody asked to confirm is delivered, or is a dead letter.
 //! - No count of deliveries is higher than the number of replies that may have contained the message.
 
@@ -40,6 +40,12 @@ pub(super) struct Queue {
     /// RESERVEs of this process without a reply.
     open: u64,
     held: BTreeMap<u64, Lease>,
+    /// It has `order=key`.
+    pub(super) is_ordered: bool,
+    /// It has `expire-ms`.
+    pub(super) expires: bool,
+    /// Messages after which a later one of their key was delivered. They are over for good.
+    passed: BTreeSet<u64>,
     /// Messages of an ABORT without a reply.
     aborts: Vec<u64>,
     /// Messages that were confirmed before a DELETE without a reply. If it was carried out, all of them are delivered again;
@@ -108,6 +114,9 @@ impl Queue {
         if self.confirmed.contains(&offset) {
             return broken("P15", format!("offset {offset} was confirmed, and is delivered again"));
         }
+        if self.passed.contains(&offset) {
+            return broken("P15", format!("offset {offset} is delivered after a later message of its key"));
+        }
         let is_given_back = self.aborts.contains(&offset);
         let held = self.held.get(&offset).filter(|lease| now_ms < lease.until_ms_min && !is_given_back);
         if let Some(lease) = held {
@@ -159,6 +168,24 @@ impl Queue {
         Ok(())
     }
 
+    /// A message is delivered that has these before it with the same key.
+    pub(super) fn follows(&mut self, offset: u64, before: Vec<u64>) -> Check {
+        if let Some(other) = before.iter().find(|other| !self.may_be_confirmed(**other)) {
+            return broken(
+                "P15",
+                format!("offset {offset} is delivered, but {other} of the same key is not confirmed"),
+            );
+        }
+        self.passed.extend(before);
+        Ok(())
+    }
+
+    /// A CANCEL has counted all its messages.
+    pub(super) fn cancelled(&mut self, offsets: &[u64]) {
+        self.asked.retain(|asked| asked != offsets);
+        self.confirmed.extend(offsets);
+    }
+
     /// A line of PENDING.
     pub(super) fn is_pending(&self, offset: u64, deliveries: u64) -> Check {
         if self.confirmed.contains(&offset) {
@@ -202,9 +229,9 @@ impl Queue {
             || self.asked.iter().any(|asked| asked.contains(&offset))
     }
 
-    /// Whether the message may have been delivered often enough to become a dead letter.
+    /// Whether the message may have been delivered often enough to become a dead letter, or may have expired.
     pub(super) fn may_be_dead(&self, offset: u64, deliveries_max: Option<u64>) -> bool {
-        deliveries_max.is_some_and(|max| self.deliveries_at_most(offset) >= max)
+        deliveries_max.is_some_and(|max| self.deliveries_at_most(offset) >= max) || self.expires
     }
 
     /// The messages that are reserved.
@@ -213,13 +240,14 @@ impl Queue {
     }
 
     /// After a recovery, one client has reserved everything that the queue delivers. `letter`: the offset of a message's dead
-    /// letter.
+    /// letter. `is_spared`: the queue must not deliver the message now.
     pub(super) fn check(
         &mut self,
         name: &str,
         log: Range<u64>,
         deliveries_max: Option<u64>,
         letter: &dyn Fn(u64) -> Option<u64>,
+        is_spared: &dyn Fn(&Queue, u64) -> bool,
     ) -> Check {
         for offset in log.clone() {
             match (self.held.contains_key(&offset), letter(offset)) {
@@ -235,7 +263,7 @@ impl Queue {
                     let what = format!("offset {offset} of {name} is dead letter {at}, after too few deliveries");
                     return broken("P15", what);
                 }
-                (false, None) if !self.may_be_confirmed(offset) => {
+                (false, None) if !self.may_be_confirmed(offset) && !is_spared(self, offset) => {
                     let what =
                         format!("offset {offset} of {name} is lost: it was not confirmed, and is no dead letter");
                     return broken("P15", what);
@@ -260,7 +288,7 @@ impl Queue {
 
     /// Everything that decides which later replies break a promise.
     pub(super) fn hash_into(&self, hash: &mut StateHash) {
-        let sets = [&self.confirmed, &self.maybe, &self.before_deletion];
+        let sets = [&self.confirmed, &self.maybe, &self.before_deletion, &self.passed];
         sets.into_iter().for_each(|set| numbers(hash, set.iter().copied()));
         numbers(hash, self.asked.iter().flatten().copied());
         for counts in [&self.answers, &self.written] {

@@ -54,6 +54,10 @@ impl Search<'_> {
         let topic = self.workload.topic;
         let mut ask =
             |machine: &mut Machine, ledger: &mut Ledger, requests: &str| ask_of(0, topic, machine, ledger, requests);
+        let jobs = ledger.requests_for_jobs();
+        if !jobs.is_empty() {
+            ask(machine, ledger, &jobs)?;
+        }
         ask(machine, ledger, "READ 0 1000\n")?;
         let is_gone = ledger.contents().is_gone;
         if is_gone {
@@ -74,6 +78,7 @@ impl Search<'_> {
         if ledger.has_letters() {
             look.push_str(&format!("{LETTERS}\n"));
         }
+        look.push_str(&ledger.request_for_reasons());
         // First all of these deliveries, and then the look: a message that dies of its delivery must be a dead letter by then.
         ask(machine, ledger, &reserve)?;
         ask(machine, ledger, &look)?;
@@ -130,6 +135,14 @@ impl Search<'_> {
         ledger.look_at_queues_again();
         ask_of(0, topic, machine, ledger, &look)?;
         ledger.check_queues()?;
+        for queue in self.workload.queues {
+            // Each confirmation lets the next message of its key go.
+            while let Some(offset) = ledger.first_held(queue).filter(|_| ledger.has_order()) {
+                ask_of(0, topic, machine, ledger, &format!("CONFIRM {queue} {offset}\n"))?;
+                ask_of(0, topic, machine, ledger, &reserve)?;
+                ledger.check_queues()?;
+            }
+        }
         Ok(contents)
     }
 }

@@ -96,6 +96,11 @@ pub(super) const BESIDE: ClientId = 1;
 pub(super) const LATER: &str = "later";
 pub(super) const LATER_MS: i64 = 5000;
 
+/// The key of a message: `a/1` has the key `a`.
+pub(super) fn key_of(payload: &str) -> Option<&str> {
+    payload.split_once('/').map(|(key, _)| key)
+}
+
 /// The requests with their whole payloads: `name*100` becomes a payload of 100 bytes.
 pub(super) fn written_out(requests: &str) -> String {
     let word = |word: &str| match word.split_once('*') {
@@ -130,6 +135,8 @@ pub(super) fn on_the_wire(requests: &str) -> Vec<u8> {
             out.extend_from_slice(format!("PUBN {level} {} id={id}\n{payload}", payload.len()).as_bytes());
         } else if let Some(payload) = line.strip_prefix("PUB DURABLE ").filter(|payload| payload.starts_with(LATER)) {
             out.extend_from_slice(format!("PUBN DURABLE {} delay={LATER_MS}\n{payload}", payload.len()).as_bytes());
+        } else if let Some((payload, key)) = line.strip_prefix("PUB DURABLE ").and_then(|it| Some((it, key_of(it)?))) {
+            out.extend_from_slice(format!("PUBN DURABLE {} key={key}\n{payload}", payload.len()).as_bytes());
         } else {
             out.extend_from_slice(line.as_bytes());
         }

@@ -179,7 +179,7 @@ const SHARED: Workload =
     Workload { profile: &EXT4, config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
 
 /// All workloads, in the order in which they run.
-pub static WORKLOADS: [Workload; 43] = [
+pub static WORKLOADS: [Workload; 49] = [
     Workload {
         name: "levels",
         about: "publishes at all levels with group commit, and readers at the durable watermark",
@@ -632,6 +632,118 @@ pub static WORKLOADS: [Workload; 43] = [
         ]),
         steps: &[Send(1, "ABORT q 0\n"), Quiet, Send(2, "RESERVE q 1 0 1000\nCONFIRM q 1\n"), Quiet],
         queues: &["q"],
+        ..PLAIN
+    },
+    Workload {
+        name: "order-by-key",
+        about: "a consumer waits for the next message of a key while the one before it is confirmed",
+        // The checks confirm every message, so each recovery has many crashes of its own.
+        depth: 1,
+        config: roomy,
+        sector_bytes: 4096,
+        before: Some(&[
+            Send(0, "OPEN q start order=key\nPUB DURABLE a/0\nPUB DURABLE b/1\nPUB DURABLE a/2\nPUB DURABLE b/3\n"),
+            Quiet,
+            Send(1, "RESERVE q 2 0 1000\n"),
+            Quiet,
+            Ms(20),
+            Quiet,
+        ]),
+        steps: &[Send(2, "RESERVE q 2 1000 1000\n"), Send(1, "CONFIRM q 0\n"), Quiet, Ms(20), Quiet],
+        queues: &["q"],
+        ..PLAIN
+    },
+    Workload {
+        name: "cancel",
+        about: "a scheduled message is cancelled, and then one that the queue has not looked at",
+        // The workload `scheduled` has the crashes of a recovery with a backlog.
+        depth: 1,
+        config: roomy,
+        sector_bytes: 4096,
+        before: Some(&[Send(0, "OPEN q start\nPUB DURABLE m0\nPUB DURABLE later1\n"), Quiet, Ms(20), Quiet]),
+        steps: &[
+            Send(1, "CANCEL q 1\n"),
+            Quiet,
+            Send(0, "PUB DURABLE m2\nPUB DURABLE m3\n"),
+            Quiet,
+            Send(1, "CANCEL q 0 3\n"),
+            Quiet,
+        ],
+        queues: &["q"],
+        ..PLAIN
+    },
+    Workload {
+        name: "configure",
+        about: "the settings of a work queue are changed twice",
+        // The file is replaced as for the settings of a topic, and their workloads have the crashes of a recovery.
+        depth: 1,
+        config: roomy,
+        sector_bytes: 4096,
+        before: Some(&[Send(0, "OPEN q start\nPUB DURABLE m0\n"), Quiet, Ms(20), Quiet]),
+        steps: &[Send(1, "CONFIGURE q lease-ms=40000\n"), Quiet, Send(1, "CONFIGURE q lease-ms=50000\n"), Quiet],
+        queues: &["q"],
+        ..PLAIN
+    },
+    Workload {
+        name: "reason",
+        about: "a message is given back with a reason, and its dead letter has that",
+        // As for `dead-letters`.
+        depth: 1,
+        config: deadly,
+        sector_bytes: 4096,
+        before: Some(&[
+            Send(0, "CREATE @default.dead\nPUB DURABLE m0\n"),
+            Quiet,
+            Send(1, "RESERVE q 1 0 1000\n"),
+            Quiet,
+            Ms(20),
+            Quiet,
+        ]),
+        steps: &[Send(1, "ABORT q 0 reason=no-such-address\n"), Quiet],
+        queues: &["q"],
+        ..PLAIN
+    },
+    Workload {
+        name: "expire",
+        about: "a message that was never delivered is too old, and becomes one dead letter",
+        // As for `dead-letters`.
+        depth: 1,
+        config: deadly,
+        sector_bytes: 4096,
+        before: Some(&[
+            Send(0, "CREATE @default.dead\nOPEN q start expire-ms=10\nPUB DURABLE m0\n"),
+            Quiet,
+            Ms(20),
+            Quiet,
+        ]),
+        steps: &[Send(1, "RESERVE q 1 0 1000\n"), Quiet],
+        queues: &["q"],
+        ..PLAIN
+    },
+    Workload {
+        name: "retry",
+        about: "a dead letter is retried for one of two work queues, and the retry is repeated after the crash",
+        // As for `dead-letters`.
+        depth: 1,
+        // Five logs have a slot that is not forced. If each could tear, there would be too many disks to try.
+        profile: &EXT4,
+        config: deadly,
+        sector_bytes: 4096,
+        before: Some(&[
+            Send(0, "CREATE @default.dead\nOPEN @default.dead redrive start\nPUB DURABLE m0\n"),
+            Quiet,
+            Send(1, "RESERVE q 1 0 1000\nRESERVE other 1 0 1000\n"),
+            Quiet,
+            Send(1, "ABORT q 0\nCONFIRM other 0\n"),
+            Quiet,
+            // The ledger tells letters by their payloads, so the retry must not become one.
+            Send(1, "CONFIGURE q max-deliveries=0\nCONFIGURE other max-deliveries=0\nREAD @default.dead 0 1000\n"),
+            Quiet,
+            Ms(20),
+            Quiet,
+        ]),
+        steps: &[Send(1, "RETRY q all\n"), Quiet],
+        queues: &["q", "other"],
         ..PLAIN
     },
     Workload {

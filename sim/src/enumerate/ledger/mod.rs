@@ -3,6 +3,7 @@
 //! Every payload is sent once, so each line of a reply can be compared with everything before it. `requests.rs` notes what clients ask for,
 //! and `replies.rs` reads the replies line by line.
 
+mod jobs;
 mod replies;
 mod requests;
 mod transactions;
@@ -36,6 +37,9 @@ enum Awaited {
     Reserve(&'static str, i64, i64),
     Confirm(&'static str, Vec<u64>),
     Abort(&'static str, u64),
+    Cancel(&'static str, Vec<u64>),
+    /// `OPEN`, `CONFIGURE`, `FAILED` or `RETRY`.
+    Job,
     Pending(&'static str),
     DeleteQueue(&'static str),
     /// `READ` of all dead letters.
@@ -92,6 +96,7 @@ pub(super) struct Ledger {
     keeps: Option<Keeps>,
     groups: &'static [&'static str],
     queues: BTreeMap<&'static str, Queue>,
+    jobs: jobs::Jobs,
     /// Packing may remove messages from the middle of the log.
     packs: bool,
     /// How often a message is delivered before it becomes a dead letter.
@@ -230,6 +235,7 @@ impl Ledger {
         hash_messages(hash, &self.seen);
         hash_messages(hash, &self.letters);
         self.queues.values().for_each(|queue| queue.hash_into(hash));
+        self.jobs.state().into_iter().for_each(|was_sent| hash.number(was_sent.into()));
         for (group, offset) in self.acked.iter().chain(&self.asked) {
             hash.bytes(group.as_bytes());
             hash.number(*offset);
@@ -254,6 +260,7 @@ impl Ledger {
         }
         self.nothing_is_missing()?;
         self.nothing_is_there_twice()?;
+        self.retries_are_stored()?;
         let settings = self.has_altered().then_some(&SETTING);
         for group in groups.iter().chain(settings) {
             let committed = self.contents.committed.get(group).copied().unwrap_or(0);
@@ -306,7 +313,8 @@ impl Ledger {
                 return broken("P16", format!("the message with the id {id} is stored at {places:?}"));
             }
         }
-        let log: Vec<&Payload> = self.contents.log.values().collect();
+        let is_new = |offset: &u64| self.jobs.retried.is_none() || !jobs::is_retry(&self.contents.log, *offset);
+        let log: Vec<&Payload> = self.contents.log.iter().filter(|(at, _)| is_new(at)).map(|(_, it)| it).collect();
         let distinct: BTreeSet<&&Payload> = log.iter().collect();
         if distinct.len() != log.len() {
             return broken("P2", format!("a message is stored at two offsets: {log:?}"));
@@ -332,12 +340,22 @@ impl Ledger {
                 format!("dead letter {at}, {payload:?}, was delivered to a reader, and now it is gone"),
             );
         }
+        let log = &self.contents.log;
         let letter = |offset: u64| {
-            let payload = self.contents.log.get(&offset)?;
+            let payload = log.get(&offset).filter(|_| !jobs::is_retry(log, offset))?;
             self.contents.letters.iter().find(|(_, letter)| *letter == payload).map(|(at, _)| *at)
         };
         for (name, queue) in &mut self.queues {
-            queue.check(name, self.contents.offsets(), self.deliveries_max, &letter)?;
+            let is_other = self.jobs.retried.is_some_and(|retried| retried != *name);
+            let is_spared =
+                |queue: &Queue, offset| jobs::is_blocked(queue, log, offset) || is_other && jobs::is_retry(log, offset);
+            queue.check(
+                name,
+                self.contents.offsets(),
+                self.deliveries_max,
+                &|at| letter(at).filter(|_| !is_other),
+                &is_spared,
+            )?;
         }
         Ok(())
     }

@@ -31,6 +31,7 @@ impl Ledger {
             | Awaited::Pending(_)
             | Awaited::DeleteQueue(_)
             | Awaited::Letters => self.queue_line(client, &request, line, &words)?,
+            Awaited::Cancel(..) | Awaited::Job => self.job_line(&request, line)?,
             _ => self.other_line(client, &request, line, &words)?,
         };
         if is_complete {
@@ -111,6 +112,7 @@ impl Ledger {
                 if payload.starts_with(LATER) && now_ms < self.sent_ms[&payload] + LATER_MS {
                     return broken("P15", format!("{payload} is delivered before it is due"));
                 }
+                self.job_delivered(queue, offset)?;
                 self.queue(queue).delivered(offset, client, *lease_ms, (*asked_ms, now_ms))?;
                 return Ok(false);
             }
@@ -325,7 +327,7 @@ impl Ledger {
         }
     }
 
-    fn queue(&mut self, name: &str) -> &mut Queue {
+    pub(super) fn queue(&mut self, name: &str) -> &mut Queue {
         self.queues.get_mut(name).expect("a queue of the workload")
     }
 
@@ -411,7 +413,7 @@ impl Ledger {
 }
 
 /// A line that is not the usual reply. It is legal only if the process ends.
-fn unexpected(request: &Awaited, line: &str, words: &[&str]) -> Line {
+pub(super) fn unexpected(request: &Awaited, line: &str, words: &[&str]) -> Line {
     let promise = match words {
         ["ERR", "HALTED" | "STOPPING", _] => return Ok(true),
         ["ERR", "CORRUPT", _] => "P7",

@@ -20,7 +20,7 @@ impl Ledger {
                 Awaited::Letters
             } else if let Some([id, _, payload]) = workload::with_id(&words.join(" ")) {
                 self.publish_with_id(id, payload)
-            } else if let Some(awaited) = self.queue_request(&words) {
+            } else if let Some(awaited) = self.job_request(&words).or_else(|| self.queue_request(&words)) {
                 awaited
             } else {
                 self.other_request(&words, groups)
@@ -92,6 +92,7 @@ impl Ledger {
                 self.asks_for(SETTING, value);
                 Awaited::Alter(value)
             }
+            ["OPEN", "redrive", _] => Awaited::Job,
             ["SETTINGS"] => Awaited::Settings,
             ["STATUS"] => Awaited::Status,
             ["PURGE", before] => {
