@@ -31,6 +31,8 @@ pub(super) struct Journal {
     checkpoint: Checkpoint,
     /// The size of the last checkpoint, with its pages.
     checkpoint_bytes: u64,
+    /// How many pages it has so far, with the one that is next.
+    pages: u64,
     /// Pairs of a journal offset and a message offset. When the journal is forced up to and including the first, all
     /// messages below the second are confirmed durably.
     confirmations: VecDeque<(Offset, Offset)>,
@@ -69,7 +71,7 @@ impl Journal {
     /// `confirmed`: what the log says of the messages below it.
     pub(super) fn new(driver: Driver, confirmed: Offset) -> Journal {
         let (records, confirmations) = (VecDeque::new(), VecDeque::new());
-        Journal { driver, records, checkpoint: Checkpoint::No, checkpoint_bytes: 0, confirmations, confirmed }
+        Journal { driver, records, checkpoint: Checkpoint::No, checkpoint_bytes: 0, pages: 0, confirmations, confirmed }
     }
 
     pub(super) fn log(&self) -> &LogHandle {
@@ -113,7 +115,12 @@ impl Journal {
 
     /// Gives the log its segment size, which depends on the settings and on the size of a checkpoint.
     pub(super) fn apply_rules(&self, cx: &Context) {
-        self.log().set_rules(cx, Rules::of_journal(&cx.config, self.checkpoint_bytes));
+        // Pages must not take the place of the first operation. That would begin a new segment, which begins with a checkpoint
+        // and its pages, and so on for ever. Each page has a frame and a force of its own.
+        let around_pages = self.pages * (frame::OVERHEAD_BYTES as u64 + u64::from(cx.config.pad_forces));
+        let mut rules = Rules::of_journal(&cx.config, self.checkpoint_bytes + around_pages);
+        rules.segment_frames_min += self.pages;
+        self.log().set_rules(cx, rules);
     }
 
     /// The log has a new segment, which begins with a checkpoint.
@@ -154,13 +161,11 @@ impl Journal {
             return;
         }
         let (page, next) = encode_page(share.backlog.index(), share.errors(), from, cx.io.scaled(PAGE_ENTRIES));
-        // Each page has a frame and a force of its own. Without room for these, and for the padding of the force before it, the page
-        // would begin a new segment. That begins with a checkpoint, whose page begins the next one, for ever.
-        self.checkpoint_bytes += frame::OVERHEAD_BYTES as u64 + u64::from(cx.config.pad_forces);
-        self.apply_rules(cx);
         let Appended::At(at) = self.append_now(cx, &page) else { return };
         self.checkpoint =
             next.map_or(Checkpoint::At { offset: Offset(at), base }, |from| Checkpoint::Paging { base, from });
+        self.pages += u64::from(next.is_some());
+        self.apply_rules(cx);
         self.log().want_durable(cx, Offset(at));
     }
 
@@ -217,7 +222,7 @@ impl Journal {
 
     /// The checkpoint has got an offset. It replaces the waiting records, so their operations now wait for it.
     fn checkpoint_written(&mut self, cx: &mut Context, offset: Offset, bytes: u64, pages_bytes: u64) {
-        self.checkpoint_bytes = bytes + pages_bytes;
+        (self.checkpoint_bytes, self.pages) = (bytes + pages_bytes, u64::from(pages_bytes > 0));
         self.apply_rules(cx);
         self.log().want_durable(cx, offset);
         self.checkpoint = Checkpoint::At { offset, base: self.log().active_base() };
