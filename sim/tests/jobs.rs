@@ -126,6 +126,17 @@ fn p6_many_scheduled_messages_block_nothing_and_survive_the_segments_of_the_jour
 }
 
 #[test]
+fn p6_a_message_that_dies_instead_of_being_delivered_does_not_hide_the_backlog() {
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t q start order=key max-deliveries=1", "OPENED 0 new");
+    shop.publish("key=a", "first");
+    shop.publish("key=b", "second");
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 0 first | END 1");
+    shop.restart();
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 1 second | END 1");
+}
+
+#[test]
 fn p6_a_repair_of_the_journal_loses_no_scheduled_message_and_none_comes_early() {
     let mut shop = Shop::new(Config { journal_bytes: 512, threshold_divisor: 1024, ..plain() });
     shop.expect("OPEN @t q start", "OPENED 0 new");

@@ -3,7 +3,7 @@
 //! The reply is sent after the delivery is written to the journal, so that a killed broker forgets none.
 
 use super::Queue;
-use super::share::{Reader, Taken};
+use super::share::{Bounds, Reader, Taken};
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::journal::{self, Run};
@@ -97,13 +97,12 @@ impl Queue {
         self.skip_removed(topic, op.id);
         self.look_ahead(cx, topic);
         let (bounds, limit) = (self.bounds(cx, topic), self.unseen_limit(cx, topic));
-        if self.share.backlog.ready() > 0 {
-            let offsets = self.share.take_from_backlog(max, bounds.pending_max, now);
-            if !offsets.is_empty() {
-                self.journal.push(Extension::Take(journal::runs(offsets)).encode(), None);
-            }
+        let reader = Reader { consumer: &consumer, by: op.id };
+        let mut taken = self.take(max, limit, bounds, reader, now);
+        if taken.is_empty() && self.share.backlog.ready() > 0 {
+            // The backlog has left room for pending messages, and these have become dead letters instead.
+            taken = self.take(max, limit, bounds, reader, now);
         }
-        let taken = self.share.take(max, limit, bounds, Reader { consumer: &consumer, by: op.id }, now);
         let pending = self.share.pending();
         let has_none = limit <= self.share.next() && self.share.backlog.ready() == 0;
         let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
@@ -125,6 +124,18 @@ impl Queue {
         };
         self.changed(cx, topic);
         outcome
+    }
+
+    /// Takes messages that are due again, those of the backlog, and unseen ones below `limit`.
+    #[inline]
+    fn take(&mut self, max: u64, limit: Offset, bounds: Bounds, reader: Reader<'_>, now: Instant) -> Vec<Taken> {
+        if self.share.backlog.ready() > 0 {
+            let offsets = self.share.take_from_backlog(max, bounds.pending_max, now);
+            if !offsets.is_empty() {
+                self.journal.push(Extension::Take(journal::runs(offsets)).encode(), None);
+            }
+        }
+        self.share.take(max, limit, bounds, reader, now)
     }
 
     /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the next message.
