@@ -136,6 +136,17 @@ fn p6_a_message_that_dies_instead_of_being_delivered_does_not_hide_the_backlog()
     shop.expect("RESERVE @t q 1 0 60000", "MSG 1 second | END 1");
 }
 
+/// Otherwise the journal rolls for ever: each segment is full with its checkpoint and the page behind that.
+#[test]
+fn p6_a_record_that_is_larger_than_the_journal_fits_behind_a_page() {
+    let mut shop = Shop::new(Config { journal_bytes: 512, ..plain() });
+    shop.expect("OPEN @t q start", "OPENED 0 new");
+    shop.publish("delay=3600000", "later");
+    shop.publish("", "now");
+    shop.expect("RESERVE @t q 1 0 60000", "MSG 1 now | END 1");
+    shop.expect(&format!("ABORT @t q 1 reason={}", "x".repeat(1000)), "ABORTED 1");
+}
+
 #[test]
 fn p6_a_repair_of_the_journal_loses_no_scheduled_message_and_none_comes_early() {
     let mut shop = Shop::new(Config { journal_bytes: 512, threshold_divisor: 1024, ..plain() });
