@@ -303,3 +303,23 @@ fn the_commit_log_is_forced_before_a_topic_gets_its_frames() {
     let mut before = traced(&effects).into_iter().map(|(line, _)| line).take_while(|line| !line.starts_with("create"));
     assert!(before.any(|line| line == format!("force {}", first_segment(COMMIT_LOG))));
 }
+
+/// Without the start of the commit log an acknowledgement may be stale, so the repair takes it out. Nothing is left of this record.
+#[test]
+fn p7_a_repair_leaves_no_record_without_entries() {
+    let mut h = started(config());
+    ask(&mut h, "CREATE @a\n");
+    ask(&mut h, "PUB @a DURABLE a0\n");
+    ask(&mut h, "PUB @a DURABLE a1\n");
+    ask(&mut h, "SEEK @a g 1\n");
+    let worker = h.connect();
+    assert!(h.ask(worker, b"FETCH @a g 1 0\n").ends_with("END 1\n"));
+    assert_eq!(h.ask(worker, b"TX DURABLE 11\nACK @a g 1\n\n"), "COMMITTED DURABLE 2\n");
+    // A later record proves that this one was durable, so it is no torn tail.
+    transact(&mut h, "PUB @a DURABLE a2\n");
+    h.kill(config());
+    h.disk.take_away(&layout::watermark(&layout::topic(COMMIT_LOG)));
+    let (mut disk, repair) = repaired(&h.disk, in_place());
+    assert!(repair.hurts.iter().any(|hurt| hurt.reason == "group-doubtful"), "{:?}", repair.hurts);
+    assert_eq!(run_tool(Inspector::new(), &mut disk).expect("findings").refusal(), None);
+}

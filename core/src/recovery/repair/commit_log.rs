@@ -132,6 +132,8 @@ impl CommitLog {
             let at = found.partition_point(|segment| segment.base <= record.offset) - 1;
             let payload = match commit_record::parse(&record) {
                 Some(entries) if !entries.iter().any(|entry| self.is_withdrawn(entry)) => continue,
+                // A frame without a body is not valid, so a run takes its place.
+                Some(entries) if entries.iter().all(|entry| self.is_withdrawn(entry)) => None,
                 Some(entries) => Some(self.without_withdrawn(&record, &entries)),
                 None => {
                     let (file, lost) =
