@@ -55,6 +55,13 @@ pub enum Event {
         /// Who the client is, as far as the backend knows.
         identity: Identity,
     },
+    /// Follows [`Event::Connected`] if the broker has an address for this client. Kafka's clients ask where to connect next.
+    Reached {
+        /// The client.
+        connection: ConnectionId,
+        /// `host:port`.
+        address: String,
+    },
     /// A client that has connected has proved its name by a certificate.
     Identified {
         /// The client.

@@ -42,6 +42,7 @@ pub(crate) enum Home {
     Broker,
     Catalogue,
     CommitLog,
+    Coordinator,
     Sessions,
     /// The partition, or its work queue with this journal.
     Log(LogKey),

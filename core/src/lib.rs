@@ -20,6 +20,7 @@ pub mod broker;
 mod commit_log;
 pub mod config;
 mod context;
+mod coordinator;
 pub mod copies;
 pub mod effect;
 pub mod error;

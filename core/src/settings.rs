@@ -144,6 +144,15 @@ settings! {
     MaxMessageBytes: "max-message-bytes", "max-message-bytes", BYTES, PAYLOAD_BYTES_CEILING as u64, 0;
     /// Number of publishes with a text as their id that are remembered. --dedup-sequences off turns this off too.
     DedupTexts: "dedup-texts", "dedup-texts", COUNT, 1 << 24, 100_000;
+    /// Number of partitions. It can only grow. As a default of the broker it holds for topics that are created from then on.
+    Partitions: "partitions", "partitions", Unit::Count, 1024, 1;
+    /// Remove a message from a closed segment when a later one has its key. With `yes`, --retain-age, --retain-bytes and
+    /// --retain-consumed have no effect.
+    Compact: "compact", "compact", Unit::Words(&["no", "yes", "with-retention"]), 2, 0;
+    /// Minimum age of the messages that compaction looks at.
+    CompactLagMs: "compact-lag-ms", "compact-lag", AGE, MS_MAX, 0;
+    /// Minimum time that a message with a null value stays after compaction has removed the earlier ones of its key.
+    TombstoneMs: "tombstone-ms", "tombstone-age", Unit::Milliseconds, MS_MAX, 24 * 3_600_000;
 }
 
 impl Definition {
@@ -202,6 +211,24 @@ impl Settings {
     /// Sets a value, which [`Definition::parse`] has read, or takes it back.
     pub fn set(&mut self, setting: Setting, value: Option<u64>) {
         self.0[setting as usize] = value;
+    }
+
+    /// The same settings with one more.
+    pub(crate) fn with(mut self, setting: Setting, value: u64) -> Settings {
+        self.set(setting, Some(value));
+        self
+    }
+
+    /// The settings with which no default of the broker removes a message.
+    pub(crate) fn keeping_all() -> Settings {
+        use Setting::{CapacityBytes, Compact, OnFull, RetainBytes, RetainConsumed, RetainMs};
+        let removing = [RetainMs, RetainBytes, RetainConsumed, CapacityBytes, OnFull, Compact];
+        removing.into_iter().fold(Settings::NONE, |settings, setting| settings.with(setting, 0))
+    }
+
+    /// How many partitions a topic with these settings has.
+    pub(crate) fn partitions(&self) -> u32 {
+        self.get(Setting::Partitions).unwrap_or(1).max(1) as u32
     }
 
     /// What was set, in the order of the table.
@@ -269,8 +296,9 @@ impl Origin {
 pub fn effective(topic: &Settings, broker: &Settings, row: &Definition) -> (u64, Origin) {
     match (topic.get(row.setting), broker.get(row.setting)) {
         (Some(value), _) => (value, Origin::Topic),
-        (None, Some(value)) => (value, Origin::Broker),
-        (None, None) => (row.default, Origin::Default),
+        // A topic has the partitions that it was created with.
+        (None, Some(value)) if row.setting != Setting::Partitions => (value, Origin::Broker),
+        (None, _) => (row.default, Origin::Default),
     }
 }
 
@@ -281,7 +309,13 @@ pub struct Policy([u64; SETTINGS.len()]);
 impl Policy {
     /// The values that hold.
     pub fn new(topic: &Settings, broker: &Settings) -> Policy {
-        Policy(core::array::from_fn(|at| effective(topic, broker, &SETTINGS[at]).0))
+        let mut policy = Policy(core::array::from_fn(|at| effective(topic, broker, &SETTINGS[at]).0));
+        if policy.get(Setting::Compact) == 1 {
+            for retention in [Setting::RetainMs, Setting::RetainBytes, Setting::RetainConsumed] {
+                policy.0[retention as usize] = 0;
+            }
+        }
+        policy
     }
 
     /// A number or a choice.

@@ -29,6 +29,10 @@ pub(crate) enum Timer {
     Heartbeat,
     /// Look for a segment to pack.
     Pack,
+    /// Look for a topic to compact.
+    Compact,
+    /// Check the time limits of the members of Kafka's groups.
+    Members,
     /// Check the next piece of a closed segment.
     Scrub,
     /// Check whether a client has kept its time limits.

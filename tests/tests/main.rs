@@ -27,6 +27,7 @@ mod memory;
 mod monitoring;
 mod orders_data;
 mod ownership;
+mod partitions;
 mod preflight;
 mod printed_lines;
 mod profile;

@@ -8,6 +8,7 @@ use crate::format::layout::{self, LogName};
 use crate::format::names;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, PartitionId, TaskId};
+use crate::log::admit::only_for_commits;
 use crate::log::create::{self, new_log_id};
 use crate::log::{Log, Parts, Trouble};
 use crate::memory::Use;
@@ -16,7 +17,7 @@ use crate::notice::Notice;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{Partition, Partitions, Removed, check_settings, no_topic, not_created};
 use crate::protocol::{Reply, Ticket};
-use crate::settings::Settings;
+use crate::settings::{Change, Setting, Settings};
 use crate::tasks::Tasks;
 use crate::timers::Timer;
 use crate::units::Instant;
@@ -27,19 +28,31 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::cell::RefCell;
+use core::ops::Range;
+
+/// How many partitions of a topic are created at the same time.
+const CREATIONS_AT_ONCE: usize = 32;
 
 /// The changes to the table of partitions that are under way.
 pub(super) struct Catalogue {
     /// The topics that clients have created since the start, or are creating, each with the client's address.
     makers: BTreeMap<String, String>,
     creating: BTreeSet<String>,
-    /// The topics that are being deleted, each with the operations that have asked for it.
-    deleting: BTreeMap<String, (PartitionId, Vec<Ticket>)>,
+    deleting: BTreeMap<String, Deletion>,
     /// The partitions in which a work queue is being deleted.
     deleting_queues: BTreeSet<PartitionId>,
     tasks: Tasks<Ended>,
     /// When the age of messages and segments is checked next.
     age_timer: Option<Instant>,
+}
+
+/// A log that has lost its name.
+struct Deletion {
+    partition: PartitionId,
+    /// Those that have asked for it.
+    operations: Vec<Ticket>,
+    /// The other partitions of its topic go first. So a crash leaves a topic that a repeat finds, and no partition without one.
+    after: Vec<String>,
 }
 
 /// The result of a task.
@@ -86,8 +99,8 @@ impl Catalogue {
                 }
             }
             Some(Ended::Removal(removed)) => {
-                let (_, deletes) = self.deleting.remove(&removed.name.topic).expect("it was being deleted");
-                removed.answer(cx, &deletes);
+                let deletion = self.deleting.remove(&removed.name.topic).expect("it was being deleted");
+                removed.answer(cx, &deletion.operations);
                 cx.notify(Notice::Wake(Cause::Topic(removed.name.topic)));
             }
         }
@@ -105,9 +118,14 @@ impl Catalogue {
         settings: Settings,
     ) -> HandlerResult {
         check_settings(cx, name, &settings)?;
+        let are_its = |partition: &Partition| {
+            let [its, wanted] = [partition.toml().settings, settings];
+            let count = settings.get(Setting::Partitions).unwrap_or(partition.count().into());
+            its.with(Setting::Partitions, partition.count().into()) == wanted.with(Setting::Partitions, count)
+        };
         match partitions.named(name) {
-            None => self.begin_creation(cx, partitions, name, settings, op.caller.address()),
-            Some(partition) if partition.toml().settings == settings || settings == Settings::NONE => {
+            None => self.begin_topic(cx, partitions, name, settings, op.caller.address()),
+            Some(partition) if are_its(partition) || settings == Settings::NONE => {
                 Ok(Outcome::Done(Reply::Created { topic: name.into() }))
             }
             Some(_) => Err(RequestError::new(
@@ -117,7 +135,109 @@ impl Catalogue {
         }
     }
 
-    /// Starts to create a topic, unless one of this name is being created or deleted. `maker` is the address of the client
+    /// Starts the next step of creating a topic for a client, with all its partitions. Returns the wait for that.
+    ///
+    /// Partition 0, which has their number, comes last. A crash before that leaves empty topics, which a repeat takes over.
+    pub(super) fn begin_topic(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        name: &str,
+        mut settings: Settings,
+        maker: &str,
+    ) -> HandlerResult {
+        if name == layout::KAFKA_COMMITS {
+            return Err(only_for_commits());
+        }
+        // Its messages must not begin anew by mistake, and nobody would read those behind the last partition.
+        if names::split_partition(name)
+            .is_some_and(|(topic, _)| partitions.named(topic).is_some_and(|it| it.count() > 1))
+        {
+            return Err(partitions.missing(name));
+        }
+        let usual = cx.config.topic_defaults.partitions();
+        let is_plain = !layout::is_of_dead_letters(name) && names::split_partition(name).is_none();
+        if settings.get(Setting::Partitions).is_none() && usual > 1 && is_plain {
+            settings.set(Setting::Partitions, Some(usual.into()));
+        }
+        let folder = names::folder(name);
+        if !self.deleting.contains_key(&*folder)
+            && !partitions.quarantined().contains_key(&*folder)
+            && let Some(wait) = self.begin_partitions(cx, partitions, name, 1..settings.partitions(), maker)?
+        {
+            return Ok(wait);
+        }
+        self.begin_creation(cx, partitions, name, settings, maker)
+    }
+
+    /// Starts to create the partitions of a topic that are missing, apart from the first. `new`: those that it does not have yet.
+    /// `None`: all are there.
+    pub(super) fn begin_partitions(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        topic: &str,
+        new: Range<u32>,
+        maker: &str,
+    ) -> Result<Option<Outcome>, RequestError> {
+        if new.end == 1 {
+            return Ok(None);
+        }
+        cx.io.spend(u64::from(new.end) * meter::TOPIC);
+        let mut missing = Vec::new();
+        for (index, name) in (0..new.end).map(|index| (index, names::partition(topic, index))) {
+            let is_taken = |other: &Partition| match index {
+                0 => new.start == 1,
+                _ => index >= new.start && (other.log().next().0 > 0 || other.count() > 1),
+            };
+            match partitions.named(&name) {
+                Some(other) if is_taken(other) => {
+                    let message = format!(
+                        "there is a topic {name}, and a partition of {topic} needs this name; nothing was changed"
+                    );
+                    return Err(RequestError::new(Code::BadRequest, message));
+                }
+                None if index > 0 => missing.push(name),
+                _ => {}
+            }
+        }
+        let fresh = missing.iter().filter(|name| !self.creating.contains(&*names::folder(name))).count();
+        if fresh > 0 {
+            let first = usize::from(partitions.named(topic).is_none());
+            self.check_quotas(cx, partitions.len() + self.creating.len() + fresh + first - 1, "")?;
+        }
+        let mut wait = None;
+        for name in missing.iter().take(CREATIONS_AT_ONCE) {
+            // If partition 0 is ever set aside, this is served as a topic of its own. No default may empty it then.
+            wait = Some(self.begin_creation(cx, partitions, name, Settings::keeping_all(), maker)?);
+        }
+        Ok(wait)
+    }
+
+    /// ALTER. New partitions are made before their number is stored.
+    pub(super) fn alter(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        op: &Operation,
+        name: &str,
+        change: &Change,
+    ) -> Result<Option<Outcome>, RequestError> {
+        let first = partitions.topic(name)?;
+        let (before, after) = (first.count(), change.apply(first.toml().settings));
+        check_settings(cx, name, &change.apply(Settings::NONE))?;
+        if after.partitions() < before {
+            let message =
+                format!("topic {name} has {before} partitions, and their number can only grow; nothing was changed");
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        if change.apply(Settings::NONE).get(Setting::Partitions).is_none() {
+            return Ok(None);
+        }
+        self.begin_partitions(cx, partitions, name, before..after.partitions(), op.caller.address())
+    }
+
+    /// Starts to create a log, unless one of this name is being created or deleted. `maker` is the address of the client
     /// that wants it, or empty. Returns the wait for that.
     pub(super) fn begin_creation(
         &mut self,
@@ -182,19 +302,29 @@ impl Catalogue {
         operation: Ticket,
         name: &str,
     ) -> HandlerResult {
-        let name = &*names::folder(name);
+        let (full_name, name) = (name, &*names::folder(name));
         if name == layout::DEFAULT_TOPIC {
             let message = format!("topic {name} can't be deleted; PURGE @{name} takes its messages away");
             return Err(RequestError::new(Code::BadRequest, message));
         }
-        if let Some((_, deletes)) = self.deleting.get_mut(name) {
-            deletes.push(operation);
+        if let Some(deletion) = self.deleting.get_mut(name) {
+            deletion.operations.push(operation);
             return Ok(Outcome::Pending);
         }
-        let partition = partitions.unname(name).ok_or_else(|| no_topic(name))?;
-        partition.retire(cx);
-        self.makers.remove(name);
-        self.deleting.insert(name.into(), (partition.id(), Vec::from([operation])));
+        partitions.named(full_name).ok_or_else(|| no_topic(name))?;
+        let others = (1..partitions.topic(full_name)?.count()).map(|index| names::partition(full_name, index));
+        let others: Vec<String> = others.map(|other| names::folder(&other).into()).collect();
+        if let Some(damaged) = others.iter().find(|other| partitions.quarantined().contains_key(*other)) {
+            return Err(partitions.missing(damaged));
+        }
+        let first = (name.into(), Vec::from([operation]), others.clone());
+        for (name, operations, after) in others.into_iter().map(|other| (other, Vec::new(), Vec::new())).chain([first])
+        {
+            let Some(partition) = partitions.unname(&name) else { continue };
+            partition.retire(cx);
+            self.makers.remove(&name);
+            self.deleting.insert(name, Deletion { partition: partition.id(), operations, after });
+        }
         Ok(Outcome::Pending)
     }
 
@@ -214,7 +344,8 @@ impl Catalogue {
         if self.deleting_queues.iter().any(|id| partitions.get_mut(*id).is_some_and(|it| it.remove_next_queue(cx))) {
             return true;
         }
-        let mut ids = self.deleting.values().map(|(id, _)| *id);
+        let is_next = |deletion: &&Deletion| !deletion.after.iter().any(|other| self.deleting.contains_key(other));
+        let mut ids = self.deleting.values().filter(is_next).map(|deletion| deletion.partition);
         let Some(id) = ids.find(|id| partitions.get(*id).is_some_and(Partition::can_close)) else { return false };
         let remove = partitions.remove(id).expect("just found").close(cx);
         self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });

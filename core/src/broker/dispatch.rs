@@ -48,6 +48,7 @@ impl Broker {
             Notice::Room => dead_letters.advance(cx, catalogue, partitions),
             Notice::Durable(key) if cx.sharing.log == Some(key) => self.commit_log.durable_moved(cx, partitions),
             Notice::Durable(key) => {
+                self.coordinator.durable_moved(cx, partitions, key);
                 if let Some(replication) = replication {
                     partitions.log(key).into_iter().for_each(|log| replication.durable_moved(log));
                 }
@@ -90,6 +91,8 @@ impl Broker {
     }
 
     pub(super) fn topics_changed(&mut self) {
+        self.partitions.link(&mut self.cx);
+        self.maintenance.topics_changed(&mut self.cx, &self.partitions);
         self.catalogue.arm_age(&mut self.cx, &self.partitions);
         self.budget.bound_caches(&self.cx, &self.partitions);
         let limits = self.partitions.iter().map(Partition::message_bytes_max);
@@ -137,6 +140,7 @@ impl Broker {
             _ if cx.has_ended() => {}
             Home::Log(key) => self.in_partition(key.partition, |partition, cx| partition.resume(cx, task)),
             Home::CommitLog => self.commit_log.resume(cx, partitions, task),
+            Home::Coordinator => self.coordinator.resume(cx, partitions, task),
             Home::Sessions => sessions.resume(cx, task),
             Home::Catalogue => catalogue.resume(cx, partitions, task),
             Home::Maintenance => maintenance.resume(cx, partitions, task, &|since| sessions.was_active_since(since)),
@@ -172,6 +176,9 @@ impl Broker {
             Timer::SignIn => sessions.check_next_password(cx),
             Timer::Refusals => sessions.report_refusals(cx),
 
+            Timer::Members => self.coordinator.timer_fired(cx),
+
+            Timer::Compact => maintenance.compact_timer(cx, partitions),
             Timer::Pack => maintenance.pack_timer(cx, partitions),
             Timer::Scrub => maintenance.scrub_timer(cx, partitions, &|since| sessions.was_active_since(since)),
             Timer::Full => maintenance.probe_for_space(cx),

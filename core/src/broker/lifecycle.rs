@@ -116,7 +116,9 @@ impl Broker {
             }
         }
         partitions.all_mut().for_each(|partition| partition.started(cx));
+        partitions.link(cx);
         self.commit_log.open(cx, partitions, started.kept);
+        self.coordinator.started(cx, partitions);
         cx.notify(Notice::TopicsChanged);
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
@@ -178,6 +180,7 @@ impl Broker {
         self.sessions.serve_all();
         self.partitions.logs().for_each(|log| log.wind_down(&mut self.cx));
         self.maintenance.stop();
+        self.coordinator.stop(&mut self.cx);
         self.replication.iter_mut().for_each(|replication| replication.stop(&self.cx));
     }
 

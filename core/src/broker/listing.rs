@@ -63,7 +63,9 @@ impl Listing {
         let part = match &mut self.content {
             Content::Topics(count) => {
                 let mut topics: Vec<TopicStatus> = names.iter().map(|name| status(cx, partitions, name)).collect();
-                topics.retain(|status| cx.config.users.is_none() || self.op.caller.may_observe(&status.topic));
+                topics.retain(|status| {
+                    cx.config.users.is_none() || self.op.caller.may_observe(cx.topic_of(&status.topic))
+                });
                 *count += topics.len() as u64;
                 Reply::Topics(topics)
             }

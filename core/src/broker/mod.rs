@@ -7,6 +7,7 @@
 //! begin in `routing.rs`.
 
 mod budget;
+mod calls;
 mod capacity;
 mod catalogue;
 mod dead_letters;
@@ -21,6 +22,7 @@ mod waits;
 use crate::commit_log::CommitLog;
 use crate::config::Config;
 use crate::context::Context;
+use crate::coordinator::Coordinator;
 use crate::copies::{Choice, Location};
 use crate::effect::{ConnectionId, Effect, Effects, Outcome};
 use crate::event::{Event, Now};
@@ -60,6 +62,7 @@ pub struct Broker {
     sessions: Sessions,
     partitions: Partitions,
     commit_log: CommitLog,
+    coordinator: Coordinator,
     maintenance: Maintenance,
     /// `None`: the broker has only one directory.
     replication: Option<Replication>,
@@ -90,8 +93,10 @@ impl Broker {
     /// A broker whose connections get their codecs from this function.
     pub(crate) fn with_codecs(config: Config, codec_for: CodecFor) -> Result<Broker, String> {
         config.validate()?;
+        let cx = Context::new(config);
         Ok(Broker {
-            cx: Context::new(config),
+            coordinator: Coordinator::new(&cx),
+            cx,
             sessions: Sessions::new(codec_for),
             partitions: Partitions::default(),
             commit_log: CommitLog::new(),
@@ -137,6 +142,7 @@ impl Broker {
             Event::Wake => {}
             Event::Completed { id, result } => self.completed(id, result),
             Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
+            Event::Reached { connection, address } => sessions.reached(connection, address),
             Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
             Event::Received { connection, bytes } => sessions.received(cx, connection, bytes),
             Event::InputEnded { connection } => self.input_ended(connection),

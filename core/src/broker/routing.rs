@@ -1,6 +1,7 @@
 //! Routing: finds who runs an operation, and acts on the outcome. This is the index of all requests; those on one
 //! partition continue in `partition/requests.rs`.
 
+use super::calls::{Calls, not_published};
 use super::listing::{Content, Listing};
 use super::metrics::{List, OfBroker};
 use super::waits::Parked;
@@ -9,10 +10,11 @@ use crate::commit_log::NotBegun;
 use crate::context::Context;
 use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
-use crate::format::names;
+use crate::format::{layout, names};
+use crate::log::admit::only_for_commits;
 use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
-use crate::partition::{NotPublished, no_topic};
-use crate::protocol::{Hello, Level, Publish, Reply, Request, Ticket, Transaction, name_of};
+use crate::partition::no_topic;
+use crate::protocol::{Ask, Hello, Level, Publish, Reply, Request, Ticket, Transaction, name_of};
 use crate::session::audit_request;
 use crate::settings::Settings;
 use alloc::boxed::Box;
@@ -56,6 +58,22 @@ impl Broker {
             }
             Request::Hello => Ok(Outcome::Done(self.hello())),
 
+            Request::Call(call) => self.call(op, call.ask()),
+            Request::Alter { .. }
+            | Request::Delete { group: None, .. }
+            | Request::Purge { .. }
+            | Request::Trim { .. }
+                if request.verb_and_topic().1 == Some(layout::KAFKA_COMMITS) =>
+            {
+                Err(only_for_commits())
+            }
+            Request::Alter { topic, change } => match catalogue.alter(cx, partitions, op, topic, change)? {
+                Some(wait) => Ok(wait),
+                None => partitions.named_mut(topic).expect("it was checked").execute(cx, op, request, 0),
+            },
+            Request::Settings { topic } if partitions.named(name_of(topic)).is_some() => {
+                partitions.named_mut(name_of(topic)).expect("just found").execute(cx, op, request, 0)
+            }
             Request::Create { topic, settings } => catalogue.create(cx, partitions, op, topic, **settings),
             Request::Delete { topic, group: None } => catalogue.delete(cx, partitions, op.id, topic),
             Request::Delete { topic, .. } if partitions.named(topic).is_none() => Err(no_topic(topic)),
@@ -93,24 +111,33 @@ impl Broker {
         let Broker { cx, partitions, .. } = self;
         cx.can_reach(publish.level)?;
         let name = name_of(&publish.topic);
-        let Some(partition) = partitions.named_mut(name) else {
+        let Some(mut partition) = partitions.named_mut(name) else {
             return self.auto_create(op, name).unwrap_or_else(|| Err(self.partitions.missing(name)));
         };
-        match partition.publish(cx, op, publish) {
-            Ok(outcome) => Ok(outcome),
-            Err(NotPublished::Refused(error)) => Err(error),
-            Err(NotPublished::OverTotal(over)) => {
-                let log = partition.log().clone();
-                capacity::make_room_for_publish(cx, partitions, &log, &over)
-            }
+        if let Some(count) = partition.stands_for_several(name) {
+            let chosen = partitions.choose(name, count, publish)?;
+            partition = partitions.find(&chosen)?;
         }
+        let (id, published) = (partition.id(), partition.publish(cx, op, publish));
+        published.or_else(|why| not_published(cx, partitions, id, why))
+    }
+
+    fn call(&mut self, op: &Operation, ask: &Ask) -> HandlerResult {
+        if let Ask::Ensure(topic) = ask
+            && self.partitions.named(topic).is_none()
+            && let Some(creation) = self.auto_create(op, topic)
+        {
+            return creation;
+        }
+        let Broker { cx, partitions, catalogue, coordinator, .. } = self;
+        Calls { cx, partitions, catalogue, coordinator }.run(op, ask)
     }
 
     /// Begins to create the missing topic of a publish. `None`: the settings don't allow that.
     fn auto_create(&mut self, op: &Operation, name: &str) -> Option<HandlerResult> {
         let Broker { cx, partitions, catalogue, .. } = self;
         if cx.config.auto_create {
-            return Some(catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address()));
+            return Some(catalogue.begin_topic(cx, partitions, name, Settings::NONE, op.caller.address()));
         }
         (op.is_for_streams && cx.config.auto_create_streams).then(|| self.create_if_allowed(op, name))
     }
@@ -118,7 +145,7 @@ impl Broker {
     fn create_if_allowed(&mut self, op: &Operation, name: &str) -> HandlerResult {
         let Broker { cx, sessions, partitions, catalogue, .. } = self;
         sessions.authorize(cx, &op.caller, &Request::Create { topic: name.into(), settings: Box::default() })?;
-        catalogue.begin_creation(cx, partitions, name, Settings::NONE, op.caller.address())
+        catalogue.begin_topic(cx, partitions, name, Settings::NONE, op.caller.address())
     }
 
     // ---- operations on several partitions ----

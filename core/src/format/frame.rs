@@ -138,6 +138,12 @@ impl<'a> Frame<'a> {
         }
     }
 
+    /// Appends a frame with some of the messages of this batch: those from `first` on that are in `piece`.
+    pub(crate) fn encode_piece(&self, out: &mut Vec<u8>, salt: Salt, first: u64, piece: &message::Batch) {
+        let durable = self.evidence().unwrap_or(0);
+        encode(out, salt, first, durable, Kind::Batch as u8, self.stamped_ms(), |out| piece.encode(out));
+    }
+
     /// The producer and the sequence that identify the publish: one message, or a whole batch.
     pub fn producer(&self) -> Option<(u64, u32)> {
         // Most messages have no producer, and need not be parsed.

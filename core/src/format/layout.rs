@@ -41,6 +41,8 @@ pub(crate) const COPIES_SPARE: &str = "copies.spare";
 pub const HISTORY: &str = "topics/.history";
 /// The commit log has the files of a topic of this name, which no topic can have.
 pub const COMMIT_LOG: &str = ".commit";
+/// The topic in which the offsets are stored that Kafka's groups commit.
+pub const KAFKA_COMMITS: &str = "__kafka_commits";
 /// The directory with a file for each copy that does not count until the operator accepts it.
 pub(crate) const HELD: &str = "held";
 /// In an object store: the sign of life of the broker that uses it.

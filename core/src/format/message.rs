@@ -108,6 +108,16 @@ impl<'a> Message<'a> {
         nulls
     }
 
+    /// Whether its value is null, and not only empty.
+    pub(crate) fn is_null(&self) -> bool {
+        self.is_null
+    }
+
+    /// The time that its producer has given it, or else the broker.
+    pub(crate) fn time_ms(&self) -> i64 {
+        self.sent_ms.unwrap_or(self.timestamp_ms)
+    }
+
     /// Whether it has a header that work queues act on.
     #[inline]
     pub(crate) fn has_job_header(&self) -> bool {
@@ -269,17 +279,31 @@ impl Batch {
 
     /// The most bytes that the key, the headers and the value of one of its messages have.
     pub(crate) fn largest(&self) -> usize {
-        let mut rest = Cursor(&self.bytes);
         let bytes = |message: Message<'_>| {
             let headers: usize = message.headers().map(|(name, value)| name.len() + value.len()).sum();
             message.key.map_or(0, <[u8]>::len) + headers + message.value.len()
         };
-        core::iter::from_fn(|| rest.batched(0)).map(bytes).max().unwrap_or(0)
+        self.messages().map(bytes).max().unwrap_or(0)
+    }
+
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &[u8]> {
+        self.messages().filter_map(|message| message.key)
+    }
+
+    pub(crate) fn messages(&self) -> impl Iterator<Item = Message<'_>> {
+        let mut rest = Cursor(&self.bytes);
+        core::iter::from_fn(move || rest.batched(0))
+    }
+
+    /// Appends a stored message without its producer, which stands for the whole batch that it was in.
+    pub(crate) fn push_stored(&mut self, message: &Message<'_>) {
+        let headers: Vec<_> = message.headers().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
+        let head = Head { producer: None, sent_ms: message.sent_ms, key: message.key, headers: &headers };
+        self.push_with_nulls(&head, &message.nulls(), message.value.len(), |out| out.extend_from_slice(message.value));
     }
 
     pub(crate) fn has_empty_value(&self) -> bool {
-        let mut rest = Cursor(&self.bytes);
-        core::iter::from_fn(|| rest.batched(0)).any(|message| message.value.is_empty())
+        self.messages().any(|message| message.value.is_empty())
     }
 
     /// Appends the batch to a frame, after the prefix.

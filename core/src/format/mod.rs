@@ -8,6 +8,7 @@ pub mod backlog;
 pub mod commit_record;
 pub mod copies_file;
 pub mod frame;
+pub(crate) mod group_commit;
 pub(crate) mod history;
 pub mod job;
 pub mod journal;

@@ -12,13 +12,14 @@
 pub use super::layout::{folder, is_plain};
 use alloc::borrow::Cow;
 use alloc::format;
+use alloc::string::String;
 use core::str;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-/// The most bytes of a name, as in Kafka. The suffix of dead letters does not count, so that every topic can have them.
+/// The most bytes of a name, as in Kafka. The suffixes of a partition and of dead letters don't count, so that every topic can have them.
 pub const BYTES_MAX: usize = 249;
 /// The most bytes of an escaped name.
-pub(crate) const ESCAPED_BYTES_MAX: usize = 3 * BYTES_MAX + DEAD_SUFFIX.len();
+pub(crate) const ESCAPED_BYTES_MAX: usize = 3 * BYTES_MAX + "%231023".len() + DEAD_SUFFIX.len();
 pub(super) const DEAD_SUFFIX: &str = ".dead";
 const HASH_DIGITS: usize = 32;
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'-');
@@ -29,13 +30,30 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'
 /// Half a sentence that says why they are none.
 pub fn check(name: &[u8]) -> Result<&str, &'static str> {
     let name = str::from_utf8(name).map_err(|_| "a name is UTF-8 text")?;
-    if name.is_empty() || name.strip_suffix(DEAD_SUFFIX).unwrap_or(name).len() > BYTES_MAX {
+    let stem = name.strip_suffix(DEAD_SUFFIX).unwrap_or(name);
+    if name.is_empty() || (stem.len() > BYTES_MAX && split_at(stem, "#").map_or(stem, |it| it.0).len() > BYTES_MAX) {
         return Err("a name has 1 to 249 bytes");
     }
     match name.strip_prefix('@') {
         Some(rest) if is_word(rest) => Err("leave out the @, which only marks a topic in a request"),
         _ => Ok(name),
     }
+}
+
+/// The escaped name of a partition of the topic with this escaped name: `orders#3`.
+pub(crate) fn partition(topic: &str, index: u32) -> String {
+    format!("{topic}%23{index}")
+}
+
+/// Reverses [`partition`]. It is the name of a partition only if that topic has so many.
+pub(crate) fn split_partition(escaped: &str) -> Option<(&str, u32)> {
+    split_at(escaped, "%23")
+}
+
+fn split_at<'a>(name: &'a str, mark: &str) -> Option<(&'a str, u32)> {
+    let (topic, digits) = name.rsplit_once(mark)?;
+    let index = digits.parse().ok().filter(|index: &u32| digits.len() <= 4 && format!("{index}") == digits)?;
+    Some((topic, index))
 }
 
 pub(super) fn is_word(name: &str) -> bool {
@@ -77,7 +95,6 @@ pub(crate) fn is_escaped(text: &str) -> bool {
 mod tests {
     use super::*;
     use crate::format::layout::is_topic_name as is_folder;
-    use alloc::string::String;
     use proptest::prelude::*;
 
     /// The folders are part of the format.

@@ -7,6 +7,7 @@ use super::source::Source;
 use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::history::History;
 use crate::format::layout;
+use crate::format::message::Batch;
 use crate::io::Io;
 use crate::log::Trouble;
 use crate::log::index::Index;
@@ -175,7 +176,7 @@ impl<'a> Merger<'a> {
 
     /// Who has the first of these offsets, and up to where that record is used. If nobody has it: where to look next.
     async fn find(&mut self, offsets: Range<u64>) -> (Option<usize>, u64) {
-        let (mut lost, mut end) = (None, offsets.end);
+        let (mut lost, mut split, mut end) = (None, None, offsets.end);
         for (at, donor) in self.donors.iter_mut().enumerate().filter(|(_, donor)| offsets.start < donor.shared_end) {
             let Some(record) = donor.records.seek(offsets.start).await else { continue };
             let Range { start: first, end: behind } = record.offsets;
@@ -186,6 +187,8 @@ impl<'a> Merger<'a> {
             // Recovery can't judge a last segment that has a run.
             let may_be_run = at == 0 || (donor.is_ancestor && offsets.end < u64::MAX);
             match record.kind {
+                // Compaction has split this batch elsewhere.
+                Kind::Batch if first < offsets.start && behind <= donor.shared_end => split = split.or(Some(at)),
                 _ if first > offsets.start || !may_be_run => {}
                 Kind::RemovedRun => return (Some(at), end),
                 // A repair has given these messages up, but another copy may have them.
@@ -193,7 +196,7 @@ impl<'a> Merger<'a> {
                 _ => {}
             }
         }
-        (lost, end)
+        (split.or(lost), end)
     }
 }
 
@@ -222,7 +225,7 @@ impl Writer {
         self.pending.resize(self.pending.len() + bytes as usize, 0);
     }
 
-    /// Appends a record. Of a run only `offsets` are used.
+    /// Appends a record. Of a run or a batch only `offsets` are used.
     async fn push(&mut self, record: &Record, offsets: Range<u64>) -> Result<(), Trouble> {
         let at = self.pending.len();
         if record.is_run() {
@@ -230,6 +233,13 @@ impl Writer {
             let payload = [&record.payload[..frame::PREFIX_BYTES], &count.to_be_bytes()].concat();
             frame::seal(&mut self.pending, self.salt, offsets.start, &payload);
             self.removed += count;
+        } else if record.offsets != offsets {
+            let (mut whole, mut piece) = (Vec::new(), Batch::default());
+            frame::seal(&mut whole, self.salt, record.offsets.start, &record.payload);
+            let frame = frame::decoded_before(&whole).expect("it was just sealed");
+            let wanted = frame.messages().into_iter().flatten().filter(|(offset, _)| offsets.contains(offset));
+            wanted.for_each(|(_, message)| piece.push_stored(&message));
+            frame.encode_piece(&mut self.pending, self.salt, offsets.start, &piece);
         } else {
             frame::seal(&mut self.pending, self.salt, offsets.start, &record.payload);
         }

@@ -11,6 +11,7 @@ use crate::effect::{ConnectionId, Effect, IoError};
 use crate::error::{Code, RequestError};
 use crate::format::frame::{self, Kind, Salt};
 use crate::format::job::Due;
+use crate::format::layout;
 use crate::io::{Owner, Work};
 use crate::memory::Use;
 use crate::protocol::{Content, Level, Publish};
@@ -20,6 +21,14 @@ use alloc::vec::Vec;
 /// Stands for the broker itself where a publish needs a connection. It publishes dead letters, each of which frees more
 /// memory than it takes.
 pub(crate) const BROKER: ConnectionId = ConnectionId(u64::MAX);
+
+/// Who publishes.
+#[derive(Clone, Copy)]
+pub(crate) enum Sender {
+    Client(ConnectionId),
+    /// It waits while the queue is full, and then its batch gets in whatever its size.
+    Patient(ConnectionId),
+}
 
 /// The result of admitting a publish.
 pub(crate) enum Admission {
@@ -49,7 +58,8 @@ pub(crate) enum Appended {
 impl Log {
     /// Admits a message or a batch, or says why that is not possible. The offset is that of the first message. `mark`
     /// is the last batch of this connection (see [`Gather`](super::gather::Gather)).
-    pub(crate) fn admit(&mut self, connection: ConnectionId, mark: &mut Option<Mark>, publish: &Publish) -> Admission {
+    pub(crate) fn admit(&mut self, sender: Sender, mark: &mut Option<Mark>, publish: &Publish) -> Admission {
+        let (Sender::Client(connection) | Sender::Patient(connection)) = sender;
         if let Some(first) = self.known(publish) {
             return Admission::Known(first);
         }
@@ -57,8 +67,14 @@ impl Log {
         if let Some(refusal) = self.refuse(publish, size).filter(|_| connection != BROKER) {
             return Admission::Refused(refusal);
         }
-        let admission = self.queue_is_full(connection, publish.count(), size).or_else(|| self.keep_capacity(size));
-        if let Some(admission) = admission.or_else(|| self.make_room(size)) {
+        let admission = match sender {
+            Sender::Client(_) => self.queue_is_full(connection, publish.count(), size),
+            Sender::Patient(_) => match self.queue_is_full(connection, 1, 0) {
+                Some(Admission::Refused(error)) if error.code != Code::DiskFull => Some(Admission::Wait),
+                other => other,
+            },
+        };
+        if let Some(admission) = admission.or_else(|| self.keep_capacity(size)).or_else(|| self.make_room(size)) {
             return admission;
         }
         let offset = self.put_publish(connection, publish, size);
@@ -78,7 +94,10 @@ impl Log {
     #[inline]
     pub(crate) fn refuse(&self, publish: &Publish, size: u64) -> Option<RequestError> {
         let max = self.rules.message_bytes_max;
-        if size > max && publish.content.largest() as u64 > max {
+        if size > max && (max == 0 || publish.content.largest() as u64 > max) {
+            if max == 0 {
+                return Some(only_for_commits());
+            }
             return Some(too_large(&self.name, publish.content.largest(), max));
         }
         if !self.rules.takes_empty_values && publish.content.has_empty_value() {
@@ -374,6 +393,12 @@ fn too_large(topic: &str, bytes: usize, max: u64) -> RequestError {
          raise its max-message-bytes"
     );
     RequestError::new(Code::TooLarge, sentence)
+}
+
+pub(crate) fn only_for_commits() -> RequestError {
+    let sentence =
+        format!("only the broker changes topic {}, which has the offsets of Kafka's groups", layout::KAFKA_COMMITS);
+    RequestError::new(Code::Denied, sentence)
 }
 
 /// The reply while the disk is full (P11).

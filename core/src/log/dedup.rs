@@ -25,10 +25,12 @@ use crate::format::producers::{self, Closed, Producers};
 pub(crate) use crate::format::producers::{First, Id};
 use crate::io::Io;
 use crate::log::{Log, SharedLog, Trouble, clean, files};
+use crate::protocol::{Publish, Refusal};
 use crate::settings::{Policy, Setting};
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use bytes::Bytes;
+use core::ops::RangeInclusive;
 
 /// A file takes whole blocks of the file system.
 const BLOCK_BYTES: u64 = 4096;
@@ -87,6 +89,23 @@ pub(crate) async fn store_below(io: &Io, log: &SharedLog, end: u64) -> Result<()
 }
 
 impl Log {
+    /// For a Kafka producer, whose batches are stored in the order of their sequences or not at all (P16). The lowest 16 bits of its
+    /// number are its epoch. One that is not remembered can begin anywhere: it may have been idle for longer than the window.
+    pub(crate) fn out_of_order(&self, publish: &Publish) -> Option<Refusal> {
+        /// So many batches of a partition can be in flight.
+        const IN_FLIGHT: u64 = 5;
+        let (producer, sequence) = publish.id.filter(|_| self.known(publish).is_none())?;
+        if self.rules.dedup.sequences < IN_FLIGHT {
+            return Some(Refusal::NoDedup);
+        }
+        let ((latest, last), first) = self.dedup.last_of(producer & !0xffff..=producer | 0xffff)?;
+        if latest > producer {
+            return Some(Refusal::OldProducerEpoch);
+        }
+        let expected = if latest == producer { last.wrapping_add(first.count) & i32::MAX as u32 } else { 0 };
+        (sequence != expected).then_some(Refusal::OutOfOrder)
+    }
+
     /// If the log start moves to `start`, the segments below this offset are removed. The segment that contains the
     /// start stays, and a restart takes the publishes from there.
     fn end_of_removal(&self, start: u64) -> u64 {
@@ -155,6 +174,13 @@ impl Dedup {
     /// Where this publish was stored, if it is remembered. It may not be written to the disk yet.
     pub(crate) fn known(&self, id: Id, now_ms: i64, window: Window) -> Option<First> {
         if window.sequences == 0 { None } else { self.find(id, now_ms, window.age_ms_max) }
+    }
+
+    /// The last publish of the highest of these producers that is remembered.
+    pub(crate) fn last_of(&self, producers: RangeInclusive<u64>) -> Option<(Id, First)> {
+        let (producer, entry) = self.producers.range(producers).next_back()?;
+        let (sequence, _) = entry.order.back()?;
+        Some(((*producer, *sequence), *entry.firsts.get(sequence)?))
     }
 
     /// Where this publish was stored, if it is remembered and no older than `age_ms_max`.

@@ -271,7 +271,7 @@ impl LogHandle {
     /// For a stop or a deletion: forces the rest at once, and begins no roll and no pack.
     pub(crate) fn wind_down(&self, cx: &mut Context) {
         let mut log = self.borrow_mut();
-        (log.commit.flush_now, log.packing.cancelled) = (true, true);
+        (log.commit.flush_now, log.packing.cancelled, log.is_winding_down) = (true, true, true);
         if log.roll == Roll::Wanted {
             log.roll = Roll::No;
         }

@@ -15,6 +15,7 @@ pub(crate) mod capacity;
 pub(crate) mod check;
 pub(crate) mod clean;
 pub(crate) mod commit;
+pub(crate) mod compact;
 mod coverage;
 pub(crate) mod create;
 pub(crate) mod dedup;
@@ -31,6 +32,7 @@ pub(crate) mod recovered;
 pub(crate) mod retention;
 pub(crate) mod roll;
 pub(crate) mod rules;
+pub(crate) mod sent;
 mod share;
 #[doc(hidden)]
 pub mod sidecar;
@@ -226,6 +228,8 @@ pub(crate) struct Log {
     retention: Retention,
     /// The log was deleted. No new work is begun, and its files are removed when the current work has ended.
     deleting: bool,
+    /// The broker stops, or the log is being deleted.
+    is_winding_down: bool,
     /// When the last message was published, or something else in its directory was changed.
     last_change_ns: u64,
     /// The tasks that work on it.
@@ -316,6 +320,7 @@ impl Log {
             damage: None,
             retention: Retention::default(),
             deleting: false,
+            is_winding_down: false,
             last_change_ns: 0,
             users: InUse::default(),
             counted: Part::default(),

@@ -15,11 +15,14 @@
 use crate::effect::{FileId, IoError};
 use crate::format::frame::{self, Frame, Kind, Salt};
 use crate::format::layout;
+use crate::format::message::Batch;
 use crate::format::scan::{Scan, Step};
 use crate::io::Io;
+use crate::log::compact::Keys;
 use crate::log::index::Index;
 use crate::log::{Checked, Log, Segment, SharedLog, Trouble, clean, dedup};
 use alloc::format;
+use alloc::rc::Rc;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
@@ -42,6 +45,14 @@ pub(crate) struct PackState {
     pub(crate) saved_bytes: u64,
     /// How many attempts have failed.
     pub(crate) failed: u64,
+}
+
+/// Which messages stay in a segment.
+pub(crate) enum Keep {
+    /// Those with these offsets, which ascend, and all others of their batches.
+    Offsets(Vec<u64>),
+    /// Those that compaction leaves. Batches are split for that.
+    Latest(Rc<Keys>),
 }
 
 /// The result of packing a segment.
@@ -121,8 +132,8 @@ pub(crate) fn within(offsets: &[u64], range: Range<u64>) -> &[u64] {
     &behind[..behind.partition_point(|offset| *offset < range.end)]
 }
 
-/// Rewrites the segment at `base`. `live` are its unconfirmed messages, in ascending order.
-pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, live: Vec<u64>) -> Packed {
+/// Rewrites the segment at `base`.
+pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packed {
     let (path, dir, end) = {
         let log = log.borrow();
         let Some(at) = log.segments.iter().position(|segment| segment.base == base) else { return Packed::GivenUp };
@@ -150,7 +161,7 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, live: Vec<u64>) -> P
         Ok(file) => file,
         Err(error) => return Packed::Failed(error),
     };
-    let written = write(&io, &log, base, &live, file).await;
+    let written = write(&io, &log, base, &keep, file).await;
     let is_there = log.borrow().segments.iter().any(|segment| segment.base == base);
     let (end, index, removed) = match written {
         Ok(Some(written)) if is_there && !log.borrow().packing.cancelled => written,
@@ -172,7 +183,10 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, live: Vec<u64>) -> P
         failed => failed,
     };
     match renamed {
-        Ok(()) => Packed::Done { file, end, index, removed, live: live.len() as u64 },
+        Ok(()) => {
+            let live = if let Keep::Offsets(live) = keep { live.len() as u64 } else { u64::MAX };
+            Packed::Done { file, end, index, removed, live }
+        }
         Err(error) => Packed::Halt(error),
     }
 }
@@ -181,7 +195,7 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, live: Vec<u64>) -> P
 type Written = (u64, Index, u64);
 
 /// Writes and forces the new file. `None`: it was cancelled, or the segment is gone.
-async fn write(io: &Io, log: &SharedLog, base: u64, live: &[u64], file: FileId) -> Result<Option<Written>, IoError> {
+async fn write(io: &Io, log: &SharedLog, base: u64, keep: &Keep, file: FileId) -> Result<Option<Written>, IoError> {
     let (old, length, salt, durable, mut index) = {
         let log = log.borrow();
         let Some(segment) = log.segment_of(base).filter(|segment| segment.base == base) else { return Ok(None) };
@@ -193,7 +207,7 @@ async fn write(io: &Io, log: &SharedLog, base: u64, live: &[u64], file: FileId) 
     while scan.position() < length {
         match scan.step() {
             Step::Frame { frame, .. } => {
-                out.take(&frame, live, io.now().wall_ms, &mut index);
+                out.take(&frame, keep, io.now().wall_ms, &mut index);
                 continue;
             }
             Step::NeedBytes(_) => {}
@@ -249,24 +263,53 @@ struct Out {
 }
 
 impl Out {
-    fn take(&mut self, frame: &Frame<'_>, live: &[u64], wall_ms: i64, index: &mut Index) {
+    fn take(&mut self, frame: &Frame<'_>, keep: &Keep, wall_ms: i64, index: &mut Index) {
         let end = frame.offset + frame.count;
         let goes = match frame.kind {
             // Padding was needed only for an earlier force.
             Kind::Padding => return,
             Kind::RemovedRun => true,
-            Kind::Message | Kind::Batch => within(live, frame.offset..end).is_empty(),
+            Kind::Message | Kind::Batch => match keep {
+                Keep::Offsets(live) => within(live, frame.offset..end).is_empty(),
+                Keep::Latest(keys) if frame.visit_messages(|offset, it| keys.keep(offset, &it)) == Some(false) => {
+                    return self.split(frame, keys, wall_ms, index);
+                }
+                Keep::Latest(_) => false,
+            },
             Kind::LostRun | Kind::QueueOperation => false,
         };
         if goes {
-            let from = self.run.take().map_or(frame.offset, |run| run.start);
-            self.run = Some(from..end);
-            return;
+            return self.remove(frame.offset..end);
         }
         self.end_run(wall_ms, index);
         index.note_frame(self.position, frame);
         frame::seal(&mut self.bytes, self.salt, frame.offset, frame.payload);
         self.position += frame.size() as u64;
+    }
+
+    fn remove(&mut self, offsets: Range<u64>) {
+        self.run = Some(self.run.take().map_or(offsets.start, |run| run.start)..offsets.end);
+    }
+
+    /// Makes a frame of each row of messages that stay.
+    fn split(&mut self, frame: &Frame<'_>, keys: &Keys, wall_ms: i64, index: &mut Index) {
+        let mut messages = frame.messages().into_iter().flatten().peekable();
+        while let Some(first) = messages.peek().map(|(offset, _)| *offset) {
+            let mut piece = Batch::default();
+            while let Some((_, message)) = messages.next_if(|(offset, message)| keys.keep(*offset, message)) {
+                piece.push_stored(&message);
+            }
+            if piece.count() == 0 {
+                messages.next();
+                self.remove(first..first + 1);
+                continue;
+            }
+            self.end_run(wall_ms, index);
+            let at = self.bytes.len();
+            frame.encode_piece(&mut self.bytes, self.salt, first, &piece);
+            index.note(first, self.position, frame.stamped_ms());
+            self.position += (self.bytes.len() - at) as u64;
+        }
     }
 
     fn end_run(&mut self, wall_ms: i64, index: &mut Index) {

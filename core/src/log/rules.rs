@@ -32,7 +32,7 @@ pub(crate) struct Rules {
     pub(crate) dedup: Window,
     /// Consumers get only messages that have reached this level.
     pub(crate) visible: Level,
-    /// The largest message that a client may publish, in bytes.
+    /// The largest message that a client may publish, in bytes. 0: clients may not publish.
     pub(crate) message_bytes_max: u64,
     pub(crate) takes_empty_values: bool,
 }
@@ -50,7 +50,11 @@ pub(crate) struct Flush {
 impl Rules {
     /// For the topic of this name, or for the commit log, which has no settings.
     pub(crate) fn of_named(name: &str, policy: &Policy, config: &Config) -> Rules {
-        if name == layout::COMMIT_LOG { Rules::of_commit_log(config) } else { Rules::of_topic(policy, config) }
+        match name {
+            layout::COMMIT_LOG => Rules::of_commit_log(config),
+            layout::KAFKA_COMMITS => Rules { message_bytes_max: 0, ..Rules::of_topic(policy, config) },
+            _ => Rules::of_topic(policy, config),
+        }
     }
 
     fn of_topic(policy: &Policy, config: &Config) -> Rules {

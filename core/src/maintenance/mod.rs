@@ -2,6 +2,7 @@
 //!
 //! Architecture invariant: nothing here knows a session or the broker. Each part gets the partitions as an argument.
 
+mod compaction;
 mod disk_full;
 mod healing;
 mod packing;
@@ -158,11 +159,20 @@ impl Maintenance {
         }
     }
 
+    pub(crate) fn topics_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.packing.look_for_compaction(cx, partitions);
+    }
+
+    pub(crate) fn compact_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.packing.compact_timer(cx, partitions);
+    }
+
     // ---- the scrub, and healing ----
 
     /// There is a new closed segment to check.
     pub(crate) fn rolled(&mut self, cx: &mut Context, partitions: &Partitions) {
         self.scrub.arm(cx, partitions);
+        self.packing.look_for_compaction(cx, partitions);
     }
 
     pub(crate) fn scrub_timer(&mut self, cx: &mut Context, partitions: &Partitions, activity: Activity<'_>) {

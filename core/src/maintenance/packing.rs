@@ -4,17 +4,19 @@
 //! confirmed only when the journal that says so is forced. A message that is confirmed while the broker waits for that
 //! force stays in the segment until the next pack.
 
+use super::compaction::Compaction;
 use crate::context::Context;
 use crate::effect::FieldValue;
 use crate::io::{Home, LogKey, PartitionId, TaskId};
-use crate::log::pack::{self, Packed};
+use crate::log::pack::{self, Keep, Packed};
 use crate::notice::Notice;
-use crate::partition::{PackCandidate, Partitions};
+use crate::partition::{PackCandidate, Partition, Partitions};
 use crate::tasks::Tasks;
 use crate::timers::Timer;
 use crate::units::{Instant, Offset};
 use alloc::collections::BTreeMap;
 use alloc::format;
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem;
 
@@ -32,11 +34,18 @@ pub(super) struct Packing {
     /// At most one.
     tasks: Tasks<(PartitionId, Offset, Packed)>,
     is_timer_set: bool,
+    compaction: Compaction,
 }
 
 impl Packing {
     pub(super) fn new() -> Packing {
-        Packing { due: BTreeMap::new(), chosen: None, tasks: Tasks::new(Home::Maintenance), is_timer_set: false }
+        Packing {
+            due: BTreeMap::new(),
+            chosen: None,
+            tasks: Tasks::new(Home::Maintenance),
+            is_timer_set: false,
+            compaction: Compaction::new(),
+        }
     }
 
     /// Confirmations in a partition have become durable.
@@ -57,14 +66,27 @@ impl Packing {
         self.is_timer_set = false;
     }
 
+    /// A segment was closed, or settings have changed.
+    pub(super) fn look_for_compaction(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.compaction.look_soon(cx, partitions);
+    }
+
+    pub(super) fn compact_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.compaction.timer_fired(cx, partitions, self.chosen.is_some() || !self.tasks.is_empty());
+    }
+
     /// Looks for a segment to pack, unless there is one already.
     pub(super) fn choose(&mut self, cx: &mut Context, partitions: &Partitions) {
         if !cx.is_serving() || self.chosen.is_some() || !self.tasks.is_empty() {
             return;
         }
+        self.chosen = self.compaction.take_candidate(cx, partitions);
+        if let Some((id, candidate)) = &self.chosen {
+            partitions.get(*id).expect("it was just asked").log().borrow_mut().begin_packing(candidate.base.0);
+        }
         for (id, earliest) in mem::take(&mut self.due) {
             let Some(partition) = partitions.get(id).filter(|it| it.packs_below().is_some()) else { continue };
-            if self.chosen.is_some() || earliest > cx.now() || partition.is_creating_queue() {
+            if self.chosen.is_some() || earliest > cx.now() || partition.is_creating_queue() || !cx.are_commits_known {
                 self.due.insert(id, earliest);
             } else if let Some(candidate) = partition.pack_candidate() {
                 for (key, next) in candidate.journals.iter().filter(|(_, next)| *next > Offset(0)) {
@@ -87,22 +109,39 @@ impl Packing {
             let is_free = partitions.get(*id).is_none_or(|partition| !partition.log().borrow().is_preparing_start());
             is_free && cx.is_serving() && candidate.journals.iter().all(is_forced)
         };
-        let Some((id, PackCandidate { base, live, .. })) = self.chosen.take_if(is_ready) else { return false };
-        let partition = partitions.get(id).filter(|partition| partition.packs_below().is_some());
+        let Some((id, PackCandidate { base, keep, .. })) = self.chosen.take_if(is_ready) else { return false };
+        let partition = partitions.get(id).filter(|partition| match keep {
+            Keep::Offsets(_) => partition.packs_below().is_some(),
+            Keep::Latest(_) => partition.compaction().is_some(),
+        });
         let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.borrow().is_packing_cancelled());
         self.tasks.spawn(cx, log.as_ref().and_then(|log| log.in_use()), |io| async move {
             match log {
-                Some(log) => (id, base, pack::pack(io, log.shared(), base.0, live).await),
+                Some(log) => (id, base, pack::pack(io, log.shared(), base.0, keep).await),
                 None => (id, base, Packed::GivenUp),
             }
         });
         true
     }
 
-    /// Continues a task, if it is this one's. Returns whether a pack has ended.
+    /// Continues a task, if it is this one's. Returns whether the next segment can be chosen.
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &Partitions, task: TaskId) -> bool {
-        let Some((id, base, packed)) = self.tasks.resume(task) else { return false };
-        let Some(partition) = partitions.get(id) else { return true };
+        if let Some((id, damage)) = self.compaction.resume(cx, partitions, task) {
+            cx.notify(Notice::Damaged);
+            partitions
+                .get(id)
+                .into_iter()
+                .for_each(|it| report_failure(cx, it, it.log().start(), damage.sentence.clone()));
+        }
+        let Some((id, base, packed)) = self.tasks.resume(task) else { return self.compaction.has_candidate() };
+        let is_done = matches!(packed, Packed::Done { .. });
+        partitions.get(id).into_iter().zip([packed]).for_each(|(it, packed)| self.ended(cx, it, base, packed));
+        self.compaction.rewritten(cx, partitions, is_done);
+        true
+    }
+
+    fn ended(&mut self, cx: &mut Context, partition: &Partition, base: Offset, packed: Packed) {
+        let id = partition.id();
         let mut log = partition.log().borrow_mut();
         log.packing_ended(matches!(packed, Packed::Failed(_)));
         match packed {
@@ -118,21 +157,24 @@ impl Packing {
             // This includes a full disk. It does not stop producers, because the space of the new file was freed again.
             Packed::Failed(error) => {
                 self.due.insert(id, cx.now().after_ms(RETRY_MS));
-                let fields = [
-                    ("topic", FieldValue::Text(partition.name().into())),
-                    ("segment", FieldValue::Number(base.0)),
-                    ("reason", FieldValue::Text(format!("{error}"))),
-                ];
-                cx.report("PACK_FAILED", fields);
+                report_failure(cx, partition, base, format!("{error}"));
             }
             Packed::Halt(error) => cx.halt("packing a segment", &error),
         }
         cx.pump_soon(partition.log().key());
-        true
     }
 
     /// A stop does not wait for a pack. The logs cancel the one that runs.
     pub(super) fn stop(&mut self) {
         self.chosen = None;
     }
+}
+
+fn report_failure(cx: &Context, partition: &Partition, base: Offset, reason: String) {
+    let fields = [
+        ("topic", FieldValue::Text(partition.name().into())),
+        ("segment", FieldValue::Number(base.0)),
+        ("reason", FieldValue::Text(reason)),
+    ];
+    cx.report("PACK_FAILED", fields);
 }

@@ -83,6 +83,7 @@ pub(crate) struct Caller(Rc<State>);
 struct State {
     connection: ConnectionId,
     peer: String,
+    reached: RefCell<String>,
     principal: RefCell<Principal>,
     /// The name under which it consumes, if it has given one.
     name: RefCell<Option<Rc<str>>>,
@@ -109,14 +110,24 @@ impl Caller {
         self.peer().rsplit_once(':').map_or(self.peer(), |(address, _)| address)
     }
 
+    /// The host and the port under which it reaches the broker. Empty: it has come by another way.
+    pub(crate) fn reached(&self) -> String {
+        self.0.reached.borrow().clone()
+    }
+
     pub(crate) fn principal(&self) -> Ref<'_, Principal> {
         self.0.principal.borrow()
     }
 
     /// Whether it sees this topic in a list, on a broker with users.
     pub(crate) fn may_observe(&self, topic: &str) -> bool {
+        self.may(Right::Observe, topic)
+    }
+
+    /// Whether it has a right, if it was allowed to ask.
+    pub(crate) fn may(&self, right: Right, topic: &str) -> bool {
         match &*self.principal() {
-            Principal::User(user) => user.rights.allow(Right::Observe, topic),
+            Principal::User(user) => user.rights.allow(right, topic),
             Principal::Unknown | Principal::Operator => true,
         }
     }
@@ -192,6 +203,7 @@ impl CallerControl {
         CallerControl(Caller(Rc::new(State {
             connection,
             peer,
+            reached: RefCell::default(),
             principal: RefCell::new(principal),
             name: RefCell::default(),
             is_connected: Cell::new(true),
@@ -204,6 +216,10 @@ impl CallerControl {
 
     fn state(&self) -> &State {
         &self.0.0
+    }
+
+    pub(crate) fn set_reached(&self, address: String) {
+        self.state().reached.replace(address);
     }
 
     pub(crate) fn set_principal(&self, principal: Principal) {

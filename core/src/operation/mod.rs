@@ -16,7 +16,7 @@ pub(crate) use waiters::{Cause, Waiters};
 
 use crate::config::Config;
 use crate::error::RequestError;
-use crate::protocol::{Reply, Request, Ticket};
+use crate::protocol::{Reply, Request, Ticket, Told};
 use crate::units::Instant;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -65,6 +65,10 @@ pub(crate) struct Wait {
 impl Outcome {
     /// [`Outcome::Blocking`] with a small reply.
     pub(crate) const BLOCKING: Outcome = Outcome::Blocking { reply_bytes: 0 };
+
+    pub(crate) fn told(told: Told) -> Outcome {
+        Outcome::Done(Reply::told(told))
+    }
 
     /// A wait without a deadline.
     pub(crate) fn wait(causes: impl Into<Vec<Cause>>) -> Outcome {

@@ -30,6 +30,8 @@ pub(crate) enum Cause {
     CommitLog,
     /// The snapshot was removed.
     Snapshot,
+    /// It never happens, so only the deadline ends the wait.
+    Nothing,
 }
 
 impl Cause {
@@ -38,13 +40,13 @@ impl Cause {
         match self {
             Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
             Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
-            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot => None,
+            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot | Cause::Nothing => None,
         }
     }
 
     /// Whether a reply without messages can end the wait.
     pub(crate) fn is_for_messages(&self) -> bool {
-        matches!(self, Cause::Visible(_) | Cause::Message(_))
+        matches!(self, Cause::Visible(_) | Cause::Message(_) | Cause::Nothing)
     }
 }
 
@@ -78,6 +80,10 @@ impl Waiters {
             self.0.remove(cause);
         }
         first
+    }
+
+    pub(crate) fn take_all(&mut self) -> impl Iterator<Item = Ticket> + use<> {
+        core::mem::take(&mut self.0).into_values().flatten()
     }
 
     /// Removes all operations that wait for this cause.

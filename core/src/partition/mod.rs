@@ -1,5 +1,5 @@
 //! A partition: one log of messages, with its ordered groups, its work queues and their journals, and the operations that
-//! wait for any of them. Today a topic has exactly one.
+//! wait for any of them. A topic has one, or several (`parts.rs`).
 //!
 //! Architecture invariant: nothing here knows a session, maintenance or the broker, and no partition changes another one.
 //! Results go to the outbox, and everything else that concerns others is a [`Notice`].
@@ -14,11 +14,15 @@
 //! | `removal.rs` | deletion |
 //! | `upkeep.rs` | what maintenance and replication need |
 //! | `committing.rs` | what the commit log needs |
-//! | `table.rs` | all partitions |
+//! | `calls.rs`, `commits.rs` | what Kafka's clients need, and the offsets that their groups have committed |
+//! | `table.rs`, `parts.rs` | all partitions, and which of them are one topic |
 
+mod calls;
+mod commits;
 mod committing;
 mod cursor;
 mod groups;
+mod parts;
 mod publish;
 mod queue;
 mod queues;
@@ -32,6 +36,7 @@ mod tests;
 mod topic;
 mod upkeep;
 
+pub(crate) use calls::leader_epoch;
 pub(crate) use publish::NotPublished;
 pub(crate) use queue::Confirmation;
 pub(crate) use queues::not_created;
@@ -51,6 +56,7 @@ use crate::format::names;
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, Io, IoResult, LogKey, PartitionId, TaskId, Work};
+use crate::log::admit::Sender;
 use crate::log::rules::Rules;
 use crate::log::{Driver, LogHandle, Progress, SharedLog};
 use crate::memory::Use;
@@ -61,6 +67,7 @@ use crate::settings::{Policy, Setting};
 use crate::units::Offset;
 use alloc::string::String;
 use alloc::vec::Vec;
+use commits::Commits;
 use groups::Groups;
 use queue::Queue;
 use queues::Queues;
@@ -85,6 +92,7 @@ pub(crate) struct Partition {
     topic: Topic,
     driver: Driver,
     groups: Groups,
+    commits: Commits,
     queues: Queues,
     reads: Reads,
     alterations: Alterations,
@@ -98,13 +106,15 @@ impl Partition {
     pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicToml, groups: Vec<(String, u64)>) -> Partition {
         let (key, name) = (cx.new_log_key(None), log.borrow().name().into());
         let (driver, policy) = (Driver::new(cx, key, log), Policy::new(&toml.settings, &cx.config.topic_defaults));
-        let topic = Topic { name, log: driver.log().clone(), toml, policy, waiters: Waiters::default(), delivered: 0 };
+        let (log, waiters) = (driver.log().clone(), Waiters::default());
+        let topic = Topic { name, log, toml, policy, waiters, delivered: 0, part: None };
         let mut disk = Part::default();
         disk.join(&cx.disk.used);
         cx.recount_soon(key.partition);
         Partition {
             driver,
             groups: Groups::new(&topic, groups),
+            commits: Commits::default(),
             queues: Queues::new(&topic),
             reads: Reads::new(&topic),
             alterations: Alterations::new(&topic),
@@ -138,7 +148,7 @@ impl Partition {
         self.topic.id()
     }
 
-    /// The escaped name of its topic.
+    /// The escaped name of its topic, with its index if there are several.
     pub(crate) fn full_name(&self) -> &str {
         self.topic.full_name()
     }
@@ -190,7 +200,7 @@ impl Partition {
         op: &Operation,
         publish: &Publish,
     ) -> Result<Outcome, NotPublished> {
-        publish::publish(cx, &self.topic.log, op, publish)
+        publish::publish(cx, &self.topic.log, op, publish, Sender::Client(op.id.connection))
     }
 
     /// Publishes a dead letter, for which no client waits. `None`: it has to be tried again.
@@ -272,10 +282,11 @@ impl Partition {
     /// Updates what follows from its groups: their memory, and the offset up to which all of them have acknowledged.
     pub(crate) fn recount(&mut self, cx: &Context) {
         let groups = self.groups.by_name();
-        self.memory.set((groups.len() + self.queues.len()) as u64 * GROUP_BYTES);
+        self.memory.set((groups.len() + self.queues.len()) as u64 * GROUP_BYTES + self.commits.memory());
         self.disk.set(groups.len() as u64 * cx.config.block_bytes);
         let by_groups = groups.values().map(|group| group.lowest());
-        self.log().set_consumed(by_groups.chain(self.queues.by_name().map(Queue::confirmed)).min());
+        let by_commits = if cx.are_commits_known { self.commits.lowest() } else { Some(Offset(0)) };
+        self.log().set_consumed(by_groups.chain(self.queues.by_name().map(Queue::confirmed)).chain(by_commits).min());
     }
 
     /// An effect that one of its logs has started without a task has ended. The result of a write can arrive later than
@@ -380,7 +391,7 @@ impl Partition {
     /// Applies the topic's settings, and those of the broker, to its logs.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
         let visible = self.log().visible_level();
-        self.topic.policy = Policy::new(&self.topic.toml.settings, &cx.config.topic_defaults);
+        self.topic.policy = Policy::new(self.topic.settings(), &cx.config.topic_defaults);
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
         for queue in self.queues.all_mut() {
@@ -395,7 +406,8 @@ impl Partition {
     // ---- lists ----
 
     pub(crate) fn status(&self, cx: &Context) -> TopicStatus {
-        status(cx, &self.topic, &self.groups, &self.queues)
+        let status = status(cx, &self.topic, &self.groups, &self.queues);
+        TopicStatus { groups: status.groups + self.commits.len() as u64, ..status }
     }
 
     /// How many messages its groups and work queues have got since the start.
@@ -404,7 +416,9 @@ impl Partition {
     }
 
     pub(crate) fn group_status(&self) -> Vec<GroupStatus> {
-        self.groups.status(&self.topic)
+        let mut groups = self.groups.status(&self.topic);
+        groups.extend(self.commits.status(self.log()));
+        groups
     }
 
     /// Each work queue, with its number of dead letters.

@@ -4,7 +4,7 @@
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::log::LogHandle;
-use crate::log::admit::{Admission, BROKER};
+use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::capacity::OverTotal;
 use crate::log::commit::Answer;
 use crate::notice::Notice;
@@ -25,9 +25,10 @@ pub(super) fn publish(
     log: &LogHandle,
     op: &Operation,
     publish: &Publish,
+    sender: Sender,
 ) -> Result<Outcome, NotPublished> {
     let (level, mut usage) = (publish.level, op.caller.usage());
-    let admission = log.borrow_mut().admit(op.id.connection, &mut usage.batch, publish);
+    let admission = log.borrow_mut().admit(sender, &mut usage.batch, publish);
     if !(matches!(admission, Admission::Admitted(_)) && level >= Level::Durable && log.borrow_mut().joins_round()) {
         cx.pump_soon(log.key());
     }
@@ -63,7 +64,7 @@ pub(super) fn publish(
 }
 
 pub(super) fn dead_letter(cx: &mut Context, log: &LogHandle, letter: &Publish) -> Result<Option<Offset>, RequestError> {
-    let admission = log.borrow_mut().admit(BROKER, &mut None, letter);
+    let admission = log.borrow_mut().admit(Sender::Client(BROKER), &mut None, letter);
     cx.pump_soon(log.key());
     let offset = match admission {
         Admission::Admitted(offset) => Offset(offset),

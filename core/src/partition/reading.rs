@@ -3,20 +3,28 @@
 use super::topic::{Topic, report_damage};
 use crate::account::InUse;
 use crate::context::Context;
-use crate::error::RequestError;
+use crate::error::{Code, RequestError};
 use crate::io::{Home, Io, TaskId};
 use crate::log::LogHandle;
-use crate::log::read::{self, Wanted};
+use crate::log::read::{self, Hint, Wanted};
+use crate::log::sent::Times;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{Messages, Reply, Ticket, TopicRef, TopicStatus, name_of};
+use crate::protocol::{Messages, Reply, Ticket, Told, TopicRef, TopicStatus, name_of};
 use crate::tasks::Tasks;
 use crate::units::Offset;
 use alloc::boxed::Box;
+use alloc::rc::Rc;
 use alloc::vec;
 use alloc::vec::Vec;
+use core::cell::Cell;
 
 /// The reads that run in a partition.
-pub(super) struct Reads(Tasks<(Ticket, Ended)>);
+pub(super) struct Reads {
+    tasks: Tasks<(Ticket, Ended)>,
+    /// Where the last slice has ended.
+    pub(super) hint: Rc<Cell<Option<Hint>>>,
+    pub(super) sent_times: Times,
+}
 
 enum Ended {
     /// The result, and the damage that was met.
@@ -62,12 +70,12 @@ impl Read {
 
 impl Reads {
     pub(super) fn new(topic: &Topic) -> Reads {
-        Reads(Tasks::new(Home::Log(topic.log.key())))
+        Reads { tasks: Tasks::new(Home::Log(topic.log.key())), hint: Rc::default(), sent_times: Times::default() }
     }
 
     /// Continues a task, if it is a read. `status` is that of the partition.
     pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId, status: impl FnOnce(&Context) -> TopicStatus) {
-        let Some((operation, ended)) = self.0.resume(task) else { return };
+        let Some((operation, ended)) = self.tasks.resume(task) else { return };
         let reply = match ended {
             Ended::Reply(reply, damage) => {
                 damage.iter().for_each(|damage| report_damage(cx, damage));
@@ -83,9 +91,27 @@ impl Reads {
         F: Future<Output = Result<Ended, RequestError>> + 'static,
     {
         let operation = op.id;
-        self.0.spawn(cx, topic.log.in_use(), |io| {
+        self.tasks.spawn(cx, topic.log.in_use(), |io| {
             let read = read(io);
             async move { (operation, read.await.unwrap_or_else(|error| Ended::Reply(Reply::Error(error), None))) }
+        });
+    }
+
+    /// Runs a read whose result answers a call.
+    pub(super) fn answer_with<F>(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, read: impl FnOnce(Io) -> F)
+    where
+        F: Future<Output = Result<Told, RequestError>> + 'static,
+    {
+        self.spawn(cx, topic, op, |io| {
+            let read = read(io);
+            async move {
+                Ok(match read.await {
+                    Ok(told) => Ended::Reply(Reply::told(told), None),
+                    Err(error) => {
+                        Ended::Reply(Reply::Error(error.clone()), (error.code == Code::Corrupt).then_some(error))
+                    }
+                })
+            }
         });
     }
 

@@ -4,7 +4,7 @@ use super::Partition;
 use super::groups::Fetch;
 use super::queue::{self, Queue, Reserve};
 use super::queues::no_queue;
-use super::settings::{self, Alteration, check_settings};
+use super::settings::{self, Alteration};
 use super::topic::Topic;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
@@ -15,7 +15,6 @@ use crate::notice::Notice;
 use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::protocol::{Reply, Request, SeekTo};
 use crate::queue_settings::QueueSettings;
-use crate::settings::Settings;
 use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::format;
@@ -128,7 +127,6 @@ impl Partition {
 
             Request::Settings { .. } => done(settings::list(cx, &self.topic)),
             Request::Alter { ref change, .. } => {
-                check_settings(cx, &self.topic.name, &change.apply(Settings::NONE))?;
                 Ok(self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(change.clone())))
             }
             Request::Pause { pauses, .. } => self.pause(cx, op, group, pauses),
@@ -266,7 +264,7 @@ impl Partition {
         Ok(self.alterations.push(cx, topic, op.id, Alteration::Pause { group: name.into(), pauses }))
     }
 
-    fn purge(&mut self, cx: &mut Context, op: &Operation, before: Offset) -> HandlerResult {
+    pub(crate) fn purge(&mut self, cx: &mut Context, op: &Operation, before: Offset) -> HandlerResult {
         let start = self.topic.log.start();
         if self.topic.check_durable(before)? <= start {
             return Ok(Outcome::Done(Reply::Purged { start: start.0 }));

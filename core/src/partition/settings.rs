@@ -63,7 +63,14 @@ impl Alterations {
         let Some((alteration, _)) = self.queue.front().filter(|_| self.tasks.is_empty()) else { return };
         let (log, mut toml) = (topic.log.shared(), topic.toml.clone());
         match alteration {
-            Alteration::Settings(change) => toml.settings = change.apply(toml.settings),
+            Alteration::Settings(change) => {
+                let before = toml.settings.partitions();
+                toml.settings = change.apply(toml.settings);
+                // An ALTER that was checked at the same time has added more.
+                if toml.settings.partitions() < before {
+                    toml.settings.set(Setting::Partitions, Some(before.into()));
+                }
+            }
             Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
             Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),
         }
@@ -118,7 +125,7 @@ pub(super) fn not_stored(cx: &mut Context, operation: Ticket, of: &str, trouble:
 /// The reply to SETTINGS.
 pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
     let shown = SETTINGS.iter().map(|row| {
-        let (value, origin) = effective(&topic.toml.settings, &cx.config.topic_defaults, row);
+        let (value, origin) = effective(topic.settings(), &cx.config.topic_defaults, row);
         (row, value, origin)
     });
     Reply::Settings(shown.collect())
@@ -126,6 +133,14 @@ pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
 
 /// Fails if a topic of this name can't have these settings.
 pub(crate) fn check_settings(cx: &Context, topic: &str, settings: &Settings) -> Result<(), RequestError> {
+    let partitions = settings.get(Setting::Partitions);
+    if partitions == Some(0) {
+        return Err(RequestError::new(Code::BadRequest, "a topic has at least one partition; nothing was changed"));
+    }
+    if partitions > Some(1) && (layout::is_of_dead_letters(topic) || topic == layout::DEFAULT_TOPIC) {
+        let message = format!("topic {topic} can have only one partition; use another name; nothing was changed");
+        return Err(RequestError::new(Code::BadRequest, message));
+    }
     if settings.get(Setting::Visible) == Some(1) {
         cx.can_reach(Level::Replicated)?;
     }

@@ -1,11 +1,11 @@
 //! All partitions, by id and by the name of their topic.
 
 use super::Partition;
-use super::topic::no_topic;
+use super::topic::{no_partition, no_topic, several};
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
-use crate::format::names::folder;
+use crate::format::names::{self, folder};
 use crate::io::{LogKey, PartitionId};
 use crate::log::LogHandle;
 use crate::operation::{Caller, Consumer};
@@ -35,6 +35,8 @@ pub(crate) struct Partitions {
     commit_log: Option<PartitionId>,
     /// The topics that are not served, because they are damaged.
     quarantined: BTreeMap<String, Damage>,
+    /// Counts the publishes that may go to any partition of their topic.
+    pub(super) turn: u32,
 }
 
 impl Partitions {
@@ -85,26 +87,42 @@ impl Partitions {
     }
 
     pub(crate) fn named(&self, name: &str) -> Option<&Partition> {
-        self.get(*self.names.get(&*folder(name))?)
+        self.get(self.id_of(name)?)
+    }
+
+    #[inline]
+    fn id_of(&self, name: &str) -> Option<PartitionId> {
+        self.names.get(&*folder(name)).copied().or_else(|| self.first_of_several(name))
+    }
+
+    /// Partition 0 has the folder of its topic.
+    #[cold]
+    fn first_of_several(&self, name: &str) -> Option<PartitionId> {
+        let (topic, _) = names::split_partition(name).filter(|(_, index)| *index == 0)?;
+        self.names.get(&*folder(topic)).copied().filter(|id| self.get(*id).is_some_and(|it| it.full_name() == name))
     }
 
     #[inline]
     pub(crate) fn named_mut(&mut self, name: &str) -> Option<&mut Partition> {
-        self.by_id.get_mut(self.names.get(&*folder(name))?).map(Box::as_mut)
+        self.get_mut(self.id_of(name)?)
     }
 
-    /// The partition of the topic that a request names.
+    /// The partition that a request names. Fails for the name of a topic that has several: nobody gets a part without knowing it.
     pub(crate) fn find(&mut self, name: &str) -> Result<&mut Partition, RequestError> {
-        match self.names.get(&*folder(name)) {
-            Some(id) => Ok(self.by_id.get_mut(id).expect("it has a name")),
-            None => Err(self.missing(name)),
-        }
+        let id = self.id_of(name).ok_or_else(|| self.missing(name))?;
+        let partition = self.get_mut(id).expect("it has a name");
+        partition.stands_for_several(name).map_or(Ok(partition), |count| Err(several(name, count)))
     }
 
     /// The error for a name that has no partition.
     pub(crate) fn missing(&self, name: &str) -> RequestError {
         let Some(Damage { reason, file, position, .. }) = self.quarantined.get(&*folder(name)) else {
-            return no_topic(name);
+            let topic = names::split_partition(name)
+                .and_then(|(topic, index)| Some((topic, index, self.named(topic)?.count())));
+            return match topic {
+                Some((topic, index, count)) if count > 1 => no_partition(topic, index, count),
+                _ => no_topic(name),
+            };
         };
         let message = format!(
             "topic {name} is not served, because it is damaged ({reason} in {file}, position {position}); to repair it, \

@@ -9,7 +9,7 @@ use crate::io::PartitionId;
 use crate::log::LogHandle;
 use crate::notice::Notice;
 use crate::operation::{Cause, Waiters};
-use crate::settings::{Policy, Setting};
+use crate::settings::{Policy, Setting, Settings};
 use crate::units::Offset;
 use alloc::format;
 use alloc::string::String;
@@ -25,6 +25,18 @@ pub(super) struct Topic {
     pub(super) waiters: Waiters,
     /// How many messages groups and work queues have got.
     pub(super) delivered: u64,
+    /// `None`: its topic has only this partition.
+    pub(super) part: Option<Part>,
+}
+
+/// The place of a partition among several.
+#[derive(Clone, PartialEq)]
+pub(super) struct Part {
+    /// Escaped: `orders%233`.
+    pub(super) name: String,
+    pub(super) index: u32,
+    /// Those of the topic, which are stored with partition 0.
+    pub(super) settings: Settings,
 }
 
 impl Topic {
@@ -32,8 +44,18 @@ impl Topic {
         self.log.key().partition
     }
 
-    /// Its escaped name.
+    /// Its escaped name, with the index if it is one partition of several.
     pub(super) fn full_name(&self) -> &str {
+        self.part.as_ref().map_or_else(|| self.own_name(), |part| &part.name)
+    }
+
+    /// What its topic was told.
+    pub(super) fn settings(&self) -> &Settings {
+        self.part.as_ref().filter(|part| part.index > 0).map_or(&self.toml.settings, |part| &part.settings)
+    }
+
+    /// The escaped name of its folder.
+    pub(super) fn own_name(&self) -> &str {
         // Somebody may have renamed the folder.
         self.toml.name.as_ref().filter(|name| names::folder(name) == self.name).unwrap_or(&self.name)
     }
@@ -83,6 +105,10 @@ impl Topic {
         self.waiters.take(cause).into_iter().for_each(|operation| cx.notify(Notice::Retry(operation)));
     }
 
+    pub(super) fn wake_all(&mut self, cx: &mut Context) {
+        self.waiters.take_all().for_each(|operation| cx.notify(Notice::Retry(operation)));
+    }
+
     /// Ends all operations that wait for this cause.
     pub(super) fn refuse(&mut self, cx: &mut Context, cause: &Cause, error: &RequestError) {
         self.waiters.take(cause).into_iter().for_each(|operation| cx.notify(Notice::Refuse(operation, error.clone())));
@@ -104,4 +130,24 @@ pub(crate) fn no_topic(name: &str) -> RequestError {
     };
     let message = format!("there is no topic {name}; make it with CREATE @{name}{command}");
     RequestError::new(Code::NoTopic, message)
+}
+
+/// For a request that names a topic, and is for one log.
+pub(super) fn several(name: &str, count: u32) -> RequestError {
+    let message = format!(
+        "topic {name} has {count} partitions, each with its own offsets and groups; name one of them: {name}#0 to {name}#{}",
+        count - 1
+    );
+    RequestError::new(Code::BadName, message)
+}
+
+pub(super) fn no_partition(topic: &str, index: u32, count: u32) -> RequestError {
+    if index >= count {
+        return RequestError::new(Code::NoTopic, format!("topic {topic} has only the partitions 0 to {}", count - 1));
+    }
+    let message = format!(
+        "partition {index} of topic {topic} is missing; if its DELETE was interrupted, repeat that; otherwise restore a backup, or begin \
+         it anew with ALTER @{topic} partitions={count}"
+    );
+    RequestError::new(Code::Corrupt, message)
 }

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::format::offset_file::encode_offset;
 use crate::heal::small::SmallFile;
 use crate::io::LogKey;
-use crate::log::pack;
+use crate::log::pack::{self, Keep};
 use crate::log::snapshot::Picture;
 use crate::log::{LogHandle, Progress};
 use crate::protocol::Level;
@@ -17,8 +17,7 @@ use alloc::vec::Vec;
 /// A segment that is worth packing.
 pub(crate) struct PackCandidate {
     pub(crate) base: Offset,
-    /// The offsets of the messages to keep, in ascending order.
-    pub(crate) live: Vec<u64>,
+    pub(crate) keep: Keep,
     /// The others count as confirmed only when each of these journals is durable below its offset.
     pub(crate) journals: Vec<(LogKey, Offset)>,
 }
@@ -46,9 +45,16 @@ impl Partition {
         // Packing removes confirmed messages. So it needs the setting that lets retention remove consumed messages, and
         // a topic that is read by work queues only: an ordered group could still read them.
         let policy = &self.topic.policy;
-        let has_only_queues = self.groups.by_name().is_empty() && self.queues.len() > 0;
+        let has_only_queues = self.groups.by_name().is_empty() && self.commits.len() == 0 && self.queues.len() > 0;
         let may = policy.get(Setting::RetainConsumed) == 1 && has_only_queues && !self.log().is_retired();
         policy.bound(Setting::PackBelow).filter(|_| may)
+    }
+
+    /// Its `compact-lag-ms` and its `tombstone-ms`. `None`: it is not compacted.
+    pub(crate) fn compaction(&self) -> Option<(u64, u64)> {
+        let policy = &self.topic.policy;
+        policy.bound(Setting::Compact).filter(|_| !self.log().is_retired())?;
+        Some((policy.get(Setting::CompactLagMs), policy.get(Setting::TombstoneMs)))
     }
 
     pub(crate) fn is_creating_queue(&self) -> bool {
@@ -65,7 +71,8 @@ impl Partition {
         live.dedup();
         let offsets = self.log().borrow().worth_packing(&live, next.0, below_percent)?;
         let journals = self.queues.by_name().map(|queue| (queue.key(), queue.log().next())).collect();
-        Some(PackCandidate { base: Offset(offsets.start), live: pack::within(&live, offsets).to_vec(), journals })
+        let base = Offset(offsets.start);
+        Some(PackCandidate { base, keep: Keep::Offsets(pack::within(&live, offsets).to_vec()), journals })
     }
 
     // ---- snapshots and healing ----

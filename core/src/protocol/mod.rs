@@ -2,27 +2,36 @@
 //! replies.
 //!
 //! Only this folder knows the bytes of a protocol (`tests/house_rules` checks this). To add a protocol, write a
-//! [`Codec`] and add a row to `PROTOCOLS`. There are the line protocol, in `line`, and that of Redis, in `redis`.
+//! [`Codec`] and add a row to `PROTOCOLS`. There are the line protocol, that of Redis, and that of Kafka.
 
+mod call;
 mod compound;
 #[cfg(test)]
 mod decoding;
 mod failed;
 mod features;
 mod input;
+mod kafka;
 mod level;
 pub mod line;
 mod messages;
+mod publish;
 pub mod redis;
 mod reply;
 mod request;
 pub(crate) mod script;
 
 pub use crate::format::percent;
+pub(crate) use call::{
+    Ask, Belief, Cluster, Commit, GroupAsk, GroupState, GroupView, Join as JoinGroup, MemberView, Place, Refusal,
+    Slice, Sought, Told, TopicView, Who,
+};
+pub use call::{Call, Called};
 pub use compound::{Compound, Join};
 pub use input::{Body, BodyReader, Input};
 pub use level::{ByLevel, LEVELS, Level};
 pub use messages::{Item, Messages};
+pub use publish::{Attributes, Content, Publish, TopicRef};
 pub use reply::*;
 pub use request::*;
 pub use script::Script;
@@ -32,6 +41,7 @@ use crate::effect::ConnectionId;
 use crate::error::RequestError;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
+use kafka::KafkaCodec;
 use line::LineCodec;
 use redis::{RedisCodec, StreamForm};
 
@@ -79,6 +89,17 @@ pub trait Codec {
 
     /// Changes the limits for the requests that are read from now on.
     fn set_limits(&mut self, limits: Limits);
+
+    /// Tells it what kind of broker it speaks for, before the first request.
+    fn set_traits(&mut self, _traits: Traits) {}
+}
+
+/// What a codec may need to know of its broker, beside the [`Limits`]. It does not change while the broker runs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Traits {
+    pub(crate) has_copies: bool,
+    /// The largest message of a topic without a limit of its own.
+    pub(crate) message_bytes_max: u32,
 }
 
 /// The form of a reply, if the request wants another one than usual.
@@ -130,7 +151,9 @@ struct Protocol {
 }
 
 /// All protocols. They share one port. The first byte from the client decides: the first row that accepts it is used.
-static PROTOCOLS: [Protocol; 2] = [
+static PROTOCOLS: [Protocol; 3] = [
+    // A request begins with its length, and the first one is short.
+    Protocol { begins_with: |byte| byte == 0, codec: |_, _| Box::new(KafkaCodec::default()) },
     Protocol {
         // No verb of the line protocol begins with X, and every command for streams does.
         begins_with: |byte| matches!(byte, b'*' | b'X' | b'x'),

@@ -4,7 +4,7 @@ use crate::effect::FileRange;
 use crate::error::RequestError;
 use crate::format::frame::Salt;
 use crate::metric::Measured;
-use crate::protocol::{ByLevel, Level, Messages};
+use crate::protocol::{ByLevel, Called, Level, Messages, Told};
 use crate::queue_settings::QueueSettings;
 use crate::settings::{Definition, Origin};
 use alloc::boxed::Box;
@@ -388,6 +388,8 @@ pub enum Reply {
     DetachedHello(Box<Hello>),
     /// `BYE`.
     Bye,
+    /// To `Call`.
+    Called(Called),
 }
 
 /// Version and limits, for `HELLO`.
@@ -410,6 +412,10 @@ pub struct Hello {
 }
 
 impl Reply {
+    pub(crate) fn told(told: Told) -> Reply {
+        Reply::Called(Called(Box::new(told)))
+    }
+
     /// The reply to a request for messages if there are none.
     pub fn nothing() -> Reply {
         Reply::Messages { messages: Messages::default(), meta: false }

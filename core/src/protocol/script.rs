@@ -7,9 +7,10 @@ use super::{Reply, Request};
 use crate::error::RequestError;
 use crate::event::Now;
 use alloc::boxed::Box;
+use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
-use core::cell::Cell;
+use core::cell::{Cell, RefCell};
 use core::fmt;
 use core::future::poll_fn;
 use core::pin::Pin;
@@ -33,7 +34,12 @@ pub(crate) enum Order {
 
 /// What a script wants next.
 pub(crate) enum Step {
-    Run(Request),
+    /// With the index 0 it waits for the reply. With any other it goes on, and so has several requests under way.
+    Run(u32, Request),
+    /// It has done so much work, and goes on when its session has a turn.
+    Pause(u64),
+    /// It waits for a reply.
+    Wait,
     Done(Vec<u8>),
 }
 
@@ -43,8 +49,8 @@ pub(crate) struct Client(Rc<Exchange>);
 
 #[derive(Default)]
 struct Exchange {
-    request: Cell<Option<Request>>,
-    reply: Cell<Option<Reply>>,
+    step: Cell<Option<Step>>,
+    replies: RefCell<VecDeque<(u32, Reply)>>,
     now: Cell<Now>,
     bytes: Cell<u64>,
 }
@@ -52,11 +58,49 @@ struct Exchange {
 impl Client {
     /// Runs a request. A list that the broker writes in parts comes as one reply.
     pub(crate) async fn call(&self, request: Request) -> Result<Reply, RequestError> {
-        self.0.request.set(Some(request));
-        match poll_fn(|_| self.0.reply.take().map_or(Poll::Pending, Poll::Ready)).await {
+        self.step(Step::Run(0, request)).await;
+        match self.next().await.1 {
             Reply::Error(error) => Err(error),
             reply => Ok(reply),
         }
+    }
+
+    /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. The next request of the connection
+    /// begins when the script waits. It has to take all replies before it ends, or [calls](Client::call) again.
+    pub(crate) async fn begin(&self, index: u32, request: Request) {
+        self.step(Step::Run(index, request)).await;
+    }
+
+    /// The next reply to a request that it has begun.
+    pub(crate) async fn next(&self) -> (u32, Reply) {
+        poll_fn(|_| self.finished().map_or(Poll::Pending, Poll::Ready)).await
+    }
+
+    /// The same if one is there already.
+    pub(crate) fn finished(&self) -> Option<(u32, Reply)> {
+        self.0.replies.borrow_mut().pop_front()
+    }
+
+    /// Counts [work](crate::meter) of its own, and lets other clients have their turns (P13).
+    pub(crate) async fn pause(&self, work: u64) {
+        self.step(Step::Pause(work)).await;
+    }
+
+    async fn step(&self, step: Step) {
+        let mut step = Some(step);
+        poll_fn(|_| match step.take() {
+            None => Poll::Ready(()),
+            some => {
+                self.0.step.set(some);
+                Poll::Pending
+            }
+        })
+        .await;
+    }
+
+    /// Says how much memory it has now, in place of all that it has kept.
+    pub(crate) fn keep_only(&self, bytes: usize) {
+        self.0.bytes.set(bytes as u64);
     }
 
     /// The monotonic clock.
@@ -77,7 +121,7 @@ impl Client {
 }
 
 impl Script {
-    /// `run` may wait for nothing but [`Client::call`].
+    /// `run` may wait for nothing but its [`Client`].
     pub(crate) fn new(order: Order, run: impl AsyncFnOnce(Client) -> Vec<u8> + 'static) -> Script {
         let client = Client::default();
         let its = client.clone();
@@ -93,13 +137,23 @@ impl Script {
         self.client.0.bytes.get()
     }
 
-    /// Goes on with the reply to its last request. `None`: it begins.
-    pub(crate) fn advance(&mut self, now: Now, reply: Option<Reply>) -> Step {
+    /// Counts memory that it has before it begins.
+    pub(crate) fn keeping(self, bytes: usize) -> Script {
+        self.client.keep(bytes);
+        self
+    }
+
+    /// Takes the reply to its request with this index.
+    pub(crate) fn give(&self, index: u32, reply: Reply) {
+        self.client.0.replies.borrow_mut().push_back((index, reply));
+    }
+
+    /// Begins, or goes on.
+    pub(crate) fn advance(&mut self, now: Now) -> Step {
         self.client.0.now.set(now);
-        self.client.0.reply.set(reply);
         match self.future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(reply) => Step::Done(reply),
-            Poll::Pending => Step::Run(self.client.0.request.take().expect("it waits only for replies")),
+            Poll::Pending => self.client.0.step.take().unwrap_or(Step::Wait),
         }
     }
 }

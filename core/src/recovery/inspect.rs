@@ -37,6 +37,7 @@ use crate::config::Config;
 use crate::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
 use crate::format::frame::{self, Decoded, Frame, Invalid, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::format::layout;
+use crate::format::names;
 use crate::format::offset_file;
 use crate::format::producers::{self, Closed, Producers};
 use crate::format::queue_state::QueueState;
@@ -49,7 +50,7 @@ use crate::log::index::Index;
 use crate::recovery::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
 use crate::recovery::redo::{Pending, Redo};
 use crate::recovery::search::{Found, Search};
-use crate::settings::Policy;
+use crate::settings::{Policy, Settings};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -738,6 +739,14 @@ async fn read_segments(
     read_segments_of(io, config, log, segments, redo).await
 }
 
+/// The settings that hold for a log if it is a partition of another topic. If they can't be read, that topic reports it.
+async fn settings_of_whole_topic(io: &Io, log: &TopicFindings) -> Option<Settings> {
+    let (topic, index) =
+        names::split_partition(log.toml.name.as_ref().unwrap_or(&log.name)).filter(|_| log.group.is_none())?;
+    let file = read_whole(io, &layout::log_toml(&layout::topic(&names::folder(topic)))).await.ok()??;
+    Some(TopicToml::parse(&file).ok()?.settings).filter(|settings| index < settings.partitions())
+}
+
 /// The same for one log. The commit log fills `redo`, and every other log takes its part.
 async fn read_segments_of(
     io: &Io,
@@ -751,7 +760,8 @@ async fn read_segments_of(
     let Some(Segments { listed, read_from, producers }) = segments else { return Ok(topic) };
     let (begun, before_ms) = (io.now().monotonic_ns, topic.elapsed_ms);
     let (stride, dir) = (config.index_stride_bytes, topic.dir());
-    let window = Window::new(&Policy::new(&topic.toml.settings, &config.topic_defaults), config);
+    let settings = settings_of_whole_topic(io, &topic).await.unwrap_or(topic.toml.settings);
+    let window = Window::new(&Policy::new(&settings, &config.topic_defaults), config);
     topic.stored_below = producers.below;
     for (id, publish) in producers.publishes {
         topic.dedup.note(id, publish, window);

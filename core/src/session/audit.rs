@@ -41,8 +41,8 @@ impl Refusals {
         let principal = caller.principal();
         let allowed = match &*principal {
             Principal::Operator => true,
-            Principal::User(user) => is_allowed(request, Some(&user.rights)),
-            Principal::Unknown => is_allowed(request, None),
+            Principal::User(user) => is_allowed(cx, request, Some(&user.rights)),
+            Principal::Unknown => is_allowed(cx, request, None),
         };
         if allowed {
             return Ok(());

@@ -1,7 +1,7 @@
 //! The session of one connection: its input, its codec, its replies, and its flow control (P13, P14).
 
 use super::replies::Replies;
-use super::scripts::Scripts;
+use super::scripts::{self, Scripts};
 use crate::access::Identity;
 use crate::account::Part;
 use crate::config::Config;
@@ -10,7 +10,7 @@ use crate::effect::{Effect, FileId};
 use crate::error::{Code, RequestError};
 use crate::memory::Use;
 use crate::operation::{CallerControl, Operation, Output};
-use crate::protocol::{Codec, CodecFor, Compound, Form, Input, Limits, Next, Reply, Request, Step, Ticket};
+use crate::protocol::{Codec, CodecFor, Compound, Form, Input, Limits, Next, Reply, Request, Step, Ticket, Traits};
 use crate::timers::Timer;
 use crate::units::Instant;
 use alloc::boxed::Box;
@@ -121,10 +121,14 @@ impl Session {
 
     /// Takes the next request from the input.
     #[inline]
-    pub(super) fn decode(&mut self, codec_for: CodecFor, now: Instant) -> Next {
+    pub(super) fn decode(&mut self, cx: &Context, codec_for: CodecFor) -> Next {
         let Some(first) = self.input.first_piece().first() else { return Next::NeedMore };
-        let codec = self.codec.get_or_insert_with(|| codec_for(*first, self.limits, self.caller.connection()));
-        let next = codec.next(&mut self.input);
+        let codec = self.codec.get_or_insert_with(|| {
+            let mut codec = codec_for(*first, self.limits, self.caller.connection());
+            codec.set_traits(Traits { has_copies: cx.has_copies, message_bytes_max: cx.config.payload_bytes_max });
+            codec
+        });
+        let (next, now) = (codec.next(&mut self.input), cx.now());
         match next {
             Next::NeedMore => {
                 self.unfinished_since.get_or_insert(now);
@@ -164,13 +168,16 @@ impl Session {
         self.scripts.has(number)
     }
 
-    /// The next request of any script that can go on.
-    pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<(Ticket, Request)> {
+    /// The next request of any script that can go on, or the work that one has done instead.
+    pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<Result<(Ticket, Request), u64>> {
         loop {
             match self.scripts.advance(cx.io.now(), |number| self.replies.are_due_before(number))? {
-                (request, Step::Run(next)) => {
-                    return Some((Ticket { connection: self.caller.connection(), request }, next));
+                (number, Step::Run(index, next)) => {
+                    let request = scripts::operation(number, index);
+                    return Some(Ok((Ticket { connection: self.caller.connection(), request }, next)));
                 }
+                (_, Step::Pause(work)) => return Some(Err(work)),
+                (_, Step::Wait) => {}
                 (number, Step::Done(reply)) => {
                     self.last_request = cx.now();
                     self.replies.answer_with(number, reply);

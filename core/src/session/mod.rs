@@ -143,6 +143,12 @@ impl Sessions {
         if is_operator { Ok(()) } else { cx.memory.check(Use::Clients) }
     }
 
+    pub(crate) fn reached(&self, id: ConnectionId, address: String) {
+        if let Some(session) = self.by_id.get(&id) {
+            session.caller.set_reached(address);
+        }
+    }
+
     /// A client has proved its name by a certificate.
     pub(crate) fn identified(&mut self, cx: &Context, id: ConnectionId, name: &str) {
         if let (Some(user), Some(session)) = (sign_in::user(cx, name), self.by_id.get_mut(&id)) {

@@ -1,20 +1,22 @@
 //! Which right each request needs.
 
 use crate::access::{Right, Rights};
-use crate::protocol::{Request, TopicRef, name_of};
+use crate::context::Context;
+use crate::format::group_commit;
+use crate::protocol::{Ask, GroupAsk, Request, Sought, TopicRef, name_of};
 
 /// Whether a client with these rights may send this request. `None`: the client has not signed in.
-pub(super) fn is_allowed(request: &Request, rights: Option<&Rights>) -> bool {
+pub(super) fn is_allowed(cx: &Context, request: &Request, rights: Option<&Rights>) -> bool {
     let Some(rights) = rights else {
         return matches!(request, Request::Auth { .. } | Request::Ping | Request::Quit | Request::Reset);
     };
-    let may = |right, topic: &TopicRef| rights.allow(right, name_of(topic));
+    let may = |right, topic: &TopicRef| rights.allow(right, cx.topic_of(name_of(topic)));
     match request {
         // `TOPICS` lists only what the client may see.
         Request::Auth { .. } | Request::Ping | Request::Hello | Request::Quit | Request::Reset => true,
         Request::Topics | Request::Consumer { .. } | Request::Force { .. } => true,
-        Request::As { request, .. } => is_allowed(request, Some(rights)),
-        Request::Transaction(transaction) => transaction.parts.iter().all(|part| is_allowed(part, Some(rights))),
+        Request::As { request, .. } => is_allowed(cx, request, Some(rights)),
+        Request::Transaction(transaction) => transaction.parts.iter().all(|part| is_allowed(cx, part, Some(rights))),
         Request::Publish(publish) => may(Right::Publish, &publish.topic),
         Request::Fetch { topic, .. }
         | Request::Ack { topic, .. }
@@ -52,9 +54,40 @@ pub(super) fn is_allowed(request: &Request, rights: Option<&Rights>) -> bool {
         | Request::Trim { topic, .. }
         | Request::Pause { topic, .. } => may(Right::Manage, topic),
         Request::Create { topic, .. } | Request::Alter { topic, .. } | Request::Delete { topic, .. } => {
-            rights.allow(Right::Manage, topic)
+            rights.allow(Right::Manage, cx.topic_of(topic))
         }
+        Request::Call(call) => may_ask(call.ask(), rights),
         Request::Scrub { now: false } | Request::Metrics => rights.allow_everywhere(Right::Observe),
         Request::Scrub { now: true } | Request::Snapshot { .. } => rights.allow_everywhere(Right::Manage),
+    }
+}
+
+/// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
+fn may_ask(ask: &Ask, rights: &Rights) -> bool {
+    match ask {
+        // Lists have only what the client may see.
+        Ask::Topics(_) | Ask::Groups | Ask::Producer => true,
+        // Without `--auto-create on`, the second of these is checked again.
+        Ask::Ensure(topic) => rights.allow(Right::Publish, topic) || rights.allow(Right::Manage, topic),
+        Ask::Append(place, _) => rights.allow(Right::Publish, &place.topic),
+        Ask::Slice { place, .. } | Ask::Locate { place, sought: Sought::Time(_) | Sought::Latest, .. } => {
+            rights.allow(Right::Consume, &place.topic)
+        }
+        Ask::Locate { place, .. } => rights.allow(Right::Observe, &place.topic),
+        Ask::Await { places, .. } => places.iter().all(|(place, _)| rights.allow(Right::Consume, &place.topic)),
+        Ask::Purge(place, _) => rights.allow(Right::Manage, &place.topic),
+        Ask::Group(group, ask) => {
+            let may = |right| rights.allow(right, &group_commit::shown_name(group));
+            match ask {
+                GroupAsk::Describe | GroupAsk::Settle | GroupAsk::Committed => may(Right::Observe),
+                GroupAsk::Join(_) | GroupAsk::Sync { .. } | GroupAsk::Heartbeat(_) | GroupAsk::Leave(_) => {
+                    may(Right::Consume)
+                }
+                GroupAsk::Commit(_, offsets) => {
+                    may(Right::Consume) && offsets.iter().all(|it| rights.allow(Right::Consume, &it.place.topic))
+                }
+                GroupAsk::Forget(_) => may(Right::Manage),
+            }
+        }
     }
 }

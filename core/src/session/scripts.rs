@@ -1,12 +1,24 @@
-//! The [`Script`]s of one session. All requests of a script are operations with the number of its one reply, one after the other.
+//! The [`Script`]s of one session. A script has one reply. Its operations have the number of that, with their index in the high bits.
 
 use crate::event::Now;
 use crate::operation::Output;
 use crate::protocol::{Order, Reply, Script, Step};
 use alloc::collections::{BTreeMap, VecDeque};
+use core::mem;
 
 /// The memory for the state of a script (P13).
 const SCRIPT_BYTES: u64 = 2 << 10;
+/// No connection lives for so many requests that their numbers need more bits.
+const NUMBER_BITS: u32 = 44;
+
+/// The number of an operation of the script whose reply has this number.
+pub(super) fn operation(number: u64, index: u32) -> u64 {
+    number | u64::from(index) << NUMBER_BITS
+}
+
+fn split(operation: u64) -> (u64, u32) {
+    (operation & ((1 << NUMBER_BITS) - 1), (operation >> NUMBER_BITS) as u32)
+}
 
 /// See the module.
 #[derive(Default)]
@@ -16,12 +28,15 @@ pub(super) struct Scripts {
     ready: VecDeque<u64>,
     /// The one with [`Order::Alone`], if it has not begun.
     waiting: Option<u64>,
+    /// What all of them keep.
+    bytes: u64,
 }
 
 struct Running {
     script: Script,
-    /// The result of its operation, perhaps held or incomplete.
+    /// The result of its operation while that is held or incomplete. Such an operation runs alone.
     reply: Option<Reply>,
+    is_ready: bool,
 }
 
 impl Scripts {
@@ -30,35 +45,34 @@ impl Scripts {
         self.running.is_empty()
     }
 
-    pub(super) fn has(&self, number: u64) -> bool {
-        self.running.contains_key(&number)
+    pub(super) fn has(&self, operation: u64) -> bool {
+        self.running.contains_key(&split(operation).0)
     }
 
     pub(super) fn add(&mut self, number: u64, script: Script) {
-        match script.order() {
-            Order::Alone => self.waiting = Some(number),
-            Order::Pipelined => self.ready.push_back(number),
+        let is_ready = script.order() == Order::Pipelined;
+        if is_ready {
+            self.ready.push_back(number);
+        } else {
+            self.waiting = Some(number);
         }
-        self.running.insert(number, Running { script, reply: None });
+        self.bytes += script.bytes();
+        self.running.insert(number, Running { script, reply: None, is_ready });
     }
 
-    /// Nothing follows a script that runs alone, so only the last one can be such.
-    fn alone(&self) -> Option<&Script> {
-        self.running.values().next_back().map(|last| &last.script).filter(|script| script.order() == Order::Alone)
-    }
-
-    /// Whether the next request has to wait.
+    /// Whether the next request has to wait. Nothing follows a script that runs alone, so only the last one can be such.
     #[inline]
     pub(super) fn block(&self) -> bool {
-        !self.is_empty() && self.alone().is_some()
+        !self.is_empty() && self.running.values().next_back().is_some_and(|last| last.script.order() == Order::Alone)
     }
 
     pub(super) fn memory(&self) -> u64 {
-        self.running.len() as u64 * SCRIPT_BYTES + self.alone().map_or(0, Script::bytes)
+        self.running.len() as u64 * SCRIPT_BYTES + self.bytes
     }
 
     /// Takes a result, or a step towards one. Returns whether the operation has ended.
-    pub(super) fn deliver(&mut self, number: u64, output: &Output) -> bool {
+    pub(super) fn deliver(&mut self, operation: u64, output: &Output) -> bool {
+        let (number, index) = split(operation);
         let running = self.running.get_mut(&number).expect("the session has asked");
         match (output, &mut running.reply) {
             (Output::Part(Reply::Topics(more)), Some(Reply::Topics(topics))) => topics.extend_from_slice(more),
@@ -69,17 +83,25 @@ impl Scripts {
             }
         }
         let has_ended = matches!(output, Output::Reply(_) | Output::Published { .. } | Output::Release);
-        self.ready.extend(has_ended.then_some(number));
+        if has_ended {
+            running.script.give(index, running.reply.take().expect("an operation has a result"));
+            self.ready.extend((!mem::replace(&mut running.is_ready, true)).then_some(number));
+        }
         has_ended
     }
 
     /// Lets the next script go on. `is_first`: whether all replies before the one with this number are ready.
     pub(super) fn advance(&mut self, now: Now, is_first: impl FnOnce(u64) -> bool) -> Option<(u64, Step)> {
         let number = self.ready.pop_front().or_else(|| self.waiting.take_if(|number| is_first(*number)))?;
-        let Running { script, reply } = self.running.get_mut(&number).expect("it has not ended");
-        let step = script.advance(now, reply.take());
+        let Running { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
+        self.bytes -= script.bytes();
+        let step = script.advance(now);
+        *is_ready = matches!(step, Step::Run(1.., _) | Step::Pause(_));
         if let Step::Done(_) = step {
             self.running.remove(&number);
+        } else {
+            self.bytes += script.bytes();
+            self.ready.extend(is_ready.then_some(number));
         }
         Some((number, step))
     }

@@ -93,7 +93,7 @@ impl Rest {
 /// What a session has found in its input.
 pub(super) enum Step {
     Run(Operation),
-    /// A request that has its reply already, perhaps in the outbox.
+    /// A request that has its reply already, perhaps in the outbox, or a script that has paused.
     Answered,
     /// Nothing more can run now. `is_cut_short`: because others are to have their turns.
     End {
@@ -124,8 +124,15 @@ impl Turn {
             return Step::End { is_cut_short: true };
         }
         if session.has_scripts()
-            && let Some((id, request)) = session.next_of_script(cx)
+            && let Some(next) = session.next_of_script(cx)
         {
+            let (id, request) = match next {
+                Ok(operation) => operation,
+                Err(work) => {
+                    self.work = work.max(1);
+                    return Step::Answered;
+                }
+            };
             (self.next, self.work) = (Next::Request(request), meter::REQUEST);
             return self.admit(cx, session, id, true);
         }
@@ -137,7 +144,7 @@ impl Turn {
             }
         }
         let before = session.input_bytes();
-        self.next = session.decode(codec_for, cx.now());
+        self.next = session.decode(cx, codec_for);
         self.work = meter::REQUEST + meter::bytes(before - session.input_bytes());
         let id = match &mut self.next {
             Next::NeedMore => return Step::End { is_cut_short: false },
@@ -185,7 +192,10 @@ impl Turn {
     fn admit(&mut self, cx: &mut Context, session: &Session, id: Ticket, is_for_streams: bool) -> Step {
         let (Next::Request(request) | Next::InForm(request, _)) = &self.next else { unreachable!("it has an id") };
         let is_sign_in = || matches!(request, Request::Auth { .. } | Request::Consumer { .. });
-        let error = if !(cx.is_serving() || (cx.phase() == Phase::Starting && is_sign_in())) {
+        let error = if !(cx.is_serving()
+            || (matches!(request, Request::Quit) && session.has_scripts())
+            || (cx.phase() == Phase::Starting && is_sign_in()))
+        {
             cx.refusal()
         } else if self.rest.as_mut().is_some_and(|rest| !rest.is_independent(request)) {
             RequestError::new(Code::BadRequest, "each part of a request needs a topic of its own; send this part alone")

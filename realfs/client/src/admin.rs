@@ -1,7 +1,10 @@
 //! Topics, groups and the broker itself: make, change, look at, delete.
 
 use crate::client::requests;
+use crate::error::Error;
 use crate::level::Level;
+use crate::session::Session;
+use crate::transport::Transport;
 use crate::wire::{Fields, Word, decoded_text, parse_number, words};
 use std::path::PathBuf;
 
@@ -195,6 +198,12 @@ requests! {
         })
     }
 
+    /// The names of the partitions of a topic, each of which is read as a topic is: `orders#0`, `orders#1` and so on. If it has only one,
+    /// that is its own name.
+    fn partitions(topic: &str) -> Vec<String> {
+        partition_names(topic)
+    }
+
     /// Removes all messages below the offset `before`, which can't be higher than the topic's durable offset. Returns the new log
     /// start offset.
     fn purge(topic: Option<&str>, before: u64) -> u64 {
@@ -264,6 +273,23 @@ fn measured(rest: &[u8]) -> Option<Measured> {
     let field =
         |word: &str| word.split_once('=').map(|(name, value)| (name.to_owned(), decoded_text(value.as_bytes())));
     Some(Measured { scope, fields: words.map(field).collect::<Option<_>>()? })
+}
+
+impl<T: Transport> Session<T> {
+    pub(crate) async fn partition_names(&mut self, topic: &str) -> Result<Vec<String>, Error> {
+        let count =
+            |rest: &[u8]| Some(rest.strip_prefix(b"partitions ").and_then(|rest| parse_number(words(rest).next()?)));
+        let count =
+            self.list("SETTINGS", Some(topic), &[], "SETTING ", count).await?.into_iter().flatten().next().unwrap_or(1);
+        // A partition has the settings of its topic.
+        let is_partition =
+            topic.rsplit_once('#').is_some_and(|(_, index)| index.parse().is_ok_and(|index: u64| index < count));
+        Ok(if count == 1 || is_partition {
+            vec![topic.to_owned()]
+        } else {
+            (0..count).map(|index| format!("{topic}#{index}")).collect()
+        })
+    }
 }
 
 fn topic_status(rest: &[u8]) -> Option<TopicStatus> {

@@ -2,6 +2,7 @@
 
 mod format;
 mod gaps;
+mod logs;
 mod sink;
 
 use super::failure::{Failure, complain, exit_code};
@@ -9,6 +10,7 @@ use super::first_use;
 use super::place::Place;
 use super::values;
 use format::Format;
+use logs::{Log, Logs};
 use plimsoll_client::{Batch, Client, Code, Delivered, Error};
 use sink::{Executor, Printer, Sink};
 use std::thread;
@@ -40,7 +42,7 @@ the broker's --group-idle, another consumer can take the group over.
 
 The input has the exact bytes of the message, with no newline added. In a shell, read it with `value=$(cat)`, or use --newline.
 
-`plimsoll seek` moves a group. Where messages were removed before they were read, \
+Of a topic with several partitions, all are read in turn; --offset needs one of them (orders#0). `plimsoll seek` moves a group. Where messages were removed before they were read, \
 a line GAP <first> <next> is printed on standard error. A group silently skips jobs that `queue retry` has published for one work queue. If another broker takes over that lacks messages which were printed, their offsets come again with other \
 messages. Without a group, a line on standard error then says from which offset.
 
@@ -81,7 +83,7 @@ pub(crate) struct Args {
     at: Place,
 }
 
-/// The broker doesn't wait for new messages when it is asked without a group. So with --follow it is asked again after this pause.
+/// The broker doesn't wait for new messages when it is asked without a group, or for several partitions. So with --follow it is asked again after this pause.
 const POLL_PAUSE: Duration = Duration::from_millis(200);
 /// How long a request waits with --follow. A broker that hangs is noticed only after this and the timeout for a reply.
 const FOLLOW_WAIT: Duration = Duration::from_secs(5);
@@ -95,11 +97,19 @@ fn wait(text: &str) -> Result<Duration, String> {
     text.parse().map(Duration::from_millis).or_else(|_| values::duration(text))
 }
 
+impl Args {
+    /// How long to wait for a message.
+    fn wait(&self) -> Duration {
+        self.wait.unwrap_or(if self.follow { FOLLOW_WAIT } else { Duration::ZERO })
+    }
+}
+
 /// Prints messages.
 pub(crate) fn run(args: Args) -> i32 {
     let result = match &args.exec {
-        Some(script) => Executor::new(script, args.newline, &args.at.topic, args.group.as_deref())
-            .and_then(|sink| consume(&args, sink)),
+        Some(script) => {
+            Executor::new(script, args.newline, args.group.as_deref()).and_then(|sink| consume(&args, sink))
+        }
         None => Printer::new(args.format, args.group.is_some()).and_then(|sink| consume(&args, sink)),
     };
     exit_code("consume", result)
@@ -111,22 +121,30 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     if args.follow {
         client = client.with_failover();
     }
-    if let Some(group) = &args.group {
-        first_use::check_group(&mut client, &args.at.topic, group, !args.no_create)?;
-    }
-    let mut left = args.count.unwrap_or(u64::MAX);
-    let mut position = match (&args.group, args.offset) {
-        (None, None) => client.status(Some(&args.at.topic))?.start,
-        (_, offset) => offset.unwrap_or(0),
-    };
-    let mut was_busy = false;
+    let (mut left, mut was_busy) = (args.count.unwrap_or(u64::MAX), false);
+    let mut logs = Logs::new(&args.at.topic, args.offset);
     while left > 0 {
         sink.begin()?;
-        let before = position;
-        match round(args, &mut client, &mut sink, left, &mut position) {
-            // Messages may follow a reply that has only a gap.
-            Ok(0) if !args.follow && position == before => break,
-            Ok(messages) => left -= messages,
+        let wait = if logs.are_several() { Duration::ZERO } else { args.wait() };
+        match round(args, &mut client, &mut sink, left, wait, logs.current()) {
+            Ok((messages, has_moved)) => {
+                left -= messages;
+                match logs.advance(has_moved) {
+                    None => {}
+                    Some(idle) if !args.follow && (!logs.are_several() || idle >= args.wait()) => break,
+                    Some(_) if logs.are_several() || args.group.is_none() => {
+                        thread::sleep(POLL_PAUSE);
+                        // The next request meets an error again.
+                        let _ = logs.are_several().then(|| logs.look_for_more(&mut client));
+                    }
+                    Some(_) => {}
+                }
+            }
+            Err(Failure::Client(error)) if error.is(Code::BadName) && args.offset.is_none() && !logs.are_several() => {
+                if !logs.look_for_more(&mut client)? {
+                    return Err(error.into());
+                }
+            }
             Err(Failure::Client(error)) if args.follow && error.is_indeterminate() => {
                 complain("consume", format_args!("{error}; connecting again"));
             }
@@ -136,9 +154,9 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
             }
             Err(Failure::Client(Error::Connect { .. })) if args.follow => thread::sleep(POLL_PAUSE),
             Err(Failure::Client(Error::Diverged { address, resume })) => {
+                let position = logs.current().position.replace(resume).unwrap_or(0);
                 let what = "lacks messages that were printed, and uses their offsets again";
                 complain("consume", format_args!("{address} {what}; going back from offset {position} to {resume}"));
-                position = resume;
             }
             // The broker is starting or ending. Or another consumer has the group, which can be our own lost connection.
             Err(Failure::Client(error))
@@ -161,20 +179,28 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Delivers the messages of one reply, and acknowledges them for the group. Returns how many there were.
+/// Delivers the messages of one reply, and acknowledges them for the group. Returns how many there were, and whether
+/// more may follow, as they do behind a gap.
 fn round(
     args: &Args,
     client: &mut Client,
     sink: &mut impl Sink,
     left: u64,
-    position: &mut u64,
-) -> Result<u64, Failure> {
-    let batch = request(args, client, left, *position)?;
+    wait: Duration,
+    Log { name: topic, position }: &mut Log,
+) -> Result<(u64, bool), Failure> {
+    let before = match (*position, &args.group) {
+        (Some(position), _) => position,
+        (None, Some(group)) => first_use::check_group(client, topic, group, !args.no_create).map(|()| 0)?,
+        (None, None) => client.status(Some(topic))?.start,
+    };
+    let position = position.insert(before);
+    let batch = request(args, client, topic, left, wait, before)?;
     let (messages, mut last, mut of_group) = (batch.messages(), None, Vec::new());
     for delivered in batch.iter() {
         match delivered {
             Delivered::Message(message) => {
-                sink.push(&message)?;
+                sink.push(topic, &message)?;
                 (last, *position) = (Some(message.offset), message.offset + 1);
             }
             Delivered::Gap { first, next } => {
@@ -188,25 +214,30 @@ fn round(
     }
     for gap in of_group {
         // A skipped job at the end of the log would count as lag until another message comes.
-        last = last.max(gaps::print_for_group(client, &args.at.topic, gap));
+        last = last.max(gaps::print_for_group(client, topic, gap));
     }
     match (last, &args.group) {
         (Some(last), Some(group)) => {
             finish_connected(sink, client)?;
-            client.ack(Some(&args.at.topic), group, last)?;
+            client.ack(Some(topic), group, last)?;
         }
         (Some(_), None) => sink.finish(|| {})?,
-        (None, None) if args.follow => thread::sleep(POLL_PAUSE),
         (None, _) => {}
     }
-    Ok(messages)
+    Ok((messages, messages > 0 || *position != before))
 }
 
-fn request<'a>(args: &Args, client: &'a mut Client, left: u64, position: u64) -> Result<Batch<'a>, Error> {
-    let topic = Some(&args.at.topic[..]);
+fn request<'a>(
+    args: &Args,
+    client: &'a mut Client,
+    topic: &str,
+    left: u64,
+    wait: Duration,
+    position: u64,
+) -> Result<Batch<'a>, Error> {
+    let topic = Some(topic);
     let max = if args.exec.is_some() { 1 } else { left.min(args.ack_every) };
     let meta = args.exec.is_some() || args.format == Format::Json;
-    let wait = args.wait.unwrap_or(if args.follow { FOLLOW_WAIT } else { Duration::ZERO });
     match &args.group {
         Some(group) => client.fetch(topic, group, max, u64::try_from(wait.as_millis()).unwrap_or(u64::MAX), meta),
         None => client.read(topic, position, max, meta),

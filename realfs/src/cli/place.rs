@@ -6,7 +6,7 @@ use super::failure::Failure;
 use super::shown::Shown;
 use super::table::{Column, Table};
 use super::topic_names;
-use plimsoll_client::{Client, Error};
+use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::format::layout;
 use serde_json::Value;
 use std::io::Write;
@@ -36,6 +36,20 @@ pub(crate) struct Listing {
 /// Something of a topic: its name, and what it is.
 pub(crate) type OfTopic<T> = (String, T);
 
+/// Calls `ask` for a topic, or for each of its partitions if the broker says that it has several.
+pub(crate) fn each_partition<T>(
+    client: &mut Client,
+    topic: &str,
+    ask: impl Fn(&mut Client, &str) -> Result<T, Error>,
+) -> Result<Vec<OfTopic<T>>, Error> {
+    match ask(client, topic) {
+        Err(error) if error.is(Code::BadName) => {
+            client.partitions(topic)?.into_iter().map(|name| ask(client, &name).map(|of| (name, of))).collect()
+        }
+        result => Ok(vec![(topic.to_owned(), result?)]),
+    }
+}
+
 impl Listing {
     /// Calls `ask` for the topic, or for every topic, and prints what it returns.
     pub(crate) fn print<T>(
@@ -49,7 +63,9 @@ impl Listing {
             let topics = if self.all { client.topics()? } else { vec![self.at.topic.clone()] };
             let mut found: Vec<OfTopic<T>> = Vec::new();
             for topic in topics {
-                found.extend(ask(client, &topic)?.into_iter().map(|of| (topic.clone(), of)));
+                for (name, all) in each_partition(client, &topic, &ask)? {
+                    found.extend(all.into_iter().map(|of| (name.clone(), of)));
+                }
             }
             if !self.shown.json {
                 return Ok(Table::of(columns, &found, self.shown.wide).print(out)?);

@@ -191,6 +191,8 @@ fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, F
         return Err(Failure::Refused(format!("{sentence}; upgrade it")));
     }
     args.later.warn_if_past();
+    // If this fails, so does the first publish, or that creates the topic.
+    let has_partitions = topic.is_some_and(|topic| client.partitions(topic).is_ok_and(|all| all.len() > 1));
     let begun = Instant::now();
     let level = args.level.level();
     let is_of_lines = matches!(source, Source::Lines { .. });
@@ -226,6 +228,10 @@ fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, F
         Report { summary, asked: level, empty_lines: lines.empty, at_ms: args.later.at, elapsed: begun.elapsed() };
     if let Some(once) = lines.once {
         report.add(once.skipped);
+    }
+    if has_partitions {
+        // They are offsets in different logs.
+        (report.summary.first_offset, report.summary.last_offset) = (None, None);
     }
     Ok(conclude(args, &report, failure))
 }

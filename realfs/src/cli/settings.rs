@@ -15,6 +15,7 @@ use plimsoll_core::copies::Needed;
 use plimsoll_core::settings::{SETTINGS as OF_TOPICS, Unit};
 use std::env;
 use std::fmt;
+use std::num::NonZeroU16;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -71,7 +72,7 @@ fn defaults() -> ProcessOptions {
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 17] {
+fn of_process() -> [Setting; 18] {
     [
         text(
             "data",
@@ -173,6 +174,22 @@ fn of_process() -> [Setting; 17] {
                 },
             )
         },
+        text(
+            "advertise",
+            "auto|ADDR",
+            "The host:port under which Kafka's clients reach the broker, if a port mapping or a proxy is between them. `auto`: the \
+             address that each has connected to",
+            |options| options.advertise.as_deref().unwrap_or("auto").to_owned(),
+            |options, text| {
+                let is_host = |host: &str| !host.is_empty() && !host.contains(['/', ' ']);
+                options.advertise = match text.rsplit_once(':') {
+                    None if text == "auto" => None,
+                    Some((host, port)) if is_host(host) && port.parse::<NonZeroU16>().is_ok() => Some(text.to_owned()),
+                    _ => return Err("must be auto or host:port".into()),
+                };
+                Ok(())
+            },
+        ),
         path(
             "users",
             "File of users and their rights, which `plimsoll user` writes. Without it everybody may do everything. Read again at \
@@ -587,6 +604,7 @@ mod tests {
             "20s",
             "s3://a/b",
             "https://a.example",
+            "a.example:9092",
             "replicated",
         ]
         .iter()

@@ -3,6 +3,7 @@
 use super::connection::{Connection, topic_name};
 use super::escape;
 use super::failure::{Failure, exit_code};
+use super::place::each_partition;
 use super::shown::Shown;
 use super::table::{Column, Table, When};
 use super::topic_names;
@@ -41,7 +42,10 @@ fn status(args: &Args) -> Result<(), Failure> {
     args.shown.print("status", &args.connection, |client, out| {
         let (mut topics, mut quarantined) = (Vec::new(), Vec::new());
         match &args.topic {
-            Some(topic) => topics.push(client.status(Some(topic))?),
+            Some(topic) => {
+                let all = each_partition(client, topic, |client, name| client.status(Some(name)))?;
+                topics.extend(all.into_iter().map(|(_, status)| status));
+            }
             None => {
                 for topic in client.topic_list()? {
                     match topic.quarantined {

@@ -190,7 +190,7 @@ pub(crate) fn run_create(args: &CreateArgs) -> i32 {
 fn create(args: &CreateArgs) -> Result<(), Failure> {
     let mut client = args.connection.connect()?;
     // CREATE can be repeated, so its reply is the same for a topic that exists.
-    let existed = client.topics()?.contains(&args.topic);
+    let existed = client.settings(Some(&args.topic)).is_ok();
     client.create_with(&args.topic, &args.words.0).map_err(|error| match error {
         // The broker's advice names requests of the protocol.
         Error::Broker(refusal) if refusal.sentence.contains("with other settings") => Failure::Refused(format!(

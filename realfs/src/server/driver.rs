@@ -97,6 +97,7 @@ pub(super) struct Driver {
     tls_since: ConnectionId,
     /// The options of the start. They name the files that are read again at SIGHUP.
     options: ServeOptions,
+    pub(super) advertise: Option<String>,
     /// Connections whose TLS handshake has begun, and when it must be finished, in order.
     handshakes: VecDeque<(u64, ConnectionId)>,
     /// Clients inside the process that have connected.
@@ -183,6 +184,7 @@ impl Driver {
             tls: secured.tls,
             tls_since: ConnectionId(0),
             options,
+            advertise: None,
             handshakes: VecDeque::new(),
             local,
             connector,
@@ -350,12 +352,16 @@ impl Driver {
             return;
         }
         self.next_connection += 1;
+        let reached = self.advertise.clone().or_else(|| socket.local_address());
         let connection = Connection::new(socket, self.send_stall);
         if connection.is_handshaking() {
             self.handshakes.push_back((monotonic_ns() + HANDSHAKE_NS, id));
         }
         self.backend.connections.insert(id, connection);
         self.tell(Event::Connected { connection: id, peer, identity });
+        if let Some(address) = reached {
+            self.tell(Event::Reached { connection: id, address });
+        }
     }
 
     /// Receives once from each client that has sent something.

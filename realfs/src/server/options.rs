@@ -52,11 +52,13 @@ pub struct ServeOptions {
 pub(crate) struct ProcessOptions {
     pub(crate) serve: ServeOptions,
     pub(crate) http_allowed: Allowed,
+    /// The `host:port` that Kafka's clients are told. `None`: the one that each has connected to.
+    pub(crate) advertise: Option<String>,
 }
 
 impl From<ServeOptions> for ProcessOptions {
     fn from(serve: ServeOptions) -> ProcessOptions {
-        ProcessOptions { serve, http_allowed: Allowed::default() }
+        ProcessOptions { serve, http_allowed: Allowed::default(), advertise: None }
     }
 }
 

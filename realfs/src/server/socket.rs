@@ -8,7 +8,7 @@ use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use rustls::pki_types::CertificateDer;
 use std::io::{self, IoSlice, Read, Write};
-use std::net::Shutdown;
+use std::net::{Shutdown, SocketAddr};
 
 /// The most bytes of a file that are sent at once without sendfile.
 const COPIED_BYTES: usize = 64 << 10;
@@ -34,6 +34,16 @@ impl Socket {
                 tls.socket().shutdown(Shutdown::Write)
             }
         };
+    }
+
+    /// The address that the client has connected to, as `host:port`.
+    pub(crate) fn local_address(&self) -> Option<String> {
+        let address = match self {
+            Socket::Tcp(stream) => stream.local_addr().ok()?,
+            Socket::Tls(tls) => tls.socket().local_addr().ok()?,
+            Socket::Unix(_) => return None,
+        };
+        Some(SocketAddr::new(address.ip().to_canonical(), address.port()).to_string())
     }
 
     /// The TLS handshake is not finished. Nothing can be sent yet.

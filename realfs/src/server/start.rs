@@ -40,7 +40,7 @@ pub fn serve(options: ServeOptions, reload: Reload) -> Result<i32, Refusal> {
 
 /// As [`serve`], with all settings.
 pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i32, Refusal> {
-    let ProcessOptions { serve: mut options, http_allowed } = options;
+    let ProcessOptions { serve: mut options, http_allowed, advertise } = options;
     let halted = |sentence: String| Refusal { exit_code: exit::HALTED, sentence };
     // Who stops the process from now on gets a clean stop.
     let signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
@@ -114,6 +114,7 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
     let (address, log) = (options.http.clone(), options.log);
     let run = || {
         let mut driver = Driver::new(options, secured, (listeners, addresses), directories, signals, reload)?;
+        driver.advertise = advertise;
         if let Some(page) = page {
             http::serve(page, &address, &http_allowed, driver.connector(), data, log)?;
         }

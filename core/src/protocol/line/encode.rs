@@ -171,7 +171,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             return encode_end(out, messages.len() as u64);
         }
         // No verb has these replies.
-        Reply::Ready(_) | Reply::Reassigned(_) | Reply::Member { .. } => text(out, "OK", ""),
+        Reply::Called(_) | Reply::Ready(_) | Reply::Reassigned(_) | Reply::Member { .. } => text(out, "OK", ""),
         Reply::Queues(queues) => {
             for queue in queues {
                 text(out, "QUEUE name=", &queue.group);

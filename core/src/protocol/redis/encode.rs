@@ -135,6 +135,7 @@ impl Dialect {
             | Reply::SnapshotEnded
             | Reply::Authenticated { .. }
             | Reply::Consuming { .. }
+            | Reply::Called(_)
             | Reply::Ready(_)
             | Reply::Reassigned(_)
             | Reply::Member { .. }

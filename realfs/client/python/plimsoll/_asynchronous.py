@@ -233,6 +233,10 @@ class AsyncClient(BaseClient[TaskDriver]):
         """All topics, with the fields that docs/protocol.md explains."""
         return await self._ask(requests.topics())
 
+    async def partitions(self, topic: str) -> list[str]:
+        """The names of the partitions of a topic, each of which is read as a topic is: `orders#0` and so on. With one, its own name."""
+        return await self._ask(requests.partitions(topic))
+
     async def groups(self, topic: str | None = None) -> list[dict[str, str]]:
         """The groups of a topic."""
         return await self._ask(requests.groups(topic))

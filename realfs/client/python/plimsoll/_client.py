@@ -268,6 +268,10 @@ class Client(BaseClient[ThreadDriver]):
         """All topics, with the fields that docs/protocol.md explains."""
         return self._ask(requests.topics())
 
+    def partitions(self, topic: str) -> list[str]:
+        """The names of the partitions of a topic, each of which is read as a topic is: `orders#0` and so on. With one, its own name."""
+        return self._ask(requests.partitions(topic))
+
     def groups(self, topic: str | None = None) -> list[dict[str, str]]:
         """The groups of a topic."""
         return self._ask(requests.groups(topic))

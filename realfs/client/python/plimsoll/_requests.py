@@ -171,6 +171,20 @@ def topics() -> Request[list[dict[str, str]]]:
     return ask_list("TOPICS", None, [], "TOPIC ", fields)
 
 
+def partitions(topic: str) -> Request[list[str]]:
+    settings = ask_list("SETTINGS", topic, [], "SETTING ", str.split)
+
+    def names(buffer: Buffer) -> Generator[None, None, list[str]]:
+        rows = yield from settings.read(buffer)
+        count = next((int(row[1]) for row in rows if row[0] == "partitions"), 1)
+        # A partition has the settings of its topic.
+        _, mark, index = topic.rpartition("#")
+        is_partition = bool(mark) and index.isdecimal() and int(index) < count
+        return [topic] if count == 1 or is_partition else [f"{topic}#{index}" for index in range(count)]
+
+    return Request(settings.data, names)
+
+
 def groups(topic: str | None) -> Request[list[dict[str, str]]]:
     return ask_list("GROUPS", topic, [], "GROUP ", fields)
 

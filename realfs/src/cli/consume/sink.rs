@@ -21,7 +21,8 @@ pub(super) trait Sink {
     /// Fails if no more messages are wanted.
     fn begin(&mut self) -> Result<(), Failure>;
 
-    fn push(&mut self, message: &Message<'_>) -> Result<(), Failure>;
+    /// `topic`: that of the message, or its partition.
+    fn push(&mut self, topic: &str, message: &Message<'_>) -> Result<(), Failure>;
 
     /// Returns `Ok` when the messages may be acknowledged. Calls `tick` while it waits.
     fn finish(&mut self, tick: impl FnMut()) -> Result<(), Failure>;
@@ -49,7 +50,7 @@ impl Sink for Printer {
         if stdout::is_abandoned() { Err(Failure::Output(io::ErrorKind::BrokenPipe.into())) } else { Ok(()) }
     }
 
-    fn push(&mut self, message: &Message<'_>) -> Result<(), Failure> {
+    fn push(&mut self, _: &str, message: &Message<'_>) -> Result<(), Failure> {
         Ok(self.format.print(message, self.is_terminal, &mut self.out)?)
     }
 
@@ -71,7 +72,6 @@ impl Sink for Printer {
 /// Runs a command for each message.
 pub(super) struct Executor<'a> {
     runner: Runner,
-    topic: &'a str,
     group: Option<&'a str>,
     tasks: Vec<Task>,
     /// There is nothing to finish or acknowledge, so a signal ends the process at once.
@@ -79,19 +79,14 @@ pub(super) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
-    pub(super) fn new(
-        script: &str,
-        adds_newline: bool,
-        topic: &'a str,
-        group: Option<&'a str>,
-    ) -> Result<Executor<'a>, Failure> {
+    pub(super) fn new(script: &str, adds_newline: bool, group: Option<&'a str>) -> Result<Executor<'a>, Failure> {
         let runner = Runner::new("consume", script, adds_newline)?;
         let is_idle = Arc::new(AtomicBool::new(true));
         for signal in [SIGTERM, SIGINT] {
             signal_hook::flag::register_conditional_shutdown(signal, exit::INTERRUPTED, is_idle.clone())
                 .map_err(|error| Failure::Usage(format!("cannot take over the signals to stop: {error}")))?;
         }
-        Ok(Executor { runner, topic, group, tasks: Vec::new(), is_idle })
+        Ok(Executor { runner, group, tasks: Vec::new(), is_idle })
     }
 }
 
@@ -101,8 +96,8 @@ impl Sink for Executor<'_> {
         if self.runner.is_stopping() { Err(Failure::Interrupted("interrupted".into())) } else { Ok(()) }
     }
 
-    fn push(&mut self, message: &Message<'_>) -> Result<(), Failure> {
-        self.tasks.push(Task::new(self.topic, self.group, message));
+    fn push(&mut self, topic: &str, message: &Message<'_>) -> Result<(), Failure> {
+        self.tasks.push(Task::new(topic, self.group, message));
         Ok(())
     }
 

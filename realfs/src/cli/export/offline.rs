@@ -132,7 +132,7 @@ impl Topic {
     pub(super) fn open(data: &Path, topic: &str) -> Result<Topic, String> {
         let advice = "leave out --data to export from this broker, or stop it first";
         let (_, lock) = open_unused(data, Access::Read, advice)?;
-        let folder = &*names::folder(&names::escape(topic)).into_owned();
+        let folder = &*segment::folder_of_log(data, topic)?;
         let dir = layout::topic(folder);
         let path = data.join(&dir);
         if !layout::is_topic_name(folder) || !path.is_dir() {

@@ -117,10 +117,12 @@ impl Report {
 
     fn write_text(&self, out: &mut impl Write) -> io::Result<()> {
         let summary = &self.summary;
-        if let (Some(level), Some(first), Some(last)) = (summary.level, summary.first_offset, summary.last_offset) {
-            let (count, level, offsets) = (messages(summary.stored), level.as_str(), offsets(first, last));
+        if let Some(level) = summary.level {
+            let offsets =
+                summary.first_offset.zip(summary.last_offset).map(|(first, last)| offsets(first, last) + ", ");
+            let (count, level, offsets) = (messages(summary.stored), level.as_str(), offsets.unwrap_or_default());
             let (seconds, rate) = (self.elapsed.as_secs_f64(), self.rate());
-            writeln!(out, "{count} {level}, {offsets}, in {seconds:.3} s, {rate:.0} messages/s")?;
+            writeln!(out, "{count} {level}, {offsets}in {seconds:.3} s, {rate:.0} messages/s")?;
         } else {
             writeln!(out, "0 messages")?;
         }

@@ -100,10 +100,10 @@ fn existed_schema() -> RefOr<Schema> {
 pub(super) async fn create(call: Call) -> Result<Json<Created>, Refusal> {
     let Create { settings } = if call.asked.body.is_empty() { Create::default() } else { call.body()? };
     let mut client = call.client().await?;
-    let existed = client.status(call.topic()).await.is_ok();
+    let existed = client.settings(call.topic()).await.is_ok();
     if let Err(error) = client.create_with(&call.names[0], &pairs(&settings.0)?).await {
         // If the topic is there, it is there with other settings.
-        let is_there = error.is(Code::BadRequest) && client.status(call.topic()).await.is_ok();
+        let is_there = error.is(Code::BadRequest) && client.settings(call.topic()).await.is_ok();
         let refusal = settings_refusal(&error);
         return Err(if is_there { Refusal { status: StatusCode::CONFLICT, ..refusal } } else { refusal });
     }

@@ -1,0 +1,157 @@
+//! Runs the operations that only Kafka's clients need.
+
+use super::catalogue::Catalogue;
+use crate::access::Right;
+use crate::context::Context;
+use crate::coordinator::{self, Coordinator};
+use crate::error::{Code, RequestError};
+use crate::format::layout;
+use crate::io::PartitionId;
+use crate::log::admit::only_for_commits;
+use crate::log::create::new_log_id;
+use crate::meter;
+use crate::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::partition::{NotPublished, Partition, Partitions, leader_epoch};
+use crate::protocol::{Ask, Awaited, Belief, Cluster, GroupAsk, Place, Refusal, Request, Told, TopicView};
+use crate::session::audit_request;
+use crate::units::Offset;
+use alloc::format;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::cmp::Ordering;
+use siphasher::sip128::SipHasher24;
+
+/// The owners that a call can concern.
+pub(super) struct Calls<'a> {
+    pub(super) cx: &'a mut Context,
+    pub(super) partitions: &'a mut Partitions,
+    pub(super) catalogue: &'a mut Catalogue,
+    pub(super) coordinator: &'a mut Coordinator,
+}
+
+impl Calls<'_> {
+    pub(super) fn run(self, op: &Operation, ask: &Ask) -> HandlerResult {
+        let Calls { cx, partitions, catalogue, coordinator } = self;
+        match ask {
+            Ask::Topics(names) => Ok(Outcome::told(Told::Cluster(cluster(cx, partitions, op, names.as_deref())))),
+            Ask::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::told(Told::Done)),
+            Ask::Producer => {
+                let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
+                Ok(Outcome::told(Told::Producer(random as u64)))
+            }
+            Ask::Append(place, batch) => {
+                cx.can_reach(batch.level)?;
+                let partition = partitions.at(place)?;
+                let (id, appended) = (partition.id(), partition.append(cx, op, batch));
+                appended.or_else(|why| not_published(cx, partitions, id, why))
+            }
+            Ask::Slice { place, belief, offset, bytes_max } => match outdated(cx, partitions, place, *belief)? {
+                Some(refusal) => Ok(Outcome::told(Told::Refused(refusal))),
+                None => partitions.at(place)?.slice(cx, op, Offset(*offset), *bytes_max),
+            },
+            Ask::Locate { place, belief, sought } => match outdated(cx, partitions, place, *belief)? {
+                Some(refusal) => Ok(Outcome::told(Told::Refused(refusal))),
+                None => partitions.at(place)?.seek_offset(cx, op, *sought),
+            },
+            Ask::Await { places, wait_ms } => {
+                cx.io.spend(places.len() as u64 * meter::TOPIC);
+                let cause = |(place, offset): &(Place, u64)| {
+                    let partition = partitions.at(place).ok().filter(|it| it.log().start().0 <= *offset)?;
+                    partition.cause_of(cx, &Awaited::Offset(*offset)).ok()?
+                };
+                Ok(match places.iter().map(cause).collect::<Option<Vec<Cause>>>() {
+                    None => Outcome::told(Told::Done),
+                    // A client that has nothing to fetch must not ask again at once.
+                    Some(causes) if causes.is_empty() => {
+                        Outcome::no_messages(&cx.config, cx.now(), [Cause::Nothing], *wait_ms)
+                    }
+                    Some(causes) => Outcome::no_messages(&cx.config, cx.now(), causes, *wait_ms),
+                })
+            }
+            Ask::Purge(place, _) if &*place.topic == layout::KAFKA_COMMITS => Err(only_for_commits()),
+            Ask::Purge(place, before) => {
+                let partition = partitions.at(place)?;
+                let before = before.unwrap_or(partition.log().visible().0);
+                let outcome = partition.purge(cx, op, Offset(before))?;
+                audit_request(cx, &op.caller, &Request::Purge { topic: Some(partition.full_name().into()), before });
+                Ok(outcome)
+            }
+            Ask::Groups => coordinator.list(cx, partitions, op),
+            Ask::Group(_, GroupAsk::Commit(..)) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
+                catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, coordinator::settings(), "")
+            }
+            Ask::Group(name, ask) => coordinator.run(cx, partitions, op, name, ask).or_else(|why| {
+                let id = partitions.named(layout::KAFKA_COMMITS).map(Partition::id).unwrap_or_default();
+                not_published(cx, partitions, id, why)
+            }),
+        }
+    }
+}
+
+#[cold]
+pub(super) fn not_published(
+    cx: &mut Context,
+    partitions: &mut Partitions,
+    id: PartitionId,
+    why: NotPublished,
+) -> HandlerResult {
+    match why {
+        NotPublished::Refused(error) => Err(error),
+        NotPublished::OverTotal(over) => {
+            let log = partitions.get(id).expect("it has answered").log().clone();
+            super::capacity::make_room_for_publish(cx, partitions, &log, &over)
+        }
+    }
+}
+
+fn outdated(
+    cx: &Context,
+    partitions: &Partitions,
+    place: &Place,
+    belief: Belief,
+) -> Result<Option<Refusal>, RequestError> {
+    if belief.topic_id.is_some() && belief.topic_id != Some(id_of(partitions.topic(&place.topic)?)) {
+        return Ok(Some(Refusal::OtherTopicId));
+    }
+    Ok(belief.leader_epoch.and_then(|epoch| match epoch.cmp(&leader_epoch(cx)) {
+        Ordering::Less => Some(Refusal::OldLeaderEpoch),
+        Ordering::Equal => None,
+        Ordering::Greater => Some(Refusal::LaterLeaderEpoch),
+    }))
+}
+
+/// The id of a log must stay secret, because its checksums are keyed with it.
+fn id_of(first: &Partition) -> u128 {
+    // In base64 it must not begin with a dash, or tools would take it for a flag.
+    SipHasher24::new_with_key(&first.toml().log_id).hash(b"the id of a topic").as_u128() >> 1
+}
+
+fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<&[Arc<str>]>) -> Cluster {
+    let may = |right, name: &str| cx.config.users.is_none() || op.caller.may(right, name);
+    let view = |name: &Arc<str>| {
+        // It is the same whether the topic exists or not (P14).
+        if !may(Right::Observe, name) {
+            let sentence = format!("{} has no right for the topic {name}", op.caller.principal().name());
+            return Err(RequestError::new(Code::Denied, sentence));
+        }
+        let first = partitions.topic(name)?;
+        Ok(TopicView { id: id_of(first), partitions: first.count(), may_consume: may(Right::Consume, name) })
+    };
+    let all: Vec<Arc<str>> = match names {
+        Some(names) => names.to_vec(),
+        None => {
+            let served = partitions.by_name().filter(|it| it.index() == 0).map(Partition::topic_name);
+            let damaged =
+                partitions.quarantined().keys().map(|name| &name[..]).filter(|name| cx.topic_of(name) == *name);
+            served.chain(damaged).filter(|name| may(Right::Observe, name)).map(Arc::from).collect()
+        }
+    };
+    cx.io.spend(all.len() as u64 * meter::TOPIC);
+    Cluster {
+        // The default topic can't be deleted, and every copy has it.
+        id: partitions.named(layout::DEFAULT_TOPIC).map_or(0, |default| id_of(default) ^ 1),
+        address: op.caller.reached(),
+        leader_epoch: leader_epoch(cx),
+        topics: all.into_iter().map(|name| (name.clone(), view(&name))).collect(),
+    }
+}

@@ -1,0 +1,360 @@
+//! The members of one group, by Kafka's classic protocol. The broker does not look into what they tell each other.
+//!
+//! 1. *Preparing*: somebody has come or gone. The others learn that from their next heartbeat, and join again.
+//! 2. *Completing*: all have joined, or their time is over. A new generation begins, and its leader gets the list of members.
+//! 3. *Stable*: the leader has said who gets what, and each member is told its part.
+//!
+//! A static member that comes back within its session takes its old place without a rebalance, and the process before it is fenced.
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::log::create::new_log_id;
+use crate::operation::Operation;
+use crate::protocol::{GroupState, GroupView, JoinGroup as Join, MemberView, Refusal, Reply, Ticket, Told, Who};
+use crate::units::Instant;
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// The memory for a member beside what it has sent, and for a group with the longest name (P13).
+const MEMBER_BYTES: usize = 512;
+const GROUP_BYTES: u64 = 4096;
+
+/// The result of an operation. `None`: it goes to the outbox later.
+pub(super) type Answer = Result<Option<Told>, Refusal>;
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Group {
+    state: GroupState,
+    /// When a rebalance goes on without those who have not answered.
+    until: Option<Instant>,
+    generation: i32,
+    protocol: String,
+    leader: String,
+    members: BTreeMap<String, Member>,
+    /// The ids that were given to clients which have not joined with them yet, each with the end of its session.
+    expected: BTreeMap<String, Instant>,
+}
+
+struct Member {
+    /// Its last request.
+    join: Join,
+    host: String,
+    assignment: Bytes,
+    /// Its operation that waits for the others: to join while the group is preparing, and to sync while it is completing.
+    waiting: Option<Ticket>,
+    /// When it is removed, unless it waits or is heard of.
+    expires: Instant,
+}
+
+impl Member {
+    fn metadata(&self, protocol: &str) -> Option<&Bytes> {
+        self.join.protocols.iter().find(|(name, _)| name == protocol).map(|(_, metadata)| metadata)
+    }
+
+    fn heard(&mut self, cx: &Context) {
+        self.expires = cx.now().after_ms(self.join.session_ms);
+    }
+
+    fn answer(&mut self, cx: &mut Context, told: impl FnOnce(&Member) -> Told) {
+        if let Some(operation) = self.waiting.take() {
+            self.heard(cx);
+            cx.outbox.answer(operation, Reply::told(told(self)));
+        }
+    }
+}
+
+fn bytes_of(join: &Join) -> usize {
+    let protocols: usize = join.protocols.iter().map(|(name, metadata)| 64 + name.len() + metadata.len()).sum();
+    MEMBER_BYTES + join.client.len() + join.kind.len() + join.who.instance.as_ref().map_or(0, String::len) + protocols
+}
+
+impl Group {
+    pub(super) fn len(&self) -> usize {
+        self.members.len() + self.expected.len()
+    }
+
+    pub(super) fn memory(&self) -> u64 {
+        let members: usize = self.members.values().map(|it| bytes_of(&it.join) + it.assignment.len()).sum();
+        if self.len() == 0 { 0 } else { GROUP_BYTES + (members + self.expected.len() * MEMBER_BYTES) as u64 }
+    }
+
+    /// Whether a member joins again with about what it had. So a full memory does not break up a group.
+    pub(super) fn stays_as_large(&self, join: &Join) -> bool {
+        self.members.get(&join.who.member).is_some_and(|member| bytes_of(join) <= bytes_of(&member.join) + MEMBER_BYTES)
+    }
+
+    /// When to call [`Group::expire`]. `None`: nobody is left.
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        let silent = self.members.values().filter(|member| member.waiting.is_none()).map(|member| member.expires);
+        silent.chain(self.expected.values().copied()).chain(self.until.filter(|_| self.len() > 0)).min()
+    }
+
+    pub(super) fn view(&self, with_members: bool) -> GroupView {
+        let is_decided = matches!(self.state, GroupState::Completing | GroupState::Stable);
+        let member = |(id, member): (&String, &Member)| MemberView {
+            id: id.clone(),
+            instance: member.join.who.instance.clone(),
+            client: member.join.client.clone(),
+            host: member.host.clone(),
+            metadata: member.metadata(&self.protocol).filter(|_| is_decided).cloned().unwrap_or_default(),
+            assignment: if is_decided { member.assignment.clone() } else { Bytes::new() },
+        };
+        GroupView {
+            state: if self.members.is_empty() { GroupState::Empty } else { self.state },
+            generation: self.generation,
+            kind: self.kind().into(),
+            protocol: if is_decided { self.protocol.clone() } else { String::new() },
+            leader: self.leader.clone(),
+            members: self.members.iter().take(if with_members { usize::MAX } else { 0 }).map(member).collect(),
+            ..GroupView::default()
+        }
+    }
+
+    fn kind(&self) -> &str {
+        self.members.values().next().map_or("", |member| &member.join.kind)
+    }
+
+    // ---- joining ----
+
+    pub(super) fn join(&mut self, cx: &mut Context, op: &Operation, join: &Join) -> Answer {
+        let before = match (&join.who.member[..], &join.who.instance) {
+            ("", Some(instance)) => self.id_of(instance).cloned(),
+            ("", None) => None,
+            (id, None) if self.expected.contains_key(id) => None,
+            (id, _) => Some(self.member(&join.who).map(|_| String::from(id))?),
+        };
+        let others = || self.members.iter().filter(|(id, _)| Some(*id) != before.as_ref()).map(|(_, other)| other);
+        let is_common = |(name, _): &(String, Bytes)| others().all(|other| other.metadata(name).is_some());
+        if join.kind.is_empty()
+            || others().any(|other| other.join.kind != join.kind)
+            || !join.protocols.iter().any(is_common)
+        {
+            return Err(Refusal::OtherProtocol);
+        }
+        let is_new = join.who.member.is_empty();
+        let id = if is_new { new_id(cx, &join.client) } else { join.who.member.clone() };
+        let expires = cx.now().after_ms(join.session_ms);
+        if is_new && join.who.instance.is_none() && join.takes_id_first {
+            self.expected.insert(id.clone(), expires);
+            return Err(Refusal::IdRequired(id));
+        }
+        self.expected.remove(&id);
+        let host = format!("/{}", op.caller.address());
+        let mut member = Member { join: join.clone(), host, assignment: Bytes::new(), waiting: None, expires };
+        let (leader, mut goes_on) = (self.leader.clone(), false);
+        if let Some((before, mut old)) = before.and_then(|id| self.members.remove_entry(&id)) {
+            old.answer(cx, |_| Told::Refused(if is_new { Refusal::FencedInstance } else { Refusal::Rebalancing }));
+            let is_same = old.join.protocols == join.protocols;
+            goes_on = match self.state {
+                // What it tells may differ, because it has no partitions yet.
+                GroupState::Stable if is_new => member.metadata(&self.protocol).is_some(),
+                // The leader joins again when it has seen a reason to assign anew.
+                GroupState::Stable => is_same && before != leader,
+                // It has missed the reply.
+                GroupState::Completing => is_same && !is_new,
+                _ => false,
+            };
+            member.assignment = old.assignment;
+            if before == leader {
+                self.leader = id.clone();
+            }
+        }
+        member.waiting = (!goes_on).then_some(op.id);
+        if goes_on {
+            self.members.insert(id.clone(), member);
+            // A static member does not learn that it is the leader. It would assign, and nobody would get that.
+            return Ok(Some(Told::Group(GroupView {
+                member: id.clone(),
+                leader: leader.clone(),
+                ..self.view(id == leader)
+            })));
+        }
+        self.prepare(cx, join.rebalance_ms);
+        self.members.insert(id, member);
+        self.complete_if_joined(cx);
+        Ok(None)
+    }
+
+    fn id_of(&self, instance: &str) -> Option<&String> {
+        self.members.iter().find(|(_, member)| member.join.who.instance.as_deref() == Some(instance)).map(|(id, _)| id)
+    }
+
+    fn member(&mut self, who: &Who) -> Result<&mut Member, Refusal> {
+        match who.instance.as_deref().map(|instance| self.id_of(instance)) {
+            Some(None) => Err(Refusal::UnknownMember),
+            Some(Some(id)) if *id != who.member => Err(Refusal::FencedInstance),
+            _ => self.members.get_mut(&who.member).ok_or(Refusal::UnknownMember),
+        }
+    }
+
+    /// A member of this generation was heard of.
+    fn current(&mut self, cx: &Context, who: &Who) -> Result<&mut Member, Refusal> {
+        let generation = self.generation;
+        let member = self.member(who)?;
+        if who.generation != generation {
+            return Err(Refusal::OldGeneration);
+        }
+        member.heard(cx);
+        Ok(member)
+    }
+
+    /// The longest time that a member may need for a step of a rebalance.
+    fn rebalance_ms(&self) -> u64 {
+        self.members.values().map(|member| member.join.rebalance_ms).max().unwrap_or(0)
+    }
+
+    /// Step 1, unless it has begun.
+    fn prepare(&mut self, cx: &mut Context, least_ms: u64) {
+        if self.state != GroupState::Preparing {
+            self.members.values_mut().for_each(|member| member.answer(cx, |_| Told::Refused(Refusal::Rebalancing)));
+            self.state = GroupState::Preparing;
+            self.until = Some(cx.now().after_ms(self.rebalance_ms().max(least_ms)));
+        }
+    }
+
+    fn complete_if_joined(&mut self, cx: &mut Context) {
+        let have_all_joined = self.expected.is_empty() && self.members.values().all(|member| member.waiting.is_some());
+        if self.state == GroupState::Preparing && have_all_joined {
+            self.complete(cx);
+        }
+    }
+
+    /// Step 2. A static member that has not joined keeps its place until its session ends.
+    fn complete(&mut self, cx: &mut Context) {
+        self.members.retain(|_, member| member.waiting.is_some() || member.join.who.instance.is_some());
+        self.until = Some(cx.now().after_ms(self.rebalance_ms().max(1)));
+        let joined = || self.members.iter().filter(|(_, member)| member.waiting.is_some()).map(|(id, _)| id);
+        let Some(leader) = joined().find(|id| **id == self.leader).or_else(|| joined().next()) else {
+            if self.members.is_empty() {
+                (self.state, self.until) = (GroupState::Empty, None);
+            }
+            return;
+        };
+        (self.leader, self.protocol) = (leader.clone(), self.vote());
+        (self.state, self.generation) = (GroupState::Completing, self.generation % i32::MAX + 1);
+        self.members.values_mut().for_each(|member| member.assignment = Bytes::new());
+        let views = [self.view(false), self.view(true)];
+        for (id, member) in &mut self.members {
+            member.answer(cx, |_| {
+                Told::Group(GroupView { member: id.clone(), ..views[usize::from(*id == self.leader)].clone() })
+            });
+        }
+    }
+
+    /// The protocol that most members like best among those that all of them know.
+    fn vote(&self) -> String {
+        let first =
+            self.members.values().next().expect("somebody has joined").join.protocols.iter().map(|(name, _)| name);
+        let common = first.filter(|name| self.members.values().all(|member| member.metadata(name).is_some()));
+        let mut votes: BTreeMap<&String, usize> = common.map(|name| (name, 0)).collect();
+        for member in self.members.values() {
+            let best = member.join.protocols.iter().map(|(name, _)| name).find(|name| votes.contains_key(name));
+            votes.entry(best.expect("it was let in with one that the others know")).and_modify(|count| *count += 1);
+        }
+        votes.into_iter().max_by_key(|(_, count)| *count).expect("somebody has voted").0.clone()
+    }
+
+    // ---- members ----
+
+    pub(super) fn check_protocol(
+        &mut self,
+        who: &Who,
+        kind: Option<&str>,
+        protocol: Option<&str>,
+    ) -> Result<(), Refusal> {
+        self.member(who)?;
+        let is_other = kind.is_some_and(|it| it != self.kind()) || protocol.is_some_and(|it| it != self.protocol);
+        if is_other && who.generation == self.generation { Err(Refusal::OtherProtocol) } else { Ok(()) }
+    }
+
+    /// Step 3, if it is the leader.
+    pub(super) fn sync(
+        &mut self,
+        cx: &mut Context,
+        operation: Ticket,
+        who: &Who,
+        assignments: &[(String, Bytes)],
+    ) -> Answer {
+        let (state, kind, protocol) = (self.state, String::from(self.kind()), self.protocol.clone());
+        let told = |member: &Member| Told::Assignment {
+            kind: kind.clone(),
+            protocol: protocol.clone(),
+            assignment: member.assignment.clone(),
+        };
+        let member = self.current(cx, who)?;
+        match state {
+            GroupState::Stable => return Ok(Some(told(member))),
+            GroupState::Completing => member.answer(cx, |_| Told::Refused(Refusal::Rebalancing)),
+            _ => return Err(Refusal::Rebalancing),
+        }
+        member.waiting = Some(operation);
+        if who.member == self.leader {
+            for (id, assignment) in assignments {
+                self.members.get_mut(id).into_iter().for_each(|member| member.assignment = assignment.clone());
+            }
+            (self.state, self.until) = (GroupState::Stable, None);
+            self.members.values_mut().for_each(|member| member.answer(cx, told));
+        }
+        Ok(None)
+    }
+
+    pub(super) fn heartbeat(&mut self, cx: &Context, who: &Who) -> Answer {
+        self.current(cx, who)?;
+        if self.state == GroupState::Preparing { Err(Refusal::Rebalancing) } else { Ok(Some(Told::Done)) }
+    }
+
+    /// Members commit until they join again. A client that is no member can commit only for a group that has none.
+    pub(super) fn check_commit(&mut self, cx: &Context, who: &Who) -> Result<(), Refusal> {
+        if who.generation < 0 && self.members.is_empty() {
+            return Ok(());
+        }
+        self.current(cx, who)?;
+        if self.state == GroupState::Completing { Err(Refusal::Rebalancing) } else { Ok(()) }
+    }
+
+    /// An operator names only the instance.
+    pub(super) fn leave(&mut self, cx: &mut Context, who: &Who) -> Answer {
+        if self.expected.remove(&who.member).is_some() {
+            self.complete_if_joined(cx);
+            return Ok(Some(Told::Done));
+        }
+        let named = who.instance.as_deref().filter(|_| who.member.is_empty()).and_then(|instance| self.id_of(instance));
+        let who = Who { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
+        self.member(&who)?.answer(cx, |_| Told::Refused(Refusal::UnknownMember));
+        self.members.remove(&who.member);
+        self.prepare(cx, 0);
+        self.complete_if_joined(cx);
+        Ok(Some(Told::Done))
+    }
+
+    /// Removes those whose time is over.
+    pub(super) fn expire(&mut self, cx: &mut Context) {
+        let (now, before) = (cx.now(), self.members.len());
+        let is_over = self.until.is_some_and(|until| until <= now);
+        let has_not_assigned = is_over && self.state == GroupState::Completing;
+        self.expected.retain(|_, expires| *expires > now);
+        self.members.retain(|_, member| member.waiting.is_some() || (member.expires > now && !has_not_assigned));
+        if is_over && self.state == GroupState::Preparing {
+            return self.complete(cx);
+        }
+        if self.members.len() < before || has_not_assigned {
+            self.prepare(cx, 1);
+        }
+        self.complete_if_joined(cx);
+    }
+
+    pub(super) fn refuse_waiting(&mut self, cx: &mut Context, error: &RequestError) {
+        let waiting: Vec<Ticket> = self.members.values_mut().filter_map(|member| member.waiting.take()).collect();
+        waiting.into_iter().for_each(|operation| cx.outbox.refuse(operation, error.clone()));
+    }
+}
+
+/// It is random, so that no member of an earlier start has it.
+fn new_id(cx: &Context, client: &str) -> String {
+    let client = &client[..client.floor_char_boundary(100)];
+    format!("{client}-{:032x}", u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a member")))
+}

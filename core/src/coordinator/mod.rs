@@ -1,0 +1,168 @@
+//! The coordinator of Kafka's consumer groups.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | this one | finds the group of an operation, and keeps the time and the memory of all |
+//! | `group.rs` | the members of one group, and its rebalances |
+//! | `store.rs` | the commits |
+//!
+//! Members live only in memory. After a restart none is known, so they join again, and a commit of an earlier generation is refused.
+//!
+//! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
+
+mod group;
+mod store;
+
+use crate::access::Right;
+use crate::account::Part;
+use crate::context::Context;
+use crate::format::group_commit::shown_name;
+use crate::io::{LogKey, TaskId};
+use crate::memory::Use;
+use crate::meter;
+use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::partition::{NotPublished, Partition, Partitions};
+use crate::protocol::{GroupAsk, GroupState, GroupView, Refusal, Told};
+use crate::timers::Timer;
+use crate::units::Instant;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::sync::Arc;
+use group::Group;
+use store::Store;
+pub(crate) use store::settings;
+
+/// See the module.
+pub(crate) struct Coordinator {
+    /// Those that have members, each with its entry in `deadlines` and its memory.
+    groups: BTreeMap<Arc<str>, (Group, Option<Instant>, u64)>,
+    deadlines: BTreeSet<(Instant, Arc<str>)>,
+    timer: Option<Instant>,
+    memory: Part,
+    store: Store,
+}
+
+impl Coordinator {
+    pub(crate) fn new(cx: &Context) -> Coordinator {
+        let (groups, deadlines) = (BTreeMap::new(), BTreeSet::new());
+        Coordinator { groups, deadlines, timer: None, memory: cx.memory.part(Use::State), store: Store::new() }
+    }
+
+    /// The broker is ready: begins to read the commits.
+    pub(crate) fn started(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.store.started(cx, partitions);
+    }
+
+    pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
+        self.store.resume(cx, partitions, task);
+    }
+
+    /// The durable watermark of some log has moved.
+    #[inline]
+    pub(crate) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions, log: LogKey) {
+        self.store.durable_moved(cx, partitions, log);
+    }
+
+    /// The broker stops, so those who wait for other members wait in vain.
+    pub(crate) fn stop(&mut self, cx: &mut Context) {
+        let refusal = cx.refusal();
+        self.groups.values_mut().for_each(|(group, ..)| group.refuse_waiting(cx, &refusal));
+    }
+
+    pub(crate) fn timer_fired(&mut self, cx: &mut Context) {
+        self.timer = None;
+        while let Some((_, name)) = self.deadlines.first().filter(|(at, _)| *at <= cx.now()).cloned() {
+            self.change(cx, &name, |group, cx| group.expire(cx));
+        }
+        cx.timers.reset(&mut self.timer, self.deadlines.first().map(|(at, _)| *at), Timer::Members);
+    }
+
+    pub(crate) fn run(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &Arc<str>,
+        ask: &GroupAsk,
+    ) -> Result<Outcome, NotPublished> {
+        let refused = |refusal| Ok(Outcome::told(Told::Refused(refusal)));
+        if !self.store.is_loaded(cx).map_err(NotPublished::Refused)? {
+            return refused(Refusal::Loading);
+        }
+        let result = match ask {
+            GroupAsk::Join(join) => {
+                if !self.groups.get(name).is_some_and(|(group, ..)| group.stays_as_large(join)) {
+                    cx.memory.check(Use::State).map_err(NotPublished::Refused)?;
+                }
+                self.change(cx, name, |group, cx| group.join(cx, op, join))
+            }
+            GroupAsk::Sync { who, kind, protocol, assignments } => self.change(cx, name, |group, cx| {
+                group.check_protocol(who, kind.as_deref(), protocol.as_deref())?;
+                group.sync(cx, op.id, who, assignments)
+            }),
+            GroupAsk::Heartbeat(who) => self.change(cx, name, |group, cx| group.heartbeat(cx, who)),
+            GroupAsk::Leave(who) => self.change(cx, name, |group, cx| group.leave(cx, who)),
+            GroupAsk::Describe => {
+                let has_commits = || partitions.iter().any(|partition| partition.commit_of(name).is_some());
+                Ok(Some(Told::Group(match self.groups.get(name) {
+                    Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
+                    None if has_commits() => without_members(name),
+                    None => GroupView { name: name.clone(), ..GroupView::default() },
+                })))
+            }
+            GroupAsk::Commit(who, commits) => match self.change(cx, name, |group, cx| group.check_commit(cx, who)) {
+                Ok(()) => return self.store.commit(cx, partitions, op, name, commits),
+                Err(refusal) => Err(refusal),
+            },
+            GroupAsk::Settle => return Ok(self.store.settle(cx, op)),
+            GroupAsk::Committed => Ok(Some(Told::Committed(store::committed(cx, partitions, op, name)))),
+            GroupAsk::Forget(_) if self.groups.contains_key(name) => Err(Refusal::HasMembers),
+            GroupAsk::Forget(places) => return self.store.forget(cx, partitions, op, name, places.as_deref()),
+        };
+        result.map_or_else(refused, |told| Ok(told.map_or(Outcome::BLOCKING, Outcome::told)))
+    }
+
+    /// All groups that have members or commits, as far as the client may see them.
+    pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
+        if !self.store.is_loaded(cx)? {
+            return Ok(Outcome::told(Told::Refused(Refusal::Loading)));
+        }
+        let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
+        names.extend(partitions.iter().flat_map(Partition::groups_with_commits).map(|name| &name[..]));
+        cx.io.spend((partitions.len() + names.len()) as u64 * meter::TOPIC);
+        names.retain(|name| cx.config.users.is_none() || op.caller.may(Right::Observe, &shown_name(name)));
+        let view = |name: &str| match self.groups.get(name) {
+            Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
+            None => without_members(name),
+        };
+        Ok(Outcome::told(Told::Groups(names.into_iter().map(view).collect())))
+    }
+
+    /// Calls `change` with a group, which may be new, and then counts it again.
+    fn change<T>(
+        &mut self,
+        cx: &mut Context,
+        name: &Arc<str>,
+        change: impl FnOnce(&mut Group, &mut Context) -> T,
+    ) -> T {
+        let (group, deadline, memory) = self.groups.entry(name.clone()).or_default();
+        let result = change(group, cx);
+        cx.io.spend(group.len() as u64 * meter::PENDING);
+        if let Some(before) = core::mem::replace(deadline, group.deadline()) {
+            self.deadlines.remove(&(before, name.clone()));
+        }
+        let before = core::mem::replace(memory, group.memory());
+        self.memory.set(self.memory.bytes() + *memory - before);
+        match *deadline {
+            Some(at) => {
+                self.deadlines.insert((at, name.clone()));
+                cx.timers.advance(&mut self.timer, at, Timer::Members);
+            }
+            None => drop(self.groups.remove(name)),
+        }
+        result
+    }
+}
+
+fn without_members(name: &str) -> GroupView {
+    GroupView { name: name.into(), state: GroupState::Empty, kind: "consumer".into(), ..GroupView::default() }
+}

@@ -1,0 +1,186 @@
+//! Compaction: chooses the topic for the next pass, and leads that through the segments. `log/compact.rs` says what a pass is.
+//!
+//! One pass runs at a time. How far a topic is compacted is known only in memory, so the first pass after a start reads all of it.
+
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::io::{Home, PartitionId, TaskId};
+use crate::log::LogHandle;
+use crate::log::compact::{KEY_BYTES, Keys, Reader};
+use crate::log::pack::Keep;
+use crate::memory::Use;
+use crate::meter;
+use crate::partition::{PackCandidate, Partition, Partitions};
+use crate::tasks::Tasks;
+use crate::timers::Timer;
+use crate::units::{Instant, Offset};
+use alloc::collections::BTreeMap;
+use alloc::rc::Rc;
+use alloc::vec::Vec;
+
+/// The time between two searches for a topic to compact, while one waits for something.
+const LOOK_MS: u64 = 1_000;
+/// The time between a failed pass and the next attempt.
+const RETRY_MS: u64 = 30_000;
+/// The most keys of one pass.
+const KEYS_MAX: u64 = 1 << 20;
+
+/// See the module.
+pub(super) struct Compaction {
+    topics: BTreeMap<PartitionId, Progress>,
+    pass: Option<Pass>,
+    /// The topic of the last pass. Those behind it come first.
+    last: PartitionId,
+    /// At most one. It ends with the next message that has to go.
+    tasks: Tasks<Result<(Rc<Keys>, Option<u64>), RequestError>>,
+    timer: Option<Instant>,
+}
+
+#[derive(Default)]
+struct Progress {
+    /// No message below this offset replaces another one any more.
+    clean: u64,
+    /// That was so at this time for the messages below this offset, among which are tombstones.
+    tombstones: Option<(Instant, u64)>,
+    not_before: Instant,
+}
+
+struct Pass {
+    partition: PartitionId,
+    removes_tombstones: bool,
+    /// With the offset of a message that has to go, until its segment is rewritten.
+    found: Option<(Rc<Keys>, u64)>,
+    /// Where it goes on after that.
+    rewriting: Option<(Rc<Keys>, u64)>,
+}
+
+impl Compaction {
+    pub(super) fn new() -> Compaction {
+        let tasks = Tasks::new(Home::Maintenance);
+        Compaction { topics: BTreeMap::new(), pass: None, last: PartitionId::default(), tasks, timer: None }
+    }
+
+    /// A segment was closed, or settings have changed.
+    pub(super) fn look_soon(&mut self, cx: &mut Context, partitions: &Partitions) {
+        if cx.is_serving() && self.timer.is_none() && partitions.iter().any(|it| it.compaction().is_some()) {
+            cx.timers.advance(&mut self.timer, cx.now().after_ms(cx.io.scaled(LOOK_MS)), Timer::Compact);
+        }
+    }
+
+    /// Begins a pass, if one is due. `is_packing`: a segment is being rewritten.
+    pub(super) fn timer_fired(&mut self, cx: &mut Context, partitions: &Partitions, is_packing: bool) {
+        self.timer = None;
+        if self.pass.is_some() || !cx.is_serving() {
+            return;
+        }
+        cx.io.spend(partitions.len() as u64 * meter::TOPIC);
+        self.topics.retain(|id, _| partitions.get(*id).is_some_and(|it| it.compaction().is_some()));
+        let (before, behind): (Vec<_>, Vec<_>) = partitions.iter().partition(|it| it.id() <= self.last);
+        let mut waits = false;
+        for partition in behind.into_iter().chain(before) {
+            let Some((lag_ms, tombstone_ms)) = partition.compaction() else { continue };
+            let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
+            let newest_ms = if lag_ms == 0 { i64::MAX } else { cx.io.now().wall_ms.saturating_sub_unsigned(lag_ms) };
+            let (end, is_worthwhile) = log.borrow().to_compact(progress.clean, newest_ms);
+            let expired = progress.tombstones.filter(|(since, _)| cx.now().ms_since(*since) >= tombstone_ms);
+            let is_due = is_worthwhile || expired.is_some();
+            if is_due && !is_packing && progress.not_before <= cx.now() {
+                let new = progress.clean..end;
+                return self.begin(cx, log, new, expired.map(|(_, below)| below));
+            }
+            waits |= is_due || progress.tombstones.is_some() || end < log.active_base().0;
+        }
+        if waits {
+            self.look_soon(cx, partitions);
+        }
+    }
+
+    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: core::ops::Range<u64>, tombstones_below: Option<u64>) {
+        self.last = log.key().partition;
+        let removes_tombstones = tombstones_below.is_some();
+        self.pass = Some(Pass { partition: self.last, removes_tombstones, found: None, rewriting: None });
+        log.borrow_mut().begin_pass();
+        let mut keys = Keys::new(&log.borrow(), tombstones_below.unwrap_or(0), cx.memory.part(Use::State));
+        let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(Use::State) / 4 / KEY_BYTES).max(1);
+        let shared = log.shared();
+        self.tasks.spawn(cx, log.in_use(), |io| async move {
+            let reader = Reader { io, log: shared };
+            keys.read(&reader, new, max).await?;
+            next_to_go(reader, Rc::new(keys), 0).await
+        });
+    }
+
+    /// Continues a task, if it is this one's. Returns the damage that has ended a pass.
+    pub(super) fn resume(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        task: TaskId,
+    ) -> Option<(PartitionId, RequestError)> {
+        let result = self.tasks.resume(task)?;
+        let pass = self.pass.as_mut().expect("it had a task");
+        match result {
+            Ok((keys, Some(offset))) => pass.found = Some((keys, offset)),
+            Ok((keys, None)) => {
+                let progress = self.topics.entry(pass.partition).or_default();
+                let waiting = progress.tombstones.filter(|_| !pass.removes_tombstones);
+                progress.tombstones = waiting.or(keys.has_tombstones.get().then_some((cx.now(), keys.end)));
+                progress.clean = keys.end;
+                self.end(cx, partitions, 0);
+            }
+            Err(damage) => {
+                self.end(cx, partitions, RETRY_MS);
+                return Some((self.last, damage));
+            }
+        }
+        None
+    }
+
+    pub(super) fn has_candidate(&self) -> bool {
+        self.pass.as_ref().is_some_and(|pass| pass.found.is_some())
+    }
+
+    /// The segment that is to be rewritten next. Call [`Compaction::rewritten`] after that.
+    pub(super) fn take_candidate(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+    ) -> Option<(PartitionId, PackCandidate)> {
+        let pass = self.pass.as_mut()?;
+        let (keys, offset) = pass.found.take()?;
+        let log = partitions.get(pass.partition).filter(|it| it.compaction().is_some()).map(Partition::log);
+        let log = log.map(|log| log.borrow()).filter(|log| !log.is_packing_cancelled());
+        let Some(segment) = log.and_then(|log| log.rewritable(offset)) else {
+            self.end(cx, partitions, LOOK_MS);
+            return None;
+        };
+        pass.rewriting = Some((keys.clone(), segment.end));
+        Some((
+            pass.partition,
+            PackCandidate { base: Offset(segment.start), keep: Keep::Latest(keys), journals: Vec::new() },
+        ))
+    }
+
+    /// A segment was rewritten, perhaps for a pass. Without success no later one may be: it can have the tombstones.
+    pub(super) fn rewritten(&mut self, cx: &mut Context, partitions: &Partitions, is_done: bool) {
+        let Some((keys, next)) = self.pass.as_mut().and_then(|pass| pass.rewriting.take()) else { return };
+        let Some(log) = partitions.get(self.last).filter(|_| is_done && cx.is_serving()).map(Partition::log) else {
+            return self.end(cx, partitions, RETRY_MS);
+        };
+        let shared = log.shared();
+        self.tasks.spawn(cx, log.in_use(), |io| next_to_go(Reader { io, log: shared }, keys, next));
+    }
+
+    fn end(&mut self, cx: &mut Context, partitions: &Partitions, pause_ms: u64) {
+        self.pass = None;
+        self.topics.entry(self.last).or_default().not_before = cx.now().after_ms(pause_ms);
+        if cx.is_serving() && !partitions.iter().all(|it| it.compaction().is_none()) {
+            cx.timers.advance(&mut self.timer, cx.now().after_ms(1), Timer::Compact);
+        }
+    }
+}
+
+async fn next_to_go(reader: Reader, keys: Rc<Keys>, from: u64) -> Result<(Rc<Keys>, Option<u64>), RequestError> {
+    let found = reader.find(from..keys.end, |offset, message| !keys.keep(offset, message)).await?;
+    Ok((keys, found))
+}

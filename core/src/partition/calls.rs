@@ -1,0 +1,104 @@
+//! The operations on one partition that only Kafka's clients need.
+
+use super::{NotPublished, Partition, publish};
+use crate::context::Context;
+use crate::error::{Code, RequestError};
+use crate::log::admit::{BROKER, Sender};
+use crate::log::read::{self, Wanted};
+use crate::log::sent;
+use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::protocol::{Messages, Publish, Slice, Sought, Told};
+use crate::units::Offset;
+
+/// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
+pub(crate) fn leader_epoch(cx: &Context) -> u32 {
+    cx.recorder.as_ref().map_or(0, |recorder| recorder.get().epoch().number.min(i32::MAX as u64) as u32)
+}
+
+impl Partition {
+    /// See [`Ask::Append`](crate::protocol::Ask::Append).
+    pub(crate) fn append(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        batch: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        let refusal = self.log().borrow().out_of_order(batch);
+        match refusal {
+            Some(refusal) => Ok(Outcome::told(Told::Refused(refusal))),
+            None => publish::publish(cx, self.log(), op, batch, Sender::Patient(op.id.connection)),
+        }
+    }
+
+    /// Stores messages of the broker's own, whose result is that of the operation.
+    pub(crate) fn append_own(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        batch: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        publish::publish(cx, self.log(), op, batch, Sender::Patient(BROKER))
+    }
+
+    /// See [`Ask::Slice`](crate::protocol::Ask::Slice).
+    pub(crate) fn slice(&mut self, cx: &mut Context, op: &Operation, offset: Offset, bytes_max: u64) -> HandlerResult {
+        let (visible, reply_bytes_max) = (self.topic.visible(cx)?, cx.reply_bytes_max());
+        self.topic.check_range(offset)?;
+        let (log, leader_epoch) = (self.log().clone(), leader_epoch(cx));
+        let mut slice = Slice {
+            start: log.start().0,
+            visible: visible.0,
+            leader_epoch,
+            messages: Messages::default(),
+            reply_bytes_max,
+        };
+        if offset >= visible || bytes_max == 0 {
+            return Ok(Outcome::told(Told::Slice(slice)));
+        }
+        let bytes_max = bytes_max.min(reply_bytes_max);
+        let wanted =
+            Wanted { next: offset.0, limit: visible.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
+        let hint = self.reads.hint.clone();
+        self.reads.answer_with(cx, &self.topic, op, |io| async move {
+            let mut delivered = read::deliver(io, log.shared(), wanted).await;
+            hint.set(delivered.hint);
+            // The client would take a gap at the start for one that compaction has left.
+            if offset < log.start() {
+                return Err(RequestError::new(Code::OutOfRange, "the messages were removed meanwhile"));
+            }
+            if delivered.has_job_header {
+                delivered.messages.hide_those_for_one_queue();
+            }
+            slice.messages = delivered.messages;
+            delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(Told::Slice(slice)), Err)
+        });
+        Ok(Outcome::Blocking { reply_bytes: bytes_max })
+    }
+
+    /// Up to where the log has what it had in a leader epoch. `None`: all of it.
+    pub(crate) fn end_of_epoch(&self, cx: &Context, epoch: u32) -> Option<u64> {
+        let history = cx.recorder.as_ref()?.get();
+        history.first_offset_after(&self.toml().log_id, epoch.into()).filter(|_| epoch < leader_epoch(cx))
+    }
+
+    /// See [`Ask::Locate`](crate::protocol::Ask::Locate).
+    pub(crate) fn seek_offset(&mut self, cx: &mut Context, op: &Operation, sought: Sought) -> HandlerResult {
+        let (visible, leader_epoch) = (self.topic.visible(cx)?, leader_epoch(cx));
+        let at = |offset| Ok(Outcome::told(Told::Located { offset: Some(offset), time_ms: None, leader_epoch }));
+        let time_ms = match sought {
+            Sought::Start => return at(self.log().start().0),
+            Sought::End => return at(visible.max(self.log().start()).0),
+            Sought::EndOfEpoch(epoch) => return at(self.end_of_epoch(cx, epoch).unwrap_or(self.log().durable().0)),
+            Sought::Time(time_ms) => Some(time_ms),
+            Sought::Latest => None,
+        };
+        let (log, times, caller) = (self.log().clone(), self.reads.sent_times.clone(), op.caller.clone());
+        self.reads.answer_with(cx, &self.topic, op, |io| async move {
+            let is_wanted = || caller.is_connected();
+            let search = sent::Search { io, log: log.shared(), times, limit: visible.0, is_wanted: &is_wanted };
+            let found = search.find(time_ms).await?;
+            Ok(Told::Located { offset: found.map(|it| it.0), time_ms: found.map(|it| it.1), leader_epoch })
+        });
+        Ok(Outcome::Blocking { reply_bytes: sent::READ_BYTES })
+    }
+}

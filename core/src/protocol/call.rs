@@ -1,0 +1,275 @@
+//! The requests that only Kafka's clients need, and their replies, as plain data. `broker/calls.rs` runs them.
+
+use super::{Messages, Publish};
+use crate::error::RequestError;
+use alloc::boxed::Box;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// A request that only the broker itself makes, for a client of Kafka.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Call(Rc<Ask>);
+
+/// The reply to a [`Call`]. Like every reply, it can go to another thread.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Called(pub(crate) Box<Told>);
+
+impl Call {
+    pub(crate) fn new(ask: Ask) -> Call {
+        Call(Rc::new(ask))
+    }
+
+    pub(crate) fn ask(&self) -> &Ask {
+        &self.0
+    }
+
+    /// The nearest verb of the line protocol, and the topic that it names.
+    pub(crate) fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
+        match self.ask() {
+            Ask::Topics(_) => ("TOPICS", None),
+            Ask::Ensure(topic) => ("CREATE", Some(topic)),
+            Ask::Producer => ("PUB", None),
+            Ask::Append(place, _) => ("PUB", Some(&place.topic)),
+            Ask::Slice { place, .. } => ("READ", Some(&place.topic)),
+            Ask::Await { places, .. } => ("READ", places.first().map(|(place, _)| &*place.topic)),
+            Ask::Locate { place, .. } => ("FIND", Some(&place.topic)),
+            Ask::Purge(place, _) => ("PURGE", Some(&place.topic)),
+            Ask::Groups | Ask::Group(..) => ("GROUP", None),
+        }
+    }
+}
+
+/// A partition.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Place {
+    /// Escaped.
+    pub(crate) topic: Arc<str>,
+    pub(crate) index: u32,
+}
+
+/// What a client believes of a partition. A request is refused if that is out of date.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Belief {
+    pub(crate) topic_id: Option<u128>,
+    /// It grows with each start that may give an offset to another message: with copies, and from a restore on.
+    pub(crate) leader_epoch: Option<u32>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Ask {
+    /// The topics with these escaped names, or all.
+    Topics(Option<Vec<Arc<str>>>),
+    /// Creates a missing topic as an XADD would.
+    Ensure(Arc<str>),
+    /// A new number for a producer.
+    Producer,
+    /// A publish that waits for room, and that has to be the next one of its producer.
+    Append(Place, Publish),
+    /// The marks of a partition, and its messages from an offset on. There is at least one, unless `bytes_max` is 0.
+    Slice {
+        place: Place,
+        belief: Belief,
+        offset: u64,
+        bytes_max: u64,
+    },
+    /// Waits until one of these offsets is visible.
+    Await {
+        places: Vec<(Place, u64)>,
+        wait_ms: u64,
+    },
+    Locate {
+        place: Place,
+        belief: Belief,
+        sought: Sought,
+    },
+    /// Removes the messages below an offset. `None`: all that are visible.
+    Purge(Place, Option<u64>),
+    /// Lists the groups.
+    Groups,
+    Group(Arc<str>, GroupAsk),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Sought {
+    Start,
+    End,
+    /// The first message that was sent at this time or later.
+    Time(i64),
+    /// The first message with the highest time.
+    Latest,
+    /// Up to where the log is what it was in this leader epoch.
+    EndOfEpoch(u32),
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum GroupAsk {
+    Join(Join),
+    /// The leader gives all assignments, and each member gets its own.
+    Sync {
+        who: Who,
+        kind: Option<String>,
+        protocol: Option<String>,
+        assignments: Vec<(String, Bytes)>,
+    },
+    Heartbeat(Who),
+    Leave(Who),
+    Describe,
+    Commit(Who, Vec<Commit>),
+    /// Waits until all earlier commits are durable.
+    Settle,
+    /// The durable commits of the group.
+    Committed,
+    /// Deletes these commits, or all.
+    Forget(Option<Vec<Place>>),
+}
+
+/// A member of a group.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Who {
+    /// The broker has given it. Empty: it has none yet.
+    pub(crate) member: String,
+    /// What a static member calls itself.
+    pub(crate) instance: Option<String>,
+    /// Negative: it is no member.
+    pub(crate) generation: i32,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Join {
+    pub(crate) who: Who,
+    pub(crate) client: String,
+    pub(crate) session_ms: u64,
+    pub(crate) rebalance_ms: u64,
+    /// Such as `consumer` or `connect`.
+    pub(crate) kind: String,
+    /// The ways of assigning that it knows, the best first, each with what the leader needs for it.
+    pub(crate) protocols: Vec<(String, Bytes)>,
+    /// It takes its id first, and joins again with that. So an attempt that it has given up leaves no member behind.
+    pub(crate) takes_id_first: bool,
+}
+
+/// Where a group goes on in a partition.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Commit {
+    pub(crate) place: Place,
+    pub(crate) offset: i64,
+    /// The leader epoch in which the message before it was read.
+    pub(crate) leader_epoch: Option<u32>,
+    pub(crate) metadata: Vec<u8>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Told {
+    Done,
+    Refused(Refusal),
+    Cluster(Cluster),
+    Producer(u64),
+    Slice(Slice),
+    /// `time_ms`: that of the message, if one was sought.
+    Located {
+        offset: Option<u64>,
+        time_ms: Option<i64>,
+        leader_epoch: u32,
+    },
+    /// They have no members in this list.
+    Groups(Vec<GroupView>),
+    /// To a join and a description. Of those who join, only the leader gets the members.
+    Group(GroupView),
+    Assignment {
+        kind: String,
+        protocol: String,
+        assignment: Bytes,
+    },
+    Committed(Vec<Commit>),
+}
+
+/// The errors that other protocols don't have.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Refusal {
+    OutOfOrder,
+    OldProducerEpoch,
+    /// The topic remembers too few publishes to recognise a repeat.
+    NoDedup,
+    OldLeaderEpoch,
+    /// The client has met a broker that has taken over from this one.
+    LaterLeaderEpoch,
+    OtherTopicId,
+    /// The commits are still being read.
+    Loading,
+    /// Join again with this id.
+    IdRequired(String),
+    UnknownMember,
+    /// Another process has joined as this instance.
+    FencedInstance,
+    OldGeneration,
+    Rebalancing,
+    OtherProtocol,
+    HasMembers,
+    NoGroup,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Cluster {
+    pub(crate) id: u128,
+    /// `host:port`.
+    pub(crate) address: String,
+    pub(crate) leader_epoch: u32,
+    /// By their escaped names.
+    pub(crate) topics: Vec<(Arc<str>, Result<TopicView, RequestError>)>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct TopicView {
+    pub(crate) id: u128,
+    pub(crate) partitions: u32,
+    pub(crate) may_consume: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Slice {
+    pub(crate) start: u64,
+    pub(crate) visible: u64,
+    pub(crate) leader_epoch: u32,
+    pub(crate) messages: Messages,
+    /// The size at which the whole reply should end.
+    pub(crate) reply_bytes_max: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum GroupState {
+    /// There is no such group.
+    #[default]
+    Dead,
+    Empty,
+    /// The members have to join again.
+    Preparing,
+    /// They wait for their assignments.
+    Completing,
+    Stable,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct GroupView {
+    pub(crate) name: Arc<str>,
+    pub(crate) state: GroupState,
+    pub(crate) generation: i32,
+    pub(crate) kind: String,
+    pub(crate) protocol: String,
+    pub(crate) leader: String,
+    /// The id of the member that has joined.
+    pub(crate) member: String,
+    pub(crate) members: Vec<MemberView>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct MemberView {
+    pub(crate) id: String,
+    pub(crate) instance: Option<String>,
+    pub(crate) client: String,
+    pub(crate) host: String,
+    pub(crate) metadata: Bytes,
+    pub(crate) assignment: Bytes,
+}

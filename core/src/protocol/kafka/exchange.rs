@@ -1,0 +1,120 @@
+//! One request of a Kafka client while it runs, and what its connection remembers between requests.
+
+use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
+use super::wire::{Reader, Writer};
+use crate::error::RequestError;
+use crate::format::names;
+use crate::protocol::script::Client;
+use crate::protocol::{Ask, Call, Cluster, Level, Place, Reply, Request, Told, TopicView};
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::cell::RefCell;
+
+/// The only broker of the cluster.
+pub(super) const NODE: i32 = 1;
+
+/// What a connection remembers.
+#[derive(Default)]
+pub(super) struct Connection {
+    pub(super) sasl: Sasl,
+    /// What the client has called its library.
+    pub(super) software: String,
+    /// The topics that it has fetched by id.
+    pub(super) topics: BTreeMap<u128, Arc<str>>,
+    /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
+    pub(super) refused: BTreeMap<(Place, u64), u32>,
+    /// No further request is run.
+    pub(super) is_ended: bool,
+}
+
+/// How far a client is with signing in.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(super) enum Sasl {
+    #[default]
+    NotBegun,
+    /// The password comes in a request.
+    Request,
+    /// It comes next, without a header.
+    Bare,
+}
+
+/// A request, and its response as far as that is written. Whoever runs it returns `None` to close the connection without a response.
+pub(super) struct Exchange {
+    pub(super) client: Client,
+    pub(super) connection: Rc<RefCell<Connection>>,
+    pub(super) version: i16,
+    pub(super) client_id: String,
+    pub(super) request: Reader,
+    pub(super) response: Writer,
+    /// The memory that the request takes.
+    pub(super) bytes: usize,
+    /// The level of `acks=all`, and of commits.
+    pub(super) safest: Level,
+    /// The largest message of a topic without a limit of its own.
+    pub(super) message_bytes_max: u32,
+}
+
+impl Exchange {
+    pub(super) async fn run(&self, request: Request, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
+        self.client.keep_only(self.bytes + self.response.out.len());
+        checked(self.client.call(request).await.unwrap_or_else(Reply::Error), of_error)
+    }
+
+    /// Runs a request about a topic.
+    pub(super) async fn ask(&self, ask: Ask) -> Outcome<Told> {
+        self.run(Request::Call(Call::new(ask)), Failure::of_topic).await.map(told)
+    }
+
+    /// The topics with these escaped names, or all.
+    pub(super) async fn cluster(&self, topics: Option<Vec<Arc<str>>>) -> Outcome<Cluster> {
+        let Told::Cluster(cluster) = self.ask(Ask::Topics(topics)).await? else { unreachable!("it was asked for") };
+        Ok(cluster)
+    }
+
+    /// The escaped name of a topic that exists, and its state.
+    pub(super) async fn topic(&self, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+        let (name, view) = self.cluster(Some(Vec::from([topic(name)?]))).await?.topics.remove(0);
+        Ok((name, view.map_err(Failure::of_topic)?))
+    }
+
+    /// The escaped names of all topics, by their ids.
+    pub(super) async fn topics_by_id(&self) -> Outcome<BTreeMap<u128, Arc<str>>> {
+        Ok(self
+            .cluster(None)
+            .await?
+            .topics
+            .into_iter()
+            .filter_map(|(name, view)| Some((view.ok()?.id, name)))
+            .collect())
+    }
+}
+
+pub(super) fn told(reply: Reply) -> Told {
+    if let Reply::Called(called) = reply { *called.0 } else { Told::Done }
+}
+
+/// The escaped form of a name.
+pub(super) fn topic(name: &str) -> Outcome<Arc<str>> {
+    let name = names::check(name.as_bytes()).map_err(|why| Failure::new(INVALID_TOPIC, why))?;
+    Ok(names::escape(name).into())
+}
+
+/// The same for a topic that is to be created. Other protocols allow more names, and Kafka's clients can use those topics too.
+pub(super) fn new_topic(name: &str) -> Outcome<Arc<str>> {
+    let is_legal = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
+    if !is_legal || [".", ".."].contains(&name) || name.len() > names::BYTES_MAX {
+        return Err(Failure::new(INVALID_TOPIC, "Kafka's names have up to 249 of the characters A-Z a-z 0-9 . _ -"));
+    }
+    topic(name)
+}
+
+pub(super) fn place(topic: &Outcome<Arc<str>>, index: i32) -> Outcome<Place> {
+    let index = index
+        .try_into()
+        .map_err(|_| Failure::new(UNKNOWN_TOPIC_OR_PARTITION, format!("there is no partition {index}")));
+    Ok(Place { topic: topic.clone()?, index: index? })
+}

@@ -1,0 +1,155 @@
+//! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
+
+use super::wire::Writer;
+use crate::error::{Code, RequestError};
+use crate::protocol::{Level, Refusal, Reply, Told};
+use alloc::format;
+use alloc::string::String;
+
+pub(super) const UNKNOWN_SERVER_ERROR: i16 = -1;
+pub(super) const OFFSET_OUT_OF_RANGE: i16 = 1;
+pub(super) const CORRUPT_MESSAGE: i16 = 2;
+pub(super) const UNKNOWN_TOPIC_OR_PARTITION: i16 = 3;
+pub(super) const LEADER_NOT_AVAILABLE: i16 = 5;
+pub(super) const NOT_LEADER_OR_FOLLOWER: i16 = 6;
+pub(super) const MESSAGE_TOO_LARGE: i16 = 10;
+pub(super) const OFFSET_METADATA_TOO_LARGE: i16 = 12;
+pub(super) const COORDINATOR_LOAD_IN_PROGRESS: i16 = 14;
+pub(super) const COORDINATOR_NOT_AVAILABLE: i16 = 15;
+pub(super) const INVALID_TOPIC: i16 = 17;
+pub(super) const NOT_ENOUGH_REPLICAS_AFTER_APPEND: i16 = 20;
+pub(super) const INVALID_REQUIRED_ACKS: i16 = 21;
+pub(super) const ILLEGAL_GENERATION: i16 = 22;
+pub(super) const INCONSISTENT_GROUP_PROTOCOL: i16 = 23;
+pub(super) const INVALID_GROUP_ID: i16 = 24;
+pub(super) const UNKNOWN_MEMBER_ID: i16 = 25;
+pub(super) const INVALID_SESSION_TIMEOUT: i16 = 26;
+pub(super) const REBALANCE_IN_PROGRESS: i16 = 27;
+pub(super) const INVALID_COMMIT_OFFSET_SIZE: i16 = 28;
+pub(super) const TOPIC_AUTHORIZATION_FAILED: i16 = 29;
+pub(super) const GROUP_AUTHORIZATION_FAILED: i16 = 30;
+pub(super) const CLUSTER_AUTHORIZATION_FAILED: i16 = 31;
+pub(super) const UNSUPPORTED_SASL_MECHANISM: i16 = 33;
+pub(super) const ILLEGAL_SASL_STATE: i16 = 34;
+pub(super) const UNSUPPORTED_VERSION: i16 = 35;
+pub(super) const TOPIC_ALREADY_EXISTS: i16 = 36;
+pub(super) const INVALID_PARTITIONS: i16 = 37;
+pub(super) const INVALID_REPLICATION_FACTOR: i16 = 38;
+pub(super) const INVALID_CONFIG: i16 = 40;
+pub(super) const INVALID_REQUEST: i16 = 42;
+pub(super) const UNSUPPORTED_FOR_MESSAGE_FORMAT: i16 = 43;
+pub(super) const POLICY_VIOLATION: i16 = 44;
+pub(super) const OUT_OF_ORDER_SEQUENCE_NUMBER: i16 = 45;
+pub(super) const INVALID_PRODUCER_EPOCH: i16 = 47;
+pub(super) const TRANSACTIONAL_ID_AUTHORIZATION_FAILED: i16 = 53;
+pub(super) const SECURITY_DISABLED: i16 = 54;
+pub(super) const KAFKA_STORAGE_ERROR: i16 = 56;
+pub(super) const SASL_AUTHENTICATION_FAILED: i16 = 58;
+pub(super) const NON_EMPTY_GROUP: i16 = 68;
+pub(super) const GROUP_ID_NOT_FOUND: i16 = 69;
+pub(super) const FETCH_SESSION_ID_NOT_FOUND: i16 = 70;
+pub(super) const FENCED_LEADER_EPOCH: i16 = 74;
+pub(super) const UNKNOWN_LEADER_EPOCH: i16 = 75;
+pub(super) const UNSUPPORTED_COMPRESSION_TYPE: i16 = 76;
+pub(super) const MEMBER_ID_REQUIRED: i16 = 79;
+pub(super) const FENCED_INSTANCE_ID: i16 = 82;
+pub(super) const INVALID_RECORD: i16 = 87;
+pub(super) const UNKNOWN_TOPIC_ID: i16 = 100;
+
+/// An error as Kafka's clients get it. Only some responses have room for the sentence.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Failure {
+    pub(super) code: i16,
+    pub(super) sentence: String,
+}
+
+pub(super) type Outcome<T = ()> = Result<T, Failure>;
+
+impl Failure {
+    pub(super) fn new(code: i16, sentence: impl Into<String>) -> Failure {
+        Failure { code, sentence: sentence.into() }
+    }
+
+    /// For a request about a topic.
+    pub(super) fn of_topic(error: RequestError) -> Failure {
+        let code = match error.code {
+            Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
+            Code::BadName => INVALID_TOPIC,
+            Code::OutOfRange => OFFSET_OUT_OF_RANGE,
+            Code::TooLarge => MESSAGE_TOO_LARGE,
+            Code::Empty => INVALID_RECORD,
+            Code::Denied => TOPIC_AUTHORIZATION_FAILED,
+            Code::Starting | Code::Stopping | Code::Halted => NOT_LEADER_OR_FOLLOWER,
+            // These can pass, and clients try again.
+            Code::DiskFull | Code::OverCapacity | Code::OverMemory | Code::QueueFull => KAFKA_STORAGE_ERROR,
+            // A consumer has to say that it is stuck. After other codes it would try again in silence.
+            Code::Corrupt => CORRUPT_MESSAGE,
+            _ => POLICY_VIOLATION,
+        };
+        Failure::new(code, error.sentence)
+    }
+
+    /// For a request about a group.
+    pub(super) fn of_group(error: RequestError) -> Failure {
+        let code = match error.code {
+            Code::Denied => GROUP_AUTHORIZATION_FAILED,
+            Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
+            Code::TooLarge => INVALID_COMMIT_OFFSET_SIZE,
+            Code::BadRequest => POLICY_VIOLATION,
+            Code::Corrupt => UNKNOWN_SERVER_ERROR,
+            _ => COORDINATOR_NOT_AVAILABLE,
+        };
+        Failure::new(code, error.sentence)
+    }
+
+    /// For [`Refusal::IdRequired`] the sentence is the id.
+    pub(super) fn of(refusal: Refusal) -> Failure {
+        let (code, sentence) = match refusal {
+            Refusal::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
+            Refusal::OldProducerEpoch => (INVALID_PRODUCER_EPOCH, "this producer has a later epoch"),
+            Refusal::NoDedup => {
+                (POLICY_VIOLATION, "an idempotent producer needs a topic with dedup-sequences of at least 5")
+            }
+            Refusal::OldLeaderEpoch => (FENCED_LEADER_EPOCH, ""),
+            Refusal::LaterLeaderEpoch => (UNKNOWN_LEADER_EPOCH, ""),
+            Refusal::OtherTopicId => (UNKNOWN_TOPIC_ID, ""),
+            Refusal::Loading => (COORDINATOR_LOAD_IN_PROGRESS, ""),
+            Refusal::IdRequired(id) => return Failure::new(MEMBER_ID_REQUIRED, id),
+            Refusal::UnknownMember => (UNKNOWN_MEMBER_ID, ""),
+            Refusal::FencedInstance => (FENCED_INSTANCE_ID, ""),
+            Refusal::OldGeneration => (ILLEGAL_GENERATION, ""),
+            Refusal::Rebalancing => (REBALANCE_IN_PROGRESS, ""),
+            Refusal::OtherProtocol => (INCONSISTENT_GROUP_PROTOCOL, ""),
+            Refusal::HasMembers => (NON_EMPTY_GROUP, ""),
+            Refusal::NoGroup => (GROUP_ID_NOT_FOUND, ""),
+        };
+        Failure::new(code, sentence)
+    }
+
+    /// A response can't name a lower level than was asked for.
+    pub(super) fn of_level(code: i16, reached: Level) -> Failure {
+        Failure::new(code, format!("it is {}, but too few copies have it", reached.as_str()))
+    }
+}
+
+/// Tells errors from other replies.
+pub(super) fn checked(reply: Reply, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
+    match reply {
+        Reply::Error(error) => Err(of_error(error)),
+        Reply::Called(called) => match *called.0 {
+            Told::Refused(refusal) => Err(Failure::of(refusal)),
+            told => Ok(Reply::told(told)),
+        },
+        reply => Ok(reply),
+    }
+}
+
+impl Writer {
+    pub(super) fn code<T>(&mut self, outcome: &Outcome<T>) -> &mut Writer {
+        self.i16(outcome.as_ref().map_or_else(|failure| failure.code, |_| 0))
+    }
+
+    pub(super) fn sentence<T>(&mut self, outcome: &Outcome<T>) -> &mut Writer {
+        self.nullable_string(outcome.as_ref().err().map(|failure| &failure.sentence[..]))
+    }
+}

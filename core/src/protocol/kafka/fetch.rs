@@ -1,0 +1,184 @@
+//! Fetch, and the requests that find offsets: ListOffsets and OffsetForLeaderEpoch.
+
+use super::exchange::{Exchange, place, topic};
+use super::failure::*;
+use super::records;
+use super::wire::{ByPartition, Reader};
+use crate::meter;
+use crate::protocol::{Ask, Belief, Place, Slice, Sought, Told};
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+/// A topic of a fetch.
+struct Wanted {
+    name: String,
+    id: Option<u128>,
+    /// The index, the leader epoch that the client knows, the offset, and the most bytes.
+    partitions: Vec<(i32, Option<u32>, i64, i32)>,
+}
+
+fn epoch(request: &mut Reader, is_there: bool) -> Option<Option<u32>> {
+    Some(if is_there { request.i32()?.try_into().ok() } else { None })
+}
+
+/// It answers as soon as there is any message, whatever `min_bytes` says. Fetch sessions are declined, so each request names all.
+pub(super) async fn fetch(x: &mut Exchange) -> Option<()> {
+    let (version, r) = (x.version, &mut x.request);
+    let (_replica, wait_ms, min_bytes, max_bytes, _isolation) = (r.i32()?, r.i32()?, r.i32()?, r.i32()?, r.i8()?);
+    let (session, session_epoch) = if version >= 7 { (r.i32()?, r.i32()?) } else { (0, -1) };
+    let wanted = r.structs(|r| {
+        let (name, id) = if version >= 13 { (String::new(), Some(r.uuid()?)) } else { (r.string()?, None) };
+        let partitions = r.structs(|r| {
+            let (index, leader_epoch, offset) = (r.i32()?, epoch(r, version >= 9)?, r.i64()?);
+            // What only a follower sends.
+            r.skip(if version >= 12 { 4 } else { 0 } + if version >= 5 { 8 } else { 0 })?;
+            Some((index, leader_epoch, offset, r.i32()?))
+        })?;
+        Some(Wanted { name, id, partitions })
+    })?;
+    if session != 0 && session_epoch > 0 {
+        x.response.throttle().i16(FETCH_SESSION_ID_NOT_FOUND).i32(0).length(0);
+        return Some(());
+    }
+    x.response.throttle().when(version >= 7, |w| w.i16(0).i32(0));
+    let (topics, begin) = (names_of(x, &wanted).await, x.response.out.len());
+    let waiting = respond(x, &wanted, &topics, max_bytes).await;
+    if let Some(places) = waiting.filter(|_| wait_ms > 0 && min_bytes > 0) {
+        x.response.out.truncate(begin);
+        // An error shows again in the partitions.
+        let _ = x.ask(Ask::Await { places, wait_ms: wait_ms as u64 }).await;
+        respond(x, &wanted, &topics, max_bytes).await;
+    }
+    Some(())
+}
+
+/// The escaped name of each topic.
+async fn names_of(x: &Exchange, wanted: &[Wanted]) -> Vec<Outcome<Arc<str>>> {
+    let ids = || wanted.iter().filter_map(|it| it.id);
+    let mut missing = Failure::new(UNKNOWN_TOPIC_ID, "");
+    if ids().any(|id| !x.connection.borrow().topics.contains_key(&id)) {
+        match x.topics_by_id().await {
+            Ok(all) => {
+                x.connection.borrow_mut().topics = ids().filter_map(|id| Some((id, all.get(&id)?.clone()))).collect()
+            }
+            Err(failure) => missing = failure,
+        }
+    }
+    let known = &x.connection.borrow().topics;
+    wanted
+        .iter()
+        .map(|it| it.id.map_or_else(|| topic(&it.name), |id| known.get(&id).cloned().ok_or_else(|| missing.clone())))
+        .collect()
+}
+
+/// Writes what the partitions have now. If that is no message and no error, returns what to wait for.
+async fn respond(
+    x: &mut Exchange,
+    wanted: &[Wanted],
+    topics: &[Outcome<Arc<str>>],
+    max_bytes: i32,
+) -> Option<Vec<(Place, u64)>> {
+    let (version, mut waiting, mut records) = (x.version, Some(Vec::new()), Vec::new());
+    let (mut limit, mut used) = (max_bytes.max(1) as u64, 0);
+    x.response.length(wanted.len());
+    for (Wanted { name, id, partitions }, topic) in wanted.iter().zip(topics) {
+        if let Some(id) = id { x.response.uuid(*id) } else { x.response.string(name) }.length(partitions.len());
+        for &(index, leader_epoch, offset, bytes_max) in partitions {
+            let (place, belief) = (place(topic, index), Belief { topic_id: *id, leader_epoch });
+            let bytes_max = (bytes_max.max(1) as u64).min(limit.saturating_sub(used));
+            // A negative offset is out of range too.
+            let slice = slice(x, place.clone(), belief, offset as u64, bytes_max).await;
+            records.clear();
+            if let Ok(slice) = &slice {
+                records::encode(&mut records, &slice.messages, slice.leader_epoch);
+                (limit, used) = (limit.min(slice.reply_bytes_max), used + records.len() as u64);
+            }
+            waiting = waiting.filter(|_| slice.is_ok() && records.is_empty());
+            waiting.iter_mut().zip(place).for_each(|(waiting, place)| waiting.push((place, offset as u64)));
+            let (visible, start) =
+                slice.as_ref().map_or((-1, -1), |it| (it.visible.max(it.start) as i64, it.start as i64));
+            let w = x.response.i32(index).code(&slice).i64(visible).i64(visible).when(version >= 5, |w| w.i64(start));
+            // No aborted transactions, and no other replica to read from.
+            w.length(0).when(version >= 11, |w| w.i32(-1)).bytes(&records).tags();
+            if !records.is_empty() {
+                x.client.pause(meter::bytes(records.len())).await;
+            }
+        }
+        x.response.tags();
+    }
+    waiting
+}
+
+async fn slice(x: &Exchange, place: Outcome<Place>, belief: Belief, offset: u64, bytes_max: u64) -> Outcome<Slice> {
+    match x.ask(Ask::Slice { place: place?, belief, offset, bytes_max }).await {
+        Ok(Told::Slice(slice)) => Ok(slice),
+        Ok(_) => unreachable!("a slice was asked for"),
+        Err(failure) => {
+            if [UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION].contains(&failure.code) {
+                x.connection.borrow_mut().topics.clear();
+            }
+            Err(failure)
+        }
+    }
+}
+
+/// An offset, the time of its message, and the leader epoch. Each is -1 if there is none.
+type Located = (i64, i64, i32);
+
+async fn locate(x: &Exchange, topics: ByPartition<(Option<u32>, Sought)>) -> ByPartition<(Sought, Outcome<Located>)> {
+    let mut found = Vec::new();
+    for (name, partitions) in topics {
+        let (escaped, mut results) = (topic(&name), Vec::new());
+        for (index, (leader_epoch, sought)) in partitions {
+            let belief = Belief { topic_id: None, leader_epoch };
+            let told = async { x.ask(Ask::Locate { place: place(&escaped, index)?, belief, sought }).await }.await;
+            let located = told.map(|told| match told {
+                Told::Located { offset: Some(offset), time_ms, leader_epoch } => {
+                    (offset as i64, time_ms.unwrap_or(-1), leader_epoch as i32)
+                }
+                _ => (-1, -1, -1),
+            });
+            results.push((index, (sought, located)));
+        }
+        found.push((name, results));
+    }
+    found
+}
+
+pub(super) async fn list_offsets(x: &mut Exchange) -> Option<()> {
+    let version = x.version;
+    // The replica, and the isolation level.
+    x.request.skip(4 + usize::from(version >= 2))?;
+    let topics = x.request.partitions(|r| {
+        let leader_epoch = epoch(r, version >= 4)?;
+        let sought = match r.i64()? {
+            -1 => Sought::End,
+            -2 => Sought::Start,
+            -3 => Sought::Latest,
+            time_ms => Sought::Time(time_ms),
+        };
+        Some((leader_epoch, sought))
+    })?;
+    let found = locate(x, topics).await;
+    x.response.when(version >= 2, |w| w.throttle()).partitions(found, |w, (_, located)| {
+        let (offset, time_ms, leader_epoch) = located.clone().unwrap_or((-1, -1, -1));
+        w.code(&located).i64(time_ms).i64(offset).when(version >= 4, |w| w.i32(leader_epoch))
+    });
+    Some(())
+}
+
+/// A consumer asks this when the leader epoch has changed. If it has read behind the answer, those offsets name other messages now.
+pub(super) async fn offset_for_leader_epoch(x: &mut Exchange) -> Option<()> {
+    x.request.skip(if x.version >= 3 { 4 } else { 0 })?;
+    let topics = x.request.partitions(|r| Some((epoch(r, true)?, Sought::EndOfEpoch(r.i32()?.max(0) as u32))))?;
+    let found = locate(x, topics).await;
+    x.response.throttle().structs(found, |w, (name, partitions)| {
+        w.string(&name).structs(partitions, |w, (index, (sought, located))| {
+            let (end, _, current) = located.clone().unwrap_or((-1, -1, -1));
+            let Sought::EndOfEpoch(asked) = sought else { unreachable!("it was asked for") };
+            w.code(&located).i32(index).i32(current.min(asked as i32)).i64(end)
+        })
+    });
+    Some(())
+}

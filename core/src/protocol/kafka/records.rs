@@ -1,0 +1,235 @@
+//! Kafka's record batches (magic 2). One that is produced becomes one [`Batch`], and a fetch builds new ones, without compression.
+
+use super::failure::{CORRUPT_MESSAGE, Failure, INVALID_RECORD, Outcome, UNSUPPORTED_FOR_MESSAGE_FORMAT};
+use super::unpack::{self, too_large};
+use super::wire::{put_varint, varint};
+use crate::format::job::Due;
+use crate::format::message::{Batch, Head, Message, Nulls};
+use crate::meter;
+use crate::protocol::script::Client;
+use crate::protocol::{Item, Messages};
+use alloc::format;
+use alloc::vec::Vec;
+use bytes::{Buf, BufMut};
+
+const HEAD_BYTES: usize = 61;
+/// The length of a batch counts from here, and its checksum from there.
+const LENGTH_FROM: usize = 12;
+const CHECKED_FROM: usize = 21;
+const MAGIC: u8 = 2;
+/// How many bytes are converted between two pauses.
+const STEP_BYTES: usize = 64 << 10;
+
+/// A batch whose checksum is right.
+pub(super) struct Produced<'a> {
+    /// As P16 knows an idempotent producer: its id and its epoch in one number, and the sequence of the first record.
+    pub(super) id: Option<(u64, u32)>,
+    compression: i16,
+    base_ms: i64,
+    count: usize,
+    records: &'a [u8],
+}
+
+/// The bits of a producer id. With the epoch and one bit that is always set, they are no id that was made from a text.
+pub(super) const PRODUCER_BITS: u32 = 47;
+
+fn invalid(what: &str) -> Failure {
+    Failure::new(INVALID_RECORD, format!("{what}; nothing of the batch was stored"))
+}
+
+impl<'a> Produced<'a> {
+    /// Reads the head of the one batch that a request has for a partition.
+    pub(super) fn parse(bytes: &'a [u8]) -> Outcome<Produced<'a>> {
+        if bytes.get(16).is_some_and(|magic| *magic != MAGIC) {
+            return Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "use the format of Kafka 0.11 or later"));
+        }
+        if bytes.len() > HEAD_BYTES + unpack::BYTES_MAX {
+            return Err(too_large());
+        }
+        let (mut head, records) = bytes.split_at_checked(HEAD_BYTES).ok_or_else(|| invalid("a batch is missing"))?;
+        let (_base, length, _epoch, _magic, checksum) =
+            (head.get_i64(), head.get_u32(), head.get_i32(), head.get_u8(), head.get_u32());
+        if (length as usize) < bytes.len() - LENGTH_FROM {
+            return Err(invalid("a request has one batch for a partition"));
+        }
+        if length as usize != bytes.len() - LENGTH_FROM || checksum != crc32c::crc32c(&bytes[CHECKED_FROM..]) {
+            return Err(Failure::new(CORRUPT_MESSAGE, "the checksum of a batch is wrong; nothing of it was stored"));
+        }
+        let (attributes, last, base_ms, _max_ms) = (head.get_i16(), head.get_i32(), head.get_i64(), head.get_i64());
+        let (producer, epoch, sequence, count) = (head.get_i64(), head.get_i16(), head.get_i32(), head.get_i32());
+        if attributes & 0x30 != 0 {
+            return Err(invalid("Kafka's transactions are not supported"));
+        }
+        if count < 1 || last != count - 1 {
+            return Err(invalid("the number of records is wrong"));
+        }
+        if producer >= 0 && (producer >> PRODUCER_BITS != 0 || epoch < 0 || sequence < 0) {
+            return Err(invalid("the id, the epoch or the sequence of the producer is out of range"));
+        }
+        let id =
+            (producer >= 0).then_some((1 << 63 | (producer as u64) << 16 | epoch as u64 & 0xffff, sequence as u32));
+        Ok(Produced { id, compression: attributes & 7, base_ms, count: count as usize, records })
+    }
+
+    /// Its messages. `kept`: the memory that the script has beside them.
+    pub(super) async fn convert(&self, client: &Client, kept: usize) -> Outcome<Batch> {
+        let unpacked = match self.compression {
+            0 => None,
+            compression => Some(unpack::unpack(client, kept, compression, self.records).await?),
+        };
+        let mut rest = unpacked.as_deref().unwrap_or(self.records);
+        let capacity = (rest.len() + 16 * self.count.min(rest.len() / 7)).min(unpack::BYTES_MAX);
+        client.keep_only(kept + unpacked.as_ref().map_or(0, Vec::capacity) + capacity);
+        let (mut batch, mut headers, mut counted) = (Batch::with_capacity(capacity), Vec::new(), 0);
+        for index in 0..self.count {
+            let malformed = || invalid(&format!("record {index} is malformed"));
+            let mut record = sized(&mut rest).flatten().ok_or_else(malformed)?;
+            let Record { delta_ms, key, value, nulls } =
+                Record::parse(&mut record, &mut headers).ok_or_else(malformed)?;
+            if let Some(expected) = headers.iter().find_map(|(name, value)| Due::default().add(name, value).err()) {
+                return Err(invalid(&format!("a header of record {index} is not {expected}")));
+            }
+            let sent_ms = Some(self.base_ms.wrapping_add(delta_ms)).filter(|time_ms| *time_ms != -1);
+            let head = Head { producer: self.id.filter(|_| index == 0), sent_ms, key, headers: &headers };
+            batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(value));
+            if batch.size() > unpack::BYTES_MAX {
+                return Err(too_large());
+            }
+            if batch.size() - counted >= STEP_BYTES {
+                client.pause(2 * meter::bytes(batch.size() - core::mem::replace(&mut counted, batch.size()))).await;
+            }
+        }
+        if rest.is_empty() { Ok(batch) } else { Err(invalid("the number of records is wrong")) }
+    }
+}
+
+struct Record<'a> {
+    delta_ms: i64,
+    key: Option<&'a [u8]>,
+    value: &'a [u8],
+    nulls: Nulls,
+}
+
+impl<'a> Record<'a> {
+    #[inline]
+    fn parse(rest: &mut &'a [u8], headers: &mut Vec<(Vec<u8>, Vec<u8>)>) -> Option<Record<'a>> {
+        let (_attributes, delta_ms, _delta) = (rest.split_off_first()?, signed(rest)?, signed(rest)?);
+        let (key, value) = (sized(rest)?, sized(rest)?);
+        let mut nulls = Nulls { value: value.is_none(), headers: Vec::new() };
+        headers.clear();
+        for index in 0..u16::try_from(signed(rest)?).ok()? {
+            let (name, value) = (sized(rest)?.filter(|name| name.len() <= usize::from(u16::MAX))?, sized(rest)?);
+            nulls.headers.extend(value.is_none().then_some(index));
+            headers.push((name.to_vec(), value.unwrap_or_default().to_vec()));
+        }
+        rest.is_empty().then_some(Record { delta_ms, key, value: value.unwrap_or_default(), nulls })
+    }
+}
+
+#[inline]
+fn signed(rest: &mut &[u8]) -> Option<i64> {
+    varint(rest).map(|zigzag| (zigzag >> 1) as i64 ^ -((zigzag & 1) as i64))
+}
+
+/// Bytes behind their length. The inner `None` is null.
+#[inline]
+fn sized<'a>(rest: &mut &'a [u8]) -> Option<Option<&'a [u8]>> {
+    usize::try_from(signed(rest)?).map_or(Some(None), |length| rest.split_off(..length).map(Some))
+}
+
+#[inline]
+fn zigzag(value: i64) -> u64 {
+    (value << 1 ^ value >> 63) as u64
+}
+
+#[inline]
+fn put_sized(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
+    put_varint(out, zigzag(bytes.map_or(-1, |bytes| bytes.len() as i64)));
+    out.extend_from_slice(bytes.unwrap_or_default());
+}
+
+/// Appends batches with these messages. If there is only a gap, a batch without records leads the client across it.
+///
+/// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
+pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32) {
+    /// Clients check a whole batch before they deliver its first record.
+    const BATCH_BYTES: usize = 256 << 10;
+    let (mut open, mut gap_end): (Option<Building>, _) = (None, None);
+    messages.for_each(|item| match item {
+        Item::Topic(_) => {}
+        Item::Gap { next, .. } => gap_end = Some(next),
+        Item::Message { offset, message, .. } => {
+            let is_full =
+                |batch: &mut Building| out.len() - batch.begin >= BATCH_BYTES || offset - batch.base > i32::MAX as u64;
+            if let Some(full) = open.take_if(is_full) {
+                full.finish(out, leader_epoch);
+            }
+            open.get_or_insert_with(|| Building::begin(out, offset, message.time_ms())).push(out, offset, &message);
+        }
+    });
+    if let Some(last) = open.or_else(|| gap_end.map(|end| Building::begin(out, end - 1, -1))) {
+        last.finish(out, leader_epoch);
+    }
+}
+
+/// A batch whose head is not written yet.
+struct Building {
+    begin: usize,
+    base: u64,
+    last: u64,
+    base_ms: i64,
+    max_ms: i64,
+    count: u32,
+}
+
+impl Building {
+    fn begin(out: &mut Vec<u8>, base: u64, base_ms: i64) -> Building {
+        out.extend_from_slice(&[0; HEAD_BYTES]);
+        Building { begin: out.len() - HEAD_BYTES, base, last: base, base_ms, max_ms: base_ms, count: 0 }
+    }
+
+    #[inline]
+    fn push(&mut self, out: &mut Vec<u8>, offset: u64, message: &Message<'_>) {
+        let size = |value: i64| (zigzag(value) | 1).ilog2() as usize / 7 + 1;
+        let sized = |bytes: &[u8]| size(bytes.len() as i64) + bytes.len();
+        let (delta_ms, delta, nulls) =
+            (message.time_ms().wrapping_sub(self.base_ms), (offset - self.base) as i64, message.nulls());
+        let (headers, header_bytes) = message
+            .headers()
+            .fold((0, 0), |(count, bytes), (name, value)| (count + 1, bytes + sized(name) + sized(value)));
+        // The length of null takes one byte, as that of nothing does.
+        let content = sized(message.key.unwrap_or_default()) + sized(message.value) + size(headers) + header_bytes;
+        put_varint(out, zigzag((1 + size(delta_ms) + size(delta) + content) as i64));
+        out.push(0);
+        put_varint(out, zigzag(delta_ms));
+        put_varint(out, zigzag(delta));
+        put_sized(out, message.key);
+        put_sized(out, Some(message.value).filter(|_| !nulls.value));
+        put_varint(out, zigzag(headers));
+        for (index, (name, value)) in message.headers().enumerate() {
+            put_sized(out, Some(name));
+            put_sized(out, Some(value).filter(|_| !nulls.has_header(index)));
+        }
+        (self.last, self.max_ms, self.count) = (offset, self.max_ms.max(message.time_ms()), self.count + 1);
+    }
+
+    fn finish(self, out: &mut [u8], leader_epoch: u32) {
+        let batch = &mut out[self.begin..];
+        let length = (batch.len() - LENGTH_FROM) as u32;
+        let mut head = &mut batch[..HEAD_BYTES];
+        head.put_u64(self.base);
+        head.put_u32(length);
+        head.put_u32(leader_epoch);
+        head.put_u8(MAGIC);
+        // The checksum follows below, and there are no attributes.
+        head.put_bytes(0, 4 + 2);
+        head.put_u32((self.last - self.base) as u32);
+        head.put_i64(self.base_ms);
+        head.put_i64(self.max_ms);
+        // No producer, epoch and sequence.
+        head.put_bytes(0xff, 8 + 2 + 4);
+        head.put_u32(self.count);
+        let checksum = crc32c::crc32c(&batch[CHECKED_FROM..]);
+        batch[CHECKED_FROM - 4..CHECKED_FROM].copy_from_slice(&checksum.to_be_bytes());
+    }
+}
