@@ -276,6 +276,17 @@ fn p16_texts_as_ids_have_a_window_of_their_own() {
 }
 
 #[test]
+fn a_message_of_the_largest_size_can_be_retried() {
+    let mut shop = Shop::new(Config { payload_bytes_max: 5, ..plain() });
+    shop.expect("OPEN @t receipts start max-deliveries=1", "OPENED 0 new");
+    shop.publish("key=k", "four");
+    shop.expect("RESERVE @t receipts 1 0 60000", "MSG 0 four | END 1");
+    shop.expect("ABORT @t receipts 0", "ABORTED 0");
+    shop.expect("RETRY @t receipts all", "RETRIED 1");
+    shop.expect("RESERVE @t receipts 1 0 60000", "MSG 1 four | END 1");
+}
+
+#[test]
 fn p15_a_retry_is_for_one_queue_alone() {
     let mut shop = Shop::new(plain());
     shop.expect("OPEN @t receipts start max-deliveries=1", "OPENED 0 new");

@@ -2,6 +2,7 @@
 //!
 //! They are ordinary headers, so every protocol, export and backup carries them.
 
+use super::names;
 use core::ops::RangeInclusive;
 
 /// The beginning of their names.
@@ -29,6 +30,18 @@ pub fn due_ms<N: AsRef<[u8]>>(headers: impl Iterator<Item = (N, N)>, accepted_ms
 #[inline]
 pub(crate) fn is_header(name: &[u8]) -> bool {
     name.starts_with(PREFIX) && [DELAY, AT, QUEUE].iter().any(|known| known.as_bytes() == name)
+}
+
+/// What headers count towards the size of their message. That of a retry is free, or a message that has just fit could not be retried.
+pub(crate) fn counted_bytes<'a>(headers: impl Iterator<Item = (&'a [u8], &'a [u8])>) -> usize {
+    let (mut all, mut free) = (0, 0);
+    for (name, value) in headers {
+        all += name.len() + value.len();
+        if name == QUEUE.as_bytes() && value.len() <= names::BYTES_MAX {
+            free = name.len() + value.len();
+        }
+    }
+    all - free
 }
 
 /// When messages are due. Of several times the latest counts.

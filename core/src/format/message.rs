@@ -280,7 +280,7 @@ impl Batch {
     /// The most bytes that the key, the headers and the value of one of its messages have.
     pub(crate) fn largest(&self) -> usize {
         let bytes = |message: Message<'_>| {
-            let headers: usize = message.headers().map(|(name, value)| name.len() + value.len()).sum();
+            let headers = job::counted_bytes(message.headers());
             message.key.map_or(0, <[u8]>::len) + headers + message.value.len()
         };
         self.messages().map(bytes).max().unwrap_or(0)

@@ -80,7 +80,10 @@ impl Content {
     /// The bytes of its largest message, as limits count them.
     pub(crate) fn largest(&self) -> usize {
         match self {
-            Content::Message { attributes, value } => attributes.bytes() + value.len(),
+            Content::Message { attributes, value } => {
+                let headers = attributes.headers.iter().map(|(name, value)| (&name[..], &value[..]));
+                attributes.key.as_ref().map_or(0, Vec::len) + job::counted_bytes(headers) + value.len()
+            }
             Content::Batch(batch) | Content::Single(batch) => batch.largest(),
         }
     }

@@ -89,14 +89,6 @@ impl Checker {
             Code::OverCapacity => self.has_capacity(),
             Code::OverMemory => self.limits.memory_bytes > 0,
             Code::QueueFull => true,
-            // The header that names the queue counts towards the limit, so a message that just fits can't be retried.
-            Code::TooLarge => {
-                self.model.attempts.iter().filter(|attempt| attempt.topic == asked.topic).any(|attempt| {
-                    let headers: usize = attempt.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
-                    let bytes = attempt.payload.len() + attempt.key.as_ref().map_or(0, Vec::len) + headers;
-                    bytes + "plimsoll-queue".len() + queue.len() > self.limits.payload_bytes_max as usize
-                })
-            }
             Code::Halted => self.life.halted,
             Code::Stopping => self.life.stopping,
             Code::Starting => !self.life.ready,
