@@ -51,7 +51,8 @@ pub(crate) struct Context {
     pub(crate) has_copies: bool,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
-    /// The escaped names of the partitions of topics that have several, each with that of its topic. Rights are for topics.
+    /// The escaped names of the partitions of topics that have several, each with that of its topic, and the same for their dead letters.
+    /// Rights are for topics.
     pub(crate) topics_of_parts: BTreeMap<String, String>,
     /// Whether the partitions know what Kafka's groups have committed. Until then no message counts as consumed (P12).
     pub(crate) are_commits_known: bool,

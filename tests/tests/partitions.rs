@@ -48,3 +48,15 @@ fn what_is_for_one_log_names_the_partitions() {
     shell.ends("plimsoll export @t --data restored", 5, "name one of them: t#0 to t#2");
     assert_eq!(shell.ok("for n in 0 1 2; do plimsoll export \"@t#$n\" --data restored; done | wc -l"), "30\n");
 }
+
+#[test]
+fn jobs_reach_the_queue_of_every_partition() {
+    let shell = shell();
+    let created = shell.ok("plimsoll queue create q @t --from end && plimsoll queue alter q @t --lease 1m");
+    assert!(created.ends_with("created work queue q of t#2\naltered work queue q of t\n"), "{created}");
+    shell.ok("plimsoll pub @t later --key k --delay 1h");
+    assert_eq!(shell.ok("plimsoll queue list @t --json | grep -o '\"scheduled\":1'"), "\"scheduled\":1\n");
+    shell.ends("plimsoll topic alter t --partitions 4", 0, "warning: t#3 has no work queue q;");
+    assert!(shell.ok("plimsoll queue create q @t").ends_with("created work queue q of t#3\n"));
+    shell.ends("plimsoll pub t forgotten", 0, "to name a topic");
+}

@@ -10,9 +10,11 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+pub(crate) const SHOWN_PREFIX: &str = "kafka:";
+
 /// The escaped name of a group beside those of other protocols, and in rights.
 pub(crate) fn shown_name(group: &str) -> String {
-    names::escape(&format!("kafka:{group}")).into()
+    names::escape(&format!("{SHOWN_PREFIX}{group}")).into()
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

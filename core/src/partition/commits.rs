@@ -2,12 +2,15 @@
 
 use super::Partition;
 use crate::context::Context;
+use crate::error::{Code, RequestError};
 use crate::format::frame::log_number;
-use crate::format::group_commit::{GroupCommit, shown_name};
+use crate::format::group_commit::{GroupCommit, SHOWN_PREFIX, shown_name};
+use crate::format::names;
 use crate::log::LogHandle;
 use crate::protocol::GroupStatus;
 use crate::units::Offset;
 use alloc::collections::BTreeMap;
+use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -49,6 +52,17 @@ impl Partition {
     /// The offset and the metadata that a group has committed.
     pub(crate) fn commit_of(&self, group: &str) -> Option<&(i64, Vec<u8>)> {
         self.commits.by_group.get(group)
+    }
+
+    /// Fails for the name under which a group of Kafka's is listed. A request for it would seem to succeed, on a new group.
+    pub(super) fn check_not_of_kafka(&self, folder: &str) -> Result<(), RequestError> {
+        if names::unescape(folder).strip_prefix(SHOWN_PREFIX).and_then(|group| self.commit_of(group)).is_none() {
+            return Ok(());
+        }
+        let message = format!(
+            "{folder} is a group of Kafka's clients; move or delete it with kafka-consumer-groups, or choose another name"
+        );
+        Err(RequestError::new(Code::BadName, message))
     }
 
     pub(crate) fn groups_with_commits(&self) -> impl ExactSizeIterator<Item = &String> {

@@ -7,7 +7,7 @@ use super::topic::{Part, no_partition};
 use super::{Partition, Partitions};
 use crate::context::Context;
 use crate::error::{Code, RequestError};
-use crate::format::names;
+use crate::format::{layout, names};
 use crate::io::PartitionId;
 use crate::protocol::{Content, Place, Publish};
 use alloc::collections::BTreeMap;
@@ -58,6 +58,7 @@ impl Partitions {
             for index in 0..if parts.contains_key(&first.id()) { 0 } else { settings.partitions() } {
                 let name = names::partition(topic, index);
                 cx.topics_of_parts.insert(name.clone(), topic.into());
+                cx.topics_of_parts.insert(layout::dead_letters(&name), layout::dead_letters(topic));
                 let id = if index == 0 { Some(first.id()) } else { self.named(&name).map(Partition::id) };
                 parts.extend(id.map(|id| (id, Part { name, index, settings })));
             }

@@ -160,6 +160,7 @@ impl Partition {
     fn ensure_group(&mut self, cx: &mut Context, op: &Operation, name: &str) -> Result<(), RequestError> {
         self.check_not_queue(name)?;
         if !self.groups.by_name().contains_key(name) {
+            self.check_not_of_kafka(name)?;
             self.check_group_quota(cx, op.caller.address())?;
             self.groups.add(cx, &self.topic, name, op.caller.address());
         }
@@ -225,6 +226,7 @@ impl Partition {
     ) -> HandlerResult {
         let name = &*names::folder(full_name);
         if !self.queues.is_changing(name) {
+            self.check_not_of_kafka(name)?;
             self.check_group_quota(cx, op.caller.address())?;
             self.queues.create(cx, &self.topic, op, full_name, new, is_open);
             if is_open {
@@ -241,6 +243,9 @@ impl Partition {
         // Otherwise a new group of this name would be paused, and nobody would know why.
         if self.topic.is_paused(name) {
             return Err(RequestError::new(Code::GroupBusy, format!("group {name} is paused; RESUME it first")));
+        }
+        if !self.has_group(name) {
+            self.check_not_of_kafka(name)?;
         }
         if !self.queues.has(name) {
             return self.groups.delete(cx, &self.topic, op, name);

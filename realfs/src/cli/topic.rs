@@ -2,14 +2,15 @@
 
 use super::connection::{Connection, topic_name};
 use super::escape;
-use super::failure::{Failure, exit_code, output, say};
+use super::failure::{Failure, complain, exit_code, output, say};
+use super::place::each_partition;
 use super::table::Table;
 use super::topic_names;
 use super::topic_settings::{Flag, flags};
 use super::topics;
 use clap::{Arg, ArgMatches, Command, Subcommand};
-use plimsoll_client::Error;
-use plimsoll_core::settings::{Definition, Setting, Settings};
+use plimsoll_client::{Client, Error};
+use plimsoll_core::settings::{Definition, SETTINGS, Setting, Settings};
 use std::io::Write;
 
 /// Create, change, show, empty and delete topics
@@ -211,8 +212,24 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
         let flags = flags().map(|flag| format!("--{}", flag.name)).collect::<Vec<_>>().join(", ");
         return Err(Failure::Usage(format!("name a setting to change: {flags}")));
     }
-    args.connection.connect()?.alter(&args.topic, &args.words.0)?;
+    let mut client = args.connection.connect()?;
+    client.alter(&args.topic, &args.words.0)?;
+    if args.words.0.iter().any(|(name, _)| *name == SETTINGS[Setting::Partitions as usize].name) {
+        warn_of_missing_queues(&mut client, &args.topic)?;
+    }
     say(format_args!("altered {}", args.topic))
+}
+
+/// A new partition has no work queues, so nobody would run the jobs that go there.
+fn warn_of_missing_queues(client: &mut Client, topic: &str) -> Result<(), Error> {
+    let all = each_partition(client, topic, |client, name| client.queues(Some(name)))?;
+    let [(_, first), .., (name, last)] = &all[..] else { return Ok(()) };
+    for queue in first.iter().map(|queue| &queue.group).filter(|queue| last.iter().all(|other| other.group != **queue))
+    {
+        let advice = "repeat its `plimsoll queue create`, and start workers for the new partitions";
+        complain("topic alter", format_args!("warning: {name} has no work queue {queue}; {advice}"));
+    }
+    Ok(())
 }
 
 fn show(args: &ShowArgs) -> Result<(), Failure> {
@@ -227,7 +244,7 @@ fn show(args: &ShowArgs) -> Result<(), Failure> {
     }
     let find = |row: &Definition| shown.iter().find(|(name, ..)| name == row.name);
     let number = |setting: Setting| {
-        let row = &plimsoll_core::settings::SETTINGS[setting as usize];
+        let row = &SETTINGS[setting as usize];
         find(row).and_then(|(_, value, _)| row.parse(value).ok()).unwrap_or(row.default)
     };
     let mut table = Table::new(&["setting", "value", "from"]);

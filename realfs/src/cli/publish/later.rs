@@ -61,7 +61,9 @@ pub(super) fn is_ignored(client: &mut Client, topic: Option<&str>) -> Result<boo
     match client.scheduled(topic, "any", u64::MAX, 1) {
         Ok(_) => Ok(false),
         Err(error) if error.is(Code::BadRequest) => Ok(true),
-        Err(error) if error.is(Code::NoGroup) || error.is(Code::NoTopic) || error.is(Code::WrongKind) => Ok(false),
+        Err(error) if [Code::NoGroup, Code::NoTopic, Code::WrongKind, Code::BadName].iter().any(|it| error.is(*it)) => {
+            Ok(false)
+        }
         Err(error) => Err(error.into()),
     }
 }

@@ -31,6 +31,11 @@ pub(super) fn warn_about_encoding(args: &Args, line: u64) {
     complain("pub", format_args!("warning: line {line} of {name} looks like UTF-16, and is not converted; {advice}"));
 }
 
+/// A topic with several partitions is listed by their names.
+fn has(topics: &[String], name: &str) -> bool {
+    topics.iter().any(|topic| topic.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest == "#0"))
+}
+
 fn is_input_redirected() -> bool {
     fstat(io::stdin())
         .is_ok_and(|stat| matches!(FileType::from_raw_mode(stat.st_mode), FileType::Fifo | FileType::RegularFile))
@@ -45,7 +50,7 @@ fn misplaced_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a str> {
     // `pub one two` looks the same. A script that does this gets no warning unless there is such a topic.
     let is_suspect = !rest.is_empty() && (io::stderr().is_terminal() || !rest.iter().any(|payload| is_plain(payload)));
     let is_likely = (!rest.is_empty() || is_input_redirected())
-        && ((is_suspect && is_plain(first)) || client.topics().is_ok_and(|topics| topics.contains(first)));
+        && ((is_suspect && is_plain(first)) || client.topics().is_ok_and(|topics| has(&topics, first)));
     is_likely.then_some(first)
 }
 
@@ -55,5 +60,5 @@ fn second_topic<'a>(args: &'a Args, client: &mut Client) -> Option<&'a String> {
     let mut marked = args.payloads.iter().filter(|word| word.strip_prefix('@').is_some_and(is_plain)).peekable();
     marked.peek()?;
     let topics = client.topics().ok()?;
-    marked.find(|word| topics.iter().any(|topic| *topic == word[1..]))
+    marked.find(|word| has(&topics, &word[1..]))
 }

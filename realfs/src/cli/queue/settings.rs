@@ -1,12 +1,12 @@
 //! `plimsoll queue create`, `alter` and `settings`. The flags are made from the core's table.
 
 use super::super::failure::{Failure, complain, output, say};
-use super::super::place::Place;
+use super::super::place::{Place, each_partition};
 use super::super::seek::seek_to;
 use super::super::table::Table;
 use super::super::{escape, values};
 use clap::{Arg, ArgMatches, Command};
-use plimsoll_client::SeekTo;
+use plimsoll_client::{Client, Code, SeekTo};
 use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use serde_json::{Map, Value, json};
 use std::io::Write;
@@ -105,12 +105,26 @@ fn for_people(row: &QueueDefinition, value: &str) -> String {
 }
 
 pub(super) fn create(args: &CreateArgs) -> Result<(), Failure> {
-    let CreateArgs { group, from, flags, at } = args;
-    from.map_or(Ok(()), crate::replay::check_start).map_err(|what| Failure::Usage(format!("--from {what}")))?;
-    let (mut client, topic) = (at.connection.connect()?, Some(at.topic.as_str()));
+    args.from.map_or(Ok(()), crate::replay::check_start).map_err(|what| Failure::Usage(format!("--from {what}")))?;
+    let mut client = args.at.connection.connect()?;
+    match create_in(&mut client, args, &args.at.topic) {
+        // An offset belongs to one partition.
+        Err(Failure::Client(error)) if error.is(Code::BadName) && !matches!(args.from, Some(SeekTo::Offset(_))) => {
+            client.partitions(&args.at.topic)?.iter().try_for_each(|name| create_in(&mut client, args, name))
+        }
+        created => created,
+    }
+}
+
+fn create_in(
+    client: &mut Client,
+    CreateArgs { group, from, flags, .. }: &CreateArgs,
+    name: &str,
+) -> Result<(), Failure> {
+    let topic = Some(name);
     let words: Vec<(&str, &str)> = flags.words().filter(|(_, value)| *value != UNSET).collect();
     if client.create_queue(topic, group, from.unwrap_or(SeekTo::Start), &words)? {
-        return say(format_args!("created work queue {group} of {}", at.topic));
+        return say(format_args!("created work queue {group} of {name}"));
     }
     let held = if words.is_empty() { Vec::new() } else { client.configure(topic, group, &[])? };
     let other = flags.0.iter().filter_map(|(row, asked)| {
@@ -135,7 +149,10 @@ pub(super) fn alter(args: &AlterArgs) -> Result<(), Failure> {
         let all = QUEUE_SETTINGS.iter().map(|row| format!("--{}", row.flag)).collect::<Vec<_>>().join(", ");
         return Err(Failure::Usage(format!("name a setting to change: {all}")));
     }
-    at.connection.connect()?.configure(Some(&at.topic), group, &flags.words().collect::<Vec<_>>())?;
+    let words: Vec<(&str, &str)> = flags.words().collect();
+    each_partition(&mut at.connection.connect()?, &at.topic, |client, name| {
+        client.configure(Some(name), group, &words)
+    })?;
     say(format_args!("altered work queue {group} of {}", at.topic))
 }
 
