@@ -1,0 +1,151 @@
+import java.time.Duration;
+import java.util.*;
+import java.util.concurrent.Callable;
+import org.apache.kafka.clients.consumer.*;
+import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.*;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.kstream.*;
+
+/** The programs of group.py and jvm.py. The arguments are the name of one, and the broker's address. */
+public class Programs {
+    static String address;
+    static volatile boolean sending = true, consuming = true;
+
+    public static void main(String[] arguments) throws Exception {
+        address = arguments[1];
+        switch (arguments[0]) {
+            case "group" -> group();
+            case "refusals" -> refusals();
+            case "count" -> count();
+            default -> throw new IllegalArgumentException(arguments[0]);
+        }
+    }
+
+    static void group() throws Exception {
+        start(Programs::produce);
+        for (int member : List.of(0, 1, 2)) {
+            start(() -> consume(member));
+        }
+        System.in.read();
+        sending = false;
+        System.in.readAllBytes();
+        consuming = false;
+    }
+
+    static Void produce() throws InterruptedException {
+        try (var producer = producer()) {
+            for (int number = 0; sending; number++) {
+                String text = Integer.toString(number);
+                producer.send(new ProducerRecord<>("orders", text, text), (stored, error) -> System.out.println(
+                    error != null ? "refused " + text + " " + error : "acknowledged " + stored.partition() + " " + stored.offset() + " " + text));
+                Thread.sleep(2);
+            }
+        }
+        System.out.println("flushed");
+        return null;
+    }
+
+    static Void consume(int member) {
+        try (var consumer = consumer("auto.offset.reset", "earliest", "enable.auto.commit", "false", "heartbeat.interval.ms", "300")) {
+            consumer.subscribe(List.of("orders"));
+            while (consuming) {
+                var records = consumer.poll(Duration.ofMillis(100));
+                for (var record : records) {
+                    System.out.println("consumed " + member + " " + record.partition() + " " + record.offset() + " " + record.value());
+                }
+                Map<TopicPartition, OffsetAndMetadata> next = records.nextOffsets();
+                try {
+                    consumer.commitSync(next);
+                    next.forEach((where, it) -> System.out.println("committed " + member + " " + where.partition() + " " + it.offset()));
+                } catch (CommitFailedException | org.apache.kafka.common.errors.RebalanceInProgressException error) {
+                    System.err.println(error);
+                }
+            }
+        }
+        return null;
+    }
+
+    /** Prints how each attempt ends. */
+    static void refusals() {
+        attempt("transactions", () -> {
+            try (var producer = producer("transactional.id", "t")) {
+                producer.initTransactions();
+            }
+        });
+        attempt("KIP-848", () -> {
+            try (var consumer = consumer("group.protocol", "consumer")) {
+                consumer.subscribe(List.of("orders"));
+                consumer.poll(Duration.ofSeconds(30));
+            }
+        });
+        attempt("share", () -> {
+            try (var consumer = new KafkaShareConsumer<>(settings("group.id", "shared"), new StringDeserializer(), new StringDeserializer())) {
+                consumer.subscribe(List.of("orders"));
+                consumer.poll(Duration.ofSeconds(30));
+            }
+        });
+    }
+
+    static void attempt(String name, Runnable action) {
+        try {
+            action.run();
+            System.out.println(name + " no error");
+        } catch (KafkaException error) {
+            System.out.println(name + " " + error + " " + error.getCause());
+        }
+    }
+
+    /** Counts the values of `words`, and writes each new count to `counts` as `word=count`. It ends at the end of its input. */
+    static void count() throws Exception {
+        var builder = new StreamsBuilder();
+        builder.stream("words", Consumed.with(Serdes.String(), Serdes.String()))
+            .groupBy((key, word) -> word, Grouped.with(Serdes.String(), Serdes.String()))
+            .count()
+            .toStream()
+            .mapValues((word, count) -> word + "=" + count)
+            .to("counts", Produced.with(Serdes.String(), Serdes.String()));
+        var properties = new Properties();
+        properties.putAll(settings("application.id", "count", "state.dir", "state", "commit.interval.ms", "200",
+            "heartbeat.interval.ms", "300", "session.timeout.ms", "6000"));
+        try (var streams = new KafkaStreams(builder.build(), properties)) {
+            streams.start();
+            System.in.readAllBytes();
+            if (!streams.state().isRunningOrRebalancing()) {
+                throw new IllegalStateException(streams.state().toString());
+            }
+        }
+    }
+
+    static KafkaProducer<String, String> producer(String... pairs) {
+        return new KafkaProducer<>(settings(pairs), new StringSerializer(), new StringSerializer());
+    }
+
+    static KafkaConsumer<String, String> consumer(String... pairs) {
+        var settings = settings(pairs);
+        settings.put("group.id", "billing");
+        return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+    }
+
+    static Map<String, Object> settings(String... pairs) {
+        var settings = new HashMap<String, Object>(Map.of("bootstrap.servers", address));
+        for (int at = 0; at < pairs.length; at += 2) {
+            settings.put(pairs[at], pairs[at + 1]);
+        }
+        return settings;
+    }
+
+    static void start(Callable<Void> work) {
+        new Thread(() -> {
+            try {
+                work.call();
+            } catch (Exception error) {
+                error.printStackTrace();
+                System.exit(1);
+            }
+        }).start();
+    }
+}

@@ -1,0 +1,96 @@
+"""A broker for one case, in the working directory. `run` ends its processes and removes its files."""
+
+from __future__ import annotations
+
+import os
+import socket
+import struct
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeVar
+
+from common import free_port
+
+T = TypeVar("T")
+
+
+def until(what: str, condition: Callable[[], T | None], seconds: float = 120) -> T:
+    deadline = time.monotonic() + seconds
+    while not (result := condition()):
+        assert time.monotonic() < deadline, f"waited {seconds} s until {what}"
+        time.sleep(0.05)
+    return result
+
+
+def equal(found: object, expected: object) -> None:
+    assert found == expected, f"found {found!r:.1500}\nexpected {expected!r:.1500}"
+
+
+def plimsoll(*arguments: str, stdin: str = "") -> str:
+    return subprocess.run([os.environ["PLIMSOLL_BIN"], *arguments], input=stdin, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+class Broker:
+    def __init__(self, *flags: str) -> None:
+        self.flags, self.port = flags, free_port()
+        self.address = f"127.0.0.1:{self.port}"
+        self.start()
+
+    def start(self) -> None:
+        with open("broker.log", "ab") as log:
+            begin = log.tell()
+            command = [os.environ["PLIMSOLL_BIN"], "serve", "--data", "data", "--listen", self.address, "--http", "off", *self.flags]
+            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+        until("the broker is ready", lambda: self.process.poll() is not None or b"READY " in Path("broker.log").read_bytes()[begin:])
+        assert self.process.poll() is None, "the broker did not start"
+
+    def kill(self) -> None:
+        assert self.process.poll() is None, "the broker has ended by itself"
+        self.process.kill()
+        self.process.wait()
+
+    def lines(self, request: str) -> list[str]:
+        """The reply in the line protocol. The operator's socket needs no TLS and no password."""
+        with socket.socket(socket.AF_UNIX) as connection, connection.makefile() as replies:
+            connection.connect("data/socket")
+            connection.sendall(f"{request}\n".encode())
+            lines = [replies.readline()]
+            while request.startswith(("READ", "GROUPS", "SETTINGS", "TOPICS")) and lines[-1] and not lines[-1].startswith(("END", "ERR")):
+                lines.append(replies.readline())
+        assert lines[-1] and not lines[-1].startswith("ERR"), f"{request}: {lines[-1]!r}"
+        return [line.removesuffix("\n") for line in lines]
+
+    def read(self, partition: str) -> dict[int, str]:
+        """The values of a partition by their offsets. Each must be a line of text."""
+        values: dict[int, str] = {}
+        while True:
+            lines = self.lines(f"READ @{partition} {max(values, default=-1) + 1} 1000")
+            found = [line.split(" ", 2) for line in lines if line.startswith("MSG ")]
+            if not found:
+                return values
+            values.update((int(offset), value) for _, offset, value in found)
+
+    def committed(self, group: str, topic: str, partitions: int) -> dict[int, int]:
+        """Asks with OffsetFetch 1. A client library would go to the advertised address, which may be closed."""
+
+        def string(text: str) -> bytes:
+            return struct.pack(">h", len(text)) + text.encode()
+
+        def ask() -> dict[int, int] | None:
+            request = struct.pack(">hhi", 9, 1, 0) + string("test") + string(group) + struct.pack(">i", 1) + string(topic)
+            request += struct.pack(f">{partitions + 1}i", partitions, *range(partitions))
+            with socket.create_connection(("127.0.0.1", self.port), timeout=60) as connection, connection.makefile("rb") as reply:
+                connection.sendall(struct.pack(">i", len(request)) + request)
+                reply.read(16 + len(string(topic)))
+                offsets = {}
+                for _ in range(partitions):
+                    index, offset, metadata_bytes = struct.unpack(">iqh", reply.read(14))
+                    reply.read(max(metadata_bytes, 0))
+                    if reply.read(2) != b"\0\0":
+                        return None
+                    offsets[index] = offset
+                return offsets
+
+        return until("the commits are loaded", ask)

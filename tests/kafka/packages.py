@@ -1,0 +1,81 @@
+"""Installs the clients in fixed versions under target/, and keeps them for the next run."""
+
+from __future__ import annotations
+
+import fcntl
+import importlib.metadata
+import os
+import runpy
+import shutil
+import sys
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+TARGET = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent.parent / "target")).resolve()
+
+CONFLUENT = "2.16.2"
+FRANZ = "1.22.3"
+KAFKA = "4.4.0"
+ARTIFACTS = [f"org.apache.kafka:{name}:{KAFKA}" for name in ("kafka_2.13", "kafka-tools", "kafka-streams", "connect-runtime", "connect-json")]
+# Kafka's artifacts bring no logger, and without one a failed case would not say why.
+ARTIFACTS += ["org.slf4j:slf4j-simple:1.7.36"]
+
+# The tests run short programs, so a fast start counts for more than fast code.
+LIGHT = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"]
+
+
+def confluent() -> Path:
+    """A Python that has confluent-kafka."""
+    if any(it.version == CONFLUENT for it in importlib.metadata.distributions(name="confluent-kafka")):
+        return Path(sys.executable)
+    commands = ["python3 -m venv v", f"v/bin/pip install -q confluent-kafka=={CONFLUENT}"]
+    return installed("confluent-kafka", CONFLUENT, None, {}, commands) / "v/bin/python"
+
+
+def franz(program: str = "group") -> Path:
+    """A program in Go that uses franz-go."""
+    commands = [f"go mod init {program}", f"go get github.com/twmb/franz-go/pkg/kgo@v{FRANZ}", f"go build -o {program} {program}.go"]
+    return installed(f"franz-go-{program}", FRANZ, HERE / f"{program}.go", {}, commands) / program
+
+
+def jars() -> Path:
+    """The directory with Kafka's broker, clients and tools."""
+    dependency = "<dependency><groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version></dependency>"
+    pom = ("<project><modelVersion>4.0.0</modelVersion><groupId>t</groupId><artifactId>t</artifactId><version>1</version><dependencies>"
+           + "".join(dependency.format(*artifact.split(":")) for artifact in ARTIFACTS) + "</dependencies></project>")
+    return installed("jars", KAFKA, None, {"pom.xml": pom}, ["mvn -q -B dependency:copy-dependencies -DoutputDirectory=jars"]) / "jars"
+
+
+def java_programs(source: Path = HERE / "Programs.java") -> Path:
+    """The directory with the classes of a source file."""
+    return installed(source.stem, KAFKA, source, {}, [f"javac -J{LIGHT[0]} -proc:none -cp '{jars()}/*' {source.name}"])
+
+
+def connector() -> Path:
+    return java_programs(HERE / "Numbers.java")
+
+
+def java(main: str, *arguments: str, classes: Path | None = None, options: list[str] = LIGHT) -> list[str]:
+    """The command that runs a class. What the JVM and its libraries unpack goes to the working directory."""
+    path = f"{jars()}/*" + (f":{classes}" if classes else "")
+    quiet = ["-XX:-UsePerfData", "-Djava.io.tmpdir=.", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
+    return ["java", *quiet, *options, "-cp", path, main, *arguments]
+
+
+def installed(name: str, version: str, source: Path | None, files: dict[str, str], commands: list[str]) -> Path:
+    """Runs the commands in a directory, unless the same ones have run there with the same files."""
+    directory = TARGET / "kafka" / name
+    stamp, recipe = directory / "installed", repr((source and source.read_text(), files, commands))
+    directory.parent.mkdir(parents=True, exist_ok=True)
+    with open(f"{directory}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not stamp.exists() or stamp.read_text() != recipe:
+            print(f"installing {name} {version}", file=sys.stderr)
+            shutil.rmtree(directory, ignore_errors=True)
+            directory.mkdir()
+            # The installer always copies one file.
+            source = source or Path(__file__)
+            install = runpy.run_path(str(HERE.parent / "redis_clients/run"))["install"]
+            install((name, source.name, files, commands, f"echo {version}", ""), source.parent, directory)
+            stamp.write_text(recipe)
+    return directory
