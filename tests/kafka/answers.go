@@ -1,0 +1,479 @@
+// Sends each request in each version that Plimsoll offers, and prints the answers: one JSON object a line. tests/peers/kafka compares
+// those of two brokers. The arguments are the address of Plimsoll, and that of the broker to ask.
+package main
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"log"
+	"net"
+	"os"
+	"reflect"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// The fields of a request that don't have their defaults.
+type F = map[string]any
+
+// What is being tried. A story sends this request in this version, and all others in their newest.
+var (
+	key     kmsg.Key
+	version int16
+	newest  = map[kmsg.Key]int16{}
+	// For the topic and the group of the story.
+	name string
+)
+
+var stories = map[kmsg.Key]func(){
+	kmsg.Produce: produce, kmsg.InitProducerID: produce, kmsg.Fetch: fetch, kmsg.ListOffsets: offsets, kmsg.OffsetForLeaderEpoch: epochs,
+	kmsg.Metadata: metadata, kmsg.FindCoordinator: cluster, kmsg.DescribeCluster: cluster, kmsg.ApiVersions: cluster,
+	kmsg.DescribeACLs: cluster, kmsg.SASLHandshake: cluster, kmsg.SASLAuthenticate: cluster, kmsg.DescribeLogDirs: cluster,
+	kmsg.JoinGroup: members, kmsg.SyncGroup: members, kmsg.Heartbeat: members, kmsg.LeaveGroup: members, kmsg.DescribeGroups: members,
+	kmsg.ListGroups: members, kmsg.OffsetCommit: commits, kmsg.OffsetFetch: commits, kmsg.OffsetDelete: commits, kmsg.DeleteGroups: commits,
+	kmsg.CreateTopics: topics, kmsg.CreatePartitions: topics, kmsg.DeleteTopics: topics, kmsg.DeleteRecords: purge,
+	kmsg.DescribeConfigs: configs, kmsg.AlterConfigs: configs, kmsg.IncrementalAlterConfigs: configs,
+}
+
+func main() {
+	offered := exchange(os.Args[1], kmsg.NewPtrApiVersionsRequest()).(*kmsg.ApiVersionsResponse).ApiKeys
+	for _, api := range offered {
+		newest[kmsg.Key(api.ApiKey)] = api.MaxVersion
+	}
+	key = -1
+	// Kafka makes its topic for commits when somebody first looks for a coordinator.
+	create("first")
+	ask("", kmsg.FindCoordinator, F{"CoordinatorKeys": []string{"first"}})
+	until(func() bool { return commit("", "first", "", -1, "first", 0, 0, "") == 0 })
+	for _, api := range offered {
+		key = kmsg.Key(api.ApiKey)
+		// It is offered only so that clients are refused at once.
+		if key == kmsg.ConsumerGroupHeartbeat {
+			continue
+		}
+		if stories[key] == nil {
+			log.Fatalf("%s is offered, but has no story", key.Name())
+		}
+		for version = api.MinVersion; version <= api.MaxVersion; version++ {
+			name = fmt.Sprintf("t%d-%d", key, version)
+			stories[key]()
+		}
+	}
+}
+
+func produce() {
+	create(name)
+	put("first", name, 0, -1, batch(-1, -1, -1, 10, 20, 30))
+	put("acks 1", name, 0, 1, batch(-1, -1, -1, 40))
+	put("acks 2", name, 0, 2, batch(-1, -1, -1, 40))
+	put("no topic", "missing", 0, -1, batch(-1, -1, -1, 40))
+	put("no partition", name, 2, -1, batch(-1, -1, -1, 40))
+	damaged := batch(-1, -1, -1, 40)
+	damaged[len(damaged)-2] ^= 1
+	put("wrong checksum", name, 0, -1, damaged)
+	put("two batches", name, 0, -1, append(batch(-1, -1, -1, 40), batch(-1, -1, -1, 50)...))
+	put("no batch", name, 0, -1, []byte{})
+	var id int64
+	until(func() bool {
+		id = ask("", kmsg.InitProducerID, F{}).(*kmsg.InitProducerIDResponse).ProducerID
+		return id >= 0
+	})
+	ask("new", kmsg.InitProducerID, F{})
+	ask("again", kmsg.InitProducerID, F{"ProducerID": id, "ProducerEpoch": 0})
+	put("sequence 0", name, 1, -1, batch(id, 0, 0, 10, 20))
+	put("sequence 2", name, 1, -1, batch(id, 0, 2, 30))
+	put("repeat", name, 1, -1, batch(id, 0, 0, 10, 20))
+	put("gap", name, 1, -1, batch(id, 0, 4, 40))
+	put("inside a batch", name, 1, -1, batch(id, 0, 1, 40))
+	put("new epoch not from 0", name, 1, -1, batch(id, 1, 3, 40))
+	put("new epoch", name, 1, -1, batch(id, 1, 0, 40))
+	put("old epoch", name, 1, -1, batch(id, 0, 3, 40))
+	put("unknown producer not from 0", name, 1, -1, batch(id+1000000, 0, 5, 40))
+}
+
+func fetch() {
+	id, epoch := filled()
+	get := func(label, topic string, id [16]byte, partition F) {
+		partition["PartitionMaxBytes"] = 1 << 20
+		ask(label, kmsg.Fetch, F{"MaxBytes": 1 << 20, "Topics": []F{{"Topic": topic, "TopicID": id, "Partitions": []F{partition}}}})
+	}
+	for _, offset := range []int{-1, 0, 3, 5, 6} {
+		get(fmt.Sprint("from ", offset), name, id, F{"FetchOffset": offset})
+	}
+	get("empty", name, id, F{"Partition": 1})
+	get("no partition", name, id, F{"Partition": 2})
+	get("no topic", "missing", [16]byte{7}, F{})
+	get("this epoch", name, id, F{"CurrentLeaderEpoch": epoch})
+	get("later epoch", name, id, F{"CurrentLeaderEpoch": epoch + 1})
+	ask("unknown session", kmsg.Fetch, F{"SessionID": 77, "SessionEpoch": 3})
+}
+
+func offsets() {
+	_, epoch := filled()
+	for _, time := range []int{-3, -2, -1, 0, 20, 25, 35, 50, 51} {
+		if time != -3 || version >= 7 {
+			ask(fmt.Sprint("time ", time), kmsg.ListOffsets, in(name, F{"Timestamp": time}))
+			ask(fmt.Sprint("empty, time ", time), kmsg.ListOffsets, in(name, F{"Partition": 1, "Timestamp": time}))
+		}
+	}
+	ask("no partition", kmsg.ListOffsets, in(name, F{"Partition": 2}))
+	ask("no topic", kmsg.ListOffsets, in("missing", F{}))
+	ask("later epoch", kmsg.ListOffsets, in(name, F{"Timestamp": -1, "CurrentLeaderEpoch": epoch + 1}))
+}
+
+func epochs() {
+	_, epoch := filled()
+	ask("this epoch", key, in(name, F{"LeaderEpoch": epoch}))
+	ask("end of a later epoch", key, in(name, F{"LeaderEpoch": epoch + 1}))
+	ask("later epoch", key, in(name, F{"LeaderEpoch": epoch, "CurrentLeaderEpoch": epoch + 1}))
+	ask("no topic", key, in("missing", F{}))
+}
+
+func purge() {
+	id, _ := filled()
+	for _, offset := range []int{2, 1, 6, -2, -1} {
+		ask(fmt.Sprint("before ", offset), key, in(name, F{"Offset": offset}))
+		ask(fmt.Sprint("+start after ", offset), kmsg.ListOffsets, in(name, F{"Timestamp": -2}))
+	}
+	ask("+removed", kmsg.Fetch, F{"Topics": []F{{"TopicID": id, "Partitions": []F{{"PartitionMaxBytes": 100}}}}})
+	ask("no partition", key, in(name, F{"Partition": 2}))
+	ask("no topic", key, in("missing", F{}))
+}
+
+func metadata() {
+	id, _ := create(name)
+	ask("by name", key, F{"Topics": []F{{"Topic": name}}})
+	ask("illegal name", key, F{"Topics": []F{{"Topic": "a b"}}, "AllowAutoTopicCreation": true})
+	if version >= 4 {
+		ask("no topic", key, F{"Topics": []F{{"Topic": "missing"}}})
+		ask("none", key, F{"Topics": []F{}})
+	}
+	if version >= 12 {
+		ask("by id", key, F{"Topics": []F{{"TopicID": id}}})
+		ask("unknown id", key, F{"Topics": []F{{"TopicID": [16]byte{7}}}})
+	}
+}
+
+func cluster() {
+	create(name)
+	ask("plain", key, map[kmsg.Key]F{
+		kmsg.FindCoordinator: {"CoordinatorKey": name, "CoordinatorKeys": []string{name, "other"}},
+		kmsg.ApiVersions:     {"ClientSoftwareName": "answers", "ClientSoftwareVersion": "1"},
+		kmsg.DescribeACLs:    {"ResourceType": "ANY", "ResourcePatternType": "ANY", "Operation": "ANY", "PermissionType": "ANY"},
+		kmsg.SASLHandshake:   {"Mechanism": "PLAIN"},
+		kmsg.DescribeLogDirs: {"Topics": []F{{"Topic": name, "Partitions": []int{1}}}},
+	}[key])
+}
+
+func members() {
+	join := func(label, member string, more F) *kmsg.JoinGroupResponse {
+		request := F{"Group": name, "MemberID": member, "SessionTimeoutMillis": 60000, "RebalanceTimeoutMillis": 60000,
+			"ProtocolType": "test", "Protocols": []F{{"Name": "p", "Metadata": []byte("wish")}}}
+		for field, value := range more {
+			request[field] = value
+		}
+		return ask(label, kmsg.JoinGroup, request).(*kmsg.JoinGroupResponse)
+	}
+	look := func(label string) {
+		ask(label, kmsg.DescribeGroups, F{"Groups": []string{name}})
+		ask(label, kmsg.ListGroups, F{})
+		ask(label+", only stable", kmsg.ListGroups, F{"StatesFilter": []string{"Stable"}})
+	}
+	try := func(label, group, member string, generation int32) {
+		who := F{"Group": group, "MemberID": member, "Generation": generation}
+		ask(label, kmsg.Heartbeat, who)
+		who["GroupAssignment"] = []F{{"MemberID": member, "MemberAssignment": []byte("share")}}
+		who["ProtocolType"], who["Protocol"] = "test", "p"
+		ask(label, kmsg.SyncGroup, who)
+	}
+	leave := func(label, group, member string) {
+		ask(label, kmsg.LeaveGroup, F{"Group": group, "MemberID": member, "Members": []F{{"MemberID": member}}})
+	}
+	look("no group")
+	try("no group", name, "nobody", 1)
+	leave("no group", name, "nobody")
+	join("no name", "", F{"Group": ""})
+	join("short session", "", F{"SessionTimeoutMillis": 1})
+	joined := join("first", "", nil)
+	if joined.ErrorCode != 0 {
+		joined = join("with its id", joined.MemberID, nil)
+	}
+	look("completing")
+	try("completing", name, joined.MemberID, joined.Generation)
+	look("stable")
+	try("stable", name, joined.MemberID, joined.Generation)
+	try("other generation", name, joined.MemberID, joined.Generation+1)
+	try("unknown member", name, "nobody", joined.Generation)
+	join("unknown member", "nobody", nil)
+	join("other type", "", F{"ProtocolType": "other"})
+	join("other protocol", "", F{"Protocols": []F{{"Name": "other"}}})
+	joined = join("again", joined.MemberID, F{"Protocols": []F{{"Name": "p", "Metadata": []byte("new wish")}}})
+	leave("unknown member", name, "nobody")
+	leave("member", name, joined.MemberID)
+	look("empty")
+	try("after leaving", name, joined.MemberID, joined.Generation)
+	if key == kmsg.JoinGroup && version >= 5 {
+		static := F{"Group": name + "s", "InstanceID": "i"}
+		old := join("static", "", static)
+		try("", name+"s", old.MemberID, old.Generation)
+		join("static again", "", static)
+		join("fenced", old.MemberID, static)
+	}
+}
+
+func commits() {
+	create(name)
+	look := func(label string) {
+		topics := []F{{"Topic": name, "Partitions": []int{0, 1}}}
+		ask(label, kmsg.OffsetFetch, F{"Group": name, "Topics": topics, "Groups": []F{{"Group": name, "Topics": topics}}})
+		if key != kmsg.OffsetFetch || version >= 2 {
+			ask(label+", all", kmsg.OffsetFetch, F{"Group": name, "Groups": []F{{"Group": name}}})
+		}
+	}
+	forget := func(label string) {
+		request := in(name, F{})
+		request["Group"] = name
+		ask(label, kmsg.OffsetDelete, request)
+	}
+	look("no group")
+	forget("no group")
+	ask("no group", kmsg.DeleteGroups, F{"Groups": []string{name}})
+	commit("member of no group", name, "nobody", 1, name, 0, 1, "")
+	commit("plain", name, "", -1, name, 0, 7, "note")
+	commit("no topic", name, "", -1, "missing", 0, 1, "")
+	commit("no partition", name, "", -1, name, 2, 1, "")
+	commit("long metadata", name, "", -1, name, 0, 1, fmt.Sprintf("%4097s", ""))
+	commit("unknown member", name, "nobody", 1, name, 0, 1, "")
+	look("+committed")
+	commit("back", name, "", -1, name, 0, 3, "")
+	look("+moved back")
+	commit("", name, "", -1, name, 1, 4, "")
+	forget("plain")
+	look("+one deleted")
+	ask("plain", kmsg.DeleteGroups, F{"Groups": []string{name}})
+	look("+all deleted")
+	request := F{"Group": name, "SessionTimeoutMillis": 60000, "RebalanceTimeoutMillis": 60000, "InstanceID": "i",
+		"ProtocolType": "test", "Protocols": []F{{"Name": "p"}}}
+	joined := ask("", kmsg.JoinGroup, request).(*kmsg.JoinGroupResponse)
+	commit("completing", name, joined.MemberID, joined.Generation, name, 0, 1, "")
+	ask("", kmsg.SyncGroup, F{"Group": name, "MemberID": joined.MemberID, "Generation": joined.Generation, "ProtocolType": "test", "Protocol": "p"})
+	commit("member", name, joined.MemberID, joined.Generation, name, 0, 1, "")
+	commit("other generation", name, joined.MemberID, joined.Generation+1, name, 0, 1, "")
+	commit("no member", name, "", -1, name, 0, 1, "")
+	forget("with members")
+	ask("with members", kmsg.DeleteGroups, F{"Groups": []string{name}})
+}
+
+func topics() {
+	topic := func(name string, partitions, replicas int) F {
+		return F{"Topics": []F{{"Topic": name, "NumPartitions": partitions, "ReplicationFactor": replicas}}}
+	}
+	ask("plain", kmsg.CreateTopics, topic(name, 2, 1))
+	await(name)
+	ask("exists", kmsg.CreateTopics, topic(name, 2, 1))
+	ask("illegal name", kmsg.CreateTopics, topic("a b", 1, 1))
+	ask("no name", kmsg.CreateTopics, topic("", 1, 1))
+	ask("no partitions", kmsg.CreateTopics, topic("missing", 0, 1))
+	ask("no replicas", kmsg.CreateTopics, topic("missing", 1, 0))
+	ask("defaults", kmsg.CreateTopics, topic(name+"d", -1, -1))
+	ask("only checks", kmsg.CreateTopics, F{"Topics": topic("missing", 3, 1)["Topics"], "ValidateOnly": true})
+	grow := func(label, name string, count int) {
+		ask(label, kmsg.CreatePartitions, F{"Topics": []F{{"Topic": name, "Count": count}}})
+	}
+	grow("more", name, 3)
+	grow("as many", name, 3)
+	grow("fewer", name, 1)
+	grow("no topic", "missing", 2)
+	for _, label := range []string{"plain", "no topic"} {
+		ask(label, kmsg.DeleteTopics, F{"TopicNames": []string{name}, "Topics": []F{{"Topic": name}}})
+	}
+	if key == kmsg.DeleteTopics && version >= 6 {
+		id, _ := create(name + "i")
+		ask("by id", key, F{"Topics": []F{{"TopicID": id}}})
+		ask("unknown id", key, F{"Topics": []F{{"TopicID": id}}})
+	}
+}
+
+func configs() {
+	create(name)
+	alter := kmsg.IncrementalAlterConfigs
+	if key == kmsg.AlterConfigs {
+		alter = key
+	}
+	set := func(label, topic, config, value string) {
+		ask(label, alter, F{"Resources": []F{{"ResourceType": "TOPIC", "ResourceName": topic, "Configs": []F{{"Name": config, "Value": value}}}}})
+	}
+	describe := func(label, topic, config string) []kmsg.DescribeConfigsResponseResourceConfig {
+		request := F{"Resources": []F{{"ResourceType": "TOPIC", "ResourceName": topic, "ConfigNames": []string{config}}}}
+		return ask(label, kmsg.DescribeConfigs, request).(*kmsg.DescribeConfigsResponse).Resources[0].Configs
+	}
+	describe("default", name, "cleanup.policy")
+	describe("no topic", "missing", "cleanup.policy")
+	set("plain", name, "retention.ms", "5000")
+	until(func() bool { return *describe("", name, "retention.ms")[0].Value == "5000" })
+	describe("+set", name, "retention.ms")
+	set("no number", name, "retention.ms", "soon")
+	set("no policy", name, "cleanup.policy", "other")
+	set("no config", name, "no.such", "1")
+	set("no topic", "missing", "retention.ms", "5000")
+}
+
+func in(topic string, partition F) F {
+	return F{"Topics": []F{{"Topic": topic, "Partitions": []F{partition}}}}
+}
+
+// Makes a topic with two partitions. Returns its id and its leader epoch.
+func create(topic string) ([16]byte, int32) {
+	ask("", kmsg.CreateTopics, F{"Topics": []F{{"Topic": topic, "NumPartitions": 2, "ReplicationFactor": 1}}})
+	return await(topic)
+}
+
+// Kafka answers CreateTopics before it serves the topic.
+func await(topic string) ([16]byte, int32) {
+	for partition := range 2 {
+		until(func() bool {
+			found := ask("", kmsg.ListOffsets, in(topic, F{"Partition": partition, "Timestamp": -1}))
+			return found.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode == 0
+		})
+	}
+	found := ask("", kmsg.Metadata, F{"Topics": []F{{"Topic": topic}}}).(*kmsg.MetadataResponse).Topics[0]
+	return found.TopicID, found.Partitions[0].LeaderEpoch
+}
+
+// The topic of the story gets five records in partition 0.
+func filled() ([16]byte, int32) {
+	id, epoch := create(name)
+	put("", name, 0, -1, batch(-1, -1, -1, 10, 30, 20))
+	put("", name, 0, -1, batch(-1, -1, -1, 50, 40))
+	return id, epoch
+}
+
+func put(label, topic string, partition, acks int, records []byte) {
+	request := in(topic, F{"Partition": partition, "Records": records})
+	request["Acks"], request["TimeoutMillis"] = acks, 30000
+	ask(label, kmsg.Produce, request)
+}
+
+func commit(label, group, member string, generation int32, topic string, partition, offset int, metadata string) int16 {
+	request := in(topic, F{"Partition": partition, "Offset": offset, "Metadata": metadata})
+	request["Group"], request["MemberID"], request["Generation"] = group, member, generation
+	return ask(label, kmsg.OffsetCommit, request).(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
+}
+
+// One record for each time.
+func batch(producer int64, epoch int16, sequence int32, times ...int64) []byte {
+	all := kmsg.RecordBatch{PartitionLeaderEpoch: -1, Magic: 2, LastOffsetDelta: int32(len(times) - 1), FirstTimestamp: times[0],
+		ProducerID: producer, ProducerEpoch: epoch, FirstSequence: sequence, NumRecords: int32(len(times))}
+	for index, time := range times {
+		record := kmsg.Record{TimestampDelta64: time - times[0], OffsetDelta: int32(index), Key: [][]byte{nil, {}, {1}}[index],
+			Value: [][]byte{{2}, nil, {}}[index], Headers: []kmsg.Header{{Key: "h"}, {Key: "h", Value: []byte{3}}}[:index]}
+		record.Length = int32(len(record.AppendTo(nil)) - 1)
+		all.Records, all.MaxTimestamp = record.AppendTo(all.Records), max(all.MaxTimestamp, time)
+	}
+	all.Length = int32(len(all.AppendTo(nil)) - 12)
+	all.CRC = int32(crc32.Checksum(all.AppendTo(nil)[21:], crc32.MakeTable(crc32.Castagnoli)))
+	return all.AppendTo(nil)
+}
+
+// The records of a fetch, without the limits of their batches, which each broker may choose.
+func records(batches []byte) (found []F) {
+	for len(batches) > 0 {
+		var all kmsg.RecordBatch
+		must(all.ReadFrom(batches))
+		if uint32(all.CRC) != crc32.Checksum(batches[21:12+all.Length], crc32.MakeTable(crc32.Castagnoli)) {
+			log.Fatal("a batch has a wrong checksum")
+		}
+		for rest := all.Records; len(rest) > 0; {
+			var record kmsg.Record
+			length, prefix := binary.Varint(rest)
+			must(record.ReadFrom(rest[:prefix+int(length)]))
+			found = append(found, F{"Offset": all.FirstOffset + int64(record.OffsetDelta), "Time": all.FirstTimestamp + record.TimestampDelta64,
+				"Key": record.Key, "Value": record.Value, "Headers": record.Headers})
+			rest = rest[prefix+int(length):]
+		}
+		batches = batches[12+all.Length:]
+	}
+	return found
+}
+
+// Prints the answer if this is the request of the story, or if the label begins with a plus. An empty label only prepares something.
+func ask(label string, which kmsg.Key, fields F) kmsg.Response {
+	request := which.Request()
+	fill(request, fields)
+	request.SetVersion(newest[which])
+	if which == key && label != "" {
+		request.SetVersion(version)
+	}
+	response := exchange(os.Args[2], request)
+	if label != "" && (which == key || label[0] == '+') {
+		line := F{"request": which.Name(), "case": fmt.Sprintf("%s %d: %s", key.Name(), version, label), "name": name, "answer": response}
+		if fetched, ok := response.(*kmsg.FetchResponse); ok && len(fetched.Topics) > 0 {
+			line["records"] = records(fetched.Topics[0].Partitions[0].RecordBatches)
+		}
+		must(json.NewEncoder(os.Stdout).Encode(line))
+	}
+	return response
+}
+
+// Returns nil if the broker closes the connection.
+func exchange(address string, request kmsg.Request) kmsg.Response {
+	connection, err := net.Dial("tcp", address)
+	must(err)
+	defer connection.Close()
+	connection.SetDeadline(time.Now().Add(time.Minute))
+	_, err = connection.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("answers")).AppendRequest(nil, request, 1))
+	must(err)
+	var length uint32
+	if err = binary.Read(connection, binary.BigEndian, &length); err == io.EOF {
+		return nil
+	}
+	must(err)
+	body := make([]byte, length)
+	_, err = io.ReadFull(connection, body)
+	must(err)
+	response := request.ResponseKind()
+	body = body[4:]
+	if response.IsFlexible() && request.Key() != int16(kmsg.ApiVersions) {
+		body = body[1:]
+	}
+	// The decoder does not notice bytes behind the end.
+	if err = response.ReadFrom(body); err != nil || len(response.AppendTo(nil)) < len(body) {
+		log.Fatalf("%s %d: malformed answer (%v): %x", kmsg.NameForKey(request.Key()), request.GetVersion(), err, body)
+	}
+	return response
+}
+
+func until(condition func() bool) {
+	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			log.Panicf("waited for a minute in the story %s", name)
+		}
+	}
+}
+
+// Sets the fields of a struct, after its defaults.
+func fill(pointer any, fields F) {
+	pointer.(interface{ Default() }).Default()
+	for field, value := range fields {
+		target := reflect.ValueOf(pointer).Elem().FieldByName(field)
+		if list, ok := value.([]F); ok {
+			target.Set(reflect.MakeSlice(target.Type(), len(list), len(list)))
+			for index, item := range list {
+				fill(target.Index(index).Addr().Interface(), item)
+			}
+		} else {
+			text, _ := json.Marshal(value)
+			must(json.Unmarshal(text, target.Addr().Interface()))
+		}
+	}
+}
+
+func must(err error) {
+	if err != nil {
+		log.Panic(name, ": ", err)
+	}
+}

@@ -1,0 +1,75 @@
+"""Which answers of Plimsoll may differ from Kafka's. Every other field must be the same."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+# Each broker words or chooses these itself.
+OWN = {"ErrorMessage", "ErrorRecords", "Port", "ClusterID", "Dir", "Size", "RecordBatches", "UnknownTags", "Documentation", "ApiKeys",
+       "SupportedFeatures", "FinalizedFeatures", "FinalizedFeaturesEpoch"}
+# Here it only counts whether there is a value.
+IDS = {"TopicID", "MemberID", "LeaderID", "ProducerID", "LeaderEpoch"}
+
+# A pattern for the whole line of a difference, and why it is accepted.
+KNOWN = [
+    (r"Produce [012]: .* \.Closed: Kafka true, .*", "Produce 0 to 2 get an error; Kafka closes the connection"),
+    (r".*: Produce .*\.LogStartOffset: Kafka 0, Plimsoll -1", "Produce does not tell the start of the log"),
+    (r".*: repeat: Produce .*\.LogAppendTime: .*, Plimsoll -1", "a repeated batch is answered without a time, as the first one is"),
+    (r".*: end of a later epoch: .*: Kafka (-1|none), .*", "a later leader epoch ends at the end of the log"),
+    (r".*: member of no group: OffsetCommit .*: Kafka 22, Plimsoll 25", "a member of an unknown group is unknown, not of an old generation"),
+    (r".*: completing: DescribeGroups .*\.Protocol(Metadata)?: Kafka \"\", .*", "a group's protocol is told before the group is stable"),
+    (r".*: empty(, only stable)?: (Describe|List)Groups .*, Plimsoll (absent|\"\"|\"Dead\")", "a group without members and commits is gone"),
+    (r"SASLHandshake .*: Kafka 34, Plimsoll 0", "every port takes SASL"),
+    (r".*: CreateTopics \.Topics\.0\.Configs\..*", "a topic has fewer configs"),
+    (r"(CreateTopics 7: only checks|DeleteTopics 6: plain): .*\.TopicID: .*, Plimsoll none", "a topic that does not exist has no id"),
+    (r".*: DescribeConfigs .*\.ConfigSynonyms\..*: Kafka absent, .*", "a config is its own synonym, also if nobody asks"),
+    (r".*: DescribeConfigs .*\.ConfigType: .*, Plimsoll \"UNKNOWN\"", "configs have no types"),
+]
+
+
+def differences(theirs: str, ours: str) -> tuple[int, list[str]]:
+    """Takes what answers.go has printed. Returns the number of answers, and a line for each field that differs."""
+    all_theirs, all_ours, lines = answers(theirs), answers(ours), []
+    for case in {**all_theirs, **all_ours}:
+        kafka, plimsoll = all_theirs.get(case, {}), all_ours.get(case, {})
+        paths = [path for path in {**kafka, **plimsoll} if kafka.get(path) != plimsoll.get(path)]
+        # After another outcome, the other fields differ too.
+        outcomes = [path for path in paths if path == ".Closed" or path.endswith(".ErrorCode") and path in kafka and path in plimsoll]
+        lines += [f"{case} {path}: Kafka {kafka.get(path, 'absent')}, Plimsoll {plimsoll.get(path, 'absent')}" for path in outcomes or paths]
+    return len(all_ours), lines
+
+
+def reason(difference: str) -> str | None:
+    return next((why for pattern, why in KNOWN if re.fullmatch(pattern, difference)), None)
+
+
+def answers(output: str) -> dict[str, dict[str, str]]:
+    found = {}
+    for line in map(json.loads, output.splitlines()):
+        answer, case = line["answer"] or {"Closed": True}, f"{line['case']}: {line['request']}"
+        if line["request"] == "ListGroups":
+            answer["Groups"] = [group for group in answer["Groups"] or [] if group["Group"] == line["name"]]
+        assert case not in found, f"two answers are called {case}"
+        found[case] = dict(fields("", {**answer, "Records": line.get("records")}))
+    return found
+
+
+def fields(path: str, value: Any) -> Iterator[tuple[str, str]]:
+    name = path.rpartition(".")[2]
+    if name in IDS:
+        yield path, "none" if value in ("", -1, [0] * 16) else "some"
+    elif isinstance(value, dict):
+        for key in sorted(value.keys() - OWN):
+            yield from fields(f"{path}.{key}", value[key])
+    elif isinstance(value, list):
+        # No order is promised for these.
+        for key in ("Partition", "Name", "Key" if name == "Coordinators" else ""):
+            if all(isinstance(item, dict) and key in item for item in value):
+                value = sorted(value, key=lambda item, key=key: item[key])
+        for index, item in enumerate(value):
+            yield from fields(f"{path}.{index}", item)
+    elif value is not None:
+        yield path, json.dumps(value)
