@@ -2,7 +2,7 @@
 
 use super::exchange::{Exchange, place, topic};
 use super::failure::*;
-use super::records::{PRODUCER_BITS, Produced};
+use super::records::{PRODUCER_BITS, Produced, id_in};
 use super::wire::{ByPartition, Reader};
 use crate::meter;
 use crate::protocol::{Ask, Call, Content, Level, Place, Publish, Refusal, Reply, Request, Told};
@@ -80,8 +80,9 @@ async fn prepare(
     place: Outcome<Place>,
     bytes: &[u8],
 ) -> Outcome<Ask> {
-    let (level, place, produced) = (level.clone()?, place?, Produced::parse(bytes)?);
-    part.order = produced.id.map(|(producer, sequence)| ((place.clone(), producer), sequence));
+    let (level, place) = (level.clone()?, place?);
+    part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
+    let produced = Produced::parse(bytes)?;
     // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second must not overtake it.
     if let Some((key, sequence)) = &part.order {
         let refused = &mut x.connection.borrow_mut().refused;

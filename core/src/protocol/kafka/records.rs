@@ -16,13 +16,14 @@ const HEAD_BYTES: usize = 61;
 /// The length of a batch counts from here, and its checksum from there.
 const LENGTH_FROM: usize = 12;
 const CHECKED_FROM: usize = 21;
+const PRODUCER_FROM: usize = 43;
 const MAGIC: u8 = 2;
 /// How many bytes are converted between two pauses.
 const STEP_BYTES: usize = 64 << 10;
 
 /// A batch whose checksum is right.
 pub(super) struct Produced<'a> {
-    /// As P16 knows an idempotent producer: its id and its epoch in one number, and the sequence of the first record.
+    /// See [`id_in`].
     pub(super) id: Option<(u64, u32)>,
     compression: i16,
     base_ms: i64,
@@ -32,6 +33,14 @@ pub(super) struct Produced<'a> {
 
 /// The bits of a producer id. With the epoch and one bit that is always set, they are no id that was made from a text.
 pub(super) const PRODUCER_BITS: u32 = 47;
+
+/// As P16 knows an idempotent producer: its id and its epoch in one number, and the sequence of the first record. The batch need not be
+/// valid: a client sends a damaged one again, and splits one that is too large.
+pub(super) fn id_in(batch: &[u8]) -> Option<(u64, u32)> {
+    let mut head = batch.get(PRODUCER_FROM..HEAD_BYTES)?;
+    let (producer, epoch, sequence) = (u64::try_from(head.get_i64()).ok()?, head.get_u16(), head.get_u32());
+    Some((1 << 63 | producer << 16 | u64::from(epoch), sequence))
+}
 
 fn invalid(what: &str) -> Failure {
     Failure::new(INVALID_RECORD, format!("{what}; nothing of the batch was stored"))
@@ -66,9 +75,7 @@ impl<'a> Produced<'a> {
         if producer >= 0 && (producer >> PRODUCER_BITS != 0 || epoch < 0 || sequence < 0) {
             return Err(invalid("the id, the epoch or the sequence of the producer is out of range"));
         }
-        let id =
-            (producer >= 0).then_some((1 << 63 | (producer as u64) << 16 | epoch as u64 & 0xffff, sequence as u32));
-        Ok(Produced { id, compression: attributes & 7, base_ms, count: count as usize, records })
+        Ok(Produced { id: id_in(bytes), compression: attributes & 7, base_ms, count: count as usize, records })
     }
 
     /// Its messages. `kept`: the memory that the script has beside them.
