@@ -139,7 +139,7 @@ impl Log {
     pub(crate) fn rewritable(&self, offset: u64) -> Option<Range<u64>> {
         let mut closed = self.segments.iter().zip(self.segments.iter().skip(1));
         let (segment, after) = closed.find(|(_, after)| offset < after.base)?;
-        let is_free = segment.checked == Checked::Whole && self.mending.segment != Some(segment.base);
+        let is_free = segment.checked != Checked::Damaged && self.mending.segment != Some(segment.base);
         (is_free && offset >= self.start).then_some(segment.base..after.base)
     }
 

@@ -161,7 +161,7 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packe
         Ok(file) => file,
         Err(error) => return Packed::Failed(error),
     };
-    let written = write(&io, &log, base, &keep, file).await;
+    let written = write(&io, &log, base..end, &keep, file).await;
     let is_there = log.borrow().segments.iter().any(|segment| segment.base == base);
     let (end, index, removed) = match written {
         Ok(Some(written)) if is_there && !log.borrow().packing.cancelled => written,
@@ -195,7 +195,13 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packe
 type Written = (u64, Index, u64);
 
 /// Writes and forces the new file. `None`: it was cancelled, or the segment is gone.
-async fn write(io: &Io, log: &SharedLog, base: u64, keep: &Keep, file: FileId) -> Result<Option<Written>, IoError> {
+async fn write(
+    io: &Io,
+    log: &SharedLog,
+    Range { start: base, end }: Range<u64>,
+    keep: &Keep,
+    file: FileId,
+) -> Result<Option<Written>, IoError> {
     let (old, length, salt, durable, mut index) = {
         let log = log.borrow();
         let Some(segment) = log.segment_of(base).filter(|segment| segment.base == base) else { return Ok(None) };
@@ -227,6 +233,10 @@ async fn write(io: &Io, log: &SharedLog, base: u64, keep: &Keep, file: FileId) -
         }
         read_to += bytes.len() as u64;
         scan.push(&bytes);
+    }
+    // Compaction also rewrites segments that nobody has checked, and the new one counts as whole (P7).
+    if scan.expected() != end {
+        return Err(damaged(length, base, "the segment ends too early"));
     }
     out.end_run(io.now().wall_ms, &mut index);
     flush(io, file, &mut out, written).await?;
