@@ -36,6 +36,8 @@ pub mod harness;
 #[cfg(feature = "checks")]
 pub mod jobs;
 #[cfg(feature = "checks")]
+pub mod kafka;
+#[cfg(feature = "checks")]
 mod model;
 #[cfg(feature = "checks")]
 pub mod mutant;

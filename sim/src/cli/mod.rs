@@ -58,6 +58,7 @@ verbs! {
     Copies => copies,
     Streams => streams,
     Jobs => jobs,
+    Kafka => kafka,
     Replay => replay,
     Shrink => shrink,
     Mutants => mutants,

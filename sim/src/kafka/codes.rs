@@ -1,0 +1,21 @@
+//! Kafka's error codes, by the description of its protocol.
+#![allow(missing_docs, reason = "they have Kafka's names")]
+
+pub const OFFSET_OUT_OF_RANGE: i64 = 1;
+pub const CORRUPT_MESSAGE: i64 = 2;
+pub const UNKNOWN_TOPIC_OR_PARTITION: i64 = 3;
+pub const MESSAGE_TOO_LARGE: i64 = 10;
+pub const COORDINATOR_LOAD_IN_PROGRESS: i64 = 14;
+pub const COORDINATOR_NOT_AVAILABLE: i64 = 15;
+pub const ILLEGAL_GENERATION: i64 = 22;
+pub const UNKNOWN_MEMBER_ID: i64 = 25;
+pub const REBALANCE_IN_PROGRESS: i64 = 27;
+pub const TOPIC_AUTHORIZATION_FAILED: i64 = 29;
+pub const INVALID_PARTITIONS: i64 = 37;
+pub const OUT_OF_ORDER_SEQUENCE_NUMBER: i64 = 45;
+pub const INVALID_PRODUCER_EPOCH: i64 = 47;
+pub const KAFKA_STORAGE_ERROR: i64 = 56;
+pub const FENCED_LEADER_EPOCH: i64 = 74;
+pub const MEMBER_ID_REQUIRED: i64 = 79;
+pub const FENCED_INSTANCE_ID: i64 = 82;
+pub const INVALID_RECORD: i64 = 87;

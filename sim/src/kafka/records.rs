@@ -1,0 +1,109 @@
+//! Kafka's record batches, as a client writes and reads them.
+
+use super::wire::{number, put_varint, varint};
+
+/// A record. `None` is null.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct Record {
+    /// Milliseconds since 1970.
+    pub time: i64,
+    /// What compaction goes by.
+    pub key: Option<Vec<u8>>,
+    /// Null makes it a tombstone.
+    pub value: Option<Vec<u8>>,
+    /// Names and values, in order.
+    pub headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+}
+
+/// The id of a producer, its epoch, and the sequence of a batch.
+pub type Sender = (i64, i16, i32);
+/// A producer that is not idempotent.
+pub const ANYBODY: Sender = (-1, -1, -1);
+
+/// A batch without compression.
+pub fn batch(sender: Sender, records: &[Record]) -> Vec<u8> {
+    seal(sender, 0, records.len() as i32, &encode(records))
+}
+
+/// The records of a batch whose base time is 0.
+pub fn encode(records: &[Record]) -> Vec<u8> {
+    let mut out = Vec::new();
+    for (index, record) in (0..).zip(records) {
+        let mut bytes = vec![0];
+        put_signed(&mut bytes, record.time);
+        put_signed(&mut bytes, index);
+        put_sized(&mut bytes, record.key.as_deref());
+        put_sized(&mut bytes, record.value.as_deref());
+        put_signed(&mut bytes, record.headers.len() as i64);
+        for (name, value) in &record.headers {
+            put_sized(&mut bytes, Some(name));
+            put_sized(&mut bytes, value.as_deref());
+        }
+        put_sized(&mut out, Some(&bytes));
+    }
+    out
+}
+
+/// A batch with a right checksum, whatever `records` are.
+pub fn seal((producer, epoch, sequence): Sender, compression: i16, count: i32, records: &[u8]) -> Vec<u8> {
+    let (last, times) = (count.wrapping_sub(1).to_be_bytes(), [0; 16]);
+    let sender = [&producer.to_be_bytes()[..], &epoch.to_be_bytes(), &sequence.to_be_bytes()].concat();
+    let checked = [&compression.to_be_bytes()[..], &last, &times, &sender, &count.to_be_bytes(), records].concat();
+    let (length, checksum) = (checked.len() as u32 + 9, crc32c::crc32c(&checked));
+    [&[0; 8][..], &length.to_be_bytes(), &[0xff; 4], &[2], &checksum.to_be_bytes(), &checked].concat()
+}
+
+/// What a fetch has returned for a partition.
+#[derive(Default, Debug)]
+pub struct Fetched {
+    /// Each with its offset.
+    pub records: Vec<(i64, Record)>,
+    /// Where a consumer goes on. `None`: there is no batch.
+    pub next: Option<i64>,
+}
+
+/// Reads batches without compression. `None`: one is malformed.
+pub fn decode(mut bytes: &[u8]) -> Option<Fetched> {
+    let mut fetched = Fetched::default();
+    while !bytes.is_empty() {
+        let (base, length) = (number(&mut bytes, 8)?, number(&mut bytes, 4)?);
+        let rest = &mut bytes.split_off(..length as usize)?;
+        let (_epoch, magic, checksum) = (number(rest, 4)?, number(rest, 1)?, number(rest, 4)?);
+        let is_plain = magic == 2 && checksum as u32 == crc32c::crc32c(rest) && number(rest, 2)? == 0;
+        let (last, base_time) = (number(rest, 4)?, number(rest, 8)?);
+        rest.split_off(..8 + 8 + 2 + 4)?;
+        for _ in 0..number(rest, 4)? {
+            let (delta, record) = record(&sized(rest)??, base_time).filter(|(delta, _)| (0..=last).contains(delta))?;
+            fetched.records.push((base + delta, record));
+        }
+        fetched.next = Some((is_plain && rest.is_empty()).then_some(base + last + 1)?);
+    }
+    Some(fetched)
+}
+
+fn record(bytes: &[u8], base_time: i64) -> Option<(i64, Record)> {
+    let rest = &mut bytes.strip_prefix(&[0])?;
+    let (time, delta, key, value) = (base_time.wrapping_add(signed(rest)?), signed(rest)?, sized(rest)?, sized(rest)?);
+    let headers = (0..signed(rest)?).map(|_| Some((sized(rest)??, sized(rest)?))).collect::<Option<_>>()?;
+    rest.is_empty().then_some((delta, Record { time, key, value, headers }))
+}
+
+fn put_signed(out: &mut Vec<u8>, value: i64) {
+    put_varint(out, if value < 0 { 2 * (!value as u64) + 1 } else { 2 * value as u64 });
+}
+
+fn put_sized(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
+    put_signed(out, bytes.map_or(-1, |bytes| bytes.len() as i64));
+    out.extend_from_slice(bytes.unwrap_or_default());
+}
+
+fn signed(rest: &mut &[u8]) -> Option<i64> {
+    varint(rest).map(|value| if value % 2 == 1 { !((value / 2) as i64) } else { (value / 2) as i64 })
+}
+
+fn sized(rest: &mut &[u8]) -> Option<Option<Vec<u8>>> {
+    match signed(rest)? {
+        -1 => Some(None),
+        length => Some(Some(rest.split_off(..length as usize)?.to_vec())),
+    }
+}
