@@ -1,0 +1,194 @@
+//! The four compressions of Kafka's batches: what other encoders make, what is changed at random, and what unpacks beyond the limit
+//! (P13).
+
+use crate::common::{plain, reports};
+use crate::fuzz_kafka::{furnished, mutate};
+use crate::kafka_client::{Kafka, only_partition, produce, result};
+use plimsoll_core::config::Config;
+use plimsoll_sim::kafka::codes::*;
+use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
+
+const T: (&str, u32) = ("t", 0);
+const GZIP: i16 = 1;
+const SNAPPY: i16 = 2;
+const LZ4: i16 = 3;
+const ZSTD: i16 = 4;
+
+/// One record, packed by the libraries zlib, snappy, lz4 and zstd.
+const VECTORS: [(i16, &str); 8] = [
+    // With a name, and in two members.
+    (GZIP, "1f8b08080000000002ff6e616d6500ebe362e063606ce04a54c8c94f57c82c560033ac1546f9a37c7af219008cb6b4e489020000"),
+    (
+        GZIP,
+        "1f8b0800000000000203ebe362e063606ce04a54c8c94f57c82c560033ac15a8c80700238f001f630000001f8b0800000000000203cbc94fb7564854c8c94f\
+            57c82c863046f9a37c543e030082e8225926020000",
+    ),
+    // Raw, and in the framing of snappy-java.
+    (
+        SNAPPY,
+        "8905408e0a000e0001800a61206c6f67206973200509003b0907fe1000fe1000fe1000fe1000fe1000fe1000fe1000fe1000fe1000aa10000000",
+    ),
+    (
+        SNAPPY,
+        "82534e415050590000000001000000010000001e63408e0a000e0001800a61206c6f67206973200509003b0907fe100009100000002fa604306c6f673b20\
+              61206c6f672069730909fe1000fe1000fe1000fe1000fe1000fe1000fe1000fe10004610000000",
+    ),
+    // Without, and with size and checksums.
+    (LZ4, "04224d1860408225000000f1028e0a000e0001800a61206c6f67206973200900123b07000f1000ffff56506f673b200000000000"),
+    (
+        LZ4,
+        "04224d187c408902000000000000b825000000f1028e0a000e0001800a61206c6f67206973200900123b07000f1000ffff56506f673b2000a663a08e00000000\
+           7ae26d50",
+    ),
+    // With size and checksum, and as a stream that asks for a window of 128 MiB.
+    (ZSTD, "28b52ffd648901f50000a08e0a000e0001800a61206c6f67206973203b200002006d6616ceb62c01ee2b1924"),
+    (ZSTD, "28b52ffd0088f50000a08e0a000e0001800a61206c6f67206973203b200002006d6616ceb62c01"),
+];
+
+fn unhex(text: &str) -> Vec<u8> {
+    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
+}
+
+/// The checksums are 0, because the broker relies on that of the batch.
+fn pack(compression: i16, plain: &[u8]) -> Vec<u8> {
+    match compression {
+        GZIP => {
+            [&b"\x1f\x8b\x08\0\0\0\0\0\0\0"[..], &miniz_oxide::deflate::compress_to_vec(plain, 6), &[0; 8]].concat()
+        }
+        SNAPPY => {
+            let mut packed = snappy_length(plain.len());
+            plain.chunks(256).for_each(|it| packed.extend([&[60 << 2, (it.len() - 1) as u8], it].concat()));
+            packed
+        }
+        LZ4 => lz4_frame(4, plain.chunks(64 << 10).map(lz4_block)),
+        _ => ruzstd::encoding::compress_to_vec(plain, ruzstd::encoding::CompressionLevel::Fastest),
+    }
+}
+
+/// Always four bytes.
+fn snappy_length(length: usize) -> Vec<u8> {
+    (0..4).map(|at| (length >> (7 * at)) as u8 & 127 | if at < 3 { 128 } else { 0 }).collect()
+}
+
+fn lz4_block(plain: &[u8]) -> Vec<u8> {
+    let mut block = vec![0; lz4_flex::block::get_maximum_output_size(plain.len())];
+    let length = lz4_flex::block::compress_into(plain, &mut block).unwrap();
+    block[..length].to_vec()
+}
+
+fn lz4_frame(size_code: u8, blocks: impl Iterator<Item = Vec<u8>>) -> Vec<u8> {
+    let blocks = blocks.flat_map(|block| [&(block.len() as u32).to_le_bytes()[..], &block].concat());
+    [0x04, 0x22, 0x4d, 0x18, 0x60, size_code << 4, 0].into_iter().chain(blocks).chain([0; 4]).collect()
+}
+
+fn batch(compression: i16, packed: &[u8]) -> Vec<u8> {
+    records::seal(ANYBODY, compression, 1, packed)
+}
+
+#[test]
+fn what_the_usual_libraries_pack_is_unpacked_and_no_part_of_it() {
+    let expected = Record { time: 7, value: Some(b"a log is a log; ".repeat(40)), ..Record::default() };
+    let mut k = furnished();
+    for (offset, (compression, packed)) in (0..).zip(VECTORS.map(|(compression, text)| (compression, unhex(text)))) {
+        for length in 0..packed.len() {
+            let result = k.produce(T, &batch(compression, &packed[..length]));
+            assert!(matches!(result, Err(CORRUPT_MESSAGE | INVALID_RECORD)), "{offset} {length}: {result:?}");
+        }
+        assert_eq!(k.produce(T, &batch(compression, &packed)), Ok(offset));
+        assert_eq!(k.read(T, offset), [(offset, expected.clone())]);
+    }
+}
+
+#[test]
+fn a_record_of_many_steps_comes_back() {
+    let value = (0..300_000_u32).map(|at| (at % 251 + at / 7919) as u8).collect();
+    let (mut k, record) = (furnished(), [Record { value: Some(value), ..Record::default() }]);
+    for (offset, compression) in (0..).zip(GZIP..=ZSTD) {
+        assert_eq!(k.produce(T, &batch(compression, &pack(compression, &records::encode(&record)))), Ok(offset));
+        assert!(k.read(T, offset) == [(offset, record[0].clone())], "{compression}");
+    }
+}
+
+/// `cargo bolero test -p plimsoll-sim kafka_compression::round_trips_and_changes` runs the fuzzer.
+#[test]
+fn round_trips_and_changes() {
+    bolero::check!().with_type::<(Vec<u8>, u8, Vec<(u16, u8)>)>().for_each(|(bytes, times, changes)| {
+        let (mut k, record) =
+            (furnished(), [Record { value: Some(bytes.repeat(usize::from(*times))), ..Record::default() }]);
+        let own = (GZIP..=ZSTD).map(|compression| (compression, pack(compression, &records::encode(&record))));
+        let mut all: Vec<(i16, Vec<u8>)> = own.collect();
+        for (offset, (compression, packed)) in (0..).zip(&all) {
+            assert_eq!(k.produce(T, &batch(*compression, packed)), Ok(offset));
+            assert_eq!(k.read(T, offset), [(offset, record[0].clone())]);
+        }
+        all.extend(VECTORS.map(|(compression, text)| (compression, unhex(text))));
+        let mut stored = 4;
+        for ((compression, packed), changes) in all.iter().flat_map(|it| changes.chunks(2).map(move |pair| (it, pair)))
+        {
+            let mut packed = packed.clone();
+            mutate(&mut packed, changes);
+            match k.produce(T, &batch(*compression, &packed)) {
+                Ok(offset) => assert_eq!(offset, std::mem::replace(&mut stored, offset + 1)),
+                Err(error) => assert!([CORRUPT_MESSAGE, INVALID_RECORD, MESSAGE_TOO_LARGE].contains(&error), "{error}"),
+            }
+        }
+        assert_eq!(k.offsets(T).len() as i64, stored);
+    });
+}
+
+/// Each unpacks to at least 32 MiB of zeros.
+fn bombs() -> Vec<(i16, Vec<u8>)> {
+    // One zero, and copies of 64 bytes from one byte before.
+    let block = [snappy_length(1 + (64 << 14)), vec![0, 0], [0xfe, 1, 0].repeat(1 << 14)].concat();
+    let snappy = [&(block.len() as u32).to_be_bytes()[..], &block].concat().repeat(32);
+    // Blocks that repeat one byte for 128 KiB.
+    let zstd =
+        |window: u8| [&[0x28, 0xb5, 0x2f, 0xfd, 0, window][..], &[2, 0, 0x10, 0].repeat(8192), &[1, 0, 0]].concat();
+    vec![
+        (GZIP, pack(GZIP, &vec![0; 1 << 20]).repeat(32)),
+        (SNAPPY, [&b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01"[..], &snappy].concat()),
+        (LZ4, lz4_frame(4, std::iter::repeat_n(lz4_block(&vec![0; 64 << 10]), 512))),
+        (ZSTD, zstd(7 << 3)),
+        (ZSTD, zstd(12 << 3)),
+        (ZSTD, zstd(17 << 3)),
+    ]
+}
+
+/// Another client sends one PING after the other while the broker works on a bomb. Returns how many were answered meanwhile.
+fn pongs_during(k: &mut Kafka, (compression, packed): &(i16, Vec<u8>)) -> (usize, Option<Result<i64, i64>>) {
+    let (quiet, mut pongs) = (k.h.connect(), 0);
+    k.client = k.h.connect();
+    k.h.post(k.client, &produce(T, &batch(*compression, packed)));
+    k.h.post(quiet, b"PING\n");
+    while k.h.step() && k.h.is_connected(k.client) {
+        if let [response] = &k.responses(k.client)[..] {
+            return (pongs, Some(result(&only_partition(response))));
+        }
+        if k.h.replies(quiet) == "PONG\n" {
+            pongs += 1;
+            k.h.post(quiet, b"PING\n");
+        }
+    }
+    assert!(k.h.is_connected(quiet));
+    (pongs, None)
+}
+
+#[test]
+fn p13_a_batch_that_unpacks_beyond_the_limit_is_refused_and_delays_nobody() {
+    // Clients may take a quarter of the memory.
+    let [mut roomy, mut tight] =
+        [128 << 20, 16 << 20].map(|memory_bytes| Kafka::new(Config { memory_bytes, ..plain() }));
+    for k in [&mut roomy, &mut tight] {
+        k.expect("CREATE @t", "CREATED t");
+    }
+    for (before, bomb) in bombs().iter().enumerate() {
+        let (pongs, result) = pongs_during(&mut roomy, bomb);
+        assert_eq!(result, Some(Err(MESSAGE_TOO_LARGE)), "{before}");
+        assert!((8..1000).contains(&pongs), "{before}: {pongs}");
+        let (fewer, result) = pongs_during(&mut tight, bomb);
+        assert!(result.is_none() && fewer < pongs, "{before}: it is cut off at its share, after {fewer}: {result:?}");
+        tight.h.advance_ms(60_000);
+        assert_eq!(reports(&tight.h, "CLIENT_OVER_MEMORY").len(), before + 1);
+    }
+    roomy.expect("READ @t 0 1", "END 0");
+}
