@@ -174,6 +174,7 @@ fn every_bug_of_streams_and_of_jobs_is_found() {
         let world = match format!("{bug:?}") {
             name if name.starts_with("Stream") => plimsoll_sim::streams::run,
             name if name.starts_with("Job") => plimsoll_sim::jobs::run,
+            name if name.starts_with("Kafka") => plimsoll_sim::kafka::run,
             _ => continue,
         };
         let run = |seed| world(seed, &|config| config.planted = Some(bug), &|_| {}).err();

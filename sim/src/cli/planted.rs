@@ -346,7 +346,7 @@ mod hunt {
             let name = name_of(bug);
             // Stories find those of the commit log. Its creation alone takes more decisions than a tape may have.
             // Those of streams and of jobs have worlds of their own.
-            let is_told = ["CommitLog", "Stream", "Job"].iter().any(|kind| format!("{bug:?}").starts_with(kind));
+            let is_told = ["CommitLog", "Stream", "Job", "Kafka"].iter().any(|kind| format!("{bug:?}").starts_with(kind));
             if !args.bug.contains(&name) && (!args.bug.is_empty() || is_told) {
                 continue;
             }
