@@ -3,6 +3,7 @@
 //! - A generation has one leader, and each member gets what that has given it. So no partition has two owners.
 //! - A commit is refused if a later generation, or a later start of the broker, was known when it was sent (P5).
 //! - A commit that was answered or seen never goes back, and one that was refused is never seen (P5).
+//! - Nobody sees a commit before it is durable (P5).
 
 use super::codes::*;
 use super::wire::Parts;
@@ -17,7 +18,8 @@ struct Commit {
     log: usize,
     offset: i64,
     is_refused: bool,
-    is_seen: bool,
+    /// The step in which a client first got it.
+    seen: Option<u64>,
 }
 
 /// A commit for one partition on its way.
@@ -40,6 +42,8 @@ pub(super) struct Group {
     plans: BTreeMap<(Generation, String), String>,
     owners: BTreeMap<(Generation, char), String>,
     commits: Vec<Commit>,
+    /// Within a step the disk does nothing.
+    pub(super) steps: u64,
     /// For each log: the last commit that was answered or seen.
     pub(super) floors: BTreeMap<usize, usize>,
     /// Generations in which a partition went to another member than the leader.
@@ -98,7 +102,7 @@ impl Group {
     }
 
     pub(super) fn commit(&mut self, generation: &Generation, log: usize, offset: i64) -> Committing {
-        self.commits.push(Commit { log, offset, is_refused: false, is_seen: false });
+        self.commits.push(Commit { log, offset, is_refused: false, seen: None });
         let floor = self.floors.get(&log).copied();
         Committing { number: self.commits.len() - 1, is_stale: self.is_stale(generation), floor }
     }
@@ -109,11 +113,15 @@ impl Group {
         if error != 0 {
             commit.is_refused = true;
             self.fenced += u64::from(error == ILLEGAL_GENERATION);
-            return if commit.is_seen {
+            return if commit.seen.is_some() {
                 broken("P5", format!("commit {number} was seen, and is refused"))
             } else {
                 Ok(())
             };
+        }
+        // Its reply waits for nothing but the force. This finds far more than the few crashes that fall just between.
+        if commit.seen.is_some_and(|step| step < self.steps) {
+            return broken("P5", format!("commit {number} was seen while its reply waited for the disk"));
         }
         if sent.is_stale {
             return broken("P5", format!("commit {number} is of an old generation, and is taken"));
@@ -140,7 +148,7 @@ impl Group {
         match number.and_then(|number| Some((number, self.commits.get_mut(number)?))) {
             None if reply.int("offset") == -1 => {}
             Some((number, it)) if !it.is_refused && (it.log, it.offset) == (log, reply.int("offset")) => {
-                it.is_seen = true;
+                it.seen.get_or_insert(self.steps);
                 self.settle(number);
             }
             _ => return broken("P5", format!("log {log} has a commit that was refused or never made: {reply}")),

@@ -122,6 +122,10 @@ impl Oracle for Ledger {
         self.counts.interrupted += 1;
     }
 
+    fn tick(&mut self, _: i64) {
+        self.group.steps += 1;
+    }
+
     fn crashed(&mut self) {
         self.group.crashed();
         for client in &mut self.clients {

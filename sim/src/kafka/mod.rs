@@ -116,7 +116,7 @@ fn act(world: &mut World<'_>) {
             choice if client == 0 || choice < 28 => it.produce(),
             _ => it.take_part(now_ns),
         });
-        // Few crashes fall between a commit and its force, so somebody who is free looks at just that moment.
+        // The time between a commit and its force is short, so somebody who is free looks at just that moment.
         if world.ledger.group.commits_sent() > commits
             && let Some(free) = (0..CLIENTS).find(|client| world.unanswered(*client) == 0)
         {
