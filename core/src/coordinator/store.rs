@@ -39,9 +39,12 @@ const READ_BYTES: u64 = 256 << 10;
 pub(crate) fn settings() -> Settings {
     // A start reads all that is not compacted.
     const ROLL_MS: u64 = 3_600_000;
+    // A start that has read a commit must still find its deletion.
+    const TOMBSTONE_MS: u64 = 86_400_000;
     Settings::keeping_all()
         .with(Setting::Compact, 1)
         .with(Setting::CompactLagMs, 0)
+        .with(Setting::TombstoneMs, TOMBSTONE_MS)
         .with(Setting::Visible, 0)
         .with(Setting::RollMs, ROLL_MS)
 }

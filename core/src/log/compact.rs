@@ -72,7 +72,8 @@ impl Keys {
     pub(crate) fn keep(&self, offset: u64, message: &Message<'_>) -> bool {
         let Some(key) = self.hash(message).filter(|_| offset < self.end) else { return true };
         let is_replaced = self.latest.get(&key).is_some_and(|latest| *latest > offset);
-        let stays = !is_replaced && !(message.is_null() && offset < self.tombstones_below);
+        let is_old_tombstone = message.is_null() && offset < self.tombstones_below;
+        let stays = !is_replaced && !is_old_tombstone;
         self.has_tombstones.update(|has| has || (stays && message.is_null()));
         stays
     }

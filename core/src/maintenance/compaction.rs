@@ -25,6 +25,9 @@ const RETRY_MS: u64 = 30_000;
 /// The most keys of one pass.
 const KEYS_MAX: u64 = 1 << 20;
 
+/// The keys of a pass, and the offset of the next message that has to go.
+type Found = (Rc<Keys>, Option<u64>);
+
 /// See the module.
 pub(super) struct Compaction {
     topics: BTreeMap<PartitionId, Progress>,
@@ -32,7 +35,7 @@ pub(super) struct Compaction {
     /// The topic of the last pass. Those behind it come first.
     last: PartitionId,
     /// At most one. It ends with the next message that has to go.
-    tasks: Tasks<Result<(Rc<Keys>, Option<u64>), RequestError>>,
+    tasks: Tasks<Result<Found, RequestError>>,
     timer: Option<Instant>,
 }
 
