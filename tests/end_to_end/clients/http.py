@@ -110,7 +110,7 @@ class Page(Http):
 
     def open(self):
         super().open()
-        self.browser, self.lock = None, threading.Lock()
+        self.browser, self.is_loaded, self.lock = None, True, threading.Lock()
 
     def publish(self, messages):
         with self.lock:
@@ -123,11 +123,15 @@ class Page(Http):
     def show_form(self):
         url = f"http://{self.lane.proxy.address}/"
         self.browser = self.browser or Browser(self.lane.processes, url)
+        # After a failed load the browser may navigate at any moment, so no script runs until one has succeeded.
+        self.is_loaded = self.is_loaded or self.browser.load(url)
+        if not self.is_loaded:
+            raise CallError("the page was cut off")
         load = "import('/messages.js').then((it) => { publisher = it.publisher; }).finally(() => { ended = true; })"
         self.browser.evaluate(f"var publisher, ended = false; {load}")
         wait_until(lambda: self.browser.evaluate("window.ended !== false"))
         if self.browser.evaluate("typeof publisher") != "function":
-            self.browser.load(url)
+            self.is_loaded = False
             raise CallError("the script of the page was cut off")
         self.browser.evaluate(f"var [, form, failure] = publisher({json.dumps(self.topic)}); document.body.append(form)")
 
