@@ -93,10 +93,7 @@ impl Checker {
             // There are no dead letters.
             Code::NoTopic => self.queues.letters.get(topic).is_none_or(BTreeMap::is_empty),
             Code::Corrupt => self.life.read_failed || self.damaged,
-            Code::Halted => self.life.halted,
-            Code::Stopping => self.life.stopping,
-            Code::Starting => !self.life.ready,
-            _ => false,
+            _ => self.life.explains(code),
         };
         if legal {
             Ok(())

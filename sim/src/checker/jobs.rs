@@ -89,10 +89,7 @@ impl Checker {
             Code::OverCapacity => self.has_capacity(),
             Code::OverMemory => self.limits.memory_bytes > 0,
             Code::QueueFull => true,
-            Code::Halted => self.life.halted,
-            Code::Stopping => self.life.stopping,
-            Code::Starting => !self.life.ready,
-            _ => false,
+            _ => self.life.explains(code),
         };
         if legal {
             Ok(())

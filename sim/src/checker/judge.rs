@@ -168,9 +168,7 @@ impl Checker {
                 Ask::DeleteGroup { group } => is_across || log.groups[group].committed.may_be(0, asked.moment),
                 _ => false,
             },
-            Code::Halted => self.life.halted,
-            Code::Stopping => self.life.stopping,
-            Code::Starting => !self.life.ready,
+            Code::Halted | Code::Stopping | Code::Starting => self.life.explains(code),
             Code::DiskFull => {
                 let writes = matches!(
                     asked.ask,

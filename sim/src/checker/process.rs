@@ -8,6 +8,7 @@ use crate::notice::Notice;
 use crate::promise::{Check, broken};
 use crate::stored::{Layer, StoredLog};
 use plimsoll_core::effect::{Effect, Halt, HaltKind, IoError, IoErrorKind, Report};
+use plimsoll_core::error::Code;
 use std::collections::BTreeMap;
 
 /// What is known of the process that runs.
@@ -33,6 +34,18 @@ pub(super) struct Life {
     pub(super) halted: bool,
     /// It has refused to start because of damage.
     corrupt: bool,
+}
+
+impl Life {
+    /// Whether the phase of the process allows this error for any request.
+    pub(super) fn explains(&self, code: Code) -> bool {
+        match code {
+            Code::Halted => self.halted,
+            Code::Stopping => self.stopping,
+            Code::Starting => !self.ready,
+            _ => false,
+        }
+    }
 }
 
 impl Checker {
