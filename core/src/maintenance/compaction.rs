@@ -32,7 +32,7 @@ type Found = (Rc<Keys>, Option<u64>);
 pub(super) struct Compaction {
     topics: BTreeMap<PartitionId, Progress>,
     pass: Option<Pass>,
-    /// The topic of the last pass. Those behind it come first.
+    /// The topic of the pass that runs, or else of the last one. Those behind it come first.
     last: PartitionId,
     /// At most one. It ends with the next message that has to go.
     tasks: Tasks<Result<Found, RequestError>>,
@@ -49,7 +49,6 @@ struct Progress {
 }
 
 struct Pass {
-    partition: PartitionId,
     removes_tombstones: bool,
     /// With the offset of a message that has to go, until its segment is rewritten.
     found: Option<(Rc<Keys>, u64)>,
@@ -101,7 +100,7 @@ impl Compaction {
     fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: core::ops::Range<u64>, tombstones_below: Option<u64>) {
         self.last = log.key().partition;
         let removes_tombstones = tombstones_below.is_some();
-        self.pass = Some(Pass { partition: self.last, removes_tombstones, found: None, rewriting: None });
+        self.pass = Some(Pass { removes_tombstones, found: None, rewriting: None });
         log.borrow_mut().begin_pass();
         let mut keys = Keys::new(&log.borrow(), tombstones_below.unwrap_or(0), cx.memory.part(Use::State));
         let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(Use::State) / 4 / KEY_BYTES).max(1);
@@ -125,7 +124,7 @@ impl Compaction {
         match result {
             Ok((keys, Some(offset))) => pass.found = Some((keys, offset)),
             Ok((keys, None)) => {
-                let progress = self.topics.entry(pass.partition).or_default();
+                let progress = self.topics.entry(self.last).or_default();
                 let waiting = progress.tombstones.filter(|_| !pass.removes_tombstones);
                 progress.tombstones = waiting.or(keys.has_tombstones.get().then_some((cx.now(), keys.end)));
                 progress.clean = keys.end;
@@ -151,17 +150,14 @@ impl Compaction {
     ) -> Option<(PartitionId, PackCandidate)> {
         let pass = self.pass.as_mut()?;
         let (keys, offset) = pass.found.take()?;
-        let log = partitions.get(pass.partition).filter(|it| it.compaction().is_some()).map(Partition::log);
+        let log = partitions.get(self.last).filter(|it| it.compaction().is_some()).map(Partition::log);
         let log = log.map(|log| log.borrow()).filter(|log| !log.is_packing_cancelled());
         let Some(segment) = log.and_then(|log| log.rewritable(offset)) else {
             self.end(cx, partitions, LOOK_MS);
             return None;
         };
         pass.rewriting = Some((keys.clone(), segment.end));
-        Some((
-            pass.partition,
-            PackCandidate { base: Offset(segment.start), keep: Keep::Latest(keys), journals: Vec::new() },
-        ))
+        Some((self.last, PackCandidate { base: Offset(segment.start), keep: Keep::Latest(keys), journals: Vec::new() }))
     }
 
     /// A segment was rewritten, perhaps for a pass. Without success no later one may be: it can have the tombstones.
@@ -177,13 +173,13 @@ impl Compaction {
     fn end(&mut self, cx: &mut Context, partitions: &Partitions, pause_ms: u64) {
         self.pass = None;
         self.topics.entry(self.last).or_default().not_before = cx.now().after_ms(pause_ms);
-        if cx.is_serving() && !partitions.iter().all(|it| it.compaction().is_none()) {
+        if cx.is_serving() && partitions.iter().any(|it| it.compaction().is_some()) {
             cx.timers.advance(&mut self.timer, cx.now().after_ms(1), Timer::Compact);
         }
     }
 }
 
-async fn next_to_go(reader: Reader, keys: Rc<Keys>, from: u64) -> Result<(Rc<Keys>, Option<u64>), RequestError> {
+async fn next_to_go(reader: Reader, keys: Rc<Keys>, from: u64) -> Result<Found, RequestError> {
     let found = reader.find(from..keys.end, |offset, message| !keys.keep(offset, message)).await?;
     Ok((keys, found))
 }

@@ -128,14 +128,15 @@ impl Packing {
     pub(super) fn resume(&mut self, cx: &mut Context, partitions: &Partitions, task: TaskId) -> bool {
         if let Some((id, damage)) = self.compaction.resume(cx, partitions, task) {
             cx.notify(Notice::Damaged);
-            partitions
-                .get(id)
-                .into_iter()
-                .for_each(|it| report_failure(cx, it, it.log().start(), damage.sentence.clone()));
+            if let Some(partition) = partitions.get(id) {
+                report_failure(cx, partition, partition.log().start(), damage.sentence);
+            }
         }
         let Some((id, base, packed)) = self.tasks.resume(task) else { return self.compaction.has_candidate() };
         let is_done = matches!(packed, Packed::Done { .. });
-        partitions.get(id).into_iter().zip([packed]).for_each(|(it, packed)| self.ended(cx, it, base, packed));
+        if let Some(partition) = partitions.get(id) {
+            self.ended(cx, partition, base, packed);
+        }
         self.compaction.rewritten(cx, partitions, is_done);
         true
     }
