@@ -45,7 +45,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     pub(crate) fn insert(&mut self, key: K, value: V) {
         let at = self.entries.binary_search_by(|(other, _)| other.cmp(&key)).expect_err("a key is added once");
         self.entries.insert(at, (key, value));
-        self.hints.resize(self.hints.len().max((4 * self.entries.len()).next_power_of_two()), Cell::new(0));
+        self.hints.resize(self.hints.len().max((16 * self.entries.len()).next_power_of_two()), Cell::new(0));
     }
 
     pub(crate) fn remove<Q: Key + ?Sized>(&mut self, key: &Q) -> Option<V>

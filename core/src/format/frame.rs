@@ -129,13 +129,13 @@ impl<'a> Frame<'a> {
     }
 
     /// Calls `visit` with each of its messages and their offsets, until that returns false, and returns whether it never did. `None`: as
-    /// for [`Frame::messages`]. Most frames have one message. For these, the iterator would cost more than the message.
+    /// for [`Frame::messages`]. That iterator costs more than a small message.
     #[inline]
     pub fn visit_messages(&self, mut visit: impl FnMut(u64, Message<'a>) -> bool) -> Option<bool> {
-        match Message::parse(self.payload) {
-            Some(message) => Some(visit(self.offset, message)),
-            None => Some(self.messages()?.all(|(offset, message)| visit(offset, message))),
+        if self.kind != Kind::Batch {
+            return Some(visit(self.offset, Message::parse(self.payload)?));
         }
+        message::visit_batched(&self.payload[PREFIX_BYTES..], self.stamped_ms(), self.offset, visit)
     }
 
     /// Appends a frame with some of the messages of this batch: those from `first` on that are in `piece`.
@@ -286,7 +286,9 @@ pub fn encode(
     out.extend_from_slice(&timestamp_ms.to_be_bytes());
     body(out);
     let length = (out.len() - start - HEADER_BYTES) as u32;
-    let crc = salt.checksum(length, offset, &out[start + HEADER_BYTES..]);
+    // For a moment the length stands in the place of the checksum. Then one call covers all that `Salt::checksum` does.
+    out[start + 4..start + 8].copy_from_slice(&length.to_be_bytes());
+    let crc = crc32c::crc32c_append(salt.0, &out[start + 4..]);
     out[start..start + 4].copy_from_slice(&length.to_be_bytes());
     out[start + 4..start + 8].copy_from_slice(&crc.to_be_bytes());
 }

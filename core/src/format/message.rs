@@ -42,7 +42,7 @@ impl<'a> Message<'a> {
         Message::parse_body(kind_byte, timestamp_ms, payload.get(PREFIX_BYTES..)?)
     }
 
-    #[inline]
+    #[inline(always)]
     fn parse_body(kind_byte: u8, timestamp_ms: i64, body: &'a [u8]) -> Option<Message<'a>> {
         let (producer, sent_ms, key, is_null, has_null_header) = (None, None, None, false, false);
         let message =
@@ -52,6 +52,7 @@ impl<'a> Message<'a> {
     }
 
     /// Takes the fields that `kind_byte` announces off the front of the value.
+    #[inline(always)]
     fn parse_fields(kind_byte: u8, mut message: Message<'a>) -> Option<Message<'a>> {
         if Kind::from_byte(kind_byte)? != Kind::Message {
             return None;
@@ -86,6 +87,7 @@ impl<'a> Message<'a> {
     }
 
     /// How many bytes the key, the headers and the value take as they are stored.
+    #[inline]
     pub fn bytes(&self) -> usize {
         self.key.map_or(0, <[u8]>::len) + self.headers.len() + self.value.len()
     }
@@ -321,6 +323,24 @@ pub(crate) fn batched(value: &[u8], timestamp_ms: i64) -> Option<impl Iterator<I
     Some((0..count).map_while(move |_| rest.batched(timestamp_ms)))
 }
 
+/// Calls `visit` with each message of [`batched`] and its offset, until that returns false. Returns whether it never did.
+#[inline]
+pub(crate) fn visit_batched<'a>(
+    value: &'a [u8],
+    timestamp_ms: i64,
+    first: u64,
+    mut visit: impl FnMut(u64, Message<'a>) -> bool,
+) -> Option<bool> {
+    let mut rest = Cursor(value);
+    for offset in (first..).take(rest.u32()? as usize) {
+        let Some(message) = rest.batched(timestamp_ms) else { break };
+        if !visit(offset, message) {
+            return Some(false);
+        }
+    }
+    Some(true)
+}
+
 /// Whether `value` is a correct batch: it has as many messages as it says, and nothing after them.
 pub(crate) fn is_batch(value: &[u8]) -> bool {
     let mut rest = Cursor(value);
@@ -362,6 +382,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// The next message of a batch.
+    #[inline(always)]
     fn batched(&mut self, timestamp_ms: i64) -> Option<Message<'a>> {
         let length = self.u32()? as usize;
         let (kind_byte, body) = self.take(length)?.split_first().filter(|(_, body)| !body.is_empty())?;

@@ -470,6 +470,7 @@ impl Sink {
 
     /// Takes a message of a frame if it comes next. An earlier request may have taken a part of a batch, and a later one may take
     /// the rest. Returns false if there is no room for it.
+    #[inline(always)]
     fn take_message(&mut self, offset: u64, message: &Message<'_>) -> bool {
         if offset < self.delivered.next {
             return true;

@@ -66,6 +66,11 @@ impl Messages {
         self.parts.is_empty()
     }
 
+    /// The size of the frames that have them.
+    pub(crate) fn stored_bytes(&self) -> usize {
+        self.parts.iter().map(|part| if let Part::Frames { frames, .. } = part { frames.len() } else { 0 }).sum()
+    }
+
     /// The gaps, in order.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = &Range<u64>> {
         self.parts.iter().filter_map(|part| match part {
@@ -171,6 +176,7 @@ impl Messages {
     }
 
     /// Calls `visit` for each entry, in order.
+    #[inline]
     pub fn for_each(&self, mut visit: impl FnMut(Item<'_>)) {
         let mut deliveries = self.deliveries.iter().copied();
         for part in &self.parts {

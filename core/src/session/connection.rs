@@ -17,6 +17,7 @@ use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
 use bytes::Bytes;
+use core::mem;
 
 /// While a client's next request has to wait, the broker stops reading from it at this many buffered bytes.
 const INPUT_BYTES_MAX: usize = 64 << 10;
@@ -119,16 +120,19 @@ impl Session {
             && self.replies.bytes() < config.unsent_bytes_max
     }
 
-    /// Takes the next request from the input.
+    /// Takes the next request from the input, and puts it into `next`.
     #[inline]
-    pub(super) fn decode(&mut self, cx: &Context, codec_for: CodecFor) -> Next {
-        let Some(first) = self.input.first_piece().first() else { return Next::NeedMore };
+    pub(super) fn decode(&mut self, cx: &Context, codec_for: CodecFor, next: &mut Next) {
+        *next = Next::NeedMore;
+        let Some(first) = self.input.first_piece().first() else { return };
         let codec = self.codec.get_or_insert_with(|| {
             let mut codec = codec_for(*first, self.limits, self.caller.connection());
             codec.set_traits(Traits { has_copies: cx.has_copies, message_bytes_max: cx.config.payload_bytes_max });
             codec
         });
-        let (next, now) = (codec.next(&mut self.input), cx.now());
+        // There is nothing to drop. An assignment would keep the request aside meanwhile, and so move it twice.
+        mem::forget(mem::replace(next, codec.next(&mut self.input)));
+        let now = cx.now();
         match next {
             Next::NeedMore => {
                 self.unfinished_since.get_or_insert(now);
@@ -139,7 +143,6 @@ impl Session {
             }
             _ => (self.unfinished_since, self.last_request) = (None, now),
         }
-        next
     }
 
     /// Gives an id and a place among the replies to the request that was just decoded.

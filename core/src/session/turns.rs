@@ -144,7 +144,7 @@ impl Turn {
             }
         }
         let before = session.input_bytes();
-        self.next = session.decode(cx, codec_for);
+        session.decode(cx, codec_for, &mut self.next);
         self.work = meter::REQUEST + meter::bytes(before - session.input_bytes());
         let id = match &mut self.next {
             Next::NeedMore => return Step::End { is_cut_short: false },

@@ -79,7 +79,7 @@ async fn respond(
     topics: &[Outcome<Arc<str>>],
     max_bytes: i32,
 ) -> Option<Vec<(Place, u64)>> {
-    let (version, mut waiting, mut records) = (x.version, Some(Vec::new()), Vec::new());
+    let (version, mut waiting) = (x.version, Some(Vec::new()));
     let (mut limit, mut used) = (max_bytes.max(1) as u64, 0);
     x.response.length(wanted.len());
     for (Wanted { name, id, partitions }, topic) in wanted.iter().zip(topics) {
@@ -89,20 +89,21 @@ async fn respond(
             let bytes_max = (bytes_max.max(1) as u64).min(limit.saturating_sub(used));
             // A negative offset is out of range too.
             let slice = slice(x, place.clone(), belief, offset as u64, bytes_max).await;
-            records.clear();
-            if let Ok(slice) = &slice {
-                records::encode(&mut records, &slice.messages, slice.leader_epoch);
-                (limit, used) = (limit.min(slice.reply_bytes_max), used + records.len() as u64);
-            }
-            waiting = waiting.filter(|_| slice.is_ok() && records.is_empty());
-            waiting.iter_mut().zip(place).for_each(|(waiting, place)| waiting.push((place, offset as u64)));
             let (visible, start) =
                 slice.as_ref().map_or((-1, -1), |it| (it.visible.max(it.start) as i64, it.start as i64));
             let w = x.response.i32(index).code(&slice).i64(visible).i64(visible).when(version >= 5, |w| w.i64(start));
             // No aborted transactions, and no other replica to read from.
-            w.length(0).when(version >= 11, |w| w.i32(-1)).bytes(&records).tags();
-            if !records.is_empty() {
-                x.client.pause(meter::bytes(records.len())).await;
+            w.length(0).when(version >= 11, |w| w.i32(-1));
+            let expected = slice.as_ref().map_or(0, |it| it.messages.stored_bytes().min(it.reply_bytes_max as usize));
+            let bytes = w.bytes_with(expected, |out| {
+                slice.iter().for_each(|slice| records::encode(out, &slice.messages, slice.leader_epoch));
+            });
+            w.tags();
+            (limit, used) = (slice.as_ref().map_or(limit, |it| limit.min(it.reply_bytes_max)), used + bytes as u64);
+            waiting = waiting.filter(|_| slice.is_ok() && bytes == 0);
+            waiting.iter_mut().zip(place).for_each(|(waiting, place)| waiting.push((place, offset as u64)));
+            if bytes > 0 {
+                x.client.pause(meter::bytes(bytes)).await;
             }
         }
         x.response.tags();

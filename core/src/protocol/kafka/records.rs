@@ -162,18 +162,22 @@ pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32) 
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
     let (mut open, mut gap_end): (Option<Building>, _) = (None, None);
-    messages.for_each(|item| match item {
-        Item::Topic(_) => {}
-        Item::Gap { next, .. } => gap_end = Some(next),
-        Item::Message { offset, message, .. } => {
-            let is_full =
-                |batch: &mut Building| out.len() - batch.begin >= BATCH_BYTES || offset - batch.base > i32::MAX as u64;
-            if let Some(full) = open.take_if(is_full) {
-                full.finish(out, leader_epoch);
+    messages.for_each(
+        #[inline(always)]
+        |item| match item {
+            Item::Topic(_) => {}
+            Item::Gap { next, .. } => gap_end = Some(next),
+            Item::Message { offset, message, .. } => {
+                let is_full = |batch: &mut Building| {
+                    out.len() - batch.begin >= BATCH_BYTES || offset - batch.base > i32::MAX as u64
+                };
+                if let Some(full) = open.take_if(is_full) {
+                    full.finish(out, leader_epoch);
+                }
+                open.get_or_insert_with(|| Building::begin(out, offset, message.time_ms())).push(out, offset, &message);
             }
-            open.get_or_insert_with(|| Building::begin(out, offset, message.time_ms())).push(out, offset, &message);
-        }
-    });
+        },
+    );
     if let Some(last) = open.or_else(|| gap_end.map(|end| Building::begin(out, end - 1, -1))) {
         last.finish(out, leader_epoch);
     }
@@ -195,7 +199,7 @@ impl Building {
         Building { begin: out.len() - HEAD_BYTES, base, last: base, base_ms, max_ms: base_ms, count: 0 }
     }
 
-    #[inline]
+    #[inline(always)]
     fn push(&mut self, out: &mut Vec<u8>, offset: u64, message: &Message<'_>) {
         let size = |value: i64| (zigzag(value) | 1).ilog2() as usize / 7 + 1;
         let sized = |bytes: &[u8]| size(bytes.len() as i64) + bytes.len();
@@ -220,6 +224,7 @@ impl Building {
         (self.last, self.max_ms, self.count) = (offset, self.max_ms.max(message.time_ms()), self.count + 1);
     }
 
+    #[inline(never)]
     fn finish(self, out: &mut [u8], leader_epoch: u32) {
         let batch = &mut out[self.begin..];
         let length = (batch.len() - LENGTH_FROM) as u32;

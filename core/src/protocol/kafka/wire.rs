@@ -232,6 +232,19 @@ impl Writer {
         self.length(bytes.len()).put(bytes)
     }
 
+    /// Bytes that `write` appends in place, about `expected` of them. Returns how many there are.
+    pub(super) fn bytes_with(&mut self, expected: usize, write: impl FnOnce(&mut Vec<u8>)) -> usize {
+        self.out.reserve(expected);
+        let (head, begin) = (self.out.len(), self.length(expected).out.len());
+        write(&mut self.out);
+        let length = self.out.len() - begin;
+        let mut right = Writer { out: Vec::new(), is_flexible: self.is_flexible };
+        right.length(length);
+        // That moves the bytes only if the right length takes more or less room than the expected one.
+        self.out.splice(head..begin, right.out);
+        length
+    }
+
     pub(super) fn structs<T>(
         &mut self,
         entries: impl IntoIterator<Item = T, IntoIter: ExactSizeIterator>,

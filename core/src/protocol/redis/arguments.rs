@@ -25,7 +25,17 @@ impl<'a> Strings<'a> {
     }
 }
 
+/// Takes a string off the front of bytes that nothing has checked yet. `None`: it is not complete, or not valid.
+#[inline(always)]
+pub(super) fn checked_string<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let (length, head) = short_head(rest).filter(|_| rest[0] == b'$')?;
+    let (string, behind) = rest[head..].split_at_checked(length)?;
+    *rest = behind.strip_prefix(b"\r\n")?;
+    Some(string)
+}
+
 /// The number in a head like `$5` with its line break, and the length of both. `None`: it is not complete, or not valid.
+#[inline]
 pub(super) fn short_head(bytes: &[u8]) -> Option<(usize, usize)> {
     const DIGITS_MAX: usize = 10;
     let mut number = 0;

@@ -1,6 +1,6 @@
 //! Makes requests of commands. Some commands concern only the protocol: they are answered here.
 
-use super::arguments::{Meaning, Strings, answer, word};
+use super::arguments::{Meaning, Strings, answer, checked_string, word};
 use super::encode::{Dialect, Write};
 use super::fields::LastField;
 use super::multi::{self, Multi, Part, Step};
@@ -9,7 +9,9 @@ use crate::error::{Code, RequestError};
 use crate::protocol::features::{ENABLE, Features};
 use crate::protocol::line::names;
 use crate::protocol::line::{self, LastTopic, Verb, parse_number, quoted};
-use crate::protocol::{Attributes, Body, Content, Form, Level, Limits, Next, Publish, Request, Script, percent};
+use crate::protocol::{
+    Attributes, Body, Content, Form, Level, Limits, Next, Publish, Request, Script, TopicRef, percent,
+};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -194,6 +196,25 @@ impl Commands {
             Ok(Meaning::Reply(reply)) => Next::Answered(reply),
             Err(error) => Next::Refused(error),
         })
+    }
+
+    /// The parts and the length of the command at the front of `piece`, if it is `XADD <stream> * <field> <value>` with the field of the
+    /// last one, and nothing is wrong with it. Most commands of a producer are like that. [`Commands::read`] gives the same result, but
+    /// reads each string twice and moves the request through five functions.
+    #[inline]
+    pub(super) fn add_like_the_last<'a>(
+        &mut self,
+        piece: &'a [u8],
+    ) -> Option<(TopicRef, &Attributes, &'a [u8], usize)> {
+        let mut rest = piece.strip_prefix(b"*5\r\n$4\r\n").filter(|_| !self.multi.is_open())?;
+        rest = rest.strip_prefix(b"XADD\r\n").or_else(|| rest.strip_prefix(b"xadd\r\n"))?;
+        let stream = checked_string(&mut rest).filter(|stream| !stream.starts_with(b"@"))?;
+        rest = rest.strip_prefix(b"$1\r\n*\r\n")?;
+        let (name, value) = (checked_string(&mut rest)?, checked_string(&mut rest)?);
+        let attributes = self.last_field.known(name, value)?;
+        line::check_size(attributes, value.len(), &self.limits).ok()?;
+        let topic = self.last_topic.or_new(stream, names::Form::Raw).ok()?;
+        Some((topic, attributes, value, piece.len() - rest.len()))
     }
 
     /// What a command means on its own. `strings` are those behind its name.

@@ -60,14 +60,22 @@ pub(super) fn to_message(mut strings: Strings<'_>) -> Result<Option<(Attributes,
 pub(super) struct LastField(Attributes);
 
 impl LastField {
+    /// To copy more once more takes longer than the allocations.
+    const BYTES_MAX: usize = 1024;
+
+    /// What [`LastField::only`] would return for this field, if that is known already.
+    #[inline]
+    pub(super) fn known(&self, name: &[u8], value: &[u8]) -> Option<&Attributes> {
+        let is_small = !value.is_empty() && name.len() + value.len() <= Self::BYTES_MAX;
+        self.0.headers.first().filter(|(_, last)| is_small && last == name).map(|_| &self.0)
+    }
+
     /// The same as [`to_message`] for such an entry. `None`: it is another one.
     #[inline]
     pub(super) fn only<'a>(&mut self, strings: Strings<'a>) -> Option<(&Attributes, &'a [u8])> {
-        /// To copy more once more takes longer than the allocations.
-        const BYTES_MAX: usize = 1024;
         let mut rest = strings.clone();
         let (name, value) = rest.next().zip(rest.next())?;
-        if name == VALUE || value.is_empty() || name.len() + value.len() > BYTES_MAX || rest.next().is_some() {
+        if name == VALUE || value.is_empty() || name.len() + value.len() > Self::BYTES_MAX || rest.next().is_some() {
             return None;
         }
         if self.0.headers.first().is_none_or(|(_, last)| last != name) {

@@ -21,10 +21,10 @@ mod tests;
 
 use crate::error::{Code, RequestError};
 use crate::protocol::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
-use crate::protocol::{Codec, Form, Input, Limits, Next, Reply, Script};
+use crate::protocol::{Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request, Script};
 use alloc::format;
 use alloc::vec::Vec;
-use arguments::{Strings, short_head};
+use arguments::{Strings, checked_string, short_head};
 use commands::{Commands, QUIET};
 pub use form::{Reader, StreamForm};
 
@@ -59,6 +59,16 @@ enum State {
 
 impl Codec for RedisCodec {
     fn next(&mut self, input: &mut Input) -> Next {
+        if matches!(self.state, State::Array)
+            && let Some((topic, attributes, value, length)) = self.commands.add_like_the_last(input.first_piece())
+        {
+            let content = Content::encoded(attributes, value);
+            input.skip(length);
+            return Next::InForm(
+                Request::Publish(Publish { topic, level: Level::Durable, id: None, content }),
+                Form::Id,
+            );
+        }
         loop {
             match self.step(input) {
                 Ok(Some(next)) => return next,
@@ -198,17 +208,10 @@ impl RedisCodec {
     /// The length of the command at the front, if all of it is in this piece of the input, and it is valid. Most commands are like that.
     /// All others are read step by step.
     fn whole_command(&self, piece: &[u8]) -> Option<usize> {
-        let (count, mut end) = short_head(piece).filter(|_| piece[0] == b'*')?;
-        if count > self.strings_max() {
-            return None;
-        }
-        for _ in 0..count {
-            let rest = piece.get(end..).filter(|rest| rest.first() == Some(&b'$'))?;
-            let (length, head) = short_head(rest)?;
-            rest.get(head + length..)?.strip_prefix(b"\r\n")?;
-            end += head + length + 2;
-        }
-        (end <= self.bytes_max(count)).then_some(end)
+        let (count, head) = short_head(piece).filter(|(count, _)| piece[0] == b'*' && *count <= self.strings_max())?;
+        let mut rest = &piece[head..];
+        (0..count).try_for_each(|_| checked_string(&mut rest).map(drop))?;
+        Some(piece.len() - rest.len()).filter(|end| *end <= self.bytes_max(count))
     }
 
     /// The most strings in a command. A batch with attributes has two for each message.

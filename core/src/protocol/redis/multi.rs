@@ -117,7 +117,7 @@ impl Multi {
         }
     }
 
-    fn is_open(&self) -> bool {
+    pub(super) fn is_open(&self) -> bool {
         !matches!(self, Multi::Closed)
     }
 

@@ -306,3 +306,31 @@ proptest! {
         prop_assert_eq!(decode_with(&mut RedisCodec::new(LIMITS, 7), pieces), decode(&stream));
     }
 }
+
+fn xadd() -> impl Strategy<Value = Vec<u8>> {
+    let any_of = |words: &'static [&'static str]| proptest::sample::select(words);
+    let value = prop_oneof![Just(0), 1..20_usize, 85..105_usize];
+    let stream = any_of(&["a", "b", "@a", "@a b", "default", "a:%", "", "a.tmp", "a#1"]);
+    let add = (
+        any_of(&["XADD", "xadd", "Xadd"]),
+        stream,
+        any_of(&["*", "*", "1"]),
+        any_of(&["f", "f", "value", "key", ""]),
+        value,
+    );
+    prop_oneof![
+        8 => add.prop_map(|(verb, stream, id, field, bytes)| {
+            command(&[verb, stream, id, field, &"x".repeat(bytes)].map(str::as_bytes))
+        }),
+        1 => any_of(&["MULTI", "DISCARD"]).prop_map(words),
+    ]
+}
+
+proptest! {
+    /// Only a command that arrives in one piece can take the short way.
+    #[test]
+    fn an_xadd_like_the_last_means_the_same(commands in any_vec(xadd(), 1..20)) {
+        let bytes = commands.concat();
+        prop_assert_eq!(decode(&bytes), decode_with(&mut RedisCodec::new(LIMITS, 7), bytes.chunks(1)));
+    }
+}
