@@ -3,6 +3,7 @@
 //!
 //! Architecture invariant: nothing here knows a session, a partition or the broker.
 
+use crate::access::Right;
 use crate::account::{Account, InUse};
 use crate::config::Config;
 use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
@@ -13,7 +14,7 @@ use crate::log::Trouble;
 use crate::log::sidecar::Indexes;
 use crate::memory::{Memory, Use};
 use crate::notice::Notice;
-use crate::operation::{Outbox, ReplyAt};
+use crate::operation::{Caller, Outbox, ReplyAt};
 use crate::protocol::Level;
 use crate::sharing::Sharing;
 use crate::statistics::Statistics;
@@ -219,6 +220,11 @@ impl Context {
         const REPLY_BYTES_MIN: u64 = 1 << 10;
         let left = self.memory.left(Use::Clients) / 8;
         self.config.fetch_bytes_max.min(left.max(REPLY_BYTES_MIN))
+    }
+
+    /// Whether a client has a right. Without users everybody has.
+    pub(crate) fn allows(&self, caller: &Caller, right: Right, name: &str) -> bool {
+        self.config.users.is_none() || caller.may(right, name)
     }
 
     // ---- levels ----

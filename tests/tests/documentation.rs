@@ -66,7 +66,7 @@ fn links_lead_somewhere() {
 }
 
 #[test]
-fn the_reference_of_settings_and_metrics_is_current() {
+fn the_reference_pages_are_current() {
     let mut check = plimsoll_tests::command("python3");
     check.arg(workspace().join("docs/reference")).arg("--check").arg(binary());
     let checked = check.output().expect("python3 can be started");

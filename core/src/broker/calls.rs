@@ -127,7 +127,7 @@ fn id_of(first: &Partition) -> u128 {
 }
 
 fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<&[Arc<str>]>) -> Cluster {
-    let may = |right, name: &str| cx.config.users.is_none() || op.caller.may(right, name);
+    let may = |right, name: &str| cx.allows(&op.caller, right, name);
     let view = |name: &Arc<str>| {
         // It is the same whether the topic exists or not (P14).
         if !may(Right::Observe, name) {

@@ -129,7 +129,7 @@ impl Coordinator {
         let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
         names.extend(partitions.iter().flat_map(Partition::groups_with_commits).map(|name| &name[..]));
         cx.io.spend((partitions.len() + names.len()) as u64 * meter::TOPIC);
-        names.retain(|name| cx.config.users.is_none() || op.caller.may(Right::Observe, &shown_name(name)));
+        names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
         let view = |name: &str| match self.groups.get(name) {
             Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
             None => without_members(name),

@@ -239,7 +239,7 @@ pub(super) fn committed(cx: &Context, partitions: &Partitions, op: &Operation, g
     let commit = |partition: &Partition| {
         let (offset, metadata) = partition.commit_of(group)?.clone();
         let place = Place { topic: partition.topic_name().into(), index: partition.index() };
-        let may = cx.config.users.is_none() || op.caller.may(Right::Observe, &place.topic);
+        let may = cx.allows(&op.caller, Right::Observe, &place.topic);
         may.then_some(Commit { place, offset, leader_epoch: None, metadata })
     };
     partitions.by_name().filter_map(commit).collect()

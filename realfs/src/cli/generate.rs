@@ -1,9 +1,11 @@
 //! `plimsoll completions` and `plimsoll manual`, made from the definition of the command line.
 
 use super::failure::{Failure, exit_code, output};
+use crate::server::PRINTED_LINES;
 use clap::Command;
 use clap_complete::Shell;
 use clap_complete::env::Shells;
+use serde_json::{Value, json};
 use std::io::Write;
 
 /// Print a completion script for a shell
@@ -28,6 +30,9 @@ Examples:
 pub(crate) struct ManualArgs {
     /// The verb [default: plimsoll itself]
     verb: Option<String>,
+    /// Print the table of the broker's lines as JSON, for docs/reference
+    #[arg(long, hide = true)]
+    printed_lines: bool,
 }
 
 /// The environment variable with which a shell asks this program for completions.
@@ -44,6 +49,10 @@ pub(crate) fn completions(args: CompletionsArgs) -> i32 {
 
 /// Prints the manual page for a command line.
 pub(crate) fn manual(args: ManualArgs, command: Command) -> i32 {
+    if args.printed_lines {
+        let rows = PRINTED_LINES.iter().map(|(lines, level, meaning)| json!([lines, level.as_str(), meaning]));
+        return exit_code("manual", write_out(Value::from_iter(rows).to_string().as_bytes()));
+    }
     exit_code("manual", page(args.verb.as_deref(), command))
 }
 

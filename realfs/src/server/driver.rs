@@ -50,6 +50,8 @@ const FIRST_CONNECTION: usize = 1 << 16;
 const ACCEPTS: usize = 64;
 const ROUND_BYTES: usize = 1 << 20;
 const STEP_NS: u64 = 1_000_000;
+/// Receiving has less time. Otherwise all requests of pipelining clients end up in one force, and the loop has nothing to do meanwhile.
+const RECEIVE_NS: u64 = STEP_NS / 2;
 /// The loop receives from or sends to so many clients in a row before it tells the broker. So the kernel's code and the broker's
 /// don't evict each other from the caches for every message, and a client with many connections is woken up once.
 const CALLS_IN_A_ROW: usize = 64;
@@ -367,7 +369,7 @@ impl Driver {
     /// Receives once from each client that has sent something.
     fn receive(&mut self) {
         let mut bytes_left = ROUND_BYTES;
-        let end_ns = self.told_ns + STEP_NS;
+        let end_ns = self.told_ns + RECEIVE_NS;
         for _ in 0..self.backend.to_receive.len() {
             if bytes_left < net::RECEIVE_BYTES || self.told_ns >= end_ns {
                 break;

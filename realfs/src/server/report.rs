@@ -1,6 +1,7 @@
-//! The lines for the operator on standard output, as text or JSON. docs/printed-lines.md explains them.
+//! The lines for the operator on standard output, as text or JSON. `printed_lines.rs` lists them.
 
 use super::output::{self, Counted, Tell};
+use super::printed_lines::Urgency;
 use crate::escape;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use plimsoll_core::effect::{FieldValue, Report};
@@ -16,61 +17,6 @@ pub enum LogFormat {
     Text,
     /// One object a line: `{"time":…,"level":"info","event":"NAME","key":value,…}`
     Json,
-}
-
-/// How urgent a line is.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Urgency {
-    /// Messages are damaged, or the broker can't go on.
-    Error,
-    /// Somebody should look soon.
-    Warning,
-    /// Everything is as it should be.
-    Info,
-}
-
-/// The lines that somebody should see. All others inform.
-const URGENT: [(&str, Urgency); 26] = [
-    ("CLIENT_OVER_MEMORY", Urgency::Warning),
-    ("CONFIG_REFUSED", Urgency::Warning),
-    ("COPY_DIFFERED", Urgency::Warning),
-    ("COPY_HEALED", Urgency::Warning),
-    ("COPY_LEFT_OUT", Urgency::Warning),
-    ("COPY_LOST", Urgency::Error),
-    ("COPY_SILENT", Urgency::Warning),
-    ("CORRUPT_RECORD", Urgency::Error),
-    ("DAMAGED", Urgency::Error),
-    ("DEAD_LETTERS_WAIT", Urgency::Warning),
-    ("SCHEDULED_REMOVED", Urgency::Warning),
-    ("DISK_FULL", Urgency::Error),
-    ("HALTED", Urgency::Error),
-    ("HEALED", Urgency::Warning),
-    ("HEAL_FAILED", Urgency::Error),
-    ("LINES_LOST", Urgency::Warning),
-    ("ONLY_HERE", Urgency::Error),
-    ("PACK_FAILED", Urgency::Warning),
-    ("QUARANTINED", Urgency::Error),
-    ("REFUSE_START", Urgency::Error),
-    ("REPEATED", Urgency::Warning),
-    ("SERVING_FROM_COPY", Urgency::Warning),
-    ("SNAPSHOT_NOT_REMOVED", Urgency::Warning),
-    ("TAKING_OVER", Urgency::Warning),
-    ("UNKNOWN_FILE", Urgency::Warning),
-    ("WARN", Urgency::Warning),
-];
-
-impl Urgency {
-    fn of(name: &str) -> Urgency {
-        URGENT.iter().find(|(urgent, _)| *urgent == name).map_or(Urgency::Info, |(_, urgency)| *urgency)
-    }
-
-    fn as_str(self) -> &'static str {
-        match self {
-            Urgency::Error => "error",
-            Urgency::Warning => "warning",
-            Urgency::Info => "info",
-        }
-    }
 }
 
 impl LogFormat {
@@ -203,21 +149,9 @@ mod tests {
         assert_eq!(quoted, ["/var/data", "'my data; $(x)'", "./-R"]);
     }
 
-    /// The table of lines in docs/printed-lines.md says how urgent each one is.
     #[test]
-    fn the_page_has_the_same_levels() {
-        let page = include_str!("../../../docs/printed-lines.md");
-        let table = page.split("| line | level | meaning |").nth(1).expect("the table").split("\n\n").next().unwrap();
-        let mut names = Vec::new();
-        for row in table.lines().filter(|row| row.starts_with("| `")) {
-            let mut cells = row.trim_matches('|').split(" | ").map(str::trim);
-            let (lines, level) = (cells.next().unwrap(), cells.next().unwrap());
-            for line in lines.split("`, `") {
-                let name = line.trim_matches('`').split(' ').next().unwrap();
-                assert_eq!(level, Urgency::of(name).as_str(), "{name}");
-                names.push(name);
-            }
-        }
-        assert!(URGENT.iter().all(|(name, _)| names.contains(name)), "{names:?}");
+    fn each_line_of_a_row_has_its_level() {
+        let levels = ["HEALED", "COPY_HEALED", "HEAL_FAILED", "COPIES"].map(|name| Urgency::of(name).as_str());
+        assert_eq!(levels, ["warning", "warning", "error", "info"]);
     }
 }

@@ -1,0 +1,108 @@
+//! The table of the lines that the broker prints. `docs/reference` makes docs/printed-lines.md from it.
+
+use Urgency::{Error, Info, Warning};
+
+/// How urgent a line is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Urgency {
+    /// Messages are damaged, or the broker can't go on.
+    Error,
+    /// Somebody should look soon.
+    Warning,
+    /// Everything is as it should be.
+    Info,
+}
+
+/// Lines with their fields, how urgent they are, and what they mean, in Markdown.
+#[rustfmt::skip]
+pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
+    (&["RECOVERY topic=… [queue=…] status=… records=… durable=… …"], Info,
+        "What a start found in a log. A journal adds `pending` and `bytes`. `fromCommitLog` counts what only the commit log (`topic=.commit`) had."),
+    (&["TMP_REMOVED path=…", "GROUP_TMP_REMOVED file=…", "INDEX_REMOVED path=…"], Info,
+        "A leftover of a crash or backup was removed. Nothing is lost."),
+    (&["STARTING topicsRead=… topics=… bytesRead=… elapsedMs=…"], Info,
+        "Progress of a long start, every second."),
+    (&["PAGE address=…"], Info,
+        "The [web page](monitoring.md) answers."),
+    (&["READY address=…"], Info,
+        "The broker serves; one line for each address."),
+    (&["OPERATOR peer=… operation=…"], Info,
+        "A change from the web page, with its result."),
+    (&["CONFIG_RELOADED changed=…", "CONFIG_UNCHANGED", "CONFIG_NEEDS_RESTART settings=…"], Info,
+        "The result of a SIGHUP."),
+    (&["CONFIG_REFUSED reason=…"], Warning,
+        "The new settings are wrong or unreadable. Nothing changes."),
+    (&["UNKNOWN_FILE path=…"], Warning,
+        "A foreign file, which is left alone."),
+    (&["AUDIT action=… … user=… peer=…"], Info,
+        "[A change or a refusal](security.md#what-the-operator-sees). The user can be `(unknown)` or `(operator)`."),
+    (&["REFUSE_START [topic=…] reason=…"], Error,
+        "Exit code 3 or 5."),
+    (&["HALTED reason=…"], Error,
+        "An I/O failure or a takeover; exit code 4 or 10."),
+    (&["DISK_FULL reason=…"], Error,
+        "Publishing is refused."),
+    (&["DISK_FREE"], Info,
+        "Publishing resumes."),
+    (&["DAMAGED topic=… offset=… file=… position=… reason=…"], Error,
+        "The [scrub](repair.md#the-scrub) found damage."),
+    (&["HEALED file=… [kept=…] from=…", "COPY_HEALED file=… [kept=…] directory=…"], Warning,
+        "A file of the primary, or of a copy, was [healed](healing.md). `kept` is the damaged one."),
+    (&["COPY_DIFFERED file=… kept=… directory=…"], Warning,
+        "A copy had data that the primary never had, or has lost for good."),
+    (&["HEAL_FAILED file=… [kept=…] reason=…"], Error,
+        "The file [stays damaged](healing.md#when-nothing-heals)."),
+    (&["SCRUBBED bytes=… damaged=… elapsedMs=…"], Info,
+        "A scrub is complete. `damaged` omits what was healed."),
+    (&["QUARANTINED topic=… reason=…"], Error,
+        "A damaged topic is not served."),
+    (&["CORRUPT_RECORD reason=…"], Error,
+        "A reader met damage (P7)."),
+    (&["SCHEDULED_REMOVED topic=… group=… messages=…"], Warning,
+        "Jobs were removed before they were due. Each becomes a `GAP` at its time."),
+    (&["DEAD_LETTERS_WAIT topic=… reason=…"], Warning,
+        "A dead letter can't be stored yet; retried every second."),
+    (&["PACK_FAILED topic=… segment=… reason=…"], Warning,
+        "[Packing](retention.md#packing) or compaction failed."),
+    (&["DIRECTORY path=…"], Info,
+        "The primary."),
+    (&["COPIES needed=… complete=… copies=…"], Info,
+        "How many directories are complete, including the primary, and which copies count."),
+    (&["COPY_LOST directory=… reason=…"], Error,
+        "A copy was dropped. It is rebuilt, or the reason says what it awaits."),
+    (&["COPY_SILENT directory=… reason=…"], Warning,
+        "The object store does not answer."),
+    (&["COPY_LEFT_OUT directory=… reason=…"], Warning,
+        "A directory is unused until the next start."),
+    (&["STANDBY store=…", "COPIED_AHEAD files=…"], Info,
+        "A [standby](takeover.md#a-standby) waits; it has finished its first download."),
+    (&["TAKING_OVER reason=…"], Warning,
+        "The standby takes over."),
+    (&["ONLY_HERE topic=… from=… next=…"], Error,
+        "The [new broker](takeover.md#the-old-broker) lacks these `DURABLE` messages."),
+    (&["SERVING_FROM_COPY reason=…"], Warning,
+        "The last primary is missing, and perhaps messages that were only `DURABLE`."),
+    (&["SNAPSHOT_NOT_REMOVED reason=…"], Warning,
+        "A snapshot takes space until the next backup or start."),
+    (&["CLIENT_OVER_MEMORY bytes=… peer=…"], Warning,
+        "A client was [disconnected](memory.md). At most one line a second."),
+    (&["REPEATED event=… lines=…", "LINES_LOST lines=…"], Warning,
+        "Lines were suppressed in the last minute, or dropped unread."),
+    (&["WARN …"], Warning,
+        "For example, an unsafe file system."),
+];
+
+impl Urgency {
+    pub(super) fn of(name: &str) -> Urgency {
+        let has_name = |lines: &[&str]| lines.iter().any(|line| line.split(' ').next() == Some(name));
+        PRINTED_LINES.iter().find(|(lines, ..)| has_name(lines)).map_or(Info, |(_, urgency, _)| *urgency)
+    }
+
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Error => "error",
+            Warning => "warning",
+            Info => "info",
+        }
+    }
+}
