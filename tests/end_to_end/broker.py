@@ -14,8 +14,8 @@ LISTENERS = {"line": ("--listen", "READY"), "http": ("--http", "PAGE")}
 
 
 class Broker:
-    def __init__(self, program, processes):
-        self.program, self.processes = program, processes
+    def __init__(self, program, processes, advertised):
+        self.program, self.processes, self.advertised = program, processes, advertised
         self.ports = {}
         self.starts = 0
         self.start()
@@ -27,7 +27,7 @@ class Broker:
         with log.open("w") as out:
             self.process = self.processes.start(
                 self.program, "serve", "--data", "data", "--segment-bytes", "16KiB", "--max-payload", "256KiB", *flags,
-                stdout=out, stderr=out,
+                "--advertise", self.advertised, stdout=out, stderr=out,
             )
         wait_until(lambda: re.search(r"^READY.*\n", log.read_text(), re.M) or self.process.poll() is not None)
         ports = dict(re.findall(r"^(\w+) address=\S*127\.0\.0\.1:(\d+)", log.read_text(), re.M))
@@ -63,6 +63,9 @@ class Broker:
         return offsets
 
     def audit(self, topic):
+        return Audit(self.messages(topic), self.committed(topic))
+
+    def messages(self, topic):
         log, length = [], self.length(topic)
         while (offset := len(log)) < length:
             with self.ask(f"READ @{topic} {offset} 1000 META") as reply:
@@ -71,7 +74,7 @@ class Broker:
                     headers = tuple((name[2:], unquote(value)) for name, value in fields(entry).items() if name.startswith("h."))
                     log.append(Message(reply.read(int(entry[2]) + 1)[:-1].decode(errors="replace"), headers))
             assert len(log) > offset, f"{topic} has no message at offset {offset}"
-        return Audit(log, self.committed(topic))
+        return log
 
 
 def words(reply):

@@ -51,7 +51,7 @@ def parse(doc):
     add("--skip", action="append", default=[], choices=known, metavar="NAME", help="leave this one out; may be repeated")
     add("--seconds", type=int, default=40, help="for how long there are faults [40]")
     add("--seed", type=int, default=1, help="decides the messages and the faults, but not the timing of threads [1]")
-    add("--all", action="store_true", help="also install and run the newest clients of Redis; needs Node.js, Go, and Java with Maven")
+    add("--all", action="store_true", help="also install and run the clients of Redis and Kafka; needs Node.js, Go, and Java with Maven")
     add("--plimsoll", type=path, default=os.environ.get("PLIMSOLL_BIN"), metavar="FILE", help="the program [PLIMSOLL_BIN, or built]")
     add("--python-library", type=path, default=ROOT / "realfs/client/python", metavar="DIR", help="[realfs/client/python]")
     add("--rust-bridge", type=path, metavar="FILE", help="the program end-to-end-bridge, which has the Rust library [built]")
@@ -98,11 +98,7 @@ def run_rounds(options):
 def report(results):
     print(f"{'':28}" + "".join(f"{head:>11}" for head in ("stored", "duplicates", "processed", "errors", "cuts")))
     for lane, violations in results:
-        account = lane.account
-        duplicates = sum(bool(store.receipt.duplicate) for store in account.stores)
-        processed = sum(len(consumer.deliveries) for consumer in account.consumers.values())
-        figures = (lane.broker.length(lane.topic), duplicates, processed, len(account.errors), lane.proxy.cuts)
-        print(f"{lane.topic:28}" + "".join(f"{figure:11}" for figure in figures), " FAILED" if violations else " ok")
+        print(f"{lane.topic:28}" + "".join(f"{figure:>11}" for figure in lane.figures()), " FAILED" if violations else " ok")
         for rule, found in itertools.groupby(violations, key=lambda violation: violation[0]):
             (_, first), *others = found
             print(f"    {rule}: {' '.join(first.split())[:300]}" + (f" (and {len(others)} more)" if others else ""))

@@ -22,29 +22,49 @@ class Rig:
     def __init__(self, options, seed, directory, cleanup):
         self.options, self.seed, self.cleanup = options, seed, cleanup
         self.processes = cleanup.enter_context(contextlib.closing(Processes(directory)))
-        self.broker = Broker(options.plimsoll, self.processes)
-        cleanup.callback(lambda: self.broker.ports.clear())
         self.ledger = Ledger()
         self.faulty = threading.Event()
+        # Kafka's clients go where the broker sends them, so they share one proxy.
+        self.advertised = self.proxy("advertised", "line")
+        self.broker = Broker(options.plimsoll, self.processes, self.advertised.address)
+        cleanup.callback(lambda: self.broker.ports.clear())
+        # Checks of what a start has found. They run before Kafka's clients can change it.
+        self.after_restart = []
+
+    def proxy(self, name, listener):
+        proxy = Proxy(lambda: self.broker.ports.get(listener), self.faulty, f"{self.seed} {name}")
+        self.cleanup.callback(proxy.close)
+        return proxy
 
     def restart(self, how=signal.SIGKILL, pause=0):
         down = time.monotonic()
         self.broker.stop(how)
         time.sleep(pause)
+        self.advertised.blocked = True
         self.broker.start()
         self.ledger.outages.append((down, time.monotonic()))
+        for check in self.after_restart:
+            check()
+        self.advertised.blocked = False
 
 
 class Lane:
     """The part of the rig that belongs to one client or scenario, so that a violation names its cause."""
 
-    def __init__(self, rig, topic, listener):
-        self.rig, self.topic = rig, topic
+    def __init__(self, rig, topic, proxy, settings=""):
+        self.rig, self.topic, self.proxy = rig, topic, proxy
         self.options, self.processes, self.broker = rig.options, rig.processes, rig.broker
         self.account = rig.ledger.account(topic)
-        self.proxy = Proxy(lambda: rig.broker.ports.get(listener), rig.faulty, f"{rig.seed} {topic}")
-        rig.cleanup.callback(self.proxy.close)
-        rig.broker.command(f"CREATE @{topic}")
+        rig.broker.command(f"CREATE @{topic} {settings}".strip())
+
+    def violations(self):
+        return self.rig.ledger.violations(self.topic, self.broker.audit(self.topic))
+
+    def figures(self):
+        """How many messages were stored, duplicates and processed, and the errors and cuts."""
+        duplicates = sum(bool(store.receipt.duplicate) for store in self.account.stores)
+        processed = sum(len(consumer.deliveries) for consumer in self.account.consumers.values())
+        return self.broker.length(self.topic), duplicates, processed, len(self.account.errors), self.proxy.cuts
 
     def random(self, purpose):
         return random.Random(f"{self.rig.seed} {self.topic} {purpose}")

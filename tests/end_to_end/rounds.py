@@ -8,19 +8,19 @@ from clients import CLIENTS
 from processes import PATIENCE, background, wait_until
 from rig import Lane
 from scenarios import SCENARIOS
-from workload import Workload
 
 
 def play(rig, names, seconds):
     """Returns each lane with its violations."""
-    lanes = [Lane(rig, name, (CLIENTS | SCENARIOS)[name].listener) for name in names]
+    lanes = [CLIENTS[name].make_lane(rig, name) if name in CLIENTS else Lane(rig, name, rig.proxy(name, SCENARIOS[name].listener))
+             for name in names]
     run_scenarios([lane for lane in lanes if lane.topic in SCENARIOS])
-    workloads = [Workload(lane, CLIENTS[lane.topic]) for lane in lanes if lane.topic in CLIENTS]
+    workloads = [lane.begin() for lane in lanes if lane.topic in CLIENTS]
     if workloads:
         disturb(rig, workloads, seconds)
         finish(rig, workloads)
     rig.restart()
-    return [(lane, rig.ledger.violations(lane.topic, rig.broker.audit(lane.topic))) for lane in lanes]
+    return [(lane, lane.violations()) for lane in lanes]
 
 
 def run_scenarios(lanes):
@@ -45,33 +45,29 @@ def disturb(rig, workloads, seconds):
         print(f"{time.monotonic() - begun:4.0f} of {seconds:.0f} s: restarted after {how.name}", flush=True)
         time.sleep(draw.uniform(0.5, 6))
         overtime = time.monotonic() - begun - seconds
-        if overtime > PATIENCE or (overtime > 0 and not pending(workloads, Workload.idle)):
+        if overtime > PATIENCE or (overtime > 0 and not pending(workloads, "idle")):
             break
-    require(workloads, Workload.idle, "no progress under faults", seconds=0)
+    require(workloads, "idle", "no progress under faults", seconds=0)
     rig.faulty.clear()
 
 
 def finish(rig, workloads):
     for workload in workloads:
-        workload.stop_publishing.set()
-    require(workloads, lambda workload: alive(workload.publishers), "a publish hangs")
+        workload.stop_publishing()
+    require(workloads, "publishing", "a publish hangs")
     for workload in workloads:
-        workload.client.close()
+        workload.close_publisher()
     # After this no abandoned publish is still on its way, so the logs have their final length.
     rig.restart()
-    require(workloads, Workload.behind, "not at the end of the topic")
+    require(workloads, "behind", "not at the end of the topic")
     for workload in workloads:
-        workload.stop_consuming.set()
-    require(workloads, lambda workload: alive(workload.consumers), "a consumer hangs")
-
-
-def alive(threads):
-    return [thread.name for thread in threads if thread.is_alive()]
+        workload.stop_consuming()
+    require(workloads, "consuming", "a consumer hangs")
 
 
 def pending(workloads, missing):
-    """A client that has failed already is not worth waiting for."""
-    return [(workload.lane.account, names) for workload in workloads if not workload.lane.account.faults and (names := missing(workload))]
+    """`missing` names a method of a workload. A client that has failed already is not worth waiting for."""
+    return [(it.lane.account, names) for it in workloads if not it.lane.account.faults and (names := getattr(it, missing)())]
 
 
 def require(workloads, missing, complaint, seconds=PATIENCE):

@@ -15,9 +15,9 @@ BACKLOG = 60
 class Workload:
     def __init__(self, lane, client_type):
         self.lane, self.client = lane, client_type(lane, None)
-        self.stop_publishing, self.stop_consuming = threading.Event(), threading.Event()
-        lane.rig.cleanup.callback(self.stop_publishing.set)
-        lane.rig.cleanup.callback(self.stop_consuming.set)
+        self.publishers_end, self.consumers_end = threading.Event(), threading.Event()
+        lane.rig.cleanup.callback(self.publishers_end.set)
+        lane.rig.cleanup.callback(self.consumers_end.set)
         lane.account.may_resend = client_type.may_resend
         self.published = set()
         self.consumers = [
@@ -29,13 +29,13 @@ class Workload:
 
     def consume(self, client, consumer):
         with contextlib.closing(client):
-            while not self.stop_consuming.wait(0.02):
+            while not self.consumers_end.wait(0.02):
                 with self.lane.recording_errors():
                     getattr(client, consumer.name)(consumer)
 
     def produce(self, producer):
         draw, sequences = self.lane.random(producer), itertools.count()
-        while not self.stop_publishing.wait(draw.uniform(0, 0.2)):
+        while not self.publishers_end.wait(draw.uniform(0, 0.2)):
             if any(len(self.published) - len(consumer.offsets) > BACKLOG for consumer in self.lane.account.consumers.values()):
                 continue
             has_id, headers = draw.random() < 0.7, draw.choice([(), (("to", "a b=%20é"),)])
@@ -55,14 +55,29 @@ class Workload:
 
     def publish(self, messages):
         """As docs/clients.md advises: only a publish with an id is repeated."""
-        while not self.stop_publishing.is_set():
+        while not self.publishers_end.is_set():
             with self.lane.recording_errors():
                 if self.lane.publish(self.client, messages):
                     return True
             if not messages[0].id:
                 break
-            self.stop_publishing.wait(0.1)
+            self.publishers_end.wait(0.1)
         return False
+
+    def stop_publishing(self):
+        self.publishers_end.set()
+
+    def publishing(self):
+        return [thread.name for thread in self.publishers if thread.is_alive()]
+
+    def close_publisher(self):
+        self.client.close()
+
+    def stop_consuming(self):
+        self.consumers_end.set()
+
+    def consuming(self):
+        return [thread.name for thread in self.consumers if thread.is_alive()]
 
     def idle(self):
         """What has not succeeded since the first restart."""

@@ -10,7 +10,7 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.*;
 
-/** The programs of group.py and jvm.py. The arguments are the name of one, and the broker's address. */
+/** The programs of group.py and jvm.py. The arguments are the name of one, the broker's address, and for `group` a topic. */
 public class Programs {
     static String address;
     static volatile boolean sending = true, consuming = true;
@@ -18,17 +18,17 @@ public class Programs {
     public static void main(String[] arguments) throws Exception {
         address = arguments[1];
         switch (arguments[0]) {
-            case "group" -> group();
+            case "group" -> group(arguments[2]);
             case "refusals" -> refusals();
             case "count" -> count();
             default -> throw new IllegalArgumentException(arguments[0]);
         }
     }
 
-    static void group() throws Exception {
-        start(Programs::produce);
+    static void group(String topic) throws Exception {
+        start(() -> produce(topic));
         for (int member : List.of(0, 1, 2)) {
-            start(() -> consume(member));
+            start(() -> consume(topic, member));
         }
         System.in.read();
         sending = false;
@@ -36,11 +36,11 @@ public class Programs {
         consuming = false;
     }
 
-    static Void produce() throws InterruptedException {
+    static Void produce(String topic) throws InterruptedException {
         try (var producer = producer()) {
             for (int number = 0; sending; number++) {
                 String text = Integer.toString(number);
-                producer.send(new ProducerRecord<>("orders", text, text), (stored, error) -> System.out.println(
+                producer.send(new ProducerRecord<>(topic, text, text), (stored, error) -> System.out.println(
                     error != null ? "refused " + text + " " + error : "acknowledged " + stored.partition() + " " + stored.offset() + " " + text));
                 Thread.sleep(2);
             }
@@ -49,9 +49,9 @@ public class Programs {
         return null;
     }
 
-    static Void consume(int member) {
-        try (var consumer = consumer("auto.offset.reset", "earliest", "enable.auto.commit", "false", "heartbeat.interval.ms", "300")) {
-            consumer.subscribe(List.of("orders"));
+    static Void consume(String topic, int member) {
+        try (var consumer = consumer("group.id", topic, "auto.offset.reset", "earliest", "enable.auto.commit", "false", "heartbeat.interval.ms", "300")) {
+            consumer.subscribe(List.of(topic));
             while (consuming) {
                 var records = consumer.poll(Duration.ofMillis(100));
                 for (var record : records) {
@@ -126,7 +126,7 @@ public class Programs {
 
     static KafkaConsumer<String, String> consumer(String... pairs) {
         var settings = settings(pairs);
-        settings.put("group.id", "billing");
+        settings.putIfAbsent("group.id", "billing");
         return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
     }
 

@@ -15,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+var topic = os.Args[2]
+
 func main() {
 	sending, stopSending := context.WithCancel(context.Background())
 	consuming, stopConsuming := context.WithCancel(context.Background())
@@ -36,7 +38,7 @@ func produce(sending context.Context) {
 	defer client.Close()
 	for number := 0; sending.Err() == nil; number++ {
 		text := []byte(strconv.Itoa(number))
-		client.Produce(context.Background(), &kgo.Record{Topic: "orders", Key: text, Value: text}, func(record *kgo.Record, err error) {
+		client.Produce(context.Background(), &kgo.Record{Topic: topic, Key: text, Value: text}, func(record *kgo.Record, err error) {
 			if err != nil {
 				fmt.Println("refused", number, err)
 			} else {
@@ -50,7 +52,7 @@ func produce(sending context.Context) {
 }
 
 func consume(consuming context.Context, member int) {
-	client := connect(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
+	client := connect(kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.HeartbeatInterval(300*time.Millisecond))
 	defer client.Close()
 	for consuming.Err() == nil {
@@ -61,8 +63,8 @@ func consume(consuming context.Context, member int) {
 			fmt.Println("consumed", member, record.Partition, record.Offset, string(record.Value))
 		})
 		var records []*kgo.Record
-		for partition, next := range client.UncommittedOffsets()["orders"] {
-			records = append(records, &kgo.Record{Topic: "orders", Partition: partition, Offset: next.Offset - 1, LeaderEpoch: next.Epoch})
+		for partition, next := range client.UncommittedOffsets()[topic] {
+			records = append(records, &kgo.Record{Topic: topic, Partition: partition, Offset: next.Offset - 1, LeaderEpoch: next.Epoch})
 		}
 		if err := client.CommitRecords(consuming, records...); err != nil {
 			log.Println(err)

@@ -1,7 +1,7 @@
 """A producer and a group of three members work while the broker is killed. The ledger then checks what they were told.
 
-A client is a program that takes an address. It sends the numbers from 0 on to the topic `orders`, each as key and value, and consumes
-them in the group `billing`. After a line on its standard input it sends no more, and at the end of the input it ends. It prints:
+A client is a program that takes an address and a topic. It sends the numbers from 0 on, each as key and value, and consumes them in a
+group of the topic's name. After a line on its standard input it sends no more, and at the end of the input it ends. It prints:
 
     acknowledged PARTITION OFFSET VALUE
     refused VALUE REASON
@@ -21,8 +21,8 @@ import time
 from collections import Counter
 
 import packages
-from harness import Broker, equal, until
-from ledger import Ledger, Logs
+from group_ledger import Ledger, Logs
+from harness import Broker, committed, equal, until
 
 PARTITIONS = 6
 KILLS = 3
@@ -46,7 +46,7 @@ def check(command: list[str]) -> None:
     broker.lines(f"CREATE @orders partitions={PARTITIONS}")
     gate.target = broker.port
     with open("client.log", "w") as log:
-        client = subprocess.Popen([*command, gate.address], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+        client = subprocess.Popen([*command, gate.address, "orders"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
     assert client.stdin
     ledger, lock = Ledger(), threading.Lock()
     # How often each kind of line has come since the last start. A commit counts for its member.
@@ -78,7 +78,7 @@ def check(command: list[str]) -> None:
         gate.target = None
         broker.kill()
         broker.start()
-        commits, stored = broker.committed("billing", "orders", PARTITIONS), sum(map(len, logs().values()))
+        commits, stored = committed(broker.port, "orders", "orders", PARTITIONS), sum(map(len, logs().values()))
         with lock:
             ledger.check_commits(commits)
             unanswered += stored - len(ledger.acknowledged)
@@ -95,7 +95,7 @@ def check(command: list[str]) -> None:
     listener.join()
     broker.kill()
     broker.start()
-    ledger.check_commits(broker.committed("billing", "orders", PARTITIONS))
+    ledger.check_commits(committed(broker.port, "orders", "orders", PARTITIONS))
     ledger.check_logs(logs())
     assert not ledger.faults, f"{len(ledger.faults)} faults: {ledger.faults[:20]}"
     equal(sorted(value for *_, value in ledger.acknowledged), list(range(sum(ends.values()))))

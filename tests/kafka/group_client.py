@@ -17,7 +17,7 @@ def say(*words: object) -> None:
         print(*words, flush=True)
 
 
-def produce(address: str) -> None:
+def produce(address: str, topic: str) -> None:
     def delivered(error: KafkaError | None, record: Message) -> None:
         if error:
             say("refused", int(record.value()), error)
@@ -27,17 +27,17 @@ def produce(address: str) -> None:
     # Unlike the other two clients, this one is not idempotent by default.
     producer = Producer({"bootstrap.servers": address, "enable.idempotence": True})
     for number in itertools.takewhile(lambda _: not stop_sending.is_set(), itertools.count()):
-        producer.produce("orders", str(number), str(number), on_delivery=delivered)
+        producer.produce(topic, str(number), str(number), on_delivery=delivered)
         producer.poll(0)
         time.sleep(0.002)
     producer.flush()
     say("flushed")
 
 
-def consume(address: str, member: int) -> None:
-    consumer = Consumer({"bootstrap.servers": address, "group.id": "billing", "auto.offset.reset": "earliest",
+def consume(address: str, topic: str, member: int) -> None:
+    consumer = Consumer({"bootstrap.servers": address, "group.id": topic, "auto.offset.reset": "earliest",
                          "enable.auto.commit": False, "heartbeat.interval.ms": 300})
-    consumer.subscribe(["orders"])
+    consumer.subscribe([topic])
     while not stop_consuming.is_set():
         for record in consumer.consume(500, 0.05):
             if record.error():
@@ -56,9 +56,9 @@ def consume(address: str, member: int) -> None:
 
 if __name__ == "__main__":
     threading.excepthook = lambda failure: say("crashed", repr(failure.exc_value))
-    threading.Thread(target=produce, args=(sys.argv[1],)).start()
+    threading.Thread(target=produce, args=sys.argv[1:]).start()
     for index in range(3):
-        threading.Thread(target=consume, args=(sys.argv[1], index)).start()
+        threading.Thread(target=consume, args=(*sys.argv[1:], index)).start()
     sys.stdin.readline()
     stop_sending.set()
     sys.stdin.read()

@@ -72,25 +72,26 @@ class Broker:
                 return values
             values.update((int(offset), value) for _, offset, value in found)
 
-    def committed(self, group: str, topic: str, partitions: int) -> dict[int, int]:
-        """Asks with OffsetFetch 1. A client library would go to the advertised address, which may be closed."""
 
-        def string(text: str) -> bytes:
-            return struct.pack(">h", len(text)) + text.encode()
+def committed(port: int, group: str, topic: str, partitions: int) -> dict[int, int]:
+    """Asks with OffsetFetch 1. A client library would go to the advertised address, which may be closed."""
 
-        def ask() -> dict[int, int] | None:
-            request = struct.pack(">hhi", 9, 1, 0) + string("test") + string(group) + struct.pack(">i", 1) + string(topic)
-            request += struct.pack(f">{partitions + 1}i", partitions, *range(partitions))
-            with socket.create_connection(("127.0.0.1", self.port), timeout=60) as connection, connection.makefile("rb") as reply:
-                connection.sendall(struct.pack(">i", len(request)) + request)
-                reply.read(16 + len(string(topic)))
-                offsets = {}
-                for _ in range(partitions):
-                    index, offset, metadata_bytes = struct.unpack(">iqh", reply.read(14))
-                    reply.read(max(metadata_bytes, 0))
-                    if reply.read(2) != b"\0\0":
-                        return None
-                    offsets[index] = offset
-                return offsets
+    def string(text: str) -> bytes:
+        return struct.pack(">h", len(text)) + text.encode()
 
-        return until("the commits are loaded", ask)
+    def ask() -> dict[int, int] | None:
+        request = struct.pack(">hhi", 9, 1, 0) + string("test") + string(group) + struct.pack(">i", 1) + string(topic)
+        request += struct.pack(f">{partitions + 1}i", partitions, *range(partitions))
+        with socket.create_connection(("127.0.0.1", port), timeout=60) as connection, connection.makefile("rb") as reply:
+            connection.sendall(struct.pack(">i", len(request)) + request)
+            reply.read(16 + len(string(topic)))
+            offsets = {}
+            for _ in range(partitions):
+                index, offset, metadata_bytes = struct.unpack(">iqh", reply.read(14))
+                reply.read(max(metadata_bytes, 0))
+                if reply.read(2) != b"\0\0":
+                    return None
+                offsets[index] = offset
+            return offsets
+
+    return until("the commits are loaded", ask)

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import packages
 from common import free_port
-from harness import Broker, equal, plimsoll, until
+from harness import Broker, committed, equal, plimsoll, until
 
 
 def refusals() -> None:
@@ -46,7 +46,7 @@ def streams() -> None:
 
     def is_settled() -> bool:
         (repartition,) = set(re.findall(r"name=(count-[^# ]*repartition)", " ".join(broker.lines("TOPICS"))))
-        return all(broker.committed("count", topic, 2) == {index: end_of(broker, f"{topic}#{index}") for index in range(2)}
+        return all(committed(broker.port, "count", topic, 2) == {index: end_of(broker, f"{topic}#{index}") for index in range(2)}
                    for topic in ("words", repartition))
 
     command = packages.java("Programs", "count", broker.address, classes=packages.java_programs())

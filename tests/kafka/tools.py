@@ -6,7 +6,7 @@ import re
 import subprocess
 
 import packages
-from harness import Broker, equal
+from harness import Broker, committed, equal
 
 CLASSES = {
     "topics": "org.apache.kafka.tools.TopicCommand",
@@ -54,14 +54,14 @@ def test_groups_and_offsets() -> None:
     equal(tool(broker, "consumer-groups --list").split(), ["g"])
     equal(commit_end_and_lag(), [["3", "5", "2"]])
     tool(broker, "consumer-groups --group g --topic t --reset-offsets --to-datetime 2020-01-01T00:00:00.000 --execute")
-    equal(broker.committed("g", "t", 1), {0: 0})
+    equal(committed(broker.port, "g", "t", 1), {0: 0})
     tool(broker, "consumer-groups --group g --topic t --reset-offsets --shift-by 4 --execute")
     equal(tool(broker, "console-consumer --topic t --group g --max-messages 1").split(), ["e"])
     broker.lines("PURGE @t 2")
     equal(tool(broker, "get-offsets --topic t").split(), ["t:0:5"])
     equal(tool(broker, "get-offsets --topic t --time earliest").split(), ["t:0:2"])
     tool(broker, "consumer-groups --delete-offsets --group g --topic t")
-    equal(broker.committed("g", "t", 1), {0: -1})
+    equal(committed(broker.port, "g", "t", 1), {0: -1})
 
 
 def tool(broker: Broker, command: str, stdin: str = "", status: int = 0) -> str:

@@ -1,6 +1,6 @@
 """Every client of the check. To add one, subclass `base.Client` and name it here. A new port also needs a line in `broker.LISTENERS`."""
 
-from . import cli, http, python, redis, rust
+from . import cli, http, kafka, python, redis, rust
 
 CLIENTS = {
     "rust-threads": rust.Threads,
@@ -16,4 +16,5 @@ CLIENTS = {
     "redis-cli": redis.RedisCli,
     "redis-py": redis.RedisPy,
     **{name: redis.library(name) for name in ("ioredis", "node-redis", "go-redis", "Jedis", "redis-rs")},
+    **kafka.CLIENTS,
 }

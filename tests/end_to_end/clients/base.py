@@ -10,7 +10,8 @@ from pathlib import Path
 
 from ledger import Receipt
 from processes import PATIENCE, background, kill
-from rig import CallError
+from rig import CallError, Lane
+from workload import Workload
 
 ROOT = Path(__file__).resolve().parents[3]
 COUNT, WAIT_MS, LEASE_MS = 10, 500, 2000
@@ -39,6 +40,12 @@ class Client:
     @classmethod
     def prepare(cls, options, directory):
         """Builds or installs the client, once for a run."""
+
+    @classmethod
+    def make_lane(cls, rig, name):
+        lane = Lane(rig, name, rig.proxy(name, cls.listener))
+        lane.begin = lambda: Workload(lane, cls)
+        return lane
 
     def __init__(self, lane, name):
         """`name` is that of the consumer, or None for the client that publishes."""
