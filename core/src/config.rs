@@ -250,8 +250,8 @@ settings! {
         delay_ms_max: u64 = 30 * 24 * 3_600_000, "max-delay", Milliseconds, 0..=MS_MAX, Applied;
     }
     "Topics and groups" {
-        /// Create a topic when somebody publishes to it and it does not exist. With streams only XADD does, for a user who may
-        /// create the topic.
+        /// Create a topic when somebody publishes to it and it does not exist. With streams only XADD and Kafka clients do, for a
+        /// user who may create the topic.
         auto_create: bool = false, "auto-create", Words(&["off", "on", "streams"]), 0..=2, Applied,
             |config| if config.auto_create { 1 } else { 2 * u64::from(config.auto_create_streams) },
             |config, value| (config.auto_create, config.auto_create_streams) = (value == 1, value != 0);

@@ -188,6 +188,17 @@ fn a_topic_in_the_wrong_place_is_published_with_a_warning() {
 }
 
 #[test]
+fn a_bare_word_gets_a_tip() {
+    let shell = Shell::new();
+    for (command, tip) in
+        [("consume orders", "'@orders'"), ("queue list jobs", "'@jobs'"), ("serve shop", "'--data shop'")]
+    {
+        let (code, _, error) = shell.run(command);
+        assert!(code == 2 && error.contains(tip), "{command}: {error}");
+    }
+}
+
+#[test]
 fn every_command_takes_a_topic_with_an_at_sign() {
     let shell = Shell::new();
     shell.ok("topic create @orders");

@@ -133,10 +133,11 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
     CompleteEnv::with_factory(command).var(generate::ASKS).complete();
     let mut command_line = command();
     let arguments = topic_argument::expand(&mut command_line, arguments.into_iter().collect());
-    let parsed = command_line.try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
+    let parsed = command_line.try_get_matches_from_mut(&arguments).and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
-        Err(error) => {
+        Err(mut error) => {
+            topic_argument::suggest_flag(&command_line, &arguments, &mut error);
             // `--help` and `--version` end here too. If the output is closed, there is nobody to tell.
             let _ = error.print();
             return error.exit_code();

@@ -1,5 +1,7 @@
 //! Lets `@orders` stand for `--topic orders` in every command that has this flag.
 
+use crate::escape;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, ValueHint};
 use std::ffi::OsString;
 use std::path::Path;
@@ -26,6 +28,21 @@ pub(super) fn expand(root: &mut Command, mut arguments: Vec<OsString>) -> Vec<Os
         }
     }
     arguments
+}
+
+/// Adds a tip to the error about a bare word, which was most likely meant as the topic or the data directory.
+pub(super) fn suggest_flag(root: &Command, arguments: &[OsString], error: &mut clap::Error) {
+    let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidArg) else { return };
+    if error.kind() != ErrorKind::UnknownArgument || word.starts_with(['-', '@']) {
+        return;
+    }
+    let command = arguments.iter().skip(1).fold(root, |command, word| command.find_subcommand(word).unwrap_or(command));
+    let tip = match (flag(command, "--topic"), flag(command, "--data")) {
+        (Some(_), _) => format!("a topic is written '@{}'", escape::text(word)),
+        (None, Some(_)) => format!("a data directory is written '--data {}'", escape::text(word)),
+        (None, None) => return,
+    };
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
 }
 
 fn flag<'a>(command: &'a Command, word: &str) -> Option<&'a Arg> {

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 /// Requests whose replies are the same before and after the end of the broker. The ids of removed messages are still
 /// known (P16).
-const LASTING: [&str; 13] = [
+const LASTING: [&str; 27] = [
     "READ 0 100 META",
     "SETTINGS @orders",
     "READ @orders 0 100 META",
@@ -30,6 +30,20 @@ const LASTING: [&str; 13] = [
     "READ @jobs.dead 0 100 META",
     "SETTINGS @telemetry",
     "FIND @orders time=0",
+    "SETTINGS @race:france",
+    "READ @race:france 0 100 META",
+    "PUBN @race:france DURABLE 5 id=lap-1\nagain",
+    "READ @clicks#0 0 100 META",
+    "READ @clicks#2 0 100 META",
+    "SETTINGS @prices",
+    "READ @prices 0 1 META",
+    "READ @prices 41 100 META",
+    "CONFIGURE @mails send",
+    "WAITING @mails send scheduled",
+    "FAILED @mails send 0 10",
+    "READ @invoices 0 100 META",
+    "GROUPS @clicks#0",
+    "GROUPS @clicks#2",
 ];
 /// Requests whose replies change with the end of the broker: leases end, and written messages become durable.
 const CHANGED: [&str; 4] = ["QUEUES @jobs", "PENDING @jobs laundry", "READ @telemetry 0 100 META", "TOPICS"];
@@ -121,6 +135,10 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
          retain-consumed=yes roll-ms=3000000000000 capacity-bytes=2000000000000 on-full=drop-oldest dedup-sequences=7 \
          dedup-ms=3000000000000 pack-below-percent=25 max-deliveries=9",
     );
+    write_streams(&mut client);
+    commit_as_kafka(broker.address());
+    write_mails(&mut client);
+    write_transaction(&mut client);
     let before = answers(&mut client, &LASTING);
     if setup != Setup::Single {
         let level = if copies.is_empty() { "DURABLE" } else { "REPLICATED" };
@@ -143,14 +161,18 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
         _ => {}
     }
     let directory = pack(&root);
-    for part in [".index\n", "/producers\n", "/billing.offset\n", "/queue.toml\n"] {
-        // A backup leaves out the index files.
-        assert!(directory.contains(part) || (setup == Setup::Backup && part == ".index\n"), "there is no {part}");
+    for part in [".index\n", "/producers\n", "/billing.offset\n", "/queue.toml\n", "/.commit/"] {
+        let is_left_out = setup == Setup::Backup && [".index\n", "/.commit/"].contains(&part);
+        assert!(directory.contains(part) || is_left_out, "there is no {part}");
     }
     let opened = scratch.path().join("opened");
     unpack(&directory, &opened);
     let opened = if setup == Setup::Backup { opened.join(BACKUPS).join("000002") } else { opened.join(primary) };
-    let (_broker, mut client) = start(&opened, &[], &[]);
+    let (broker, mut client) = start(&opened, &[], &[]);
+    if is_killed {
+        let line = broker.wait_for_line("RECOVERY topic=invoices ");
+        assert!(line.contains(" fromCommitLog=1"), "no message is only in the commit log: {line}");
+    }
     let after = answers(&mut client, &LASTING);
     assert_eq!(before, after, "the released program does not keep what it was given");
     (directory, after + &answers(&mut client, if setup == Setup::Single { &CHANGED } else { &CHANGED_IN_COPIES }))
@@ -198,6 +220,51 @@ fn write_jobs(client: &mut Connection) {
     fail_twice(client, DYING);
     wait_for(client, "QUEUES @jobs", " dying=1 ");
     wait_for(client, "STATUS @jobs", " packed=2 ");
+}
+
+/// An escaped name, a text as id, empty and null parts, partitions, and a compacted segment with a tombstone behind it.
+fn write_streams(client: &mut Connection) {
+    say(client, "CREATE @race:france max-message-bytes=2000 dedup-texts=5 dedup-ms=0");
+    say(client, "PUBN @race:france DURABLE 0 id=lap-1 sent=1700000000000 h.rider= h.team= null=0\n");
+    say(client, "CREATE @clicks partitions=3");
+    (0..6).for_each(|n| say(client, &format!("PUB @clicks#{} DURABLE click {n}", n % 3)));
+    say(client, "CREATE @prices compact=yes compact-lag-ms=0 tombstone-ms=3000000000000");
+    say(client, "PUBN @prices DURABLE 4 key=tea\n3.50");
+    (1..=40).for_each(|n| say(client, &format!("PUBN @prices DURABLE 4 key=coffee\n2.{n:02}")));
+    say(client, "PUBN @prices DURABLE 0 key=coffee null=value\n");
+    wait_for(client, "READ @prices 0 10", "GAP 1 ");
+}
+
+/// Commits offset 1 of `clicks#2` for the group `stats`, with version 2 of Kafka's OffsetCommit.
+fn commit_as_kafka(address: &str) {
+    const HEAD: &[u8] = b"\0\x08\0\x02\0\0\0\0\0\0";
+    // No generation, no member, and no time to keep it.
+    const GROUP: &[u8] = b"\0\x05stats\xff\xff\xff\xff\0\0\xff\xff\xff\xff\xff\xff\xff\xff";
+    const PARTITION: &[u8] = b"\0\0\0\x01\0\x06clicks\0\0\0\x01\0\0\0\x02";
+    let request = [HEAD, GROUP, PARTITION, &1_u64.to_be_bytes(), b"\0\x04note"].concat();
+    let mut connection = Connection::open(address);
+    connection.send([&(request.len() as u32).to_be_bytes()[..], &request].concat());
+    assert_eq!(connection.bytes(8 + PARTITION.len() + 2)[8..], [PARTITION, b"\0\0"].concat());
+}
+
+/// A work queue with settings. Of two scheduled jobs one is cancelled, and of two failed ones one is retried.
+fn write_mails(client: &mut Connection) {
+    say(client, "CREATE @mails\nOPEN @mails send start order=key max-deliveries=1 retry-ms=5000 lease-ms=3600000");
+    say(client, "PUBN @mails DURABLE 8 at=4000000000000\nreminder\nPUBN @mails DURABLE 5 delay=3000000000000\nlater");
+    say(client, "CANCEL @mails send 1");
+    for (offset, key) in [(2, "anna"), (3, "ben")] {
+        say(client, &format!("PUBN @mails DURABLE 7 key={key}\nwelcome"));
+        say(client, &format!("RESERVE @mails send 1 10000 default\nABORT @mails send {offset} reason=no%20address"));
+        wait_for(client, "FAILED @mails send 0 10", &format!("key={key}"));
+    }
+    say(client, "RETRY @mails send all key=anna");
+}
+
+/// It comes last, so that after a kill only the commit log has its message and its acknowledgement.
+fn write_transaction(client: &mut Connection) {
+    const PARTS: &str = "PUB @invoices DURABLE invoice 1\nACK @clicks#0 audit 0\n";
+    say(client, "ENABLE transactions\nCREATE @invoices\nFETCH @clicks#0 audit 1 0");
+    say(client, &format!("TX DURABLE {}\n{PARTS}", PARTS.len()));
 }
 
 fn say(client: &mut Connection, requests: &str) {
