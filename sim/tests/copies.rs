@@ -64,6 +64,27 @@ fn replicated_waits_for_the_copies_and_durable_does_not() {
 }
 
 #[test]
+fn p20_a_partition_that_is_fetched_from_a_copy_that_was_ahead_belongs_to_its_topic() {
+    let mut machine = machine(3);
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "CREATE @t partitions=2\n"), "CREATED t\n");
+    assert_eq!(machine.ask(client, "PUB @t#1 REPLICATED a\n"), "OK 0 REPLICATED\n");
+    set(&mut machine, 1, Condition::Hangs);
+    assert!(machine.ask(client, "ALTER @t partitions=3\n").starts_with("ALTERED "));
+    assert_eq!(machine.ask(client, "PUB @t#2 DURABLE b\n"), "OK 0 DURABLE\n");
+    machine.run_until(|machine| machine.runnable().is_empty());
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+
+    let client = started(&mut machine);
+    assert_eq!(machine.first(), Some(CopyId(1)));
+    assert!(machine.ask(client, "READ @t#2 0 9\n").starts_with("MSG 0 b\n"));
+    let reply = machine.ask(client, "ALTER @t partitions=4\n");
+    assert!(reply.starts_with("ALTERED "), "{reply}");
+}
+
+#[test]
 fn a_copy_that_hangs_or_fails_is_given_up_and_made_again() {
     for condition in [Condition::Hangs, Condition::Fails] {
         let mut machine = machine(3);

@@ -13,9 +13,9 @@ use crate::effect::IoError;
 use crate::format::copies_file::Membership;
 use crate::format::frame::{HEADER_BYTES, LogId};
 use crate::format::history::{History, Removal};
-use crate::format::layout;
-use crate::format::topic_file::{self, FileError};
+use crate::format::topic_file::{self, FileError, TopicToml};
 use crate::format::watermark::SEQUENCE_UNFINISHED;
+use crate::format::{layout, names};
 use crate::history;
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
@@ -145,6 +145,9 @@ impl Healing {
         for _ in 0..ROUNDS_MAX {
             let before = self.healed.len();
             self.round(findings.as_ref().ok()).await.map_err(Trouble::Halt)?;
+            if let Some(found) = findings.as_ref().ok().filter(|_| self.mode == Mode::Start) {
+                self.heal_growth(found).await.or_else(Trouble::unless_full)?;
+            }
             if self.healed.len() == before || self.mode == Mode::Preview {
                 break;
             }
@@ -198,6 +201,31 @@ impl Healing {
                 } else if has_all || (is_whole && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
                     self.heal(&dir, log, is_there, is_leaving).await?;
                 }
+            }
+        }
+        Ok(())
+    }
+
+    /// Crash story: a topic had got another partition, and its disk was lost. The start fetched the messages of that partition from a
+    /// copy that was ahead, but not their new number. The partition became a topic of its own, and its name kept the topic from growing.
+    async fn heal_growth(&mut self, findings: &DirectoryFindings) -> Result<(), Trouble> {
+        let folders: BTreeSet<&str> = findings.topics.iter().map(|topic| &topic.name[..]).collect();
+        for topic in findings.topics.iter().filter(|topic| topic.conclusion != Conclusion::Corrupt) {
+            let (dir, count) = (topic.dir(), topic.toml.settings.partitions());
+            let next = names::partition(topic.toml.name.as_ref().unwrap_or(&topic.name), count);
+            if !folders.contains(&*names::folder(&next)) {
+                continue;
+            }
+            // The number only grows, so within an epoch the file with the highest one is the newest.
+            let (mut most, mut newest) = (count, None);
+            for source in self.sources.iter().filter(|it| it.ancestor(&self.history) == Some(self.history.epoch())) {
+                let file = SmallFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
+                if let Some(toml) = TopicToml::parse(&file).ok().filter(|toml| toml.settings.partitions() > most) {
+                    (most, newest) = (toml.settings.partitions(), Some((toml.render(), source.name.clone())));
+                }
+            }
+            if let Some((text, from)) = newest {
+                self.replace(&layout::log_toml(&dir), text, from).await?;
             }
         }
         Ok(())
