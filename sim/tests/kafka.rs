@@ -4,7 +4,7 @@ use crate::common::{HUNDRED, is_log_force, plain, publish, small};
 use crate::kafka_client::{Kafka, at, only_partition, produce, record, request, result};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::Effect;
+use plimsoll_core::effect::{CopyId, Effect};
 use plimsoll_core::format::layout::KAFKA_COMMITS;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Replay};
@@ -322,5 +322,52 @@ fn a_consumer_that_has_read_what_a_start_no_longer_has_is_told_where_its_epoch_e
     for (read_in, stored) in [(old, 3), (new, 7)] {
         assert_eq!(k.commit(T, json!({"offset": 7, "epoch": read_in})), 0);
         assert_eq!(k.committed(T), Ok(stored));
+    }
+}
+
+#[test]
+fn a_copy_takes_over_with_a_higher_epoch_than_starts_that_it_has_missed() {
+    // The simulated clock begins before the numbers follow it.
+    const YEAR_NS: u64 = 365 * 86_400 * 1_000_000_000;
+    let start = |machine: &mut Machine| {
+        machine.kill(&mut Replay::default());
+        machine.reports.clear();
+        machine.start();
+        assert!(machine.run_until(Machine::is_ready));
+        let client = machine.connect();
+        machine.send_bytes(client, &request("Metadata", &json!({"topics": [{"name": "default"}]})));
+        only_partition(&wire::take(machine.received(client).unwrap()).unwrap().1).int("epoch")
+    };
+    for pause_ns in [0, YEAR_NS * 4] {
+        let mut machine = Machine::new(small(), Needed::Majority, 2, &Options::new(&POSIX));
+        let first = start(&mut machine);
+        assert!(machine.run_until(|machine| machine.reports.iter().any(|report| report.name == "COPIES")));
+        machine.kill(&mut Replay::default());
+        machine.wait(pause_ns);
+        let missed = [start(&mut machine), start(&mut machine)];
+        machine.kill(&mut Replay::default());
+        machine.replace_disk(CopyId(0));
+        let epochs = [first, missed[0], missed[1], start(&mut machine)];
+        assert!(epochs.is_sorted_by(|earlier, later| earlier < later), "{epochs:?}");
+    }
+}
+
+#[test]
+fn a_topic_that_is_lost_and_created_again_has_nothing_of_earlier_epochs() {
+    let end_of = |k: &mut Kafka, sought: i64| {
+        only_partition(&k.call("OffsetForLeaderEpoch", at(("u", 0), json!({"sought": sought})))).int("end")
+    };
+    let mut k = Kafka::on(with_history(), small());
+    let (old, earlier) = (epoch(&mut k), k.h.disk.clone());
+    k.expect("CREATE @u", "CREATED u");
+    publish(&mut k.h, "u", 0, 2);
+
+    let mut k = Kafka::on(earlier, small());
+    k.expect("CREATE @u", "CREATED u");
+    publish(&mut k.h, "u", 0, 5);
+    let new = epoch(&mut k);
+    for _ in 0..3 {
+        assert_eq!([end_of(&mut k, old), end_of(&mut k, new)], [0, 5]);
+        k.restart();
     }
 }

@@ -107,7 +107,18 @@ impl History {
 
     /// Begins an epoch. `logs`: those that it serves, each with its directory and its next offset.
     pub(crate) fn begin_epoch(&mut self, id: LogId, wall_ms: i64, logs: Vec<(LogId, String, u64)>) {
-        let number = u64::try_from(wall_ms / 1000 - ORIGIN_S).unwrap_or(0).max(self.epoch().number + 1);
+        self.begin_epoch_after(0, id, wall_ms, logs);
+    }
+
+    /// The same if up to `missed` epochs have begun in other directories, and this history has none of them.
+    ///
+    /// Crash story: a broker started, and its disk was lost before a copy had the new epoch. The copy took over within the same second,
+    /// and chose the same number. Kafka's consumers saw no new leader epoch, and went on at offsets that named other messages.
+    pub(crate) fn begin_epoch_after(&mut self, missed: u64, id: LogId, wall_ms: i64, logs: Vec<(LogId, String, u64)>) {
+        let number = u64::try_from(wall_ms / 1000 - ORIGIN_S).unwrap_or(0).max(self.epoch().number + 1) + missed;
+        // A log that is not listed yet was created since the last start, so no epoch before that has any of its offsets.
+        let last_start = self.epochs.iter().rfind(|epoch| !epoch.is_repair).map(|epoch| epoch.number);
+        let creation = last_start.filter(|number| *number > 0).map(|number| (number, 0));
         self.epochs.push(Epoch { number, id, ..Epoch::default() });
         self.epochs.drain(..self.epochs.len().saturating_sub(EPOCHS_MAX));
         // A crash between the record of a removal and the removal leaves the log.
@@ -121,6 +132,7 @@ impl History {
         for (id, dir, next) in logs {
             let log = self.logs.entry(id).or_default();
             log.dir = dir;
+            log.starts.extend(creation.filter(|_| log.starts.is_empty()));
             log.starts.retain(|(_, first)| *first < next);
             log.starts.push((number, next));
             if log.starts.len() > STARTS_MAX {

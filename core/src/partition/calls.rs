@@ -77,8 +77,10 @@ impl Partition {
 
     /// Up to where the log has what it had in a leader epoch. `None`: all of it.
     pub(crate) fn end_of_epoch(&self, cx: &Context, epoch: u32) -> Option<u64> {
-        let history = cx.recorder.as_ref()?.get();
-        history.first_offset_after(&self.toml().log_id, epoch.into()).filter(|_| epoch < leader_epoch(cx))
+        let history = cx.recorder.as_ref().filter(|_| epoch < leader_epoch(cx))?.get();
+        // A start lists all its logs, so any other is newer. Crash story: a partition was lost with the disk before a copy had it, and
+        // was created again. Its consumers were told that nothing had changed, and skipped the new messages below their positions.
+        Some(history.first_offset_after(&self.toml().log_id, epoch.into()).unwrap_or(0))
     }
 
     /// See [`Ask::Locate`](crate::protocol::Ask::Locate).

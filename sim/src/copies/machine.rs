@@ -271,6 +271,12 @@ impl Machine {
         true
     }
 
+    /// Lets this time pass, in which no disk does anything.
+    pub fn wait(&mut self, ns: u64) {
+        self.pass(ns);
+        self.handle_events();
+    }
+
     /// Carries out effects in order, and lets time pass, until this is true. Returns false if it never is.
     pub fn run_until(&mut self, is_done: impl Fn(&Machine) -> bool) -> bool {
         const STEPS_MAX: usize = 200_000;
@@ -300,13 +306,22 @@ impl Machine {
     /// A client sends requests.
     pub fn send(&mut self, connection: ConnectionId, requests: &str) {
         let heard = self.mutant.and_then(|mutant| mutant.hears(requests));
-        let bytes = Bytes::copy_from_slice(heard.as_deref().unwrap_or(requests).as_bytes());
-        self.tell_of(connection, Event::Received { connection, bytes });
+        self.send_bytes(connection, heard.as_deref().unwrap_or(requests).as_bytes());
+    }
+
+    /// The same for a protocol that is no text.
+    pub fn send_bytes(&mut self, connection: ConnectionId, requests: &[u8]) {
+        self.tell_of(connection, Event::Received { connection, bytes: Bytes::copy_from_slice(requests) });
+    }
+
+    /// What a client has received and not taken yet. `None`: it is not connected.
+    pub fn received(&mut self, connection: ConnectionId) -> Option<&mut Vec<u8>> {
+        Some(&mut self.clients.get_mut(&connection)?.received)
     }
 
     /// What a client was answered since the last call. `None`: it is not connected.
     pub fn take_replies(&mut self, connection: ConnectionId) -> Option<String> {
-        let received = std::mem::take(&mut self.clients.get_mut(&connection)?.received);
+        let received = std::mem::take(self.received(connection)?);
         Some(String::from_utf8_lossy(&received).into_owned())
     }
 
