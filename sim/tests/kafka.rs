@@ -12,6 +12,7 @@ use plimsoll_sim::harness::NaiveDisk;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::records::{self, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};
+use plimsoll_sim::promise::Broken;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -23,17 +24,25 @@ fn with_topic(config: Config, settings: &str) -> Kafka {
     k
 }
 
-#[test]
-fn seeds_keep_the_promises_and_reach_what_is_checked() {
-    const SEEDS: u64 = 24;
+fn check_seeds<const N: usize>(seeds: u64, census: fn(u64) -> Result<[(&'static str, u64); N], Broken>) {
     let mut sums: BTreeMap<&str, u64> = BTreeMap::new();
-    for seed in 0..SEEDS {
-        let census = plimsoll_sim::kafka::census(seed).unwrap_or_else(|broken| panic!("seed {seed}: {broken:?}"));
+    for seed in 0..seeds {
+        let census = census(seed).unwrap_or_else(|broken| panic!("seed {seed}: {broken:?}"));
         census.into_iter().for_each(|(what, count)| *sums.entry(what).or_default() += count);
     }
     println!("{sums:?}");
-    assert!(sums.values().all(|sum| *sum >= SEEDS / 4), "{sums:?}");
-    assert_eq!(plimsoll_sim::kafka::census(0), plimsoll_sim::kafka::census(0), "P17");
+    assert!(sums.values().all(|sum| *sum >= seeds / 4), "{sums:?}");
+    assert_eq!(census(0), census(0), "P17");
+}
+
+#[test]
+fn seeds_keep_the_promises_and_reach_what_is_checked() {
+    check_seeds(24, plimsoll_sim::kafka::census);
+}
+
+#[test]
+fn p18_seeds_with_copies_keep_the_promises_and_reach_what_is_checked() {
+    check_seeds(12, plimsoll_sim::kafka::copies::census);
 }
 
 // ---- producers ----
@@ -173,6 +182,33 @@ fn a_static_member_comes_back_without_a_rebalance_and_fences_the_process_before_
     assert_eq!(errors(&mut k, &again[0]), [REBALANCE_IN_PROGRESS, 0]);
     k.restart();
     assert_eq!(errors(&mut k, &again[0]), [UNKNOWN_MEMBER_ID; 2]);
+}
+
+/// Only librdkafka is offered the request, because it would otherwise wait in silence.
+#[test]
+fn a_heartbeat_of_kip_848_is_refused_with_a_sentence() {
+    const KEY: u8 = 68;
+    let mut k = Kafka::new(plain());
+    for (software, is_offered) in [("apache-kafka-java", false), ("librdkafka", true), ("confluent-kafka-go", true)] {
+        let offers = k.call("ApiVersions", json!({"software": software}));
+        let offer = offers.list("apis").iter().find(|api| api["key"] == KEY);
+        assert_eq!(offer.map(|api| [api.int("first"), api.int("last")]), is_offered.then_some([0, 1]), "{software}");
+    }
+    let framed = |parts: &[&[u8]]| [&(parts.concat().len() as u32).to_be_bytes()[..], &parts.concat()].concat();
+    let sentence = b"Plimsoll does not support group.protocol=consumer (KIP-848); set group.protocol=classic";
+    // The correlation id, no tags and no throttling; behind the sentence no member, epoch, interval, assignment and tags.
+    let (head, error) = ([0, 0, 0, 9, 0, 0, 0, 0, 0], (UNSUPPORTED_VERSION as i16).to_be_bytes());
+    let refusal = framed(&[&head, &error, &[sentence.len() as u8 + 1], sentence, &[0; 9], &[0xff, 0]]);
+    for version in 0..=2 {
+        // The member `m` joins `g` and subscribes to `t`. From version 1 on, a pattern could follow.
+        let join = b"\x02g\x02m\0\0\0\0\0\0\0\0\x03\xe8\x02\x02t";
+        let nulls = vec![0; 3 + usize::from(version > 0)];
+        k.h.send(k.client, &framed(&[&[0, KEY, 0, version, 0, 0, 0, 9], b"\0\x03sim\0", join, &nulls]));
+        let expected = if version < 2 { (refusal.clone(), true) } else { (Vec::new(), false) };
+        assert_eq!((k.h.reply_bytes(k.client).to_vec(), k.h.is_connected(k.client)), expected, "{version}");
+    }
+    k.client = k.h.connect();
+    assert!(k.call("ListGroups", json!({})).list("groups").is_empty());
 }
 
 #[test]

@@ -149,7 +149,7 @@ fn every_bug_of_size_is_found_by_a_seed() {
 fn every_bug_of_copies_is_found_by_a_seed() {
     const SEEDS_MAX: u64 = 30_000;
     for (bug, promise) in Planted::ALL.into_iter().filter(|(_, promise)| matches!(*promise, "P18" | "P19" | "P20")) {
-        if directed::STORIES.iter().any(|(told, _)| *told == bug) {
+        if directed::STORIES.iter().any(|(told, _)| *told == bug) || format!("{bug:?}").starts_with("Kafka") {
             continue;
         }
         let run = match promise {
@@ -174,11 +174,13 @@ fn every_bug_of_streams_and_of_jobs_is_found() {
         let world = match format!("{bug:?}") {
             name if name.starts_with("Stream") => plimsoll_sim::streams::run,
             name if name.starts_with("Job") => plimsoll_sim::jobs::run,
+            name if name.starts_with("KafkaCopy") => plimsoll_sim::kafka::copies::run,
             name if name.starts_with("Kafka") => plimsoll_sim::kafka::run,
             _ => continue,
         };
-        let run = |seed| world(seed, &|config| config.planted = Some(bug), &|_| {}).err();
-        let broken = (0..2000).find_map(run).unwrap_or_else(|| panic!("{bug:?} was not found"));
+        let run = |seed| Some((seed, world(seed, &|config| config.planted = Some(bug), &|_| {}).err()?));
+        let (seed, broken) = (0..2000).find_map(run).unwrap_or_else(|| panic!("{bug:?} was not found"));
+        println!("{bug:?}: seed {seed}: {}", broken.what);
         assert_eq!(broken.promise, promise, "{bug:?}: {}", broken.what);
     }
 }

@@ -21,7 +21,7 @@ pub(super) struct Actor<'a> {
 }
 
 /// The topics of a request that has these fields for each log.
-fn topics(parts: impl IntoIterator<Item = (usize, Value)>) -> Value {
+pub(super) fn topics(parts: impl IntoIterator<Item = (usize, Value)>) -> Value {
     let topic = |(log, mut fields): (usize, Value)| {
         fields["index"] = place(log).1.into();
         json!({"name": place(log).0, "partitions": [fields]})
@@ -40,6 +40,25 @@ impl Actor<'_> {
             _ => (*api.versions.start(), *api.versions.end()),
         };
         Command { api, version: first + self.random.below((last - first + 1) as u64) as i16, body, purpose }
+    }
+
+    /// `unanswered`: how many of its requests have no reply.
+    pub(super) fn anything(&mut self, unanswered: usize, now_ns: u64) -> Option<Command> {
+        let count = self.ledger.logs.partitions;
+        match self.random.below(100) {
+            _ if unanswered > IN_FLIGHT => None,
+            0 if count < PARTITIONS => Some(self.grow(count + 1)),
+            0..6 => Some(self.observe()),
+            6..16 => Some(self.read_some()),
+            // No request of the first client waits for other members, so it has many batches in flight.
+            choice if self.client == 0 || choice < 28 => self.produce(),
+            _ => self.take_part(now_ns),
+        }
+    }
+
+    pub(super) fn create_compacted(&mut self, tombstone_ms: &str) -> Command {
+        let policy = json!({"config": "cleanup.policy", "value": "compact"});
+        self.create("c", 1, json!([policy, {"config": "delete.retention.ms", "value": tombstone_ms}]))
     }
 
     pub(super) fn create(&mut self, name: &str, count: usize, configs: Value) -> Command {
@@ -95,7 +114,9 @@ impl Actor<'_> {
         let parts = batches.iter().map(|batch| &logs.batches[*batch]);
         let parts =
             parts.map(|it| (it.log, json!({"records": wire::from_bytes(&records::batch(it.sender, &it.records))})));
-        let body = json!({"acks": if self.random.chance(1, 4) { 1 } else { -1 }, "topics": topics(parts)});
+        // Without copies both promise the same.
+        let acks = if self.random.chance(1, 4) && !logs.has_copies { 1 } else { -1 };
+        let body = json!({"acks": acks, "topics": topics(parts)});
         (!batches.is_empty()).then(|| self.command("Produce", body, Purpose::Produce(attempts)))
     }
 

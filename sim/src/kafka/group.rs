@@ -4,6 +4,7 @@
 //! - A commit is refused if a later generation, or a later start of the broker, was known when it was sent (P5).
 //! - A commit that was answered or seen never goes back, and one that was refused is never seen (P5).
 //! - Nobody sees a commit before it is durable (P5).
+//! - When another directory takes over, that holds only for commits that were answered (P18).
 
 use super::codes::*;
 use super::wire::Parts;
@@ -46,6 +47,9 @@ pub(super) struct Group {
     pub(super) steps: u64,
     /// For each log: the last commit that was answered or seen.
     pub(super) floors: BTreeMap<usize, usize>,
+    /// The same for those that were answered.
+    answered: BTreeMap<usize, usize>,
+    pub(super) has_copies: bool,
     /// Generations in which a partition went to another member than the leader.
     pub(super) shared: u64,
     pub(super) taken: u64,
@@ -55,6 +59,10 @@ pub(super) struct Group {
 impl Group {
     pub(super) fn crashed(&mut self) {
         self.current = None;
+    }
+
+    pub(super) fn taken_over(&mut self) {
+        self.floors = self.answered.clone();
     }
 
     pub(super) fn is_stale(&self, generation: &Generation) -> bool {
@@ -110,6 +118,10 @@ impl Group {
     pub(super) fn committed(&mut self, sent: &Committing, error: i64) -> Check {
         let (number, floor) = (sent.number, sent.floor.map_or(0, |floor| self.commits[floor].offset));
         let commit = &mut self.commits[number];
+        if error == COORDINATOR_NOT_AVAILABLE && self.has_copies {
+            // It is durable, and too few copies have it.
+            return Ok(());
+        }
         if error != 0 {
             commit.is_refused = true;
             self.fenced += u64::from(error == ILLEGAL_GENERATION);
@@ -119,8 +131,8 @@ impl Group {
                 Ok(())
             };
         }
-        // Its reply waits for nothing but the force. This finds far more than the few crashes that fall just between.
-        if commit.seen.is_some_and(|step| step < self.steps) {
+        // Without copies its reply waits for nothing but the force. This finds far more than the few crashes that fall just between.
+        if !self.has_copies && commit.seen.is_some_and(|step| step < self.steps) {
             return broken("P5", format!("commit {number} was seen while its reply waited for the disk"));
         }
         if sent.is_stale {
@@ -129,6 +141,8 @@ impl Group {
         if commit.offset < floor {
             return broken("P5", format!("commit {number} goes back from offset {floor}: its owner began too early"));
         }
+        let answered = self.answered.entry(commit.log).or_default();
+        *answered = number.max(*answered);
         self.taken += 1;
         self.settle(number);
         Ok(())

@@ -88,8 +88,8 @@ impl Oracle for Ledger {
         }
         match purpose {
             Purpose::Grow(count) => {
-                // The second error says that it has so many already.
-                if [0, INVALID_PARTITIONS].contains(&reply.list("topics")[0].int("error")) {
+                // These errors say that it has so many already.
+                if [0, INVALID_PARTITIONS, TOPIC_ALREADY_EXISTS].contains(&reply.list("topics")[0].int("error")) {
                     self.logs.partitions = self.logs.partitions.max(*count);
                 } else if !self.may_be_full {
                     return broken("P14", format!("a topic can't be made or grow: {reply}"));
@@ -140,6 +140,20 @@ impl Oracle for Ledger {
 }
 
 impl Ledger {
+    pub(super) fn with_copies() -> Ledger {
+        let mut ledger = Ledger::default();
+        (ledger.logs.has_copies, ledger.group.has_copies) = (true, true);
+        ledger
+    }
+
+    /// Another directory serves. Only what was acknowledged has to be there (P18).
+    pub(super) fn taken_over(&mut self) {
+        self.logs.taken_over();
+        self.group.taken_over();
+        // Members know no leader epochs here. They begin again at their commits, which must not lie behind the logs.
+        self.clients.iter_mut().for_each(|client| (client.member.phase, client.positions) = Default::default());
+    }
+
     /// Returns where each reading goes on.
     fn read(&mut self, readings: &[Reading], reply: &Value) -> Result<Vec<i64>, Broken> {
         let (mut all, mut has_more, mut has_moved) = (Vec::new(), false, false);
@@ -200,6 +214,7 @@ impl Ledger {
             0 if matches!(step, Step::Leave) => member.id.clear(),
             0 | COORDINATOR_LOAD_IN_PROGRESS => {}
             COORDINATOR_NOT_AVAILABLE if self.may_be_full => {}
+            COORDINATOR_NOT_AVAILABLE if self.group.has_copies && matches!(step, Step::Commit(_)) => {}
             MEMBER_ID_REQUIRED => member.id = reply.text("member").into(),
             // Only a heartbeat decides: a refused commit may have been an old one.
             REBALANCE_IN_PROGRESS | ILLEGAL_GENERATION | UNKNOWN_MEMBER_ID if matches!(step, Step::Commit(_)) => {}

@@ -4,6 +4,7 @@
 //! - A batch is stored once, and behind the one that its producer has made before it (P16).
 //! - Only compaction leaves a gap: where a later record has the key, or where a tombstone was (P2, P6).
 //! - What was seen to be gone stays so. When a tombstone is gone, so are all earlier records of its key (P6).
+//! - When another directory takes over, a log has to be the same only up to its last batch that was acknowledged (P18).
 
 use super::codes::*;
 use super::records::{self, Record, Sender};
@@ -64,8 +65,13 @@ pub(super) struct Logs {
     pub(super) ends: [i64; PARTITIONS + 1],
     /// The offsets that fetches have passed in the compacted log, each with how many were gone before, and the end of the log then.
     gone: BTreeMap<i64, (usize, i64)>,
+    /// The same from before a takeover, without the first number. A copy may have missed their removal.
+    once_gone: Vec<(i64, i64)>,
+    pub(super) has_copies: bool,
     pub(super) fetched: u64,
     pub(super) repeats: u64,
+    /// Batches that were stored on too few disks.
+    pub(super) uncertain: u64,
 }
 
 impl Logs {
@@ -76,6 +82,30 @@ impl Logs {
 
     pub(super) fn exists(&self, log: usize) -> bool {
         log == COMPACTED || log < self.partitions
+    }
+
+    /// The end of the last batch of a log that was acknowledged.
+    pub(super) fn acknowledged_end(&self, log: usize) -> i64 {
+        let last = self.offsets[log].iter().rfind(|(_, (batch, _))| self.batches[*batch].is_acknowledged);
+        last.map_or(0, |(offset, _)| offset + 1)
+    }
+
+    /// The record at an offset, if it is known.
+    pub(super) fn record(&self, log: usize, offset: i64) -> Option<&Record> {
+        self.offsets[log].get(&offset).map(|(batch, index)| &self.batches[*batch].records[*index])
+    }
+
+    /// Forgets all that was only durable.
+    pub(super) fn taken_over(&mut self) {
+        for log in 0..=PARTITIONS {
+            self.ends[log] = self.acknowledged_end(log);
+            for (batch, _) in self.offsets[log].split_off(&self.ends[log]).into_values() {
+                self.batches[batch].offset = None;
+            }
+        }
+        // What has replaced the others may be lost, so the audit could not judge them.
+        let gone = std::mem::take(&mut self.gone).into_iter().map(|(offset, (_, end))| (offset, end));
+        self.once_gone.extend(gone.filter(|(_, end)| *end <= self.ends[COMPACTED]));
     }
 
     pub(super) fn attempt(&mut self, batch: usize) -> Attempt {
@@ -97,6 +127,11 @@ impl Logs {
                 return broken("P1", format!("batch {number} is out of order, but all before it were acknowledged"));
             }
             OUT_OF_ORDER_SEQUENCE_NUMBER => {}
+            NOT_ENOUGH_REPLICAS_AFTER_APPEND if self.has_copies => {
+                // That is no refusal: it may stay or not.
+                self.uncertain += 1;
+                return Ok(());
+            }
             UNKNOWN_TOPIC_OR_PARTITION if !attempt.must_exist => {}
             KAFKA_STORAGE_ERROR if may_be_full => {}
             _ => return broken("P14", format!("batch {number} is refused: {reply}")),
@@ -177,7 +212,7 @@ impl Logs {
     }
 
     fn compacted(&self, offset: i64) -> Option<&Record> {
-        self.offsets[COMPACTED].get(&offset).map(|(batch, index)| &self.batches[*batch].records[*index])
+        self.record(COMPACTED, offset)
     }
 
     fn check_not_gone(&self, reading: &Reading, offset: i64, record: &Record) -> Check {
@@ -202,10 +237,11 @@ impl Logs {
             return broken("P16", format!("log {log} has more records than were produced"));
         }
         let mut tombstones = 0;
-        for (offset, (_, end)) in &self.gone {
-            let record = self.compacted(*offset).expect("all offsets are known");
+        let gone = self.gone.iter().map(|(offset, (_, end))| (*offset, *end));
+        for (offset, end) in gone.chain(self.once_gone.iter().copied()) {
+            let record = self.compacted(offset).expect("all offsets are known");
             let is_replaced =
-                (offset + 1..*end).any(|later| self.compacted(later).is_some_and(|it| it.key == record.key));
+                (offset + 1..end).any(|later| self.compacted(later).is_some_and(|it| it.key == record.key));
             if record.key.is_none() || !(is_replaced || record.value.is_none()) {
                 return broken("P6", format!("offset {offset} is gone, and nothing had replaced it: {record:?}"));
             }

@@ -1,11 +1,13 @@
 //! Kafka's clients, while the broker is killed, loses power and finds its disk full: idempotent producers on a topic whose partitions
 //! grow, a consumer group, and a compacted topic. `logs.rs` and `group.rs` say what must hold.
+//! [`copies`] has the same clients on a broker that loses disks.
 //!
 //! Scripted tests use the codec of these clients too.
 
 mod actions;
 mod clients;
 pub mod codes;
+pub mod copies;
 mod group;
 mod ledger;
 mod logs;
@@ -65,8 +67,7 @@ fn live(seed: u64, change: &dyn Fn(&mut Config), tell: &dyn Fn(&str)) -> Result<
     change(&mut config);
     let mut world = World::start(random, config, tell)?;
     let tombstone_ms = ["0", "20"][world.random.below(2) as usize];
-    let configs = json!([{"config": "cleanup.policy", "value": "compact"}, {"config": "delete.retention.ms", "value": tombstone_ms}]);
-    ask(&mut world, 0, |it| Some(it.create("c", 1, configs)))?;
+    ask(&mut world, 0, |it| Some(it.create_compacted(tombstone_ms)))?;
     ask(&mut world, 0, |it| Some(it.create("t", 2, json!([]))))?;
     world.ledger.may_be_full = true;
     let mut world = world.live(act)?;
@@ -106,16 +107,8 @@ fn act(world: &mut World<'_>) {
     for _ in 0..2 {
         let client = world.random.below(CLIENTS as u64) as usize;
         let commits = world.ledger.group.commits_sent();
-        let (has_room, count) = (world.unanswered(client) < 6, world.ledger.logs.partitions);
-        send(world, client, |it| match it.random.below(100) {
-            _ if !has_room => None,
-            0 if count < PARTITIONS => Some(it.grow(count + 1)),
-            0..6 => Some(it.observe()),
-            6..16 => Some(it.read_some()),
-            // No request of the first client waits for other members, so it has many batches in flight.
-            choice if client == 0 || choice < 28 => it.produce(),
-            _ => it.take_part(now_ns),
-        });
+        let unanswered = world.unanswered(client);
+        send(world, client, |it| it.anything(unanswered, now_ns));
         // The time between a commit and its force is short, so somebody who is free looks at just that moment.
         if world.ledger.group.commits_sent() > commits
             && let Some(free) = (0..CLIENTS).find(|client| world.unanswered(*client) == 0)

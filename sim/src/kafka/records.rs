@@ -81,6 +81,11 @@ pub fn decode(mut bytes: &[u8]) -> Option<Fetched> {
     Some(fetched)
 }
 
+/// The leader epoch of the first batch.
+pub(super) fn leader_epoch(bytes: &[u8]) -> Option<i64> {
+    number(&mut bytes.get(8 + 4..)?, 4)
+}
+
 fn record(bytes: &[u8], base_time: i64) -> Option<(i64, Record)> {
     let rest = &mut bytes.strip_prefix(&[0])?;
     let (time, delta, key, value) = (base_time.wrapping_add(signed(rest)?), signed(rest)?, sized(rest)?, sized(rest)?);
