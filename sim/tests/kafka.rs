@@ -4,7 +4,7 @@ use crate::common::{HUNDRED, is_log_force, plain, publish, small};
 use crate::kafka_client::{Kafka, at, only_partition, produce, record, request, result};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::Effect;
+use plimsoll_core::effect::{CopyId, Effect};
 use plimsoll_core::format::layout::KAFKA_COMMITS;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Replay};
@@ -12,6 +12,7 @@ use plimsoll_sim::harness::NaiveDisk;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::records::{self, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};
+use plimsoll_sim::promise::Broken;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -23,17 +24,25 @@ fn with_topic(config: Config, settings: &str) -> Kafka {
     k
 }
 
-#[test]
-fn seeds_keep_the_promises_and_reach_what_is_checked() {
-    const SEEDS: u64 = 24;
+fn check_seeds<const N: usize>(seeds: u64, census: fn(u64) -> Result<[(&'static str, u64); N], Broken>) {
     let mut sums: BTreeMap<&str, u64> = BTreeMap::new();
-    for seed in 0..SEEDS {
-        let census = plimsoll_sim::kafka::census(seed).unwrap_or_else(|broken| panic!("seed {seed}: {broken:?}"));
+    for seed in 0..seeds {
+        let census = census(seed).unwrap_or_else(|broken| panic!("seed {seed}: {broken:?}"));
         census.into_iter().for_each(|(what, count)| *sums.entry(what).or_default() += count);
     }
     println!("{sums:?}");
-    assert!(sums.values().all(|sum| *sum >= SEEDS / 4), "{sums:?}");
-    assert_eq!(plimsoll_sim::kafka::census(0), plimsoll_sim::kafka::census(0), "P17");
+    assert!(sums.values().all(|sum| *sum >= seeds / 4), "{sums:?}");
+    assert_eq!(census(0), census(0), "P17");
+}
+
+#[test]
+fn seeds_keep_the_promises_and_reach_what_is_checked() {
+    check_seeds(24, plimsoll_sim::kafka::census);
+}
+
+#[test]
+fn p18_seeds_with_copies_keep_the_promises_and_reach_what_is_checked() {
+    check_seeds(12, plimsoll_sim::kafka::copies::census);
 }
 
 // ---- producers ----
@@ -173,6 +182,33 @@ fn a_static_member_comes_back_without_a_rebalance_and_fences_the_process_before_
     assert_eq!(errors(&mut k, &again[0]), [REBALANCE_IN_PROGRESS, 0]);
     k.restart();
     assert_eq!(errors(&mut k, &again[0]), [UNKNOWN_MEMBER_ID; 2]);
+}
+
+/// Only librdkafka is offered the request, because it would otherwise wait in silence.
+#[test]
+fn a_heartbeat_of_kip_848_is_refused_with_a_sentence() {
+    const KEY: u8 = 68;
+    let mut k = Kafka::new(plain());
+    for (software, is_offered) in [("apache-kafka-java", false), ("librdkafka", true), ("confluent-kafka-go", true)] {
+        let offers = k.call("ApiVersions", json!({"software": software}));
+        let offer = offers.list("apis").iter().find(|api| api["key"] == KEY);
+        assert_eq!(offer.map(|api| [api.int("first"), api.int("last")]), is_offered.then_some([0, 1]), "{software}");
+    }
+    let framed = |parts: &[&[u8]]| [&(parts.concat().len() as u32).to_be_bytes()[..], &parts.concat()].concat();
+    let sentence = b"Plimsoll does not support group.protocol=consumer (KIP-848); set group.protocol=classic";
+    // The correlation id, no tags and no throttling; behind the sentence no member, epoch, interval, assignment and tags.
+    let (head, error) = ([0, 0, 0, 9, 0, 0, 0, 0, 0], (UNSUPPORTED_VERSION as i16).to_be_bytes());
+    let refusal = framed(&[&head, &error, &[sentence.len() as u8 + 1], sentence, &[0; 9], &[0xff, 0]]);
+    for version in 0..=2 {
+        // The member `m` joins `g` and subscribes to `t`. From version 1 on, a pattern could follow.
+        let join = b"\x02g\x02m\0\0\0\0\0\0\0\0\x03\xe8\x02\x02t";
+        let nulls = vec![0; 3 + usize::from(version > 0)];
+        k.h.send(k.client, &framed(&[&[0, KEY, 0, version, 0, 0, 0, 9], b"\0\x03sim\0", join, &nulls]));
+        let expected = if version < 2 { (refusal.clone(), true) } else { (Vec::new(), false) };
+        assert_eq!((k.h.reply_bytes(k.client).to_vec(), k.h.is_connected(k.client)), expected, "{version}");
+    }
+    k.client = k.h.connect();
+    assert!(k.call("ListGroups", json!({})).list("groups").is_empty());
 }
 
 #[test]
@@ -322,5 +358,52 @@ fn a_consumer_that_has_read_what_a_start_no_longer_has_is_told_where_its_epoch_e
     for (read_in, stored) in [(old, 3), (new, 7)] {
         assert_eq!(k.commit(T, json!({"offset": 7, "epoch": read_in})), 0);
         assert_eq!(k.committed(T), Ok(stored));
+    }
+}
+
+#[test]
+fn a_copy_takes_over_with_a_higher_epoch_than_starts_that_it_has_missed() {
+    // The simulated clock begins before the numbers follow it.
+    const YEAR_NS: u64 = 365 * 86_400 * 1_000_000_000;
+    let start = |machine: &mut Machine| {
+        machine.kill(&mut Replay::default());
+        machine.reports.clear();
+        machine.start();
+        assert!(machine.run_until(Machine::is_ready));
+        let client = machine.connect();
+        machine.send_bytes(client, &request("Metadata", &json!({"topics": [{"name": "default"}]})));
+        only_partition(&wire::take(machine.received(client).unwrap()).unwrap().1).int("epoch")
+    };
+    for pause_ns in [0, YEAR_NS * 4] {
+        let mut machine = Machine::new(small(), Needed::Majority, 2, &Options::new(&POSIX));
+        let first = start(&mut machine);
+        assert!(machine.run_until(|machine| machine.reports.iter().any(|report| report.name == "COPIES")));
+        machine.kill(&mut Replay::default());
+        machine.wait(pause_ns);
+        let missed = [start(&mut machine), start(&mut machine)];
+        machine.kill(&mut Replay::default());
+        machine.replace_disk(CopyId(0));
+        let epochs = [first, missed[0], missed[1], start(&mut machine)];
+        assert!(epochs.is_sorted_by(|earlier, later| earlier < later), "{epochs:?}");
+    }
+}
+
+#[test]
+fn a_topic_that_is_lost_and_created_again_has_nothing_of_earlier_epochs() {
+    let end_of = |k: &mut Kafka, sought: i64| {
+        only_partition(&k.call("OffsetForLeaderEpoch", at(("u", 0), json!({"sought": sought})))).int("end")
+    };
+    let mut k = Kafka::on(with_history(), small());
+    let (old, earlier) = (epoch(&mut k), k.h.disk.clone());
+    k.expect("CREATE @u", "CREATED u");
+    publish(&mut k.h, "u", 0, 2);
+
+    let mut k = Kafka::on(earlier, small());
+    k.expect("CREATE @u", "CREATED u");
+    publish(&mut k.h, "u", 0, 5);
+    let new = epoch(&mut k);
+    for _ in 0..3 {
+        assert_eq!([end_of(&mut k, old), end_of(&mut k, new)], [0, 5]);
+        k.restart();
     }
 }
