@@ -85,6 +85,31 @@ fn p20_a_partition_that_is_fetched_from_a_copy_that_was_ahead_belongs_to_its_top
 }
 
 #[test]
+fn p16_compacted_segments_of_a_copy_that_was_ahead_come_with_their_producers() {
+    let config = Config { threshold_divisor: 1024, ..config() };
+    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "CREATE @t compact=yes\n"), "CREATED t\n");
+    let publish = |number: u64| format!("PUBN @t DURABLE 100 key=k id=7:{number}\n{}\n", "v".repeat(100));
+    for number in 0..40 {
+        if number == 15 {
+            set(&mut machine, 1, Condition::Hangs);
+        }
+        assert_eq!(machine.ask(client, &publish(number)), format!("OK {number} DURABLE\n"));
+        machine.wait(2_000_000);
+        machine.run_until(|machine| machine.runnable().is_empty());
+    }
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+
+    let client = started(&mut machine);
+    assert_eq!(machine.first(), Some(CopyId(1)));
+    assert!(machine.ask(client, "READ @t 20 1\n").starts_with("GAP 20 "));
+    assert_eq!(machine.ask(client, &publish(20)), "OK 20 DURABLE\n");
+}
+
+#[test]
 fn a_copy_that_hangs_or_fails_is_given_up_and_made_again() {
     for condition in [Condition::Hangs, Condition::Fails] {
         let mut machine = machine(3);

@@ -17,9 +17,9 @@ use super::small::{self, SmallFile};
 use super::source::Source;
 use crate::format::frame::{LogId, Salt};
 use crate::format::history::History;
-use crate::format::layout;
 use crate::format::topic_file::TopicToml;
 use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::format::{layout, producers};
 use crate::io::Io;
 use crate::log::index::Index;
 use crate::log::{Trouble, files};
@@ -235,7 +235,10 @@ impl<'a> Suspect<'a> {
         }
         all.remove(&SmallFile::Watermark);
         'files: for file in all {
-            if file.whole(io, dir, &id).await.is_some() {
+            if let Some(own) = file.whole(io, dir, &id).await {
+                if file == SmallFile::Producers {
+                    self.plan_newer_producers(plan, &current, &own).await;
+                }
                 continue;
             }
             for source in &current {
@@ -259,6 +262,21 @@ impl<'a> Suspect<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Crash story: segments came from a copy that was ahead, and had compacted them. Only its file `producers` knew the batches that
+    /// were gone from them. The primary kept its older file, and stored a repeat of such a batch again (P16).
+    async fn plan_newer_producers(&self, plan: &mut Plan<'a>, current: &[&'a Source], own: &[u8]) {
+        let Some(fetched_end) = plan.segments.last().map(|last| last.offsets.end) else { return };
+        let below = |file: &[u8]| producers::parse(file, &self.id).map_or(0, |it| it.below);
+        let (end, mut most, mut newest) = (fetched_end.max(self.end.unwrap_or(0)), below(own), None);
+        for source in current {
+            let file = SmallFile::Producers.whole(&source.io, self.dir, &self.id).await.unwrap_or_default();
+            if (most + 1..=end).contains(&below(&file)) {
+                (most, newest) = (below(&file), Some((SmallFile::Producers, file, *source)));
+            }
+        }
+        plan.small.extend(newest);
     }
 
     /// Changes the files, and adds them to `healed`. Returns false if a copy no longer has what it had for the plan.
