@@ -24,7 +24,9 @@ fn with_topic(config: Config, settings: &str) -> Kafka {
     k
 }
 
-fn check_seeds<const N: usize>(seeds: u64, census: fn(u64) -> Result<[(&'static str, u64); N], Broken>) {
+type Census<const N: usize> = Result<[(&'static str, u64); N], Broken>;
+
+fn check_seeds<const N: usize>(seeds: u64, census: fn(u64) -> Census<N>) {
     let mut sums: BTreeMap<&str, u64> = BTreeMap::new();
     for seed in 0..seeds {
         let census = census(seed).unwrap_or_else(|broken| panic!("seed {seed}: {broken:?}"));

@@ -126,7 +126,13 @@ impl World<'_> {
         }
         self.site.lag = 10;
         (self.clients, self.lines) = Default::default();
-        self.until("start", |world| world.site.is_ready)?;
+        if let Err(refused) = self.until("start", |world| world.site.is_ready) {
+            if !(is_takeover && self.site.repair()) {
+                return Err(refused);
+            }
+            self.site.start()?;
+            self.until("start", |world| world.site.is_ready)?;
+        }
         self.clients = (0..CLIENTS).map(|_| (self.site.machine.connect(), VecDeque::new())).collect();
         self.lines = self.consumers.iter().map(|_| (self.site.machine.connect(), false)).collect();
         // Topics and partitions are created without waiting for the copies.

@@ -26,6 +26,8 @@ pub(super) struct Site<'a> {
     pub(super) is_ready: bool,
     /// How many places this process has last called complete.
     complete: usize,
+    /// The last process has ended before all were complete.
+    was_incomplete: bool,
     /// All places were complete since a disk was last lost or missing.
     may_lose: bool,
     /// The directory that has served last, unless it was lost.
@@ -48,7 +50,18 @@ impl<'a> Site<'a> {
             machine.wait(UNTIL_CLOCK_COUNTS_MS * MS);
         }
         let left_out = Vec::new();
-        Site { machine, random, tell, lag: 1, is_ready: false, complete: 0, may_lose: false, first: None, left_out }
+        Site {
+            machine,
+            random,
+            tell,
+            lag: 1,
+            is_ready: false,
+            complete: 0,
+            was_incomplete: false,
+            may_lose: false,
+            first: None,
+            left_out,
+        }
     }
 
     /// Starts a process. Returns whether it serves from another directory than the last one.
@@ -71,6 +84,22 @@ impl<'a> Site<'a> {
             }
             (_, ended) => broken("P18", format!("no directory is chosen: {ended:?}")),
         }
+    }
+
+    /// A start can't know whether a copy that was not complete yet was ahead or stale. So if only that has a log, the start is refused,
+    /// and a person fetches it (P20). Returns whether that was the case.
+    pub(super) fn repair(&mut self) -> bool {
+        let is_missing = matches!(&self.machine.ended, Some(Ended::Halted(why)) if why.ends_with(": missing-log"));
+        let Some(first) = self.first.filter(|_| is_missing && std::mem::take(&mut self.was_incomplete)) else {
+            return false;
+        };
+        let works = |copy: &CopyId| {
+            self.machine.directories.get(copy.0 as usize).is_some_and(|it| it.condition == Condition::Works)
+        };
+        let copies: Vec<CopyId> = self.machine.places().into_iter().filter(|it| *it != first && works(it)).collect();
+        let repaired = self.machine.repair(first, &copies, u64::MAX);
+        (self.tell)(&format!("a repair: {repaired:?}"));
+        repaired.is_some_and(|repaired| repaired.is_ok_and(|repair| repair.hurts.is_empty()))
     }
 
     /// Whether all copies are complete that can become so.
@@ -118,6 +147,7 @@ impl<'a> Site<'a> {
 
     /// The process ends, and perhaps a disk is lost, or is missing at the next start.
     pub(super) fn crash(&mut self) {
+        self.was_incomplete = self.complete < self.machine.places().len();
         if self.random.chance(1, 3) {
             (self.tell)("the broker is killed");
             self.machine.kill(&mut self.random);
