@@ -110,6 +110,34 @@ fn p16_compacted_segments_of_a_copy_that_was_ahead_come_with_their_producers() {
 }
 
 #[test]
+fn p6_a_disk_that_comes_back_confirms_no_message_that_has_got_its_offsets() {
+    let mut machine = machine(3);
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "PUB REPLICATED a\n"), "OK 0 REPLICATED\n");
+    (1..3).for_each(|copy| set(&mut machine, copy, Condition::Hangs));
+    assert_eq!(machine.ask(client, "PUB DURABLE b\n"), "OK 1 DURABLE\n");
+    assert_eq!(machine.ask(client, "RESERVE q 2 0 1000\n"), "MSG 0 a\nMSG 1 b\nEND 2\n");
+    assert_eq!(machine.ask(client, "CONFIRM q 0 1\n"), "CONFIRMED 2\n");
+    machine.kill(&mut Replay::default());
+
+    let mut serve_with = |first_disk| {
+        for (copy, condition) in [first_disk, Condition::Works, Condition::Works].into_iter().enumerate() {
+            set(&mut machine, copy, condition);
+        }
+        machine.reports.clear();
+        machine.start();
+        assert!(machine.run_until(|machine| machine.is_ready() && complete(machine) >= 2), "{:?}", machine.reports);
+        let client = machine.connect();
+        let request = if first_disk == Condition::Works { "RESERVE q 2 0 1000\n" } else { "PUB REPLICATED other\n" };
+        let reply = machine.ask(client, request);
+        machine.kill(&mut Replay::default());
+        reply
+    };
+    assert_eq!(serve_with(Condition::Fails), "OK 1 REPLICATED\n");
+    assert_eq!(serve_with(Condition::Works), "MSG 0 a\nMSG 1 other\nEND 2\n");
+}
+
+#[test]
 fn a_copy_that_hangs_or_fails_is_given_up_and_made_again() {
     for condition in [Condition::Hangs, Condition::Fails] {
         let mut machine = machine(3);

@@ -357,7 +357,7 @@ fn a_consumer_that_has_read_what_a_start_no_longer_has_is_told_where_its_epoch_e
         let found = only_partition(&k.call("OffsetForLeaderEpoch", at(T, json!({"epoch": new, "sought": sought}))));
         assert_eq!([found.int("error"), found.int("epoch"), found.int("end")], [0, sought, end]);
     }
-    for (read_in, stored) in [(old, 3), (new, 7)] {
+    for (read_in, stored) in [(old, 3), (0, 7), (new, 7)] {
         assert_eq!(k.commit(T, json!({"offset": 7, "epoch": read_in})), 0);
         assert_eq!(k.committed(T), Ok(stored));
     }

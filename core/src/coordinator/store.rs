@@ -143,8 +143,9 @@ impl Store {
         for Commit { place, offset, leader_epoch, metadata } in commits {
             let partition = partitions.at(place).map_err(NotPublished::Refused)?;
             check_room(cx, partition, group, metadata).map_err(NotPublished::Refused)?;
-            // What the client has read behind the end of its epoch is gone, and those offsets name other messages.
-            let end = leader_epoch.and_then(|epoch| partition.end_of_epoch(cx, epoch));
+            // What the client has read behind the end of its epoch is gone, and those offsets name other messages. Some clients
+            // send epoch 0 when they know none, and their commits would never advance.
+            let end = leader_epoch.filter(|epoch| *epoch > 0).and_then(|epoch| partition.end_of_epoch(cx, epoch));
             let offset = end.map_or(*offset, |end| (*offset).min(end as i64));
             let value = Some((offset, partition.log_number(), metadata.clone()));
             GroupCommit { group: group.into(), topic: (*place.topic).into(), partition: place.index, value }

@@ -31,12 +31,13 @@ const LIVES: u64 = 6;
 const STEPS_MAX: u64 = 200_000;
 /// No client has to ask more often for one thing.
 const ATTEMPTS_MAX: u64 = 1000;
+/// No copy is that far behind another. Otherwise healing could bring back a deleted value, as docs/retention.md says.
+const TOMBSTONE_MS: &str = "86400000";
 
 struct World<'a> {
     random: Seeded,
     site: Site<'a>,
     tell: &'a dyn Fn(&str),
-    tombstone_ms: &'static str,
     ledger: Ledger,
     /// For each client of the ledger: its connection, and its requests without a reply.
     clients: Vec<(ConnectionId, VecDeque<<Ledger as Oracle>::Sent>)>,
@@ -90,7 +91,6 @@ fn live<'a>(seed: u64, change: &dyn Fn(&mut Config), tell: &'a dyn Fn(&str)) -> 
     };
     change(&mut config);
     let mut world = World {
-        tombstone_ms: ["0", "20"][random.below(2) as usize],
         random,
         site: Site::new(seed, config, tell),
         tell,
@@ -136,8 +136,8 @@ impl World<'_> {
         self.clients = (0..CLIENTS).map(|_| (self.site.machine.connect(), VecDeque::new())).collect();
         self.lines = self.consumers.iter().map(|_| (self.site.machine.connect(), false)).collect();
         // Topics and partitions are created without waiting for the copies.
-        let (tombstone_ms, partitions) = (self.tombstone_ms, self.ledger.logs.partitions.max(2));
-        self.ask(0, |it| Some(it.create_compacted(tombstone_ms)))?;
+        let partitions = self.ledger.logs.partitions.max(2);
+        self.ask(0, |it| Some(it.create_compacted(TOMBSTONE_MS)))?;
         self.ask(0, |it| Some(it.create("t", 2, json!([]))))?;
         self.ask(0, |it| Some(it.grow(partitions)))?;
         self.read_all().map_err(|broken| match broken.promise {
