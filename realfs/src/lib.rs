@@ -12,6 +12,7 @@ mod http;
 mod json;
 mod letters;
 mod owner;
+mod printed_lines;
 mod replay;
 pub mod server;
 mod text;

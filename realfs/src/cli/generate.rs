@@ -1,7 +1,7 @@
 //! `plimsoll completions` and `plimsoll manual`, made from the definition of the command line.
 
 use super::failure::{Failure, exit_code, output};
-use crate::server::PRINTED_LINES;
+use crate::printed_lines::PRINTED_LINES;
 use clap::Command;
 use clap_complete::Shell;
 use clap_complete::env::Shells;

@@ -1,8 +1,8 @@
 //! The lines for the operator on standard output, as text or JSON. `printed_lines.rs` lists them.
 
 use super::output::{self, Counted, Tell};
-use super::printed_lines::Urgency;
 use crate::escape;
+use crate::printed_lines::Urgency;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use plimsoll_core::effect::{FieldValue, Report};
 use std::io::{self, IsTerminal};

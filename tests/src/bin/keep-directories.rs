@@ -10,7 +10,7 @@ use plimsoll_tests::broker::{Broker, Connection, PATIENCE, serve};
 use plimsoll_tests::files;
 use plimsoll_tests::kept::{BACKUPS, DISKS, Setup, pack, replies, store_in, unpack};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -51,7 +51,8 @@ const CHANGED: [&str; 4] = ["QUEUES @jobs", "PENDING @jobs laundry", "READ @tele
 const CHANGED_IN_COPIES: [&str; 3] = ["QUEUES @jobs", "PENDING @jobs laundry", "READ @telemetry 0 1 META"];
 
 fn main() {
-    let binary = PathBuf::from(std::env::args().nth(1).expect("the path of the released program"));
+    let binary =
+        fs::canonicalize(std::env::args().nth(1).expect("the path of the released program")).expect("it is there");
     let version = Command::new(&binary).arg("--version").output().expect("it runs").stdout;
     let version = String::from_utf8(version).expect("text").trim().replace("plimsoll ", "");
     let version = std::env::args().nth(2).unwrap_or(version);
@@ -151,6 +152,7 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
         broker.kill();
         drop(broker);
         tear(&data.join("topics/telemetry/log"));
+        tear(&data.join("topics/invoices/log"));
     } else {
         assert!(broker.stop().success());
     }
@@ -250,7 +252,7 @@ fn commit_as_kafka(address: &str) {
 /// A work queue with settings. Of two scheduled jobs one is cancelled, and of two failed ones one is retried.
 fn write_mails(client: &mut Connection) {
     say(client, "CREATE @mails\nOPEN @mails send start order=key max-deliveries=1 retry-ms=5000 lease-ms=3600000");
-    say(client, "PUBN @mails DURABLE 8 at=4000000000000\nreminder\nPUBN @mails DURABLE 5 delay=3000000000000\nlater");
+    say(client, "PUBN @mails DURABLE 8 at=4000000000000\nreminder\nPUBN @mails DURABLE 5 delay=3600000\nlater");
     say(client, "CANCEL @mails send 1");
     for (offset, key) in [(2, "anna"), (3, "ben")] {
         say(client, &format!("PUBN @mails DURABLE 7 key={key}\nwelcome"));
@@ -260,7 +262,7 @@ fn write_mails(client: &mut Connection) {
     say(client, "RETRY @mails send all key=anna");
 }
 
-/// It comes last, so that after a kill only the commit log has its message and its acknowledgement.
+/// It comes last, so that only the commit log has forced its message and its acknowledgement.
 fn write_transaction(client: &mut Connection) {
     const PARTS: &str = "PUB @invoices DURABLE invoice 1\nACK @clicks#0 audit 0\n";
     say(client, "ENABLE transactions\nCREATE @invoices\nFETCH @clicks#0 audit 1 0");

@@ -93,7 +93,7 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
 ];
 
 impl Urgency {
-    pub(super) fn of(name: &str) -> Urgency {
+    pub(crate) fn of(name: &str) -> Urgency {
         let has_name = |lines: &[&str]| lines.iter().any(|line| line.split(' ').next() == Some(name));
         PRINTED_LINES.iter().find(|(lines, ..)| has_name(lines)).map_or(Info, |(_, urgency, _)| *urgency)
     }
