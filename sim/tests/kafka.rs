@@ -47,6 +47,12 @@ fn p18_seeds_with_copies_keep_the_promises_and_reach_what_is_checked() {
     check_seeds(12, plimsoll_sim::kafka::copies::census);
 }
 
+/// The copy that takes over has begun to create a partition, and another one has its number already.
+#[test]
+fn a_healed_number_of_partitions_covers_no_unfinished_one() {
+    plimsoll_sim::kafka::copies::run(131_000_596, &|_| {}, &|_| {}).unwrap();
+}
+
 // ---- producers ----
 
 #[test]

@@ -22,6 +22,7 @@ use crate::log::{Trouble, files};
 use crate::opened::Opened;
 use crate::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, TopicFindings, inspect};
 use crate::recovery::reading::read_whole;
+use crate::settings::Setting;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -209,19 +210,22 @@ impl Healing {
     /// Crash story: a topic had got another partition, and its disk was lost. The start fetched the messages of that partition from a
     /// copy that was ahead, but not their new number. The partition became a topic of its own, and its name kept the topic from growing.
     async fn heal_growth(&mut self, findings: &DirectoryFindings) -> Result<(), Trouble> {
-        let folders: BTreeSet<&str> = findings.topics.iter().map(|topic| &topic.name[..]).collect();
+        let folders: BTreeSet<&str> =
+            findings.topics.iter().filter(|topic| !topic.is_unfinished()).map(|topic| &topic.name[..]).collect();
         for topic in findings.topics.iter().filter(|topic| topic.conclusion != Conclusion::Corrupt) {
             let (dir, count) = (topic.dir(), topic.toml.settings.partitions());
-            let next = names::partition(topic.toml.name.as_ref().unwrap_or(&topic.name), count);
-            if !folders.contains(&*names::folder(&next)) {
-                continue;
-            }
+            let name = topic.toml.name.as_ref().unwrap_or(&topic.name);
+            // A start undoes an unfinished creation, so the number must not cover one.
+            let is_there = |index: &u32| folders.contains(&*names::folder(&names::partition(name, *index)));
+            let Some(last) = (count..).take_while(is_there).last() else { continue };
             // The number only grows, so within an epoch the file with the highest one is the newest.
             let (mut most, mut newest) = (count, None);
             for source in self.sources.iter().filter(|it| it.ancestor(&self.history) == Some(self.history.epoch())) {
                 let file = SmallFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
-                if let Some(toml) = TopicToml::parse(&file).ok().filter(|toml| toml.settings.partitions() > most) {
-                    (most, newest) = (toml.settings.partitions(), Some((toml.render(), source.name.clone())));
+                if let Some(mut toml) = TopicToml::parse(&file).ok().filter(|toml| toml.settings.partitions() > most) {
+                    most = toml.settings.partitions();
+                    toml.settings.set(Setting::Partitions, Some(most.min(last + 1).into()));
+                    newest = Some((toml.render(), source.name.clone()));
                 }
             }
             if let Some((text, from)) = newest {
