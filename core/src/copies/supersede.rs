@@ -8,7 +8,7 @@
 //! |---|---|---|
 //! | anything | has the same, or has recorded its removal | it goes |
 //! | a whole record or small file | is damaged there | the copy stays as it is, until the primary is healed |
-//! | a log | lacks it, and would know of its removal | the same |
+//! | a log | lacks it, and would know of its removal | the same, unless the log names offsets that were used again |
 //! | anything else | has another message there, or nothing | the file is kept aside |
 //!
 //! That holds for the frames in its commit log too, which its segments may lack.
@@ -125,9 +125,11 @@ impl Comparison<'_> {
             let is_there = own.is_some() || !list_or_nothing(&self.primary, &dir).await?.is_empty();
             let is_same = is_there && own.is_none_or(|own| Some(own) == id);
             is_same_topic &= is_same || dir != topic;
+            let of_topic = if is_there { None } else { self.source.topic_of_queue(&dir).await };
             let is_missed = || {
+                let is_abandoned = self.source.names_reused_offsets(&self.recorder.get(), &dir, of_topic);
                 let would_know = self.source.has_known_removals(&self.recorder.get()) && id.is_some();
-                self.expected.contains(&dir) || (would_know && (is_same_topic || dir == topic))
+                self.expected.contains(&dir) || (would_know && !is_abandoned && (is_same_topic || dir == topic))
             };
             let found = match id {
                 Some(id) if is_same => self.log(&dir, id).await?,

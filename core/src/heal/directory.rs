@@ -355,6 +355,8 @@ impl Healing {
             _ if !is_there => Some(Unhealed::Missing),
             None => Some(Unhealed::Corrupt),
             _ if !plan.missing_groups.is_empty() => Some(Unhealed::Group(plan.missing_groups[0].clone())),
+            // The disk was too full to fetch it, and the group would begin anew.
+            _ if !is_done && !plan.vanished_groups.is_empty() => Some(Unhealed::Group(plan.vanished_groups[0].clone())),
             // A copy that has failed counts as one that is not there.
             Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(Unhealed::Short),
         };
@@ -374,7 +376,7 @@ impl Healing {
             let Some(id) = small::log_id(&source.io, dir).await.filter(is_live) else { continue };
             let is_of_last_epoch = source.ancestor(history) == Some(history.epoch()) && source.is_current(history, &id);
             if (is_of_last_epoch || source.has_known_removals(history))
-                && !self.names_reused_offsets(source, dir).await
+                && !source.names_reused_offsets(history, dir, source.topic_of_queue(dir).await)
                 && !small::is_unfinished(&source.io, dir, &id).await
                 && self.has_same_topic(source, dir).await
             {
@@ -382,22 +384,6 @@ impl Healing {
             }
         }
         None
-    }
-
-    /// Whether this log of a copy speaks of offsets of other logs, which were served without it since.
-    ///
-    /// Crash story: a broker created a work queue, the commit log or the log of Kafka's commits, and its disk went missing before a copy
-    /// had that. A copy took over and gave the offsets to other messages. When the disk was back, the log was fetched from it.
-    async fn names_reused_offsets(&self, source: &Source, dir: &str) -> bool {
-        let Some(epoch) = source.ancestor(&self.history) else { return false };
-        let is_start_since = |number| self.history.epochs.iter().any(|it| it.number > number && !it.is_repair);
-        let topic = layout::parent(layout::parent(dir));
-        let is_served = |id| self.history.first_offset_after(&id, epoch.number).is_some();
-        is_start_since(epoch.number)
-            && match layout::is_queue(dir) {
-                true => small::log_id(&source.io, topic).await.is_some_and(is_served),
-                false => [layout::COMMIT_LOG, layout::KAFKA_COMMITS].iter().any(|name| dir == layout::topic(name)),
-            }
     }
 
     /// For a work queue: whether it does not belong to another topic of the same name.

@@ -67,6 +67,8 @@ pub(super) struct Plan<'a> {
     lacks_small: bool,
     /// The files of groups that have vanished, and that no current copy has. Recovery would take the groups for new.
     pub(super) missing_groups: Vec<String>,
+    /// Those that have vanished, and are fetched.
+    pub(super) vanished_groups: Vec<String>,
     /// A copy could not be read.
     pub(super) has_failed: bool,
 }
@@ -112,6 +114,7 @@ impl<'a> Suspect<'a> {
             hole: None,
             lacks_small: false,
             missing_groups: Vec::new(),
+            vanished_groups: Vec::new(),
             has_failed: false,
         };
         let mut current = Vec::new();
@@ -245,6 +248,9 @@ impl<'a> Suspect<'a> {
                 let read = file.read(&source.io, dir, &id).await;
                 plan.has_failed |= read.is_err();
                 if let Ok(Some(content)) = read {
+                    if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {
+                        plan.vanished_groups.push(file.path(dir));
+                    }
                     plan.small.push((file, content, source));
                     continue 'files;
                 }

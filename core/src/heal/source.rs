@@ -1,8 +1,10 @@
 //! A copy as a source for healing, and how its history relates to that of the primary.
 
+use super::small;
 use crate::format::copies_file::Membership;
 use crate::format::frame::LogId;
 use crate::format::history::{Epoch, History};
+use crate::format::layout;
 use crate::history;
 use crate::io::Io;
 use alloc::string::String;
@@ -61,6 +63,25 @@ impl Source {
             let has_followed = self.is_of(epoch.last_run) && epoch.broken_run != epoch.last_run.1;
             has_followed && own.first_offset_after(log, epoch.number).is_none()
         })
+    }
+
+    /// The id of the topic, if this directory is that of one of its work queues.
+    pub(crate) async fn topic_of_queue(&self, dir: &str) -> Option<LogId> {
+        if layout::is_queue(dir) { small::log_id(&self.io, layout::parent(layout::parent(dir))).await } else { None }
+    }
+
+    /// Whether a log that the primary lacks speaks of offsets of other logs, which were served without it since.
+    /// `topic`: see [`Source::topic_of_queue`].
+    ///
+    /// Crash story: a broker created a work queue, the commit log or the log of Kafka's commits, and its disk went missing before a copy
+    /// had that. A copy took over and gave the offsets to other messages. When the disk was back, the log was fetched from it.
+    pub(crate) fn names_reused_offsets(&self, own: &History, dir: &str, topic: Option<LogId>) -> bool {
+        let Some(epoch) = self.ancestor(own) else { return false };
+        own.epochs.iter().any(|later| later.number > epoch.number && !later.is_repair)
+            && match topic {
+                Some(topic) => own.first_offset_after(&topic, epoch.number).is_some(),
+                None => [layout::COMMIT_LOG, layout::KAFKA_COMMITS].iter().any(|name| dir == layout::topic(name)),
+            }
     }
 
     /// Whether the primary was repaired since they had the same epoch.

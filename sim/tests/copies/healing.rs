@@ -632,6 +632,14 @@ fn p20_seeds_that_have_lost_the_last_trace_of_a_message() {
     }
 }
 
+/// Only a copy that was left behind has a commit log; a group's file has vanished, and the disk is too full to fetch it.
+#[test]
+fn p20_seeds_whose_start_does_not_fetch_a_file() {
+    for seed in [131_000_198, 131_000_266] {
+        assert_eq!(damage::run(seed, None, false).verdict, Verdict::Clean, "{seed}");
+    }
+}
+
 #[test]
 fn seeds_that_damage_copies_keep_every_promise() {
     let batch = Batch { first: 0, count: 200, threads: 2, twice: false, mutant: None };
