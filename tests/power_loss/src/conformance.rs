@@ -172,9 +172,8 @@ impl Rig {
 
     /// Reads the content of an image, or says why it can't be read.
     fn read(&mut self, image: &Image) -> Result<Result<Tree, String>, Failure> {
-        self.disk.reload(image.clone())?;
-        if let Err(failure) = self.disk.mount() {
-            return Ok(Err(failure.to_string()));
+        if let Err(why) = self.disk.mount_image(image)? {
+            return Ok(Err(why));
         }
         let data = self.disk.at().join("data");
         let tree = Actor::start(&self.disk, &data).and_then(|mut actor| actor.tree());

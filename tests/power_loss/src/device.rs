@@ -233,6 +233,24 @@ impl Disk {
         Ok(())
     }
 
+    /// Mounts what a power loss has left, or says why it can't be mounted. A mount(8) that is killed has not judged the image, so
+    /// it runs once more on the same bytes.
+    ///
+    /// # Errors
+    /// Like [`Disk::reload`].
+    pub fn mount_image(&mut self, image: &Image) -> Result<Result<(), String>, Failure> {
+        let mut attempt = || self.reload(image.clone()).map(|()| self.mount().map_err(|Failure(why)| why));
+        match attempt()? {
+            Err(why) if why.contains("(signal: ") => {
+                // The kernel ends a process in whose system call it has met a bug of its own.
+                let kernel = run(Command::new("sh").args(["-c", "dmesg --level=emerg,alert,crit | tail -n 20"]))?;
+                eprintln!("power-loss: mounting again after {why}\n{}", String::from_utf8_lossy(&kernel.stdout));
+                attempt()
+            }
+            mounted => Ok(mounted),
+        }
+    }
+
     /// Unmounts the file system, if it is mounted.
     ///
     /// # Errors

@@ -234,8 +234,7 @@ impl Rig {
     }
 
     fn put(&mut self, image: &Image) -> Result<Result<(), Broken>, Failure> {
-        self.disk.reload(image.clone())?;
-        Ok(self.disk.mount().map_err(|failure| Broken::Unmountable(failure.to_string())))
+        Ok(self.disk.mount_image(image)?.map_err(Broken::Unmountable))
     }
 
     fn start_and_audit(&self, expected: &Expected) -> Result<ShownAt, Broken> {

@@ -199,7 +199,8 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
             let seen = |summary: &Summary| match control {
                 // The messages are missing, or the broker notices that itself and refuses to start (P7).
                 Control::Files => summary.lost_acked + summary.refused > 0,
-                Control::Directories | Control::DirectoriesAtRoll => summary.broken() > 0,
+                // An image that can't be mounted says nothing of the broker.
+                Control::Directories | Control::DirectoriesAtRoll => summary.broken() > summary.unmountable,
             };
             Ok(if summaries.iter().any(seen) { ExitCode::SUCCESS } else { ExitCode::from(10) })
         }

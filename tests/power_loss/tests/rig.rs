@@ -104,7 +104,11 @@ fn a_broker_that_does_not_force_directories_loses_progress() {
 fn a_roll_without_a_directory_force_can_not_be_seen_here() {
     let (code, lines) = run("control directories-at-roll --images 40 --sessions 1 --replies 100", &FILE_SYSTEMS);
     for line in &lines {
-        assert!(["refused", "lostAcked", "otherwise"].iter().all(|none| line.number(none) == 0), "{}", line.0);
+        assert!(
+            ["refused", "lostAcked", "unmountable", "otherwise"].iter().all(|none| line.number(none) == 0),
+            "{}",
+            line.0
+        );
     }
     assert_eq!(code, Some(10), "nothing was found");
 }
