@@ -84,29 +84,83 @@ fn p20_a_partition_that_is_fetched_from_a_copy_that_was_ahead_belongs_to_its_top
     assert!(reply.starts_with("ALTERED "), "{reply}");
 }
 
-#[test]
-fn p16_compacted_segments_of_a_copy_that_was_ahead_come_with_their_producers() {
-    let config = Config { threshold_divisor: 1024, ..config() };
+fn numbered(number: u64) -> String {
+    format!("PUBN @t DURABLE 100 key=k id=7:{number}\n{}\n", "v".repeat(100))
+}
+
+/// The first disk is lost. The second has hung before message 15, and the third has compacted all 40.
+fn compacted_ahead(config: Config) -> Machine {
+    let config = Config { threshold_divisor: 1024, ..config };
     let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
     let client = started(&mut machine);
     assert_eq!(machine.ask(client, "CREATE @t compact=yes\n"), "CREATED t\n");
-    let publish = |number: u64| format!("PUBN @t DURABLE 100 key=k id=7:{number}\n{}\n", "v".repeat(100));
     for number in 0..40 {
         if number == 15 {
             set(&mut machine, 1, Condition::Hangs);
         }
-        assert_eq!(machine.ask(client, &publish(number)), format!("OK {number} DURABLE\n"));
+        assert_eq!(machine.ask(client, &numbered(number)), format!("OK {number} DURABLE\n"));
         machine.wait(2_000_000);
         machine.run_until(|machine| machine.runnable().is_empty());
     }
     machine.kill(&mut Replay::default());
     machine.replace_disk(CopyId(0));
     set(&mut machine, 1, Condition::Works);
+    machine
+}
 
+#[test]
+fn p16_compacted_segments_of_a_copy_that_was_ahead_come_with_their_producers() {
+    // The power fails after each file that is healed, and at last not at all.
+    for healed in 1.. {
+        let mut machine = compacted_ahead(config());
+        machine.reports.clear();
+        machine.start();
+        let (mut seen, mut changes) = (Vec::new(), 0);
+        while changes < healed && !machine.is_ready() {
+            match machine.runnable().first() {
+                Some(next) => machine.execute(*next),
+                None => assert!(machine.sleep()),
+            }
+            let mut files = Vec::from_iter(machine.content_of(CopyId(1)).tree());
+            files.retain(|(path, _)| path.starts_with("topics/t/") && path.ends_with(".log"));
+            changes += u32::from(std::mem::replace(&mut seen, files) != seen);
+        }
+        let was_ready = machine.is_ready();
+        machine.lose_power(&mut Replay::default());
+
+        let client = started(&mut machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert!(machine.ask(client, "READ @t 20 1\n").starts_with("GAP 20 "), "after {healed} files");
+        assert_eq!(machine.ask(client, &numbered(20)), "OK 20 DURABLE\n", "after {healed} files");
+        if was_ready {
+            return assert!(healed > 3);
+        }
+    }
+}
+
+#[test]
+fn p16_a_disk_that_is_too_full_for_the_vanished_producers_is_not_served() {
+    // With a ballast, recovery itself has room.
+    let mut machine = compacted_ahead(Config { ballast_bytes: 1 << 20, ..config() });
+    started(&mut machine);
+    machine.run_until(|machine| machine.runnable().is_empty());
+    machine.kill(&mut Replay::default());
+    machine.remove_tree(CopyId(1), "topics/t/producers");
+    let disk = &mut machine.directories[1].disk;
+    disk.set_capacity(Some(disk.used_bytes()));
+    machine.reports.clear();
+    machine.start();
+    assert!(!machine.run_until(Machine::is_ready), "{:?}", machine.reports);
+    assert!(
+        matches!(&machine.ended, Some(Ended::Halted(why)) if why.ends_with("producers-unreadable")),
+        "{:?}",
+        machine.ended
+    );
+
+    machine.kill(&mut Replay::default());
+    machine.directories[1].disk.set_capacity(None);
     let client = started(&mut machine);
-    assert_eq!(machine.first(), Some(CopyId(1)));
-    assert!(machine.ask(client, "READ @t 20 1\n").starts_with("GAP 20 "));
-    assert_eq!(machine.ask(client, &publish(20)), "OK 20 DURABLE\n");
+    assert_eq!(machine.ask(client, &numbered(20)), "OK 20 DURABLE\n");
 }
 
 #[test]

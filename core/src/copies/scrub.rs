@@ -78,7 +78,8 @@ impl Scrub<'_> {
         let (dir, id) = (String::from(log.borrow().dir()), log.borrow().id());
         let segments: Vec<_> = {
             let log = log.borrow();
-            let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.own_durable()]);
+            // Also what only the commit log has forced: a checkpoint frees that without reading the file.
+            let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.durable_in_file()]);
             log.segments().iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
         };
         let (active, durable) = (log.borrow().active().base, log.borrow().durable());
@@ -95,8 +96,8 @@ impl Scrub<'_> {
             let was_read = self.place.is_none() && base < active && layout::is_of_topic(&dir);
             self.rest(FILE_BYTES).await;
             let records = Records::of_segment(&self.io, &dir, id, base, None);
-            let has_unforced = base == active && offsets.end.max(base) < durable;
-            let is_whole = async |scrub: &mut Self| was_read || scrub.has_all(records, offsets, has_unforced).await;
+            let has_unwritten = base == active && offsets.end.max(base) < durable;
+            let is_whole = async |scrub: &mut Self| was_read || scrub.has_all(records, offsets, has_unwritten).await;
             if !self.counts() || (self.drop_cache(&path).await && is_whole(self).await) {
                 continue;
             }
@@ -126,8 +127,8 @@ impl Scrub<'_> {
         true
     }
 
-    /// `has_unforced`: more frames may follow. The commit log has them, but a start must be able to read their place.
-    async fn has_all(&mut self, mut records: Records, mut offsets: Range<u64>, has_unforced: bool) -> bool {
+    /// `has_unwritten`: more frames may follow. The commit log has them, but a start must be able to read their place.
+    async fn has_all(&mut self, mut records: Records, mut offsets: Range<u64>, has_unwritten: bool) -> bool {
         while !offsets.is_empty() {
             let Some(record) = records.seek(offsets.start).await.filter(|it| it.offsets.start == offsets.start) else {
                 return false;
@@ -137,7 +138,7 @@ impl Scrub<'_> {
             self.pace.checked_bytes.update(|checked| checked + bytes);
             self.rest(bytes).await;
         }
-        records.flawed.is_empty() && !(has_unforced && records.seek(u64::MAX).await.is_none() && records.has_failed)
+        records.flawed.is_empty() && !(has_unwritten && records.seek(u64::MAX).await.is_none() && records.has_failed)
     }
 
     async fn rest(&mut self, bytes: u64) {

@@ -125,7 +125,7 @@ impl Comparison<'_> {
             let is_there = own.is_some() || !list_or_nothing(&self.primary, &dir).await?.is_empty();
             let is_same = is_there && own.is_none_or(|own| Some(own) == id);
             is_same_topic &= is_same || dir != topic;
-            let of_topic = if is_there || dir == topic { None } else { small::log_id(&self.copy, topic).await };
+            let of_topic = if is_there { None } else { small::topic_of_queue(&self.copy, &dir).await };
             let is_missed = || {
                 let is_abandoned = self.source.names_reused_offsets(&self.recorder.get(), &dir, of_topic);
                 let would_know = self.source.has_known_removals(&self.recorder.get()) && id.is_some();

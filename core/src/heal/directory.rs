@@ -20,7 +20,9 @@ use crate::history;
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
 use crate::opened::Opened;
-use crate::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, TopicFindings, inspect};
+use crate::recovery::inspect::{
+    Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, TopicFindings, inspect,
+};
 use crate::recovery::reading::read_whole;
 use crate::settings::Setting;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -72,6 +74,8 @@ pub(crate) enum Unhealed {
     Short(u64),
     /// It lacks the file of a group, and recovery can't see that.
     Group(String),
+    /// Its file `producers` is missing or too old, and recovery can't see that.
+    Producers,
 }
 
 impl Healing {
@@ -162,6 +166,7 @@ impl Healing {
                 Unhealed::Missing => findings.condemn(dir, MISSING_LOG, 0),
                 Unhealed::Short(offset) => findings.condemn(dir, BELOW_COPY, *offset),
                 Unhealed::Group(file) => findings.condemn(file, MISSING_GROUP, 0),
+                Unhealed::Producers => findings.condemn(&layout::producers(dir), PRODUCERS_UNREADABLE, 0),
             }
         }
         Ok(Ok(findings))
@@ -357,6 +362,9 @@ impl Healing {
             _ if !plan.missing_groups.is_empty() => Some(Unhealed::Group(plan.missing_groups[0].clone())),
             // The disk was too full to fetch it, and the group would begin anew.
             _ if !is_done && !plan.vanished_groups.is_empty() => Some(Unhealed::Group(plan.vanished_groups[0].clone())),
+            _ if !is_done && plan.fetches_producers() && log.is_some_and(TopicFindings::may_lack_publishes) => {
+                Some(Unhealed::Producers)
+            }
             // A copy that has failed counts as one that is not there.
             Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(Unhealed::Short),
         };
@@ -372,27 +380,21 @@ impl Healing {
         if let Some((id, _)) = history.logs.iter().find(|(id, log)| log.dir == dir && is_live(id)) {
             return Some(*id);
         }
+        let own_topic = small::topic_of_queue(&self.io, dir).await;
         for source in &self.sources {
             let Some(id) = small::log_id(&source.io, dir).await.filter(is_live) else { continue };
+            let topic = small::topic_of_queue(&source.io, dir).await;
             let is_of_last_epoch = source.ancestor(history) == Some(history.epoch()) && source.is_current(history, &id);
             if (is_of_last_epoch || source.has_known_removals(history))
-                && !source.names_reused_offsets(history, dir, source.topic_of_queue(dir).await)
+                && !source.names_reused_offsets(history, dir, topic)
                 && !small::is_unfinished(&source.io, dir, &id).await
-                && self.has_same_topic(source, dir).await
+                // A work queue may belong to another topic of the same name.
+                && own_topic.zip(topic).is_none_or(|(own, other)| own == other)
             {
                 return Some(id);
             }
         }
         None
-    }
-
-    /// For a work queue: whether it does not belong to another topic of the same name.
-    async fn has_same_topic(&self, source: &Source, dir: &str) -> bool {
-        let topic = layout::parent(layout::parent(dir));
-        !layout::is_queue(dir) || {
-            let ids = small::log_id(&self.io, topic).await.zip(small::log_id(&source.io, topic).await);
-            ids.is_none_or(|(own, other)| own == other)
-        }
     }
 }
 
@@ -401,7 +403,7 @@ impl Healing {
 async fn has_more(io: &Io, is_clean: bool, log: &TopicFindings) -> IoResult<bool> {
     let (dir, last) = (log.dir(), log.segments.last().expect("a whole log has a segment"));
     let is_missing = |file: &SmallFile| match file {
-        SmallFile::Producers => !log.dedup.is_stored,
+        SmallFile::Producers => !log.dedup.is_stored || log.may_lack_publishes(),
         SmallFile::Group(name) => !log.groups.iter().any(|(group, _)| group == name),
         SmallFile::Toml | SmallFile::Watermark => false,
     };

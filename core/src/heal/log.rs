@@ -5,7 +5,8 @@
 //! 1. The watermark is replaced by one without the clean mark. So the next start trusts no name that this one has made.
 //! 2. The segments are replaced, the oldest first. Each is written and forced under a temporary name, and the damaged
 //!    one gets a second name in `damaged/` before the rename. So each has at least the records that it had.
-//! 3. The small files follow, because a group's offset must not be above the end of the log.
+//! 3. The small files follow, because neither a group's offset nor a remembered publish may be above the end of the log. If `producers`
+//!    is left older than compacted segments, the next start sees that.
 //!
 //! A log that is missing altogether is built under a temporary name, and then renamed. No copy is changed, so the next
 //! start can do the rest.
@@ -87,6 +88,10 @@ impl Plan<'_> {
     /// Whether the log is whole afterwards.
     pub(super) fn is_complete(&self) -> bool {
         self.hole.is_none() && !self.lacks_small && self.missing_groups.is_empty()
+    }
+
+    pub(super) fn fetches_producers(&self) -> bool {
+        self.small.iter().any(|(file, ..)| *file == SmallFile::Producers)
     }
 
     /// The files that it heals.
@@ -273,7 +278,7 @@ impl<'a> Suspect<'a> {
     /// Crash story: segments came from a copy that was ahead, and had compacted them. Only its file `producers` knew the batches that
     /// were gone from them. The primary kept its older file, and stored a repeat of such a batch again (P16).
     async fn plan_newer_producers(&self, plan: &mut Plan<'a>, current: &[&'a Source], own: &[u8]) {
-        let Some(fetched_end) = plan.segments.last().map(|last| last.offsets.end) else { return };
+        let fetched_end = plan.segments.last().map_or(0, |last| last.offsets.end);
         let below = |file: &[u8]| producers::parse(file, &self.id).map_or(0, |it| it.below);
         let (end, mut most, mut newest) = (fetched_end.max(self.end.unwrap_or(0)), below(own), None);
         for source in current {

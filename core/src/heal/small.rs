@@ -90,6 +90,11 @@ pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
     }
 }
 
+/// The id of the topic, if this directory is that of one of its work queues.
+pub(crate) async fn topic_of_queue(io: &Io, dir: &str) -> Option<LogId> {
+    if layout::is_queue(dir) { log_id(io, layout::parent(layout::parent(dir))).await } else { None }
+}
+
 /// The start and the persisted line of a log.
 pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<Slot> {
     slots_of(&SmallFile::Watermark.whole(io, dir, id).await?, id).current()

@@ -1,6 +1,5 @@
 //! A copy as a source for healing, and how its history relates to that of the primary.
 
-use super::small;
 use crate::format::copies_file::Membership;
 use crate::format::frame::LogId;
 use crate::format::history::{Epoch, History};
@@ -65,13 +64,8 @@ impl Source {
         })
     }
 
-    /// The id of the topic, if this directory is that of one of its work queues.
-    pub(crate) async fn topic_of_queue(&self, dir: &str) -> Option<LogId> {
-        if layout::is_queue(dir) { small::log_id(&self.io, layout::parent(layout::parent(dir))).await } else { None }
-    }
-
     /// Whether a log that the primary lacks speaks of offsets of other logs, which were served without it since.
-    /// `topic`: see [`Source::topic_of_queue`].
+    /// `topic`: see [`super::small::topic_of_queue`].
     ///
     /// Crash story: a broker created a work queue, the commit log or the log of Kafka's commits, and its disk went missing before a copy
     /// had that. A copy took over and gave the offsets to other messages. When the disk was back, the log was fetched from it.

@@ -408,6 +408,11 @@ impl Log {
         self.commit.own_durable
     }
 
+    /// Everything below this offset is durable, and was written to the log's own file.
+    pub(crate) fn durable_in_file(&self) -> u64 {
+        self.durable().min(self.commit.written)
+    }
+
     /// Whether clients publish to it: it is neither a journal nor the commit log.
     fn has_publishers(&self) -> bool {
         layout::is_of_topic(&self.dir)

@@ -107,6 +107,7 @@ pub const UNKNOWN_FORMAT: &str = "unknown-format";
 pub(crate) const MISSING_LOG: &str = "missing-log";
 /// The same for an ordered group.
 pub(crate) const MISSING_GROUP: &str = "missing-group";
+pub(crate) const PRODUCERS_UNREADABLE: &str = "producers-unreadable";
 
 /// What is damaged, and where.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -351,6 +352,13 @@ impl TopicFindings {
     /// The topic's name, or `topic/queue` for a journal.
     pub fn full_name(&self) -> String {
         self.group.as_ref().map_or(self.name.clone(), |group| format!("{}/{group}", self.name))
+    }
+
+    /// Whether messages are gone whose publishes the `producers` file does not reach. Either they had no ids, or the file is too old.
+    pub(crate) fn may_lack_publishes(&self) -> bool {
+        let ends = self.segments.iter().skip(1).map(|next| next.base).chain([self.end]);
+        let mut thinned = self.segments.iter().zip(ends).filter(|(segment, _)| segment.removed > 0);
+        self.start > self.stored_below || thinned.any(|(_, end)| end > self.stored_below)
     }
 
     /// The topic, and the journals of its work queues.
@@ -683,7 +691,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         topic.producers_bytes = file.len() as u64;
         producers = match producers::parse(&file, &topic.toml.log_id) {
             Some(producers) => producers,
-            None => return ended(topic.damaged("producers-unreadable", path, 0, 0)),
+            None => return ended(topic.damaged(PRODUCERS_UNREADABLE, path, 0, 0)),
         };
     }
 

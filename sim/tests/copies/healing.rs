@@ -640,6 +640,12 @@ fn p20_seeds_whose_start_does_not_fetch_a_file() {
     }
 }
 
+/// A segment is cut where only the commit log has forced it. After the scrub the only copy is lost.
+#[test]
+fn p20_the_scrub_reads_what_only_the_commit_log_has_forced() {
+    assert_eq!(damage::run(131_000_453, None, false).verdict, Verdict::Clean);
+}
+
 #[test]
 fn seeds_that_damage_copies_keep_every_promise() {
     let batch = Batch { first: 0, count: 200, threads: 2, twice: false, mutant: None };

@@ -15,6 +15,7 @@ use crate::format::queue_state::QueueState;
 use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::io::Io;
 use crate::log::create::new_log_id;
+use crate::recovery::inspect::PRODUCERS_UNREADABLE;
 use crate::recovery::redo::Redo;
 use alloc::format;
 use alloc::string::String;
@@ -317,7 +318,7 @@ impl Survey<'_> {
                      its message is stored again"
                 .into(),
         };
-        self.plan.hurt_file(&log.name, &path, "producers-unreadable", note);
+        self.plan.hurt_file(&log.name, &path, PRODUCERS_UNREADABLE, note);
         self.plan.write(path, producers::encode(&known.unwrap_or_default(), &log.toml.log_id));
         Ok(())
     }
