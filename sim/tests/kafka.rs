@@ -53,6 +53,11 @@ fn a_healed_number_of_partitions_covers_no_unfinished_one() {
     plimsoll_sim::kafka::copies::run(131_000_596, &|_| {}, &|_| {}).unwrap();
 }
 
+#[test]
+fn a_healed_segment_can_lack_a_tombstone_that_was_replaced() {
+    plimsoll_sim::kafka::copies::run(132_000_190, &|_| {}, &|_| {}).unwrap();
+}
+
 // ---- producers ----
 
 #[test]

@@ -217,7 +217,11 @@ impl Logs {
 
     fn check_not_gone(&self, reading: &Reading, offset: i64, record: &Record) -> Check {
         let mut gone = self.gone.range(offset..).filter(|(_, (before, _))| *before < reading.gone).map(|(at, _)| *at);
-        let deletes = |later: &Record| later.value.is_none() && later.key.is_some() && later.key == record.key;
+        // With copies no tombstone expires, as the audit checks. One that was replaced can be gone from a healed segment, while an
+        // older segment is not compacted yet.
+        let deletes = |later: &Record| {
+            !self.has_copies && later.value.is_none() && later.key.is_some() && later.key == record.key
+        };
         if reading.log == COMPACTED
             && let Some(at) = gone.find(|at| *at == offset || self.compacted(*at).is_some_and(deletes))
         {
@@ -242,7 +246,7 @@ impl Logs {
             let record = self.compacted(offset).expect("all offsets are known");
             let is_replaced =
                 (offset + 1..end).any(|later| self.compacted(later).is_some_and(|it| it.key == record.key));
-            if record.key.is_none() || !(is_replaced || record.value.is_none()) {
+            if record.key.is_none() || !(is_replaced || (record.value.is_none() && !self.has_copies)) {
                 return broken("P6", format!("offset {offset} is gone, and nothing had replaced it: {record:?}"));
             }
             tombstones += u64::from(!is_replaced);

@@ -647,6 +647,11 @@ fn p20_the_scrub_reads_what_only_the_commit_log_has_forced() {
 }
 
 #[test]
+fn p20_a_repair_says_how_to_correct_a_flipped_format_that_no_current_copy_has() {
+    assert_eq!(damage::run(132_001_313, None, false).verdict, Verdict::Clean);
+}
+
+#[test]
 fn seeds_that_damage_copies_keep_every_promise() {
     let batch = Batch { first: 0, count: 200, threads: 2, twice: false, mutant: None };
     let (mut healed, mut whole, mut beyond) = (0, 0, 0);

@@ -224,7 +224,14 @@ impl World {
             self.machine.repair(primary, &copies, self.seeded.below(1500));
             self.machine.lose_power(&mut self.losses);
         }
-        let repaired = self.machine.repair(primary, &copies, u64::MAX);
+        let mut repaired = self.machine.repair(primary, &copies, u64::MAX);
+        let questions = repaired.iter().flatten().flat_map(|repair| &repair.questions);
+        let formats = questions.filter(|it| it.contains("write \"format = 1\"")).filter_map(|it| it.split_once(": "));
+        let paths: Vec<String> = formats.map(|(path, _)| path.into()).collect();
+        if !paths.is_empty() {
+            paths.iter().for_each(|path| self.write_format_1(path));
+            repaired = self.machine.repair(primary, &copies, u64::MAX);
+        }
         self.note(&format!("a repair with {copies:?}: {repaired:?}"));
         self.start();
         self.run_until(20, World::is_complete);
@@ -249,6 +256,17 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    /// Only a person knows that a damaged number is not the format of a newer version. The repair says what to write.
+    fn write_format_1(&mut self, path: &str) {
+        const KEY: &[u8] = b"\nformat = ";
+        self.note(&format!("the operator corrects the format in {path}"));
+        self.machine.tamper(self.primary, &|disk| {
+            let file = disk.read_file(path).expect("the repair has read it");
+            let at = KEY.len() + file.windows(KEY.len()).position(|it| it == KEY).expect("it names a format");
+            crate::disk::Vandal::new(disk).flip(path, at as u64, file[at] ^ b'1');
+        });
     }
 
     /// The disk of the primary is replaced. With only a store beside it, that is a takeover.
