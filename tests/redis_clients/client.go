@@ -90,7 +90,7 @@ func main() {
 	claimed, next, err := client.XAutoClaim(ctx, &redis.XAutoClaimArgs{
 		Stream: "events", Group: "mail", Consumer: "worker:2", Start: "0", Count: 5,
 	}).Result()
-	expect(check([]any{claimed[0].ID, next}, err), "[1-1 2-0]")
+	expect(check([]any{claimed[0].ID, next}, err), "[1-1 0-0]")
 	info, err := client.XInfoStream(ctx, "events").Result()
 	expect(check(info.LastEntry.ID, err), "2-1")
 	groups, err := client.XInfoGroups(ctx, "events").Result()

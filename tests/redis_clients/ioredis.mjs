@@ -30,6 +30,6 @@ const read = (id) => client.xreadgroup("GROUP", "mail", "worker:1", "COUNT", 2, 
 assert.deepEqual(await read(">"), [["events", [["0-1", ["order", "0"]], ["1-1", ["order", "1"]]]]]);
 assert.equal(await client.xack("events", "mail", "0-1"), 1);
 assert.deepEqual(await read("0"), [["events", [["1-1", ["order", "1"]]]]]);
-assert.deepEqual(await client.xautoclaim("events", "mail", "worker:2", 0, "0"), ["2-0", [["1-1", ["order", "1"]]], []]);
+assert.deepEqual(await client.xautoclaim("events", "mail", "worker:2", 0, "0"), ["0-0", [["1-1", ["order", "1"]]], []]);
 console.log("DONE");
 process.exit();

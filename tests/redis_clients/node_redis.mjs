@@ -41,7 +41,7 @@ assert.deepEqual(await read(">"), ["events", [["0-1", "0"], ["1-1", "1"]]]);
 assert.equal(await client.xAck("events", "mail", "0-1"), 1);
 assert.deepEqual(await read("0"), ["events", [["1-1", "1"]]]);
 const claimed = await client.xAutoClaim("events", "mail", "worker:2", 0, "0");
-assert.deepEqual([claimed.nextId, claimed.messages[0].id], ["2-0", "1-1"]);
+assert.deepEqual([claimed.nextId, claimed.messages[0].id], ["0-0", "1-1"]);
 assert.equal((await client.xPending("events", "mail")).pending, 1);
 console.log("DONE");
 process.exit();
