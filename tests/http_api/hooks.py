@@ -6,6 +6,8 @@ from schemathesis.openapi.checks import RejectedPositiveData
 RULES = [
     # An index in `nulls` must be that of an empty header of the same message.
     "can be null",
+    # Whether a topic can have partitions depends on its name.
+    "can have only one partition",
     # The clock decides where a queue can begin.
     "from.time_ms is in the future",
     "from.time_ms looks like seconds",

@@ -99,3 +99,18 @@ fn refusal(error: &serde_path_to_error::Error<serde_json::Error>) -> Refusal {
 fn not_understood(reason: impl fmt::Display) -> Refusal {
     Refusal::invalid("", &reason.to_string())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_large_integer_with_a_fraction_of_zero_is_read_exactly() {
+        for first in [1_922_242_298_506_057, INTEGER_MAX - 999] {
+            for expected in first..first + 1000 {
+                let number: Number = serde_json::from_str(&format!("{expected}.0")).unwrap();
+                assert_eq!(integer(&number), Some(expected));
+            }
+        }
+    }
+}
