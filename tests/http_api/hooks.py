@@ -8,6 +8,8 @@ RULES = [
     "can be null",
     # Whether a topic can have partitions depends on its name.
     "can have only one partition",
+    # Whether a name with # is that of a partition depends on the other topics.
+    "is only a partition",
     # The clock decides where a queue can begin.
     "from.time_ms is in the future",
     "from.time_ms looks like seconds",
