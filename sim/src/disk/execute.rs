@@ -390,7 +390,7 @@ impl SimDisk {
     }
 
     /// For how many of these bytes there is space.
-    fn fits(&self, ino: Ino, position: u64, length: u64) -> u64 {
+    pub(super) fn fits(&self, ino: Ino, position: u64, length: u64) -> u64 {
         let Some(capacity) = self.options.capacity_bytes else { return length };
         let file = &self.files[&ino];
         if file.new_sectors(self.unit(), position, length) == 0 {

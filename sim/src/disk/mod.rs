@@ -308,7 +308,8 @@ impl SimDisk {
             let path = LazyPath { dirs: &self.dirs, ino };
             let asked = format_args!("write in progress to {path} at {position}");
             let done = parts[pick(choices, parts.len(), asked, &|picked| format!("{} bytes done", parts[picked]))];
-            self.write(ino, seq, position, &bytes[..done]);
+            let fits = self.fits(ino, position, done as u64);
+            self.write(ino, seq, position, &bytes[..fits as usize]);
         }
         self.forget_process();
     }

@@ -582,6 +582,16 @@ fn a_full_disk_writes_what_fits() {
 }
 
 #[test]
+fn a_write_that_a_kill_interrupts_takes_no_more_than_fits() {
+    let mut p = Process::on(&POSIX);
+    p.disk.set_capacity(Some(2048));
+    let a = p.durable("A", &data(1, 1000));
+    p.submit(Effect::Write { file: a, position: 1000, bytes: data(2, 6000).into() });
+    p.disk.kill(&mut crate::disk::Replay::new([2]));
+    assert_eq!(p.disk.used_bytes(), 2048);
+}
+
+#[test]
 fn errors_are_those_of_a_file_system() {
     let mut p = Process::on(&POSIX);
     p.run(Effect::MakeDir { path: "d".into() });
