@@ -70,7 +70,7 @@ impl Redis {
         let (host, port) = address.rsplit_once(':').expect("an address has a port");
         let mut command = Command::new("redis-server");
         command.args(["--bind", host, "--port", port, "--save", "", "--protected-mode", "no"]);
-        let process = command.stdout(Stdio::null()).spawn().expect("redis-server; ./tests/run installs it");
+        let process = command.stdout(Stdio::null()).spawn().expect("redis-server; tests/setup --tests installs it");
         let (redis, deadline) = (Redis { process, address }, Instant::now() + Duration::from_secs(60));
         while TcpStream::connect(&redis.address).is_err() {
             assert!(Instant::now() < deadline, "redis-server does not listen");

@@ -309,7 +309,7 @@ const NEEDS: &str = "power loss on real file systems is tested through FUSE and 
 fn run(command: &mut Command) -> Result<Output, Failure> {
     let program = command.get_program().to_string_lossy().into_owned();
     let output = command.stdin(Stdio::null()).output();
-    let output = output.map_err(|e| Failure(format!("{program} (tests/setup installs it): {e}")))?;
+    let output = output.map_err(|e| Failure(format!("{program} (tests/setup --tests installs it): {e}")))?;
     if output.status.success() {
         return Ok(output);
     }
