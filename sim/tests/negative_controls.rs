@@ -1,6 +1,5 @@
 //! Known bugs that are planted in the broker. The exhaustive mode must find each one and name the broken promise, and
 //! the path that it reports must lead to the bug again.
-#![cfg(feature = "planted")]
 
 #[path = "negative_controls/directed.rs"]
 mod directed;

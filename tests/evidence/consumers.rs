@@ -2,7 +2,7 @@
 //! each effect happen exactly once.
 
 use crate::rig::{Run, events};
-use plimsoll_tests::broker::Broker;
+use plimsoll_tests::broker::{Broker, tool};
 use plimsoll_tests::postgres::{Cluster, Session};
 use std::os::unix::process::ExitStatusExt;
 use std::process::{Command, Output};
@@ -79,7 +79,7 @@ impl<'a> Application<'a> {
     }
 
     fn consume(&self, how: &str, fate: &[&str]) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_consume-into-postgres"));
+        let mut command = Command::new(tool("consume-into-postgres"));
         command.arg(self.broker.address()).arg(self.cluster.socket()).arg(how).args(fate);
         self.run.output(command, "consumer")
     }

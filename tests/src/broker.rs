@@ -5,9 +5,10 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsStr;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream};
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -27,12 +28,20 @@ pub fn binary() -> &'static Path {
 /// not overwrite the real one.
 pub fn injecting_binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
+    crate::assert_declared(&["inject"]);
     BINARY.get_or_init(|| build(&["--features", "plimsoll/inject,plimsoll/store", "--bin", "plimsoll-inject"]))
 }
 
 /// An example of the client library, built by cargo.
 pub fn example(name: &str) -> PathBuf {
+    crate::assert_declared(&["tools"]);
     build(&["--example", name])
+}
+
+/// A program of `tests/tools`, built by cargo.
+pub fn tool(name: &str) -> PathBuf {
+    crate::assert_declared(&["tools"]);
+    build(&["--bin", name])
 }
 
 fn build(what: &[&str]) -> PathBuf {
@@ -62,15 +71,25 @@ pub fn run<I: AsRef<OsStr>>(args: impl IntoIterator<Item = I>) -> Output {
 /// An address for a broker that will be killed and started again. While nobody listens on its port, the kernel gives the port to no outgoing
 /// connection, as it might with those from 32768 on.
 pub fn lasting_address() -> String {
-    static TRIED: AtomicU32 = AtomicU32::new(0);
-    let first = std::process::id().wrapping_mul(101);
-    loop {
-        let port = 10_000 + (first.wrapping_add(TRIED.fetch_add(1, Ordering::Relaxed))) % 20_000;
-        let address = format!("127.0.0.1:{port}");
-        if TcpListener::bind(&address).is_ok() {
-            return address;
+    format!("127.0.0.1:{}", lasting_port())
+}
+
+/// The port for a [`lasting_address`]. No other test gets it while this process runs.
+pub fn lasting_port() -> u16 {
+    /// A name in the abstract namespace of sockets is a lock that ends with its process, and leaves no file.
+    static CLAIMS: Mutex<Vec<UnixListener>> = Mutex::new(Vec::new());
+    let first = std::process::id() % 20_000;
+    for step in 0..20_000 {
+        let port = 10_000 + ((first + step) % 20_000) as u16;
+        let name = SocketAddr::from_abstract_name(format!("plimsoll-tests-port-{port}")).expect("a short name");
+        if let Ok(claim) = UnixListener::bind_addr(&name)
+            && TcpListener::bind(("127.0.0.1", port)).is_ok()
+        {
+            CLAIMS.lock().expect("no panic").push(claim);
+            return port;
         }
     }
+    panic!("no port from 10000 to 29999 is free");
 }
 
 /// A running broker. It is killed when this is dropped.

@@ -4,17 +4,15 @@
 //! In the expected output, `…` inside a line stands for any text, and a line with only `…` stands for any number of
 //! lines.
 
-use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, injecting_binary};
+use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, injecting_binary, lasting_port};
 use plimsoll_tests::page::{Block, blocks, expects, matches};
-use plimsoll_tests::{files, workspace};
+use plimsoll_tests::{assert_declared, files, workspace};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Stdio};
-use std::sync::Mutex;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Instant;
 
@@ -109,67 +107,86 @@ fn transcripts_are_what_the_broker_answers() {
     assert!(spoken > 20, "only {spoken} lines");
 }
 
-#[test]
-fn commands_print_what_the_pages_show() {
-    run_pages(Needs::Nothing);
+/// Makes a test for each page with commands. So pages run side by side, and each has its own needs.
+macro_rules! pages_with_commands {
+    ($($test:ident: $page:literal,)+) => {
+        const PAGES_WITH_COMMANDS: &[&str] = &[$($page),+];
+
+        $(#[test]
+        fn $test() {
+            run_page(&workspace().join($page));
+        })+
+    };
+}
+
+pages_with_commands! {
+    commands_of_readme: "README.md",
+    commands_of_backup: "docs/backup.md",
+    commands_of_copies: "docs/copies.md",
+    commands_of_evidence: "docs/evidence.md",
+    commands_of_export: "docs/export.md",
+    commands_of_failover: "docs/failover.md",
+    commands_of_healing: "docs/healing.md",
+    commands_of_how_to: "docs/how-to.md",
+    commands_of_http: "docs/http.md",
+    commands_of_monitoring: "docs/monitoring.md",
+    commands_of_partitions: "docs/partitions.md",
+    commands_of_performance: "docs/performance.md",
+    commands_of_power_loss: "docs/power-loss.md",
+    commands_of_publishing: "docs/publishing.md",
+    commands_of_python: "docs/python.md",
+    commands_of_redis: "docs/redis.md",
+    commands_of_repair: "docs/repair.md",
+    commands_of_security: "docs/security.md",
+    commands_of_settings: "docs/settings.md",
+    commands_of_simulation: "docs/simulation.md",
+    commands_of_stores: "docs/stores.md",
+    commands_of_takeover: "docs/takeover.md",
+    commands_of_transactions: "docs/transactions.md",
+    commands_of_tutorial: "docs/tutorial.md",
+    commands_of_work_queues: "docs/work-queues.md",
 }
 
 #[test]
-fn commands_with_common_tools_print_what_the_pages_show() {
-    run_pages(Needs::CommonTools);
-}
-
-#[test]
-fn commands_with_redis_cli_print_what_the_pages_show() {
-    run_pages(Needs::RedisCli);
-}
-
-#[test]
-fn commands_with_power_loss_print_what_the_pages_show() {
-    run_pages(Needs::PowerLoss);
-}
-
-/// What the commands of a page need. Each kind has its own test, so that a machine that lacks one still runs the other pages.
-#[derive(Clone, Copy, PartialEq)]
-enum Needs {
-    Nothing,
-    CommonTools,
-    RedisCli,
-    PowerLoss,
-}
-
-fn needs(consoles: &[Block]) -> Needs {
-    let lines = || consoles.iter().flat_map(|block| &block.lines);
-    let uses = |program: &str| lines().any(|line| line.starts_with("$ ") && line.contains(program));
-    if uses("power-loss") {
-        Needs::PowerLoss
-    } else if uses("redis-cli") {
-        Needs::RedisCli
-    } else if uses("curl") || uses("openssl") || uses("python3") {
-        Needs::CommonTools
-    } else {
-        Needs::Nothing
+fn every_page_with_commands_has_a_test() {
+    for page in pages().iter().filter(|page| !consoles_of(page).is_empty()) {
+        let has_test = PAGES_WITH_COMMANDS.iter().any(|name| workspace().join(name) == *page);
+        assert!(has_test, "add {} to pages_with_commands!", page.display());
     }
 }
 
-fn run_pages(kind: Needs) {
-    // Pages may name the same fixed port.
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _turn = ONE_AT_A_TIME.lock();
-    let mut run = 0;
-    for page in pages() {
-        let consoles: Vec<Block> = blocks_of(&page).into_iter().filter(|block| block.info == "console").collect();
-        if !consoles.is_empty() && needs(&consoles) == kind {
-            // Only the program for tests is built with object stores.
-            let needs_store = ["takeover.md", "failover.md", "stores.md"].iter().any(|name| page.ends_with(name));
-            let program = if needs_store { injecting_binary() } else { binary() };
-            let mut shell = Shell::start(program);
-            for block in &consoles {
-                run += shell.run_block(&page, block);
+fn consoles_of(page: &Path) -> Vec<Block> {
+    blocks_of(page).into_iter().filter(|block| block.info == "console").collect()
+}
+
+/// A word in a command, and the need of `tests/needs/table` that a page with this word has.
+const NEEDS: [(&str, &str); 7] = [
+    ("power-loss", "fuse"),
+    ("redis-cli", "redis-cli"),
+    ("curl", "curl"),
+    ("openssl", "openssl"),
+    ("python3", "python3"),
+    ("--release", "release"),
+    ("./tests/", "tools"),
+];
+
+fn run_page(page: &Path) {
+    let consoles = consoles_of(page);
+    for command in consoles.iter().flat_map(|block| &block.lines).filter(|line| line.starts_with("$ ")) {
+        for (word, need) in NEEDS {
+            if command.contains(word) {
+                assert_declared(&[need]);
             }
         }
     }
-    assert!(run > if kind == Needs::Nothing { 10 } else { 0 }, "only {run} commands");
+    // Only the program for tests is built with object stores.
+    let needs_store = ["takeover.md", "failover.md", "stores.md"].iter().any(|name| page.ends_with(name));
+    let mut shell = Shell::start(if needs_store { injecting_binary() } else { binary() });
+    let mut commands = 0;
+    for block in &consoles {
+        commands += shell.run_block(page, block);
+    }
+    assert!(commands > 0, "{} has no command", page.display());
 }
 
 /// One shell runs all commands of a page, so that `&` and `%1` work as in a reader's terminal. Commands that use files
@@ -195,9 +212,7 @@ impl Shell {
         let built = binary().parent().expect("a folder");
         let path = std::env::var("PATH").expect("there is a PATH");
         let path = format!("{}:{}:{path}", programs.display(), built.display());
-        // The port is free now. It is very unlikely that another process takes it within the next second.
-        let free: [TcpListener; 2] = std::array::from_fn(|_| TcpListener::bind("127.0.0.1:0").expect("a free port"));
-        let [port, page_port] = free.map(|listener| listener.local_addr().expect("it is bound").port());
+        let (port, page_port) = (lasting_port(), lasting_port());
         let address = format!("127.0.0.1:{port}");
         let work = scratch.path().join("work");
         std::fs::create_dir(&work).expect("an empty directory");

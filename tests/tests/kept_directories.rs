@@ -1,6 +1,6 @@
 //! Every version must be able to open what any released version has written. `tests/data/` holds data directories,
 //! copies, object stores and backups as text, each with requests and the expected replies.
-//! `tests/src/bin/keep-directories.rs` writes them when a version is released.
+//! `tests/tools/src/bin/keep-directories.rs` writes them when a version is released.
 
 use plimsoll_tests::broker::{Broker, Connection, injecting_binary, run, serve};
 use plimsoll_tests::files;

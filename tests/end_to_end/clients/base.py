@@ -88,9 +88,12 @@ def batch_receipts(messages, first, duplicate):
 
 
 def cargo_build(name):
-    command = ["cargo", "build", "--locked", "--workspace", "--message-format", "json-render-diagnostics", "--bin", name]
+    # With an example, dependencies get the features that they have in the tests, so nothing is compiled twice.
+    command = ["cargo", "build", "--locked", "--workspace", "--example", "publish", "--bin", name]
+    command += ["--message-format", "json-render-diagnostics"]
     lines = subprocess.run(command, cwd=ROOT, check=True, stdout=subprocess.PIPE).stdout.splitlines()
-    return next(Path(path) for line in lines if (path := json.loads(line).get("executable")))
+    programs = [Path(path) for line in lines if (path := json.loads(line).get("executable"))]
+    return next(program for program in programs if program.name == name)
 
 
 class Bridge:

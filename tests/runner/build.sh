@@ -1,0 +1,59 @@
+# shellcheck shell=bash
+# For tests/run: builds everything before the first test starts, and lists the tests.
+#
+# A list has one line for each test, with tabs between: lane, program, name, working directory, executable.
+# Every cargo command selects the same features, so that no crate is compiled twice.
+
+: "${scratch?}"
+
+export RUNNER_RUSTC_WRAPPER=${RUSTC_WRAPPER:-} RUSTC_WRAPPER=$PWD/tests/runner/rustc
+
+# Their dependencies take minutes to compile, or their tests need root.
+complete_packages=(plimsoll-store plimsoll-power-loss)
+
+build_quick_programs() {
+    cargo test --locked --workspace "${complete_packages[@]/#/--exclude=}" --tests --no-run \
+        --message-format json-render-diagnostics >"$scratch/quick.json"
+    list_tests "" <"$scratch/quick.json"
+}
+
+build_other_programs() {
+    cargo test --locked --workspace --tests --no-run --message-format json-render-diagnostics >"$scratch/all.json"
+    grep -F "${complete_packages[@]/#/--regexp=#}" "$scratch/all.json" | list_tests ""
+    # Brokers with planted bugs: the simulator must find each.
+    tests/planted/run cargo test --locked --workspace --features plimsoll-sim/planted --test negative_controls \
+        --test stories --no-run --message-format json-render-diagnostics >"$scratch/planted.json"
+    list_tests planted/ <"$scratch/planted.json"
+}
+
+build_injecting_broker() {
+    cargo build --locked --workspace --example publish --features plimsoll/inject,plimsoll/store --bin plimsoll-inject
+}
+
+build_tools() {
+    cargo build --locked --workspace --examples --bin consume-into-postgres --bin end-to-end-bridge --bin kill-loop
+}
+
+build_release() {
+    cargo build --locked --release --bin plimsoll
+    tests/instructions/run --build
+}
+
+# Reads cargo's messages, and asks each test program for its tests. $1 goes before the name of the program.
+list_tests() {
+    local directory program executable lane
+    local fields='"manifest_path":"([^"]*)/Cargo.toml".*"name":"([^"]*)".*"test":true\},"features".*"executable":"([^"]*)"'
+    while IFS=$'\t' read -r directory program executable; do
+        # The core and the simulator do no I/O.
+        case $directory in */core | */sim) lane=computing ;; *) lane=waiting ;; esac
+        "$executable" --list --format terse </dev/null | sed -n 's/: test$//p' | while read -r name; do
+            printf '%s\t%s\t%s\t%s\t%s\n' "$lane" "$1$program" "$name" "$directory" "$executable"
+        done
+    done < <(sed -nE "s#.*$fields.*#\1\t\2\t\3#p")
+}
+
+# The tests that are whole scripts. tests/runner/job has their commands.
+list_scripts() {
+    printf '%s\tscript\t%s\t.\t-\n' waiting end_to_end:: waiting kafka_clients:: waiting doc_tests:: \
+        computing mutants:: computing instructions::
+}
