@@ -13,6 +13,8 @@ use alloc::vec::Vec;
 use core::net::IpAddr;
 
 /// What a user may do with a topic. Each of the other rights includes [`Right::Observe`].
+///
+/// The type is closed (decision 21): see [`RightV2`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Right {
     /// Publish messages.
@@ -33,6 +35,44 @@ impl Right {
         (Right::Manage, "manage"),
         (Right::Observe, "observe"),
     ];
+}
+
+/// Any right. One that is no [`Right`] does not include [`Right::Observe`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum RightV2 {
+    /// One of the closed set.
+    V1(Right),
+    /// Only for the tests of this crate.
+    #[cfg(test)]
+    Test,
+}
+
+impl RightV2 {
+    /// Every right with its word in the file of users, in the order of the enum.
+    pub const ALL: &[(RightV2, &str)] = &[
+        (RightV2::V1(Right::Publish), "publish"),
+        (RightV2::V1(Right::Consume), "consume"),
+        (RightV2::V1(Right::Manage), "manage"),
+        (RightV2::V1(Right::Observe), "observe"),
+        #[cfg(test)]
+        (RightV2::Test, "test"),
+    ];
+
+    /// Its index in [`RightV2::ALL`].
+    fn index(self) -> usize {
+        match self {
+            RightV2::V1(right) => right as usize,
+            #[cfg(test)]
+            RightV2::Test => RightV2::ALL.len() - 1,
+        }
+    }
+}
+
+impl From<Right> for RightV2 {
+    fn from(right: Right) -> RightV2 {
+        RightV2::V1(right)
+    }
 }
 
 /// The topics that a right is for, by their escaped names.
@@ -76,7 +116,7 @@ impl Topics {
 
 /// What a user may do.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Rights([Vec<Topics>; Right::ALL.len()]);
+pub struct Rights([Vec<Topics>; RightV2::ALL.len()]);
 
 impl Rights {
     /// Adds a right for the topics that `topics` names: `orders`, `orders.*` for all names that begin so, or `*` for all
@@ -84,32 +124,32 @@ impl Rights {
     ///
     /// # Errors
     /// One sentence that says what is wrong with `topics`.
-    pub fn add(&mut self, right: Right, topics: &str) -> Result<(), String> {
-        self.0[right as usize].push(Topics::parse(topics)?);
+    pub fn add(&mut self, right: impl Into<RightV2>, topics: &str) -> Result<(), String> {
+        self.0[right.into().index()].push(Topics::parse(topics)?);
         Ok(())
     }
 
     /// Whether the user has this right for the topic with this [escaped](names::escape) name.
-    pub fn allow(&self, right: Right, topic: &str) -> bool {
-        self.some(right, |topics| topics.has(topic))
+    pub fn allow(&self, right: impl Into<RightV2>, topic: &str) -> bool {
+        self.some(right.into(), |topics| topics.has(topic))
     }
 
     /// Whether the user has this right for all topics.
-    pub fn allow_everywhere(&self, right: Right) -> bool {
-        self.some(right, |topics| matches!(topics, Topics::Beginning(begin) if begin.is_empty()))
+    pub fn allow_everywhere(&self, right: impl Into<RightV2>) -> bool {
+        self.some(right.into(), |topics| matches!(topics, Topics::Beginning(begin) if begin.is_empty()))
     }
 
-    fn some(&self, right: Right, fits: impl Fn(&Topics) -> bool) -> bool {
-        let has = |right: Right| self.0[right as usize].iter().any(&fits);
+    fn some(&self, right: RightV2, fits: impl Fn(&Topics) -> bool) -> bool {
+        let has = |right: RightV2| self.0[right.index()].iter().any(&fits);
         match right {
-            Right::Observe => Right::ALL.iter().any(|(right, _)| has(*right)),
+            RightV2::V1(Right::Observe) => Right::ALL.iter().any(|(right, _)| has(RightV2::V1(*right))),
             right => has(right),
         }
     }
 
     /// The rights as they stand in the file of users: `publish=orders,bills consume=mails`.
     pub fn show(&self) -> String {
-        let given = Right::ALL.iter().zip(&self.0).filter(|(_, topics)| !topics.is_empty());
+        let given = RightV2::ALL.iter().zip(&self.0).filter(|(_, topics)| !topics.is_empty());
         let words = given.map(|((_, word), topics)| {
             format!("{word}={}", topics.iter().map(Topics::show).collect::<Vec<_>>().join(","))
         });
@@ -165,8 +205,8 @@ impl Users {
             let mut rights = Rights::default();
             for word in words {
                 let (right, topics) = word.split_once('=').unwrap_or_default();
-                let (right, _) = Right::ALL.iter().find(|(_, word)| *word == right).ok_or_else(|| {
-                    let known = Right::ALL.map(|(_, word)| word).join(", ");
+                let (right, _) = RightV2::ALL.iter().find(|(_, word)| *word == right).ok_or_else(|| {
+                    let known = RightV2::ALL.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(", ");
                     wrong(format!("a right of {name} is none of {known}; write publish=orders"))
                 })?;
                 for topics in topics.split(',') {
@@ -271,6 +311,24 @@ nobody $argon2id$third
         }
         let rights = &users.get("anna").expect("a user").rights;
         assert!(rights.allow_everywhere(Right::Observe) && !rights.allow_everywhere(Right::Publish));
+    }
+
+    #[test]
+    fn the_table_of_rights_begins_with_the_closed_one_and_is_in_the_order_of_the_enum() {
+        assert!(RightV2::ALL.starts_with(&Right::ALL.map(|(right, word)| (right.into(), word))));
+        for (index, (right, word)) in RightV2::ALL.iter().enumerate() {
+            assert_eq!(right.index(), index, "{word}");
+        }
+    }
+
+    #[test]
+    fn an_added_right_is_kept_in_the_file_and_gives_no_other() {
+        let line = "anna $argon2id$hash manage=bills test=orders";
+        let users = Users::parse(line).expect("a valid file");
+        let anna = users.get("anna").expect("a user");
+        assert_eq!(anna.line().expose(), line);
+        assert!(anna.rights.allow(RightV2::Test, "orders") && !anna.rights.allow(RightV2::Test, "bills"));
+        assert!(Right::ALL.iter().all(|(right, _)| !anna.rights.allow(*right, "orders")));
     }
 
     #[test]

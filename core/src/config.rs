@@ -1,21 +1,23 @@
 //! The settings of the broker. Each is one row below.
 //!
-//! A row makes the field of [`Config`], its default and its range, and says whether a reload may change it. The command line makes
-//! the flag, the variable of the environment, the key in a file and the line of `config show` from the same row, by [`ROWS`].
-//! Settings of a topic are in [`crate::settings`].
+//! A row makes a field, its default and its range, and says whether a reload may change it. The command line makes the
+//! flag, the variable of the environment, the key in a file and the line of `config show` from the same row, by
+//! [`ROWS_V2`]. Settings of a topic are in [`crate::settings`].
+//!
+//! [`Config`] and [`ROWS`] are closed (decision 21). [`ConfigV2`] and [`ROWS_V2`] have every setting.
 
 use self::AtReload::{Applied, NeedsRestart};
 use crate::access::Users;
 use crate::format::frame;
 use crate::format::journal::PENDING_CEILING;
 use crate::settings::Unit::{self, Bytes, Count, Milliseconds, Nanoseconds, Or, Words};
-use crate::settings::{MS_MAX, SETTINGS, Settings};
+use crate::settings::{MS_MAX, SETTINGS_V2, Settings};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::ops::RangeInclusive;
+use core::ops::{Deref, DerefMut, RangeInclusive};
 
-/// One setting of the broker.
+/// One setting of a [`Config`].
 #[derive(Debug)]
 pub struct Row {
     /// Its flag without the dashes, which is also its key in a file of settings.
@@ -34,6 +36,28 @@ pub struct Row {
     pub get: fn(&Config) -> u64,
     /// Sets the field to a value of the range.
     pub set: fn(&mut Config, u64),
+}
+
+/// Any setting of the broker.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct RowV2 {
+    /// See [`Row::name`].
+    pub name: &'static str,
+    /// See [`Row::heading`].
+    pub heading: &'static str,
+    /// See [`Row::help`].
+    pub help: &'static str,
+    /// See [`Row::unit`].
+    pub unit: Unit,
+    /// See [`Row::range`].
+    pub range: RangeInclusive<u64>,
+    /// See [`Row::at_reload`].
+    pub at_reload: AtReload,
+    /// Reads the field.
+    pub get: fn(&ConfigV2) -> u64,
+    /// Sets the field to a value of the range.
+    pub set: fn(&mut ConfigV2, u64),
 }
 
 /// What a reload does with a changed value of a setting.
@@ -68,14 +92,33 @@ impl Field for bool {
     }
 }
 
-/// Makes [`Config`] and [`ROWS`]. A row: what it does; field, type, default, name, unit, range, what a reload does.
-/// If the field alone does not hold its number, two functions follow that get and set it.
+/// Makes both structs and both tables. A row: what it does; field, type, default, name, unit, range, what a reload
+/// does. If the field alone does not hold its number, two functions follow that get and set it.
 macro_rules! settings {
     (@first $first:expr $(, $other:expr)?) => { $first };
-    ($($heading:literal {$(
-        $(#[doc = $help:literal])+
-        $field:ident: $type:ty = $default:expr, $name:literal, $unit:expr, $range:expr, $at_reload:expr $(, $get:expr, $set:expr)?;
-    )+})+) => {
+    (@row $row:ident, $heading:literal, [$($help:literal)+], $field:ident,
+        $name:expr, $unit:expr, $range:expr, $at_reload:expr $(, $get:expr, $set:expr)?) => {
+        $row {
+            name: $name,
+            heading: $heading,
+            help: concat!($($help),+).trim_ascii(),
+            unit: $unit,
+            range: $range,
+            at_reload: $at_reload,
+            get: settings!(@first $($get,)? |config| config.$field as u64),
+            set: settings!(@first $($set,)? |config, value| config.$field = Field::of(value)),
+        }
+    };
+    (
+        $($heading:literal {$(
+            $(#[doc = $help:literal])+ $field:ident: $type:ty = $default:expr $(, $column:expr)+;
+        )+})+
+        @v2
+        $($added_heading:literal {$(
+            $(#[doc = $added_help:literal])+ $(#[cfg($cfg:meta)])?
+            $added:ident: $added_type:ty = $added_default:expr $(, $added_column:expr)+;
+        )+})*
+    ) => {
         /// Everything that the broker is told before it starts. Sizes are in bytes, times in milliseconds (`_ms`) or nanoseconds (`_ns`).
         #[derive(Clone, PartialEq, Eq, Debug)]
         pub struct Config {
@@ -123,17 +166,33 @@ macro_rules! settings {
             }
         }
 
+        /// A [`Config`], whose fields are reached through `Deref`, and all other settings of the broker.
+        #[derive(Clone, PartialEq, Eq, Debug)]
+        #[non_exhaustive]
+        pub struct ConfigV2 {
+            /// The closed set.
+            pub v1: Config,
+            $($($(#[doc = $added_help])+ $(#[cfg($cfg)])? pub $added: $added_type,)+)*
+        }
+
+        impl From<Config> for ConfigV2 {
+            /// The other settings have their defaults.
+            fn from(v1: Config) -> ConfigV2 {
+                ConfigV2 { v1, $($($(#[cfg($cfg)])? $added: $added_default,)+)* }
+            }
+        }
+
+        /// The settings of a [`Config`].
+        pub static ROWS: &[Row] = &[$($(settings!(@row Row, $heading, [$($help)+], $field, $($column),+),)+)+];
+
         /// Every setting of the broker, in the order in which they are shown.
-        pub static ROWS: &[Row] = &[$($(Row {
-            name: $name,
-            heading: $heading,
-            help: concat!($($help),+).trim_ascii(),
-            unit: $unit,
-            range: $range,
-            at_reload: $at_reload,
-            get: settings!(@first $($get,)? |config| config.$field as u64),
-            set: settings!(@first $($set,)? |config, value| config.$field = Field::of(value)),
-        },)+)+];
+        pub static ROWS_V2: &[RowV2] = &[
+            $($(settings!(@row RowV2, $heading, [$($help)+], $field, $($column),+),)+)+
+            $($(
+                $(#[cfg($cfg)])?
+                settings!(@row RowV2, $added_heading, [$($added_help)+], $added, $($added_column),+),
+            )+)*
+        ];
     };
 }
 
@@ -269,6 +328,35 @@ settings! {
         /// memory.
         pending_max: u32 = 100_000, "max-pending", Count, 1..=PENDING_CEILING, Applied;
     }
+
+    // The rows above are closed. A new setting goes below, under one of their headings or a new one.
+    @v2
+    "Tests" {
+        /// Only for the tests of this crate.
+        #[cfg(test)]
+        test_ms: u64 = 7, "test-time", Milliseconds, 0..=1000, Applied;
+    }
+}
+
+impl Default for ConfigV2 {
+    fn default() -> ConfigV2 {
+        Config::default().into()
+    }
+}
+
+impl Deref for ConfigV2 {
+    type Target = Config;
+
+    #[inline]
+    fn deref(&self) -> &Config {
+        &self.v1
+    }
+}
+
+impl DerefMut for ConfigV2 {
+    fn deref_mut(&mut self) -> &mut Config {
+        &mut self.v1
+    }
 }
 
 /// What a new configuration changes while the broker runs.
@@ -282,30 +370,31 @@ pub struct Reload {
     pub kept: Vec<&'static str>,
 }
 
+/// What a new [`ConfigV2`] changes while the broker runs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct ReloadV2 {
+    /// See [`Reload::config`].
+    pub config: ConfigV2,
+    /// See [`Reload::changed`].
+    pub changed: Vec<&'static str>,
+    /// See [`Reload::kept`].
+    pub kept: Vec<&'static str>,
+}
+
 impl Config {
     /// Takes over from `wanted` what may change while the broker runs.
     pub fn reload(&self, wanted: &Config) -> Reload {
-        let config = Config { topic_defaults: wanted.topic_defaults, users: wanted.users.clone(), ..self.clone() };
-        let mut reload = Reload { config, changed: Vec::new(), kept: Vec::new() };
-        for row in ROWS.iter().filter(|row| (row.get)(self) != (row.get)(wanted)) {
-            match row.at_reload {
-                Applied => {
-                    (row.set)(&mut reload.config, (row.get)(wanted));
-                    reload.changed.push(row.name);
-                }
-                NeedsRestart(_) => reload.kept.push(row.name),
-            }
-        }
-        for row in &SETTINGS {
-            let value = |config: &Config| config.topic_defaults.get(row.setting).unwrap_or(row.default);
-            if value(self) != value(wanted) {
-                reload.changed.push(row.name);
-            }
-        }
-        if self.users != wanted.users {
-            reload.changed.push("users");
-        }
-        reload
+        let ReloadV2 { config, changed, kept } = ConfigV2::from(self.clone()).reload(&wanted.clone().into());
+        Reload { config: config.v1, changed, kept }
+    }
+
+    /// Checks every value against its range, and those that depend on each other.
+    ///
+    /// # Errors
+    /// As [`ConfigV2::validate`].
+    pub fn validate(&self) -> Result<(), String> {
+        ConfigV2::from(self.clone()).validate()
     }
 
     /// Whether topics and groups may use the commit log outside of transactions.
@@ -319,13 +408,41 @@ impl Config {
         let wanted = if self.commit_log_bytes == 0 { FOR_TRANSACTIONS } else { self.commit_log_bytes };
         if self.memory_bytes == 0 { wanted } else { wanted.min(self.memory_bytes / 4) }
     }
+}
+
+impl ConfigV2 {
+    /// Takes over from `wanted` what may change while the broker runs.
+    pub fn reload(&self, wanted: &ConfigV2) -> ReloadV2 {
+        let mut reload = ReloadV2 { config: self.clone(), changed: Vec::new(), kept: Vec::new() };
+        reload.config.topic_defaults = wanted.topic_defaults;
+        reload.config.users = wanted.users.clone();
+        for row in ROWS_V2.iter().filter(|row| (row.get)(self) != (row.get)(wanted)) {
+            match row.at_reload {
+                Applied => {
+                    (row.set)(&mut reload.config, (row.get)(wanted));
+                    reload.changed.push(row.name);
+                }
+                NeedsRestart(_) => reload.kept.push(row.name),
+            }
+        }
+        for row in SETTINGS_V2 {
+            let value = |config: &Config| config.topic_defaults.get(row.setting).unwrap_or(row.default);
+            if value(self) != value(wanted) {
+                reload.changed.push(row.name);
+            }
+        }
+        if self.users != wanted.users {
+            reload.changed.push("users");
+        }
+        reload
+    }
 
     /// Checks every value against its range, and those that depend on each other.
     ///
     /// # Errors
     /// One sentence that begins with the name of the setting and says what it must be.
     pub fn validate(&self) -> Result<(), String> {
-        for row in ROWS {
+        for row in ROWS_V2 {
             let value = (row.get)(self);
             row.unit
                 .check(&row.range, value)
@@ -379,8 +496,8 @@ mod tests {
     /// Also for the ends of its range, which the field must be able to hold.
     #[test]
     fn a_changed_value_is_applied_by_a_reload_or_named_as_one_that_needs_a_restart() {
-        let was = Config::default();
-        for row in ROWS {
+        let was = ConfigV2::default();
+        for row in ROWS_V2 {
             for value in [*row.range.start(), *row.range.end()] {
                 let mut wanted = was.clone();
                 (row.set)(&mut wanted, value);
@@ -390,7 +507,7 @@ mod tests {
                     Applied => (&wanted, Vec::from([row.name]), Vec::new()),
                     NeedsRestart(_) => (&was, Vec::new(), Vec::from([row.name])),
                 };
-                assert_eq!(was.reload(&wanted), Reload { config: config.clone(), changed, kept });
+                assert_eq!(was.reload(&wanted), ReloadV2 { config: config.clone(), changed, kept });
             }
         }
     }
@@ -417,5 +534,14 @@ mod tests {
             let sentence = format!("pad-forces must be off or a power of two from 512 to 16KiB, not {size}");
             assert_eq!(refused(|config| config.pad_forces = size), Some(sentence));
         }
+    }
+
+    #[test]
+    fn an_added_setting_has_a_default_and_a_range_but_no_row_in_the_closed_table() {
+        let mut config = ConfigV2::from(Config::default());
+        assert_eq!(config.test_ms, 7);
+        config.test_ms = 1001;
+        assert_eq!(config.validate(), Err("test-time must be 0ms to 1s, not 1001ms".into()));
+        assert!(ROWS.iter().all(|row| row.name != "test-time"));
     }
 }

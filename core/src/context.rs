@@ -3,9 +3,9 @@
 //!
 //! Architecture invariant: nothing here knows a session, a partition or the broker.
 
-use crate::access::Right;
+use crate::access::RightV2;
 use crate::account::{Account, InUse};
-use crate::config::Config;
+use crate::config::ConfigV2;
 use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
 use crate::error::{Code, RequestError};
 use crate::history::Recorder;
@@ -43,7 +43,7 @@ pub(crate) enum Phase {
 /// See the module.
 pub(crate) struct Context {
     pub(crate) io: Io,
-    pub(crate) config: Rc<Config>,
+    pub(crate) config: Rc<ConfigV2>,
     pub(crate) memory: Memory,
     pub(crate) indexes: Indexes,
     /// `None`: the directory keeps no history.
@@ -97,7 +97,7 @@ pub(crate) struct Disk {
 }
 
 impl Context {
-    pub(crate) fn new(config: Config) -> Context {
+    pub(crate) fn new(config: ConfigV2) -> Context {
         let (io, memory) = (Io::new(), Memory::default());
         memory.set_budget(config.memory_bytes);
         io.set_memory(config.memory_bytes);
@@ -223,7 +223,7 @@ impl Context {
     }
 
     /// Whether a client has a right. Without users everybody has.
-    pub(crate) fn allows(&self, caller: &Caller, right: Right, name: &str) -> bool {
+    pub(crate) fn allows(&self, caller: &Caller, right: impl Into<RightV2>, name: &str) -> bool {
         self.config.users.is_none() || caller.may(right, name)
     }
 

@@ -25,6 +25,7 @@
 //! - After an `Open` or `Create`, the broker refers to the file only by its [`FileId`], until `CloseFile`. A rename
 //!   does not change the id. The backend may close and reopen the descriptor behind an id, as long as this loses no
 //!   unforced write and no error of a write.
+//! - A backend may decline any effect that is no [`Effect`]: see [`Effects::try_emit`].
 
 use crate::secret::Secret;
 use alloc::boxed::Box;
@@ -56,6 +57,21 @@ pub struct CopyId(pub u32);
 pub trait Effects {
     /// Takes one effect. Must not call the broker.
     fn emit(&mut self, id: EffectId, effect: Effect);
+
+    /// Is offered an effect that the broker can do without. Returns whether it takes it, and so will complete it. Must
+    /// not call the broker.
+    ///
+    /// A backend overrides this to take the added effects that it knows. Otherwise it never gets one.
+    fn try_emit(&mut self, id: EffectId, effect: EffectV2) -> bool {
+        match effect {
+            EffectV2::V1(effect) => {
+                self.emit(id, effect);
+                true
+            }
+            #[allow(unreachable_patterns, reason = "a build can be without an added effect")]
+            _ => false,
+        }
+    }
 }
 
 impl Effects for Vec<(EffectId, Effect)> {
@@ -66,6 +82,8 @@ impl Effects for Vec<(EffectId, Effect)> {
 
 /// One action for the backend. Paths are relative to the data directory and use `/`. `""` is the data directory itself.
 /// `".."` is its parent, which is only ever forced. All positions and lengths are in bytes.
+///
+/// The type is closed (decision 21): see [`EffectV2`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Effect {
     /// List a directory. Completes with [`Outcome::Listed`], sorted by name.
@@ -239,6 +257,19 @@ pub enum Effect {
     Halt(Halt),
     /// The last effect of a clean stop: everything is forced and recorded. End the process with exit code 0.
     Stopped,
+}
+
+/// Any effect. The broker offers an added one through [`Effects::try_emit`], and has a fallback if it is declined.
+///
+/// An added effect has no order with other effects. Copies don't repeat it, so it must not change the data directory.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum EffectV2 {
+    /// One of the closed set.
+    V1(Effect),
+    /// Only for the tests of this crate.
+    #[cfg(test)]
+    Test,
 }
 
 /// A range of a file whose bytes don't change any more.

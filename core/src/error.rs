@@ -5,6 +5,8 @@ use alloc::string::String;
 use core::fmt;
 
 /// The code of an `ERR` reply. Codes never change, because clients compare them.
+///
+/// The type is closed (decision 21): see [`CodeV2`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Code {
     /// The request can't be parsed.
@@ -119,6 +121,63 @@ impl RequestError {
     /// Creates an error.
     pub fn new(code: Code, sentence: impl Into<String>) -> RequestError {
         RequestError { code, sentence: sentence.into() }
+    }
+}
+
+/// Any code. An added one is a special case of a [`Code`], which is what a client gets unless it has asked for more.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum CodeV2 {
+    /// One of the closed set.
+    V1(Code),
+    /// Only for the tests of this crate.
+    #[cfg(test)]
+    Test,
+}
+
+impl CodeV2 {
+    /// The code of the closed set that stands for it. Clients decide by that one whether anything was stored, and
+    /// whether to try again.
+    pub fn to_v1(self) -> Code {
+        match self {
+            CodeV2::V1(code) => code,
+            #[cfg(test)]
+            CodeV2::Test => Code::NoCopies,
+        }
+    }
+}
+
+impl From<Code> for CodeV2 {
+    fn from(code: Code) -> CodeV2 {
+        CodeV2::V1(code)
+    }
+}
+
+/// A refused request with any code.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct RequestErrorV2 {
+    /// For programs.
+    pub code: CodeV2,
+    /// For people; one line.
+    pub sentence: String,
+}
+
+impl RequestErrorV2 {
+    /// Creates an error.
+    pub fn new(code: impl Into<CodeV2>, sentence: impl Into<String>) -> RequestErrorV2 {
+        RequestErrorV2 { code: code.into(), sentence: sentence.into() }
+    }
+
+    /// The same sentence with [`CodeV2::to_v1`].
+    pub fn to_v1(&self) -> RequestError {
+        RequestError::new(self.code.to_v1(), &self.sentence)
+    }
+}
+
+impl From<RequestError> for RequestErrorV2 {
+    fn from(error: RequestError) -> RequestErrorV2 {
+        RequestErrorV2::new(error.code, error.sentence)
     }
 }
 

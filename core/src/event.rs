@@ -2,7 +2,7 @@
 //! [effects](crate::effect).
 
 use crate::access::Identity;
-use crate::config::Config;
+use crate::config::{Config, ConfigV2};
 use crate::effect::{ConnectionId, EffectId, IoError, Outcome};
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -21,7 +21,7 @@ pub struct Now {
 /// The most bytes that one [`Event::Received`] has.
 pub const RECEIVED_BYTES_MAX: u32 = 64 << 10;
 
-/// One thing that happened.
+/// One thing that happened. The type is closed (decision 21): see [`EventV2`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Event {
     /// The first event: begin recovery.
@@ -33,7 +33,7 @@ pub enum Event {
     /// Apply a new configuration, which [`Config::validate`](crate::config::Config::validate) has accepted. Only some
     /// settings can change while the process runs. Reports say which were changed, and which need a restart.
     Reconfigure {
-        /// The complete new configuration.
+        /// The new configuration. Settings that only a [`ConfigV2`] has keep their values.
         config: Box<Config>,
         /// Names of the backend's own settings that differ too, but need a restart.
         kept_elsewhere: Vec<&'static str>,
@@ -93,4 +93,26 @@ pub enum Event {
         /// The client.
         connection: ConnectionId,
     },
+}
+
+/// Any event, for [`Broker::handle_v2`](crate::broker::Broker::handle_v2).
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum EventV2 {
+    /// One of the closed set.
+    V1(Event),
+    /// As [`Event::Reconfigure`], with every setting.
+    Reconfigure {
+        /// The complete new configuration.
+        config: Box<ConfigV2>,
+        /// Names of the backend's own settings that differ too, but need a restart.
+        kept_elsewhere: Vec<&'static str>,
+    },
+}
+
+impl From<Event> for EventV2 {
+    #[inline]
+    fn from(event: Event) -> EventV2 {
+        EventV2::V1(event)
+    }
 }

@@ -5,7 +5,7 @@
 //! waits for it, with a waker that does nothing. A power loss can happen at every `await`, and nowhere else in a task.
 
 use crate::effect::{
-    CopyId, DirEntry, Effect, EffectId, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
+    CopyId, DirEntry, Effect, EffectId, EffectV2, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
 };
 use crate::event::Now;
 use crate::format::names;
@@ -124,6 +124,8 @@ struct Shared {
     next_effect: u64,
     next_file: u64,
     outbox: Vec<(EffectId, Effect)>,
+    /// What the backend has not been offered yet.
+    offers: Vec<Offer>,
     reads: Reads,
     /// Who waits for what was emitted.
     waiting: BTreeMap<EffectId, Waiting>,
@@ -136,6 +138,13 @@ struct Shared {
     deadlines: BTreeMap<EffectId, (u64, Rc<Cell<u64>>)>,
     /// The broker stops, so all of these fail at once.
     is_hurried: bool,
+}
+
+/// See [`Io::offer`].
+struct Offer {
+    id: EffectId,
+    effect: EffectV2,
+    is_taken: Rc<Cell<bool>>,
 }
 
 /// The reads of all tasks. What was read takes memory until its task continues. So that a thousand clients that ask at the
@@ -463,6 +472,21 @@ impl Io {
         }
     }
 
+    /// Passes the offers to the backend. A task whose offer is declined continues as one that has given way.
+    #[inline]
+    pub(crate) fn drain_offers(&self, effects: &mut dyn Effects) {
+        if self.shared.borrow().offers.is_empty() {
+            return;
+        }
+        let offers = core::mem::take(&mut self.shared.borrow_mut().offers);
+        for Offer { id, effect, is_taken } in offers {
+            is_taken.set(effects.try_emit(id, effect));
+            if !is_taken.get() {
+                self.unpark(id);
+            }
+        }
+    }
+
     /// Takes the result of an effect, and returns who owns it. For a task the result is kept until the task asks for
     /// it. For other owners it is returned. `None`: no such effect was emitted, or it is completed already.
     pub(crate) fn complete(&self, id: EffectId, result: IoResult) -> Option<(Owner, Option<IoResult>)> {
@@ -505,6 +529,20 @@ impl Io {
     pub(crate) async fn call(&self, effect: Effect) -> IoResult {
         let id = self.start(effect);
         self.wait(id).await
+    }
+
+    /// Offers an added effect to the backend, and waits for it. `None`: it was not carried out, and the caller has to
+    /// use its fallback.
+    #[cfg_attr(not(test), expect(dead_code, reason = "only the tests have an added effect"))]
+    pub(crate) async fn offer(&self, effect: EffectV2) -> Option<IoResult> {
+        // A tool is called only for completions, so it could not go on after a declined offer.
+        if self.owner == Owner::Task(TaskId::ONLY) {
+            return None;
+        }
+        let (id, is_taken) = (self.park(), Rc::new(Cell::new(false)));
+        self.shared.borrow_mut().offers.push(Offer { id, effect, is_taken: is_taken.clone() });
+        let result = self.wait(id).await;
+        is_taken.get().then_some(result)
     }
 
     pub(crate) async fn list(&self, dir: &str) -> IoResult<Vec<DirEntry>> {

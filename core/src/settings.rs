@@ -2,6 +2,8 @@
 //! the flags of the command line are made.
 //!
 //! A topic keeps what was set for it. For the rest the broker's default holds, and where that says nothing, the table's.
+//!
+//! [`Setting`] and [`SETTINGS`] are closed (decision 21). [`SettingV2`] and [`SETTINGS_V2`] have every setting.
 
 use crate::format::frame::PAYLOAD_BYTES_CEILING;
 use alloc::format;
@@ -80,18 +82,34 @@ pub struct Definition {
     pub words: &'static [&'static str],
 }
 
-/// Makes [`Setting`] and [`SETTINGS`]. A row: what it does; variant, name, flag, unit, largest number, default.
-macro_rules! settings {
-    ($($(#[doc = $help:literal])+ $setting:ident: $name:literal, $flag:literal, $unit:expr, $max:expr, $default:expr;)+) => {
-        /// One setting of a topic. The order is that of [`SETTINGS`]. The number 0 turns a bound off.
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-        pub enum Setting {
-            $($(#[doc = $help])+ $setting,)+
-        }
+/// A row of [`SETTINGS_V2`].
+#[derive(PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct DefinitionV2 {
+    /// Which.
+    pub setting: SettingV2,
+    /// See [`Definition::name`].
+    pub name: &'static str,
+    /// See [`Definition::flag`].
+    pub flag: &'static str,
+    /// See [`Definition::help`].
+    pub help: &'static str,
+    /// See [`Definition::unit`].
+    pub unit: Unit,
+    /// See [`Definition::max`].
+    pub max: u64,
+    /// See [`Definition::default`].
+    pub default: u64,
+    /// See [`Definition::words`].
+    pub words: &'static [&'static str],
+}
 
-        /// Every setting, in the order in which they are shown.
-        pub static SETTINGS: [Definition; [$($name),+].len()] = [$(Definition {
-            setting: Setting::$setting,
+/// Makes both enums and both tables. A row: what it does; variant: name, flag, unit, largest number, default.
+macro_rules! settings {
+    (@row $row:ident, $setting:expr, [$($help:literal)+],
+        $name:expr, $flag:expr, $unit:expr, $max:expr, $default:expr) => {
+        $row {
+            setting: $setting,
             name: $name,
             flag: $flag,
             help: concat!($($help),+).trim_ascii(),
@@ -99,9 +117,58 @@ macro_rules! settings {
             max: $max,
             default: $default,
             words: if let Unit::Words(words) = $unit { words } else { &[] },
-        }),+];
+        }
+    };
+    (
+        $($(#[doc = $help:literal])+ $setting:ident: $($column:expr),+;)+
+        @v2
+        $($(#[doc = $added_help:literal])+ $(#[cfg($cfg:meta)])? $added:ident: $($added_column:expr),+;)*
+    ) => {
+        /// One setting of a topic. The order is that of [`SETTINGS`]. The number 0 turns a bound off.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+        pub enum Setting {
+            $($(#[doc = $help])+ $setting,)+
+        }
+
+        /// Any setting of a topic. The order is that of [`SETTINGS_V2`].
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+        #[non_exhaustive]
+        pub enum SettingV2 {
+            /// One of the closed set.
+            V1(Setting),
+            $($(#[doc = $added_help])+ $(#[cfg($cfg)])? $added,)*
+        }
+
+        impl SettingV2 {
+            /// Its index in [`SETTINGS_V2`].
+            #[inline]
+            pub(crate) fn index(self) -> usize {
+                #[allow(dead_code, reason = "the variants before the added ones only take up their numbers")]
+                enum Index {
+                    $($setting,)+
+                    $($(#[cfg($cfg)])? $added,)*
+                }
+                match self {
+                    SettingV2::V1(setting) => setting as usize,
+                    $($(#[cfg($cfg)])? SettingV2::$added => Index::$added as usize,)*
+                }
+            }
+        }
+
+        /// The row of each [`Setting`].
+        pub static SETTINGS: [Definition; [$(Setting::$setting),+].len()] =
+            [$(settings!(@row Definition, Setting::$setting, [$($help)+], $($column),+)),+];
+
+        /// Every setting, in the order in which they are shown.
+        pub static SETTINGS_V2: &[DefinitionV2] = &[
+            $(settings!(@row DefinitionV2, SettingV2::V1(Setting::$setting), [$($help)+], $($column),+),)+
+            $($(#[cfg($cfg)])? settings!(@row DefinitionV2, SettingV2::$added, [$($added_help)+], $($added_column),+),)*
+        ];
     };
 }
+
+/// How many settings there are.
+pub(crate) const SETTING_COUNT: usize = SETTINGS_V2.len();
 
 /// A hundred years.
 pub(crate) const MS_MAX: u64 = 100 * 366 * 24 * 3_600_000;
@@ -153,13 +220,53 @@ settings! {
     CompactLagMs: "compact-lag-ms", "compact-lag", AGE, MS_MAX, 0;
     /// Minimum time that a message with a null value stays after compaction has removed the earlier ones of its key.
     TombstoneMs: "tombstone-ms", "tombstone-age", Unit::Milliseconds, MS_MAX, 24 * 3_600_000;
+
+    // The rows above are closed. A new setting goes at the end.
+    @v2
+    /// Only for the tests of this crate.
+    #[cfg(test)]
+    Test: "test-ms", "test-age", AGE, MS_MAX, 7;
+}
+
+impl From<Setting> for SettingV2 {
+    #[inline]
+    fn from(setting: Setting) -> SettingV2 {
+        SettingV2::V1(setting)
+    }
+}
+
+impl SettingV2 {
+    /// Its row.
+    pub fn definition(self) -> &'static DefinitionV2 {
+        &SETTINGS_V2[self.index()]
+    }
 }
 
 impl Definition {
-    /// The row of that name, as a request or (with `_`) a file writes it.
+    /// The row of [`SETTINGS`] with that name, as a request or (with `_`) a file writes it.
     pub fn named(name: &str) -> Option<&'static Definition> {
+        SETTINGS.get(DefinitionV2::named(name)?.setting.index())
+    }
+
+    /// Reads a value.
+    ///
+    /// # Errors
+    /// As [`DefinitionV2::parse`].
+    pub fn parse(&self, text: &str) -> Result<u64, String> {
+        parse_value(self.words, self.max, text)
+    }
+
+    /// Writes a value as [`Definition::parse`] reads it.
+    pub fn show(&self, value: u64) -> String {
+        show_value(self.words, value)
+    }
+}
+
+impl DefinitionV2 {
+    /// The row of that name, as a request or (with `_`) a file writes it.
+    pub(crate) fn named(name: &str) -> Option<&'static DefinitionV2> {
         let equal = |a: u8, b: u8| a == b || (a == b'_' && b == b'-');
-        SETTINGS
+        SETTINGS_V2
             .iter()
             .find(|row| row.name.len() == name.len() && name.bytes().zip(row.name.bytes()).all(|(a, b)| equal(a, b)))
     }
@@ -172,7 +279,7 @@ impl Definition {
         parse_value(self.words, self.max, text)
     }
 
-    /// Writes a value as [`Definition::parse`] reads it.
+    /// Writes a value as [`DefinitionV2::parse`] reads it.
     pub fn show(&self, value: u64) -> String {
         show_value(self.words, value)
     }
@@ -197,24 +304,24 @@ pub(crate) fn show_value(words: &[&str], value: u64) -> String {
 
 /// What one topic, or the broker for all topics, was told.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Settings([Option<u64>; SETTINGS.len()]);
+pub struct Settings([Option<u64>; SETTING_COUNT]);
 
 impl Settings {
     /// Nothing was set.
-    pub const NONE: Settings = Settings([None; SETTINGS.len()]);
+    pub const NONE: Settings = Settings([None; SETTING_COUNT]);
 
     /// The value that was set.
-    pub fn get(&self, setting: Setting) -> Option<u64> {
-        self.0[setting as usize]
+    pub fn get(&self, setting: impl Into<SettingV2>) -> Option<u64> {
+        self.0[setting.into().index()]
     }
 
     /// Sets a value, which [`Definition::parse`] has read, or takes it back.
-    pub fn set(&mut self, setting: Setting, value: Option<u64>) {
-        self.0[setting as usize] = value;
+    pub fn set(&mut self, setting: impl Into<SettingV2>, value: Option<u64>) {
+        self.0[setting.into().index()] = value;
     }
 
     /// The same settings with one more.
-    pub(crate) fn with(mut self, setting: Setting, value: u64) -> Settings {
+    pub(crate) fn with(mut self, setting: impl Into<SettingV2>, value: u64) -> Settings {
         self.set(setting, Some(value));
         self
     }
@@ -231,20 +338,25 @@ impl Settings {
         self.get(Setting::Partitions).unwrap_or(1).max(1) as u32
     }
 
-    /// What was set, in the order of the table.
+    /// Those of [`SETTINGS`] that were set, in the order of the table.
     pub fn iter(&self) -> impl Iterator<Item = (&'static Definition, u64)> {
         SETTINGS.iter().filter_map(|row| Some((row, self.get(row.setting)?)))
+    }
+
+    /// Everything that was set, in the order of the table.
+    pub fn iter_v2(&self) -> impl Iterator<Item = (&'static DefinitionV2, u64)> {
+        SETTINGS_V2.iter().filter_map(|row| Some((row, self.get(row.setting)?)))
     }
 }
 
 /// A change to some of a topic's settings: `None` takes one back.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Change([Option<Option<u64>>; SETTINGS.len()]);
+pub struct Change([Option<Option<u64>>; SETTING_COUNT]);
 
 impl Change {
     /// Takes in what a request says. `false`: it says so twice.
-    pub fn add(&mut self, setting: Setting, value: Option<u64>) -> bool {
-        self.0[setting as usize].replace(value).is_none()
+    pub fn add(&mut self, setting: impl Into<SettingV2>, value: Option<u64>) -> bool {
+        self.0[setting.into().index()].replace(value).is_none()
     }
 
     /// Whether nothing is to be changed.
@@ -254,7 +366,7 @@ impl Change {
 
     /// The change in words: `retain-ms=5000,capacity-bytes=default`.
     pub fn show(&self) -> String {
-        let changed = SETTINGS.iter().zip(self.0).filter_map(|(row, change)| Some((row, change?)));
+        let changed = SETTINGS_V2.iter().zip(self.0).filter_map(|(row, change)| Some((row, change?)));
         let words = changed.map(|(row, value)| {
             format!("{}={}", row.name, value.map_or_else(|| "default".into(), |value| row.show(value)))
         });
@@ -294,22 +406,38 @@ impl Origin {
 
 /// The value that holds for a topic, and who has said so.
 pub fn effective(topic: &Settings, broker: &Settings, row: &Definition) -> (u64, Origin) {
-    match (topic.get(row.setting), broker.get(row.setting)) {
+    effective_value(topic, broker, row.setting.into(), row.default)
+}
+
+/// Every setting with the value that holds for a topic, and who has said so.
+pub(crate) fn all_effective(
+    topic: &Settings,
+    broker: &Settings,
+) -> [(&'static DefinitionV2, u64, Origin); SETTING_COUNT] {
+    core::array::from_fn(|index| {
+        let row = &SETTINGS_V2[index];
+        let (value, origin) = effective_value(topic, broker, row.setting, row.default);
+        (row, value, origin)
+    })
+}
+
+fn effective_value(topic: &Settings, broker: &Settings, setting: SettingV2, default: u64) -> (u64, Origin) {
+    match (topic.get(setting), broker.get(setting)) {
         (Some(value), _) => (value, Origin::Topic),
         // A topic has the partitions that it was created with.
-        (None, Some(value)) if row.setting != Setting::Partitions => (value, Origin::Broker),
-        (None, _) => (row.default, Origin::Default),
+        (None, Some(value)) if setting != Setting::Partitions.into() => (value, Origin::Broker),
+        (None, _) => (default, Origin::Default),
     }
 }
 
 /// What holds for one topic, ready to be asked at every message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Policy([u64; SETTINGS.len()]);
+pub struct Policy([u64; SETTING_COUNT]);
 
 impl Policy {
     /// The values that hold.
     pub fn new(topic: &Settings, broker: &Settings) -> Policy {
-        let mut policy = Policy(core::array::from_fn(|at| effective(topic, broker, &SETTINGS[at]).0));
+        let mut policy = Policy(all_effective(topic, broker).map(|(_, value, _)| value));
         if policy.get(Setting::Compact) == 1 {
             for retention in [Setting::RetainMs, Setting::RetainBytes, Setting::RetainConsumed] {
                 policy.0[retention as usize] = 0;
@@ -319,12 +447,12 @@ impl Policy {
     }
 
     /// A number or a choice.
-    pub fn get(&self, setting: Setting) -> u64 {
-        self.0[setting as usize]
+    pub fn get(&self, setting: impl Into<SettingV2>) -> u64 {
+        self.0[setting.into().index()]
     }
 
     /// A number of which 0 means that there is no such bound.
-    pub fn bound(&self, setting: Setting) -> Option<u64> {
+    pub fn bound(&self, setting: impl Into<SettingV2>) -> Option<u64> {
         Some(self.get(setting)).filter(|value| *value > 0)
     }
 }
@@ -335,10 +463,11 @@ mod tests {
 
     #[test]
     fn a_setting_is_found_by_its_name_in_requests_and_in_files() {
-        for row in &SETTINGS {
+        for row in SETTINGS_V2 {
             assert!(row.default <= row.max && (row.words.is_empty() || row.words.len() as u64 == row.max + 1));
-            assert_eq!(Definition::named(row.name), Some(row));
-            assert_eq!(Definition::named(&row.name.replace('-', "_")), Some(row));
+            assert_eq!(row.setting.definition(), row);
+            assert_eq!(DefinitionV2::named(row.name), Some(row));
+            assert_eq!(DefinitionV2::named(&row.name.replace('-', "_")), Some(row));
         }
         for other in ["", "flush", "retain-m", "retain-mss", "RETAIN-MS", "retain ms"] {
             assert!(Definition::named(other).is_none(), "{other}");
@@ -364,7 +493,7 @@ mod tests {
 
     #[test]
     fn a_value_is_read_as_it_is_shown_and_others_are_told_what_to_write() {
-        for row in &SETTINGS {
+        for row in SETTINGS_V2 {
             for value in [0, 1, row.max] {
                 assert_eq!(row.parse(&row.show(value)), Ok(value), "{}", row.name);
             }
@@ -408,5 +537,20 @@ mod tests {
         let after = change.apply(before);
         let set: alloc::vec::Vec<_> = after.iter().map(|(row, value)| (row.name, value)).collect();
         assert_eq!(set, [("roll-ms", 6), ("on-full", 0)]);
+    }
+
+    #[test]
+    fn the_closed_table_does_not_list_an_added_setting_whose_value_is_kept() {
+        let mut before = Settings::NONE;
+        assert_eq!(Policy::new(&before, &Settings::NONE).get(SettingV2::Test), 7);
+        before.set(SettingV2::Test, Some(5));
+        let mut change = Change::default();
+        change.add(Setting::RollMs, Some(6));
+        let after = change.apply(before);
+        assert!(after.iter().map(|(row, value)| (row.name, value)).eq([("roll-ms", 6)]));
+        assert!(after.iter_v2().map(|(row, value)| (row.name, value)).eq([("roll-ms", 6), ("test-ms", 5)]));
+        assert_eq!(Policy::new(&Settings::NONE, &after).get(SettingV2::Test), 5);
+        assert_eq!(Definition::named("test-ms"), None);
+        assert!(SETTINGS.iter().all(|row| Definition::named(row.name) == Some(row)));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::metrics::StartResult;
 use super::{Broker, Ended};
-use crate::config::{Config, Reload};
+use crate::config::{ConfigV2, ReloadV2};
 use crate::context::Phase;
 use crate::copies::start::start;
 use crate::effect::{Effect, FieldValue, Halt, IoError, IoErrorKind};
@@ -40,7 +40,7 @@ pub(super) struct Lifecycle {
     start_timer: Option<Instant>,
     start_result: StartResult,
     /// A configuration that arrived during the start. It is applied when the start has ended.
-    wanted_config: Option<(Config, Vec<&'static str>)>,
+    wanted_config: Option<(ConfigV2, Vec<&'static str>)>,
     /// A stop was requested, perhaps before the start had ended.
     wants_stop: bool,
     /// A log was anchored since the stop's timer was set.
@@ -136,7 +136,7 @@ impl Broker {
 
     /// Applies a new configuration, as far as that is possible without a restart. Work that has already started is
     /// finished with the old one. A broker that stops ignores it.
-    pub(super) fn reconfigure(&mut self, wanted: &Config, kept_elsewhere: Vec<&'static str>) {
+    pub(super) fn reconfigure(&mut self, wanted: &ConfigV2, kept_elsewhere: Vec<&'static str>) {
         let Broker { cx, sessions, partitions, maintenance, .. } = self;
         if cx.phase() < Phase::Serving {
             self.lifecycle.wanted_config = Some((wanted.clone(), kept_elsewhere));
@@ -145,7 +145,7 @@ impl Broker {
         if !cx.is_serving() {
             return;
         }
-        let Reload { config, changed, kept } = cx.config.reload(wanted);
+        let ReloadV2 { config, changed, kept } = cx.config.reload(wanted);
         let before = core::mem::replace(&mut cx.config, Rc::new(config));
         cx.memory.set_budget(cx.config.memory_bytes);
         cx.io.set_memory(cx.config.memory_bytes);

@@ -20,12 +20,12 @@ mod routing;
 mod waits;
 
 use crate::commit_log::CommitLog;
-use crate::config::Config;
+use crate::config::{Config, ConfigV2};
 use crate::context::Context;
 use crate::coordinator::Coordinator;
 use crate::copies::{Choice, Location};
 use crate::effect::{ConnectionId, Effect, Effects, Outcome};
-use crate::event::{Event, Now};
+use crate::event::{Event, EventV2, Now};
 use crate::io::Home;
 use crate::maintenance::Maintenance;
 use crate::partition::Partitions;
@@ -87,11 +87,19 @@ impl Broker {
     /// # Errors
     /// Returns the error of [`Config::validate`].
     pub fn new(config: Config) -> Result<Broker, String> {
+        Broker::new_v2(config.into())
+    }
+
+    /// As [`Broker::new`], with every setting.
+    ///
+    /// # Errors
+    /// Returns the error of [`ConfigV2::validate`].
+    pub fn new_v2(config: ConfigV2) -> Result<Broker, String> {
         Broker::with_codecs(config, protocol::codec_for)
     }
 
     /// A broker whose connections get their codecs from this function.
-    pub(crate) fn with_codecs(config: Config, codec_for: CodecFor) -> Result<Broker, String> {
+    pub(crate) fn with_codecs(config: ConfigV2, codec_for: CodecFor) -> Result<Broker, String> {
         config.validate()?;
         let cx = Context::new(config);
         Ok(Broker {
@@ -127,27 +135,17 @@ impl Broker {
     }
 
     /// Handles one event and emits the effects that follow from it.
+    #[inline]
     pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
+        self.handle_v2(now, event.into(), effects);
+    }
+
+    /// As [`Broker::handle`], for any event.
+    pub fn handle_v2(&mut self, now: Now, event: EventV2, effects: &mut dyn Effects) {
         self.cx.io.set_now(now);
-        // While others wait for their turns, the event loop first passes on everything that has arrived. So a small request
-        // does not wait until all larger ones that arrived before it have had a turn.
-        if self.has_turns() && matches!(event, Event::Received { .. } | Event::Sent { .. }) {
-            self.cx.io.end_event();
-        }
-        let Broker { cx, sessions, .. } = self;
         match event {
-            Event::Start => self.start(),
-            Event::Stop => self.stop(),
-            Event::Reconfigure { config, kept_elsewhere } => self.reconfigure(&config, kept_elsewhere),
-            Event::Wake => {}
-            Event::Completed { id, result } => self.completed(id, result),
-            Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
-            Event::Reached { connection, address } => sessions.reached(connection, address),
-            Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
-            Event::Received { connection, bytes } => sessions.received(cx, connection, bytes),
-            Event::InputEnded { connection } => self.input_ended(connection),
-            Event::Sent { connection, bytes } => sessions.sent(cx, connection, bytes),
-            Event::Disconnected { connection } => self.disconnected(connection),
+            EventV2::V1(event) => self.apply(event),
+            EventV2::Reconfigure { config, kept_elsewhere } => self.reconfigure(&config, kept_elsewhere),
         }
         self.dispatch();
         if self.replication.is_some() {
@@ -162,6 +160,7 @@ impl Broker {
             Some(replication) => replication.drain(&mut self.cx, effects),
             None => self.cx.io.drain(effects),
         }
+        self.cx.io.drain_offers(effects);
     }
 
     /// The time of the next [`Event::Wake`], in `monotonic_ns`. `None` if no timer is set. If the last call of
@@ -169,6 +168,35 @@ impl Broker {
     pub fn next_wake(&self) -> Option<u64> {
         let next = || self.cx.timers.next().map(|at| at.0).into_iter().chain(self.cx.io.next_deadline()).min();
         if self.has_turns() { Some(self.cx.now().0) } else { next() }
+    }
+
+    /// Passes an event to the owner that it concerns.
+    #[inline]
+    fn apply(&mut self, event: Event) {
+        // While others wait for their turns, the event loop first passes on everything that has arrived. So a small
+        // request does not wait until all larger ones that arrived before it have had a turn.
+        if self.has_turns() && matches!(event, Event::Received { .. } | Event::Sent { .. }) {
+            self.cx.io.end_event();
+        }
+        let Broker { cx, sessions, .. } = self;
+        match event {
+            Event::Start => self.start(),
+            Event::Stop => self.stop(),
+            Event::Reconfigure { config, kept_elsewhere } => {
+                let mut wanted = ConfigV2::clone(&cx.config);
+                wanted.v1 = *config;
+                self.reconfigure(&wanted, kept_elsewhere);
+            }
+            Event::Wake => {}
+            Event::Completed { id, result } => self.completed(id, result),
+            Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
+            Event::Reached { connection, address } => sessions.reached(connection, address),
+            Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
+            Event::Received { connection, bytes } => sessions.received(cx, connection, bytes),
+            Event::InputEnded { connection } => self.input_ended(connection),
+            Event::Sent { connection, bytes } => sessions.sent(cx, connection, bytes),
+            Event::Disconnected { connection } => self.disconnected(connection),
+        }
     }
 
     /// Whether a client or a task waits for its turn.
@@ -254,5 +282,138 @@ impl Broker {
         let Some(key) = self.cx.next_to_pump() else { return false };
         self.partitions.pump(&mut self.cx, key);
         true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::access::Identity;
+    use crate::effect::{EffectId, EffectV2, ReplyPart};
+    use crate::io::{Owner, TaskId, poll};
+    use crate::recovery::Tool;
+    use crate::testing::Files;
+    use alloc::collections::VecDeque;
+    use core::pin::pin;
+
+    const NOW: Now = Now { monotonic_ns: 1, wall_ms: 1 };
+    const CLIENT: ConnectionId = ConnectionId(1);
+
+    /// A started broker with one client. Its backend implements only [`Effects::emit`].
+    struct Rig {
+        broker: Broker,
+        files: Files,
+    }
+
+    impl Rig {
+        fn start(config: ConfigV2, files: Files) -> Rig {
+            let mut rig = Rig { broker: Broker::new_v2(config).expect("a valid configuration"), files };
+            rig.handle(Event::Start);
+            rig.handle(Event::Connected { connection: CLIENT, peer: "test:1".into(), identity: Identity::Unknown });
+            rig
+        }
+
+        /// Runs until the broker is quiet, and returns what the client got.
+        fn handle(&mut self, event: impl Into<EventV2>) -> String {
+            let (mut events, mut replies) = (VecDeque::from([event.into()]), String::new());
+            while let Some(event) = events.pop_front() {
+                let mut effects: Vec<(EffectId, Effect)> = Vec::new();
+                self.broker.handle_v2(NOW, event, &mut effects);
+                for (id, effect) in effects {
+                    if let Some(result) = self.files.carry_out(&effect) {
+                        events.push_back(Event::Completed { id, result }.into());
+                    } else if let Effect::Reply { part: ReplyPart::Bytes(bytes), .. } = effect {
+                        replies.push_str(str::from_utf8(&bytes).expect("text"));
+                    }
+                }
+                if events.is_empty() && self.broker.next_wake().is_some_and(|at| at <= NOW.monotonic_ns) {
+                    events.push_back(Event::Wake.into());
+                }
+            }
+            replies
+        }
+
+        fn ask(&mut self, request: &'static str) -> String {
+            self.handle(Event::Received { connection: CLIENT, bytes: request.into() })
+        }
+
+        /// For a task that the test polls itself.
+        fn io(&self) -> crate::io::Io {
+            self.broker.cx.io.owned_by(Owner::Task(TaskId { number: u64::MAX, home: Home::Broker }))
+        }
+    }
+
+    #[test]
+    fn an_added_setting_of_a_topic_is_taken_stored_and_listed() {
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        assert!(rig.ask("SETTINGS\n").contains("SETTING test-ms 7 default\n"));
+        assert_eq!(rig.ask("CREATE @t test-ms=5\n"), "CREATED t\n");
+        rig.handle(Event::Stop);
+        let mut rig = Rig::start(ConfigV2::default(), rig.files);
+        assert!(rig.ask("SETTINGS @t\n").contains("SETTING test-ms 5 topic\n"));
+    }
+
+    #[test]
+    fn only_a_complete_configuration_changes_an_added_setting_of_the_broker() {
+        let mut rig = Rig::start(ConfigV2 { test_ms: 5, ..ConfigV2::default() }, Files::default());
+        let config = Box::new(Config { topics_max: 3, ..Config::default() });
+        rig.handle(Event::Reconfigure { config, kept_elsewhere: Vec::new() });
+        assert_eq!((rig.broker.cx.config.topics_max, rig.broker.cx.config.test_ms), (3, 5));
+        rig.handle(EventV2::Reconfigure { config: Box::default(), kept_elsewhere: Vec::new() });
+        assert_eq!(*rig.broker.cx.config, ConfigV2::default());
+    }
+
+    #[test]
+    fn a_client_gets_the_code_that_stands_for_an_added_one() {
+        use crate::error::{CodeV2, RequestErrorV2};
+        use crate::protocol::Ticket;
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        assert_eq!(rig.ask("FETCH group 1 1000\n"), "");
+        let error = RequestErrorV2::new(CodeV2::Test, "a sentence");
+        rig.broker.cx.outbox.refuse(Ticket { connection: CLIENT, request: 0 }, error);
+        assert_eq!(rig.handle(Event::Wake), "ERR NO_COPIES a sentence\n");
+    }
+
+    #[test]
+    fn a_backend_that_has_not_opted_in_gets_no_added_effect_and_the_task_goes_on() {
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let io = rig.io();
+        let mut task = pin!(io.offer(EffectV2::Test));
+        assert_eq!(poll(task.as_mut()), None);
+        let mut effects: Vec<(EffectId, Effect)> = Vec::new();
+        rig.broker.handle(NOW, Event::Wake, &mut effects);
+        assert_eq!(rig.broker.next_wake(), Some(NOW.monotonic_ns));
+        rig.broker.handle(NOW, Event::Wake, &mut effects);
+        assert_eq!((poll(task), effects), (Some(None), Vec::new()));
+    }
+
+    #[test]
+    fn a_backend_that_has_opted_in_completes_an_added_effect() {
+        struct OptedIn(Vec<EffectId>);
+        impl Effects for OptedIn {
+            fn emit(&mut self, _: EffectId, effect: Effect) {
+                panic!("{effect:?}");
+            }
+
+            fn try_emit(&mut self, id: EffectId, effect: EffectV2) -> bool {
+                self.0.push(id);
+                effect == EffectV2::Test
+            }
+        }
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let (io, mut backend) = (rig.io(), OptedIn(Vec::new()));
+        let mut task = pin!(io.offer(EffectV2::Test));
+        assert_eq!(poll(task.as_mut()), None);
+        rig.broker.handle(NOW, Event::Wake, &mut backend);
+        rig.handle(Event::Wake);
+        assert_eq!(poll(task.as_mut()), None, "it waits for the completion");
+        rig.handle(Event::Completed { id: backend.0[0], result: Ok(Outcome::Checked(true)) });
+        assert_eq!(poll(task), Some(Some(Ok(Outcome::Checked(true)))));
+    }
+
+    #[test]
+    fn a_tool_always_uses_the_fallback() {
+        let mut tool = Tool::running(|io| async move { Ok(io.offer(EffectV2::Test).await) });
+        assert_eq!(tool.handle(NOW, Event::Start, &mut Vec::new()), Some(Ok(None)));
     }
 }

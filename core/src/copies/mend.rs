@@ -6,7 +6,7 @@
 
 use super::scrub::RootDamage;
 use super::{SharedCopies, caught_up, open_sources, reader};
-use crate::config::Config;
+use crate::config::ConfigV2;
 use crate::effect::CopyId;
 use crate::format::frame::Salt;
 use crate::format::{layout, topic_file};
@@ -170,7 +170,7 @@ impl Mend {
 pub(crate) async fn mend_root(
     io: Io,
     copies: SharedCopies,
-    config: Rc<Config>,
+    config: Rc<ConfigV2>,
     damaged: Vec<RootDamage>,
 ) -> Result<(), Trouble> {
     let recorder = copies.borrow().recorder();

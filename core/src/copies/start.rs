@@ -8,7 +8,7 @@
 
 use super::{SharedCopies, membership, open_sources};
 use crate::ballast;
-use crate::config::Config;
+use crate::config::ConfigV2;
 use crate::effect::Halt;
 use crate::format::copies_file::Membership;
 use crate::format::history::{History, Removal};
@@ -31,7 +31,7 @@ use bytes::Bytes;
 /// Starts a broker. `own` is what `copies.toml` says, if there is one.
 pub(crate) async fn start(
     io: Io,
-    config: Rc<Config>,
+    config: Rc<ConfigV2>,
     indexes: Indexes,
     own: Membership,
     copies: Option<SharedCopies>,

@@ -6,7 +6,7 @@
 //! smuggled frame). A segment that was copied from another log is recognised too.
 
 use crate::format::kind::HAS_PRODUCER;
-pub use crate::format::kind::{Kind, PREFIX_BYTES};
+pub use crate::format::kind::{Kind, KindV2, PREFIX_BYTES};
 use crate::format::message::{self, Message};
 use alloc::vec::Vec;
 use core::fmt;
@@ -111,19 +111,30 @@ pub struct Frame<'a> {
     pub count: u64,
     /// `offset` minus the durable watermark at the time when the frame was built.
     pub lag: u32,
-    /// What the frame is.
+    /// What the frame is. For an added kind, the one that stands for it: see [`Frame::kind_v2`].
     pub kind: Kind,
     /// The complete payload, beginning with `lag`.
     pub payload: &'a [u8],
 }
 
 impl<'a> Frame<'a> {
+    /// What the frame is, also if its kind is an added one. That decides how its payload is laid out.
+    #[inline]
+    pub fn kind_v2(&self) -> KindV2 {
+        match self.payload.get(4).and_then(|byte| KindV2::from_byte(*byte)) {
+            Some(KindV2::V1(_)) | None => KindV2::V1(self.kind),
+            #[allow(unreachable_patterns, reason = "a build can be without an added kind")]
+            Some(added) => added,
+        }
+    }
+
     /// Its messages, each with its offset. `None` if it holds no messages, or if they can't be parsed.
     pub fn messages(&self) -> Option<impl Iterator<Item = (u64, Message<'a>)> + use<'a>> {
         let timestamp_ms = self.time_ms()?;
-        let (one, batch) = match self.kind {
-            Kind::Message => (Some(Message::parse(self.payload)?), None),
-            _ => (None, Some(message::batched(&self.payload[PREFIX_BYTES..], timestamp_ms)?)),
+        let (one, batch) = match self.kind_v2() {
+            KindV2::V1(Kind::Message) => (Some(Message::parse(self.payload)?), None),
+            KindV2::V1(Kind::Batch) => (None, Some(message::batched(&self.payload[PREFIX_BYTES..], timestamp_ms)?)),
+            _ => return None,
         };
         Some((self.offset..).zip(one.into_iter().chain(batch.into_iter().flatten())))
     }
@@ -132,7 +143,7 @@ impl<'a> Frame<'a> {
     /// for [`Frame::messages`]. That iterator costs more than a small message.
     #[inline]
     pub fn visit_messages(&self, mut visit: impl FnMut(u64, Message<'a>) -> bool) -> Option<bool> {
-        if self.kind != Kind::Batch {
+        if self.kind_v2() != KindV2::V1(Kind::Batch) {
             return Some(visit(self.offset, Message::parse(self.payload)?));
         }
         message::visit_batched(&self.payload[PREFIX_BYTES..], self.stamped_ms(), self.offset, visit)
@@ -238,7 +249,7 @@ pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
 /// contradiction later.
 pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     let frame = outline(offset, payload)?;
-    (frame.kind != Kind::Batch || message::is_batch(&payload[PREFIX_BYTES..])).then_some(frame)
+    (frame.kind_v2() != KindV2::V1(Kind::Batch) || message::is_batch(&payload[PREFIX_BYTES..])).then_some(frame)
 }
 
 /// Does the same as [`interpret`], but does not check the messages of a batch.
@@ -248,16 +259,19 @@ pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
 pub(crate) fn outline(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     let lag = u32::from_be_bytes(*payload.first_chunk()?);
     let kind_byte = *payload.get(4)?;
-    let kind = Kind::from_byte(kind_byte)?;
+    let kind = KindV2::from_byte(kind_byte)?;
     let value = payload.get(PREFIX_BYTES..)?;
     let count = match kind {
-        Kind::Message | Kind::QueueOperation => 1,
-        Kind::LostRun | Kind::RemovedRun => u64::from_be_bytes(value.try_into().ok()?),
+        KindV2::V1(Kind::Message | Kind::QueueOperation) => 1,
+        KindV2::V1(Kind::LostRun | Kind::RemovedRun) => u64::from_be_bytes(value.try_into().ok()?),
         // A batch has no flags: its messages have their own.
-        Kind::Batch if kind_byte != Kind::Batch as u8 => return None,
-        Kind::Batch => u64::from(u32::from_be_bytes(*value.first_chunk()?)),
-        Kind::Padding => 0,
+        KindV2::V1(Kind::Batch) if kind_byte != Kind::Batch as u8 => return None,
+        KindV2::V1(Kind::Batch) => u64::from(u32::from_be_bytes(*value.first_chunk()?)),
+        KindV2::V1(Kind::Padding) => 0,
+        #[cfg(test)]
+        KindV2::Test => 2,
     };
+    let kind = kind.to_v1();
     // Refuse a count of 0, and offsets that are too large for a u64.
     if (count == 0 && kind != Kind::Padding) || offset.checked_add(count).is_none() {
         return None;
@@ -423,6 +437,19 @@ mod tests {
         assert_eq!(count(u64::MAX - 7, 1, &[0, 0, 0, 0, 0, 0, 0, 7]), Some(7));
         assert_eq!(count(u64::MAX - 6, 1, &[0, 0, 0, 0, 0, 0, 0, 7]), None);
         assert_eq!(count(u64::MAX, 0, b"x"), None);
+    }
+
+    #[test]
+    fn an_added_kind_is_shown_as_one_of_the_closed_set_but_never_parsed_as_that() {
+        let like_a_batch = [0, 0, 0, 1, 0, 0, 0, 2, 0, b'a'];
+        for body in [&like_a_batch[..], b"no batch"] {
+            let mut bytes = Vec::new();
+            encode(&mut bytes, Salt(1), 5, 5, 14, 0, |out| out.extend_from_slice(body));
+            let Decoded::Frame(frame) = decode(&bytes, Salt(1)) else { panic!("not a frame") };
+            assert_eq!((frame.kind, frame.kind_v2(), frame.count), (Kind::Batch, KindV2::Test, 2));
+            assert!(frame.messages().is_none() && frame.visit_messages(|_, _| true).is_none());
+        }
+        assert_eq!(Kind::from_byte(14), None);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 /// The first bytes of every payload: lag u32, kind u8, timestamp i64.
 pub const PREFIX_BYTES: usize = 13;
 
-/// What a frame is: the low four bits of its kind byte.
+/// What a frame is: the low four bits of its kind byte. The type is closed (decision 21): see [`KindV2`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum Kind {
@@ -31,7 +31,7 @@ pub const HAS_HEADERS: u8 = 0x40;
 pub const HAS_FIELDS: u8 = 0x80;
 
 impl Kind {
-    /// Reads the kind from a kind byte. `None` if it is unknown: then a reader must refuse the frame.
+    /// Reads the kind from a kind byte. `None` if it is not one of the closed set.
     pub fn from_byte(byte: u8) -> Option<Kind> {
         match byte & 0x0f {
             0 => Some(Kind::Message),
@@ -41,6 +41,41 @@ impl Kind {
             4 => Some(Kind::Batch),
             5 => Some(Kind::Padding),
             _ => None,
+        }
+    }
+}
+
+/// Any kind of frame. Older versions refuse an added kind, so a data directory must name a feature of the format before
+/// the first such frame is written.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum KindV2 {
+    /// One of the closed set.
+    V1(Kind),
+    /// Only for the tests of this crate.
+    #[cfg(test)]
+    Test,
+}
+
+impl KindV2 {
+    /// Reads the kind from a kind byte. `None` if it is unknown: then a reader must refuse the frame.
+    #[inline]
+    pub(crate) fn from_byte(byte: u8) -> Option<KindV2> {
+        match byte & 0x0f {
+            #[cfg(test)]
+            14 => Some(KindV2::Test),
+            number => Kind::from_byte(number).map(KindV2::V1),
+        }
+    }
+
+    /// The kind of the closed set that stands for it: [`Kind::Batch`] if it has messages, [`Kind::RemovedRun`] if it
+    /// takes offsets and has none, and [`Kind::Padding`] if it takes no offset.
+    #[inline]
+    pub(crate) fn to_v1(self) -> Kind {
+        match self {
+            KindV2::V1(kind) => kind,
+            #[cfg(test)]
+            KindV2::Test => Kind::Batch,
         }
     }
 }

@@ -5,7 +5,7 @@
 use crate::format::frame::LogId;
 use crate::format::{layout, names};
 use crate::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSettings};
-use crate::settings::{SETTINGS, Settings};
+use crate::settings::{SETTINGS_V2, Settings};
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
@@ -88,7 +88,7 @@ impl TopicToml {
         let log_id = u128::from_be_bytes(self.log_id);
         let created_ms = self.created_ms;
         let mut text = format!("log_id = \"{log_id:032x}\"\ncreated_ms = {created_ms}\n");
-        for (row, value) in self.settings.iter() {
+        for (row, value) in self.settings.iter_v2() {
             let name = row.name.replace('-', "_");
             let value = row.show(value);
             let quote = if row.words.is_empty() { "" } else { "\"" };
@@ -121,7 +121,7 @@ impl TopicToml {
     /// The format is unknown, or the file is damaged: it is empty or no TOML, a key is missing, unknown or of the wrong
     /// type, a value is out of range, or the checksum is wrong.
     pub fn parse(file: &[u8]) -> Result<TopicToml, FileError> {
-        let names = SETTINGS.each_ref().map(|row| row.name.replace('-', "_"));
+        let names: Vec<String> = SETTINGS_V2.iter().map(|row| row.name.replace('-', "_")).collect();
         let queue_keys = QUEUE_SETTINGS.each_ref().map(queue_key);
         let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
             .into_iter()
@@ -129,7 +129,7 @@ impl TopicToml {
             .collect();
         let keys = Keys::read_checked(file, &known)?;
         let mut settings = Settings::default();
-        for (row, name) in SETTINGS.iter().zip(&names) {
+        for (row, name) in SETTINGS_V2.iter().zip(&names) {
             if let Some(text) = keys.text(name, row.words.is_empty())? {
                 let value = row.parse(&text).map_err(|reason| damaged(format!("{name} {reason}")))?;
                 settings.set(row.setting, Some(value));
@@ -361,7 +361,7 @@ fn damaged(reason: String) -> FileError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::settings::Setting;
+    use crate::settings::{SETTING_COUNT, Setting};
     use alloc::string::ToString;
     use proptest::prelude::*;
 
@@ -482,11 +482,11 @@ mod tests {
     proptest! {
         #[test]
         fn every_topic_comes_back(
-            log_id: LogId, created_ms: i64, values: [Option<u64>; SETTINGS.len()],
+            log_id: LogId, created_ms: i64, values: [Option<u64>; SETTING_COUNT],
             paused in proptest::collection::btree_set("[a-z0-9_-]{1,9}", 0..3), begins in 0..i64::MAX as u64,
         ) {
             let mut settings = Settings::default();
-            for (row, value) in SETTINGS.iter().zip(values) {
+            for (row, value) in SETTINGS_V2.iter().zip(values) {
                 settings.set(row.setting, value.map(|value| value % (row.max + 1)));
             }
             let topic = TopicToml { log_id, created_ms, settings, paused, begins, name: None, queue: QueueSettings([Some(begins % 9), None, None, Some(3), Some(begins % 2), None]) };

@@ -52,7 +52,7 @@ pub use crate::{format::scan, format::topic_file, format::watermark, recovery::s
 pub mod recovery;
 
 use crate::account::{InUse, Part};
-use crate::config::Config;
+use crate::config::ConfigV2;
 use crate::effect::{FileId, IoError, IoErrorKind};
 use crate::format::frame::{LogId, Salt};
 use crate::format::layout;
@@ -193,7 +193,7 @@ pub(crate) struct Log {
     dir: String,
     id: LogId,
     io: Io,
-    config: Rc<Config>,
+    config: Rc<ConfigV2>,
     rules: Rules,
     /// The log start offset: the first offset that readers can get.
     start: u64,
@@ -241,7 +241,7 @@ pub(crate) struct Log {
 /// What a new log needs, apart from what its files contain.
 pub(crate) struct Parts {
     pub(crate) io: Io,
-    pub(crate) config: Rc<Config>,
+    pub(crate) config: Rc<ConfigV2>,
     pub(crate) indexes: Indexes,
     pub(crate) name: String,
     pub(crate) dir: String,
@@ -251,7 +251,7 @@ pub(crate) struct Parts {
 
 impl Parts {
     /// For a topic, or for the commit log.
-    pub(crate) fn of_topic(io: Io, config: &Rc<Config>, indexes: &Indexes, name: &str, toml: &TopicToml) -> Parts {
+    pub(crate) fn of_topic(io: Io, config: &Rc<ConfigV2>, indexes: &Indexes, name: &str, toml: &TopicToml) -> Parts {
         let policy = Policy::new(&toml.settings, &config.topic_defaults);
         Parts {
             io,
@@ -267,7 +267,7 @@ impl Parts {
     /// For the journal of a work queue.
     pub(crate) fn of_journal(
         io: Io,
-        config: &Rc<Config>,
+        config: &Rc<ConfigV2>,
         indexes: &Indexes,
         topic: &str,
         group: &str,
@@ -339,7 +339,7 @@ impl Log {
         self.id
     }
 
-    pub(crate) fn config(&self) -> &Rc<Config> {
+    pub(crate) fn config(&self) -> &Rc<ConfigV2> {
         &self.config
     }
 

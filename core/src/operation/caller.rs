@@ -3,7 +3,7 @@
 //! Everybody can read a [`Caller`]. Only its session has the [`CallerControl`] that changes it.
 
 use super::consumer::Consumer;
-use crate::access::{Right, User};
+use crate::access::{Right, RightV2, User};
 use crate::effect::ConnectionId;
 use crate::io::{LogKey, PartitionId};
 use crate::log::Mark;
@@ -125,7 +125,7 @@ impl Caller {
     }
 
     /// Whether it has a right, if it was allowed to ask.
-    pub(crate) fn may(&self, right: Right, topic: &str) -> bool {
+    pub(crate) fn may(&self, right: impl Into<RightV2>, topic: &str) -> bool {
         match &*self.principal() {
             Principal::User(user) => user.rights.allow(right, topic),
             Principal::Unknown | Principal::Operator => true,

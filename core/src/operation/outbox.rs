@@ -1,6 +1,6 @@
 //! The one way from an operation to its session.
 
-use crate::error::RequestError;
+use crate::error::{Code, RequestErrorV2};
 use crate::protocol::{Level, Reply, Ticket};
 use crate::units::Offset;
 use alloc::vec::Vec;
@@ -14,6 +14,8 @@ pub(crate) struct Outbox(Vec<(Ticket, Output)>);
 pub(crate) enum Output {
     /// The result.
     Reply(Reply),
+    /// The result is an error. [`Reply::Error`] could not hold an added code.
+    Refused(RequestErrorV2),
     /// The result [`Reply::Published`]. Most are of this kind, and a whole reply takes long to move.
     Published {
         offset: Offset,
@@ -29,6 +31,18 @@ pub(crate) enum Output {
     Release,
 }
 
+impl Output {
+    /// The code, if the result is an error.
+    #[inline]
+    pub(crate) fn error_code(&self) -> Option<Code> {
+        match self {
+            Output::Refused(error) => Some(error.code.to_v1()),
+            Output::Reply(Reply::Error(error)) => Some(error.code),
+            _ => None,
+        }
+    }
+}
+
 impl Outbox {
     #[inline]
     pub(crate) fn push(&mut self, operation: Ticket, output: Output) {
@@ -40,8 +54,8 @@ impl Outbox {
         self.push(operation, Output::Reply(reply));
     }
 
-    pub(crate) fn refuse(&mut self, operation: Ticket, error: RequestError) {
-        self.answer(operation, Reply::Error(error));
+    pub(crate) fn refuse(&mut self, operation: Ticket, error: impl Into<RequestErrorV2>) {
+        self.push(operation, Output::Refused(error.into()));
     }
 
     #[inline]

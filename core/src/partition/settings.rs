@@ -9,8 +9,8 @@ use crate::io::{Home, Io, TaskId};
 use crate::log::{SharedLog, Trouble, clean, files};
 use crate::notice::Notice;
 use crate::operation::Outcome;
-use crate::protocol::{Level, Reply, Ticket};
-use crate::settings::{Change, SETTINGS, Setting, Settings, effective};
+use crate::protocol::{Level, Reply, Ticket, Told};
+use crate::settings::{Change, Setting, Settings, all_effective};
 use crate::tasks::Tasks;
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -124,11 +124,7 @@ pub(super) fn not_stored(cx: &mut Context, operation: Ticket, of: &str, trouble:
 
 /// The reply to SETTINGS.
 pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
-    let shown = SETTINGS.iter().map(|row| {
-        let (value, origin) = effective(topic.settings(), &cx.config.topic_defaults, row);
-        (row, value, origin)
-    });
-    Reply::Settings(shown.collect())
+    Reply::told(Told::Settings(all_effective(topic.settings(), &cx.config.topic_defaults).into()))
 }
 
 /// Fails if a topic of this name can't have these settings.

@@ -42,7 +42,8 @@ fn fetch() -> Request {
 
 impl Rig {
     fn new(settings: Settings) -> Rig {
-        let (mut cx, mut files) = (Context::new(Config { space_ahead: 0, ..Config::default() }), Files::default());
+        let (mut cx, mut files) =
+            (Context::new(Config { space_ahead: 0, ..Config::default() }.into()), Files::default());
         cx.io.set_now(Now { monotonic_ns: 1, wall_ms: 1 });
         cx.enter(Phase::Serving);
         let toml = TopicToml::new([1; 16], 1, settings);
@@ -89,6 +90,7 @@ impl Rig {
                 let reply = match *output {
                     Output::Published { offset, level, batch } => Reply::Published { offset: offset.0, level, batch },
                     Output::Reply(ref reply) | Output::Held(ref reply) => reply.clone(),
+                    Output::Refused(ref error) => Reply::Error(error.to_v1()),
                     _ => return,
                 };
                 self.results.push((operation.request, reply));

@@ -1,7 +1,9 @@
-//! The requests that only Kafka's clients need, and their replies, as plain data. `broker/calls.rs` runs them.
+//! The requests and replies that the closed types `Request` and `Reply` have no variant for (decision 21), as plain
+//! data. Most are for Kafka's clients. `broker/calls.rs` runs them.
 
 use super::{Messages, Publish};
 use crate::error::RequestError;
+use crate::settings::{DefinitionV2, Origin};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -9,11 +11,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
-/// A request that only the broker itself makes, for a client of Kafka.
+/// A request that only the broker's own codecs make.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Call(Rc<Ask>);
 
-/// The reply to a [`Call`]. Like every reply, it can go to another thread.
+/// A reply that only the broker's own codecs read, such as that to a [`Call`]. Like every reply, it can go to another
+/// thread.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Called(pub(crate) Box<Told>);
 
@@ -184,6 +187,8 @@ pub(crate) enum Told {
         assignment: Bytes,
     },
     Committed(Vec<Commit>),
+    /// To `SETTINGS`: every row of the table, with its value.
+    Settings(Vec<(&'static DefinitionV2, u64, Origin)>),
 }
 
 /// The errors that other protocols don't have.

@@ -38,7 +38,7 @@ pub use script::Script;
 pub(crate) use script::{Order, Step};
 
 use crate::effect::ConnectionId;
-use crate::error::RequestError;
+use crate::error::{RequestError, RequestErrorV2};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use kafka::KafkaCodec;
@@ -85,6 +85,12 @@ pub trait Codec {
     /// Appends the [`Reply::Published`] of a publish that stored nothing, because its id was known (P16).
     fn encode_duplicate(&self, out: &mut Vec<u8>, reply: &Reply) {
         self.encode(out, reply);
+    }
+
+    /// Appends the reply to a request that the broker has refused. Unless a codec overrides this, its clients get only
+    /// the codes of the closed set.
+    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestErrorV2) {
+        self.encode(out, &Reply::Error(error.to_v1()));
     }
 
     /// Changes the limits for the requests that are read from now on.

@@ -359,7 +359,8 @@ pub enum Reply {
         /// Its name.
         topic: String,
     },
-    /// `SETTING <name> <value> <origin>` lines and `END <count>`.
+    /// `SETTING <name> <value> <origin>` lines and `END <count>`. The broker itself answers with [`Reply::Called`],
+    /// because not every setting has a [`Definition`].
     Settings(Vec<(&'static Definition, u64, Origin)>),
     /// `SNAPSHOT <directory>`.
     Snapshot {
@@ -388,7 +389,7 @@ pub enum Reply {
     DetachedHello(Box<Hello>),
     /// `BYE`.
     Bye,
-    /// To `Call`.
+    /// Any reply that has no variant above.
     Called(Called),
 }
 

@@ -4,7 +4,7 @@
 //! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
 
 use super::{Reply, Request};
-use crate::error::RequestError;
+use crate::error::{RequestError, RequestErrorV2};
 use crate::event::Now;
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -50,7 +50,7 @@ pub(crate) struct Client(Rc<Exchange>);
 #[derive(Default)]
 struct Exchange {
     step: Cell<Option<Step>>,
-    replies: RefCell<VecDeque<(u32, Reply)>>,
+    replies: RefCell<VecDeque<(u32, Result<Reply, RequestErrorV2>)>>,
     now: Cell<Now>,
     bytes: Cell<u64>,
 }
@@ -58,11 +58,13 @@ struct Exchange {
 impl Client {
     /// Runs a request. A list that the broker writes in parts comes as one reply.
     pub(crate) async fn call(&self, request: Request) -> Result<Reply, RequestError> {
+        self.call_v2(request).await.map_err(|error| error.to_v1())
+    }
+
+    /// The same for a script that tells added codes apart.
+    pub(crate) async fn call_v2(&self, request: Request) -> Result<Reply, RequestErrorV2> {
         self.step(Step::Run(0, request)).await;
-        match self.next().await.1 {
-            Reply::Error(error) => Err(error),
-            reply => Ok(reply),
-        }
+        self.next().await.1
     }
 
     /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. The next request of the connection
@@ -72,12 +74,12 @@ impl Client {
     }
 
     /// The next reply to a request that it has begun.
-    pub(crate) async fn next(&self) -> (u32, Reply) {
+    pub(crate) async fn next(&self) -> (u32, Result<Reply, RequestErrorV2>) {
         poll_fn(|_| self.finished().map_or(Poll::Pending, Poll::Ready)).await
     }
 
     /// The same if one is there already.
-    pub(crate) fn finished(&self) -> Option<(u32, Reply)> {
+    pub(crate) fn finished(&self) -> Option<(u32, Result<Reply, RequestErrorV2>)> {
         self.0.replies.borrow_mut().pop_front()
     }
 
@@ -144,7 +146,7 @@ impl Script {
     }
 
     /// Takes the reply to its request with this index.
-    pub(crate) fn give(&self, index: u32, reply: Reply) {
+    pub(crate) fn give(&self, index: u32, reply: Result<Reply, RequestErrorV2>) {
         self.client.0.replies.borrow_mut().push_back((index, reply));
     }
 

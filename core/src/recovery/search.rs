@@ -227,7 +227,7 @@ impl Search {
     /// Whether it is worth waiting for the rest of a frame with this header.
     fn is_plausible(&self, header: &[u8; HEADER_BYTES]) -> bool {
         let kind_byte = self.window[self.decided + HEADER_BYTES + 4];
-        self.is_possible(offset_of(header)) && frame::Kind::from_byte(kind_byte).is_some()
+        self.is_possible(offset_of(header)) && frame::KindV2::from_byte(kind_byte).is_some()
     }
 
     /// Whether a frame with this offset can begin at the first undecided position.

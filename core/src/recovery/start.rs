@@ -3,7 +3,7 @@
 //!
 //! All topics are read and judged before anything is changed (crash story: *a refusal that changed something*).
 
-use crate::config::Config;
+use crate::config::ConfigV2;
 use crate::effect::{FieldValue, Halt, HaltKind, Report};
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::{self, TopicToml};
@@ -72,7 +72,7 @@ pub(crate) enum Role {
 /// Recovers the data directory, or creates what a first start needs. `inspecting` reads and judges the topics.
 pub(crate) async fn start(
     io: Io,
-    config: Rc<Config>,
+    config: Rc<ConfigV2>,
     indexes: Indexes,
     inspecting: impl Future<Output = IoResult<DirectoryFindings>>,
 ) -> Result<Started, Halt> {
@@ -154,7 +154,7 @@ struct Format {
 /// Makes every log ready to be served: cuts torn tails, and forces what a crash may have left only in the page cache.
 async fn restore_all(
     io: &Io,
-    config: &Rc<Config>,
+    config: &Rc<ConfigV2>,
     indexes: &Indexes,
     room: &Room,
     findings: DirectoryFindings,
@@ -232,7 +232,7 @@ async fn remove_leftovers(io: &Io, leftovers: &[String], unfinished: Vec<TopicFi
     io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
 }
 
-async fn default_topic(io: &Io, config: &Rc<Config>, indexes: &Indexes) -> Result<StartedLog, Trouble> {
+async fn default_topic(io: &Io, config: &Rc<ConfigV2>, indexes: &Indexes) -> Result<StartedLog, Trouble> {
     let name = String::from(layout::DEFAULT_TOPIC);
     let toml = TopicToml::new(new_log_id(io, config, &name), io.now().wall_ms, Settings::NONE);
     let parts = Parts::of_topic(io.owned_by(Owner::Nobody), config, indexes, &name, &toml);

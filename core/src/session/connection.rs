@@ -225,6 +225,7 @@ impl Session {
                 }
             }
             Output::Reply(reply) => self.replies.answer(number, codec, reply),
+            Output::Refused(error) => self.replies.refuse(number, codec, error),
             &Output::Published { offset, level, batch } => {
                 self.replies.published(number, codec, offset.0, level, batch)
             }

@@ -28,7 +28,7 @@ use crate::error::{Code, RequestError};
 use crate::io::TaskId;
 use crate::memory::Use;
 use crate::notice::Notice;
-use crate::operation::{Block, Caller, CallerControl, Operation, Outcome, Output, Principal};
+use crate::operation::{Block, Caller, CallerControl, Operation, Outcome, Principal};
 use crate::protocol::{CodecFor, Reply, Request, Ticket};
 use crate::sorted_map::{Key, SortedMap};
 use crate::units::Instant;
@@ -320,11 +320,10 @@ impl Sessions {
         cx.outbox.drain(|operation, output| {
             let session = self.by_id.get_mut(&operation.connection);
             // To a script a missing topic is an answer.
-            if let Output::Reply(Reply::Error(error)) = output
-                && !(error.code == Code::NoTopic
-                    && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
+            if let Some(code) = output.error_code()
+                && !(code == Code::NoTopic && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
             {
-                self.refused[error.code as usize] += 1;
+                self.refused[code as usize] += 1;
             }
             if let Some(session) = session
                 && session.deliver(operation.request, output)

@@ -2,6 +2,7 @@
 //! front, up to the first slot that is not ready. The slots of a compound request are sent together, as one reply.
 
 use crate::effect::{FileId, FileRange, ReplyPart};
+use crate::error::RequestErrorV2;
 use crate::protocol::{Codec, Form, Join, Level, Reply};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -174,6 +175,17 @@ impl Replies {
             return self.fill(number, |_| part);
         }
         self.fill(number, |form| ReplySlot::new(codec, reply, form));
+    }
+
+    /// The same for an error. A compound request and a reply with a special form get only codes of the closed set.
+    pub(super) fn refuse(&mut self, number: u64, codec: &dyn Codec, error: &RequestErrorV2) {
+        let has_form = matches!(self.slot_mut(number), Some(ReplySlot::Waiting(Some(_))));
+        if has_form || Joined::of(&self.joined, number).is_some() {
+            return self.answer(number, codec, &Reply::Error(error.to_v1()));
+        }
+        let mut bytes = Vec::new();
+        codec.encode_error(&mut bytes, error);
+        self.answer_with(number, bytes);
     }
 
     /// The same for the result of a publish.

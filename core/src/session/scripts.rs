@@ -1,5 +1,6 @@
 //! The [`Script`]s of one session. A script has one reply. Its operations have the number of that, with their index in the high bits.
 
+use crate::error::RequestErrorV2;
 use crate::event::Now;
 use crate::operation::Output;
 use crate::protocol::{Order, Reply, Script, Step};
@@ -35,7 +36,7 @@ pub(super) struct Scripts {
 struct Running {
     script: Script,
     /// The result of its operation while that is held or incomplete. Such an operation runs alone.
-    reply: Option<Reply>,
+    result: Option<Result<Reply, RequestErrorV2>>,
     is_ready: bool,
 }
 
@@ -57,7 +58,7 @@ impl Scripts {
             self.waiting = Some(number);
         }
         self.bytes += script.bytes();
-        self.running.insert(number, Running { script, reply: None, is_ready });
+        self.running.insert(number, Running { script, result: None, is_ready });
     }
 
     /// Whether the next request has to wait. Nothing follows a script that runs alone, so only the last one can be such.
@@ -74,17 +75,24 @@ impl Scripts {
     pub(super) fn deliver(&mut self, operation: u64, output: &Output) -> bool {
         let (number, index) = split(operation);
         let running = self.running.get_mut(&number).expect("the session has asked");
-        match (output, &mut running.reply) {
-            (Output::Part(Reply::Topics(more)), Some(Reply::Topics(topics))) => topics.extend_from_slice(more),
+        match (output, &mut running.result) {
+            (Output::Part(Reply::Topics(more)), Some(Ok(Reply::Topics(topics)))) => topics.extend_from_slice(more),
             (Output::Part(Reply::End(_)) | Output::Duplicate | Output::Release, _) => {}
-            (Output::Reply(reply) | Output::Held(reply) | Output::Part(reply), place) => *place = Some(reply.clone()),
+            (Output::Refused(error), place) => *place = Some(Err(error.clone())),
+            (Output::Reply(Reply::Error(error)) | Output::Held(Reply::Error(error)), place) => {
+                *place = Some(Err(error.clone().into()));
+            }
+            (Output::Reply(reply) | Output::Held(reply) | Output::Part(reply), place) => {
+                *place = Some(Ok(reply.clone()))
+            }
             (&Output::Published { offset, level, batch }, place) => {
-                *place = Some(Reply::Published { offset: offset.0, level, batch });
+                *place = Some(Ok(Reply::Published { offset: offset.0, level, batch }));
             }
         }
-        let has_ended = matches!(output, Output::Reply(_) | Output::Published { .. } | Output::Release);
+        let has_ended =
+            matches!(output, Output::Reply(_) | Output::Refused(_) | Output::Published { .. } | Output::Release);
         if has_ended {
-            running.script.give(index, running.reply.take().expect("an operation has a result"));
+            running.script.give(index, running.result.take().expect("an operation has a result"));
             self.ready.extend((!mem::replace(&mut running.is_ready, true)).then_some(number));
         }
         has_ended

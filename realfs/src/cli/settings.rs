@@ -7,12 +7,12 @@
 
 use super::topic_settings::{self, Flag};
 use super::values;
-use crate::server::{HttpAddress, LogFormat, ProcessOptions, Reloaded, ServeOptions, is_address};
+use crate::server::{HttpAddress, LogFormat, ProcessOptions, ReloadedV2, ServeOptions, is_address};
 use crate::text;
 use clap::{Arg, ArgAction, ArgMatches, Command};
-use plimsoll_core::config::{AtReload, Config, ROWS, Row};
+use plimsoll_core::config::{AtReload, Config, ROWS_V2, RowV2};
 use plimsoll_core::copies::Needed;
-use plimsoll_core::settings::{SETTINGS as OF_TOPICS, Unit};
+use plimsoll_core::settings::Unit;
 use std::env;
 use std::fmt;
 use std::num::NonZeroU16;
@@ -43,7 +43,7 @@ type Set = dyn Fn(&mut ProcessOptions, &str) -> Result<(), String> + Send + Sync
 /// In the order of `--help`.
 static SETTINGS: LazyLock<Vec<Setting>> = LazyLock::new(|| {
     let of_process = of_process().into_iter();
-    of_process.chain(ROWS.iter().map(of_broker)).chain(topic_settings::flags().map(of_topics)).collect()
+    of_process.chain(ROWS_V2.iter().map(of_broker)).chain(topic_settings::flags().map(of_topics)).collect()
 });
 
 /// The data directory, if nothing else is said.
@@ -333,7 +333,7 @@ fn number(
     })
 }
 
-fn of_broker(row: &'static Row) -> Setting {
+fn of_broker(row: &'static RowV2) -> Setting {
     let get = |options: &ProcessOptions| (row.get)(&options.config);
     let set = |options: &mut ProcessOptions, number| (row.set)(&mut options.config, number);
     Setting {
@@ -346,8 +346,7 @@ fn of_broker(row: &'static Row) -> Setting {
 /// What holds for topics that have no value of their own.
 fn of_topics(flag: Flag) -> Setting {
     let show = move |options: &ProcessOptions| {
-        let default = |setting| OF_TOPICS[setting as usize].default;
-        flag.show(|setting| options.config.topic_defaults.get(setting).unwrap_or_else(|| default(setting)))
+        flag.show(|setting| options.config.topic_defaults.get(setting).unwrap_or(setting.definition().default))
     };
     let set = move |options: &mut ProcessOptions, text: &str| flag.set(&mut options.config.topic_defaults, text);
     Setting {
@@ -517,7 +516,7 @@ pub(crate) fn resolve(given: &Given) -> Result<Resolved, String> {
 ///
 /// # Errors
 /// As [`resolve`].
-pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<Reloaded, String> {
+pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<ReloadedV2, String> {
     let wanted = resolve(given)?.options;
     let config = wanted.config.clone();
     // The broker decides about its own. All the rest was used once, at the start.
@@ -525,7 +524,7 @@ pub(crate) fn reload(given: &Given, first: &ProcessOptions) -> Result<Reloaded, 
     elsewhere.config = first.config.clone();
     let differs = |setting: &&Setting| (setting.show)(first) != (setting.show)(&elsewhere);
     let kept = SETTINGS.iter().filter(differs).map(|setting| setting.name).collect();
-    Ok(Reloaded { config, kept })
+    Ok(ReloadedV2 { config, kept })
 }
 
 fn read_file(resolved: &mut Resolved, path: &Path, text: &str) -> Result<(), String> {
@@ -621,7 +620,7 @@ mod tests {
     fn each_setting_changes_its_own_value_which_is_read_as_it_is_shown() {
         let shown =
             |options: &ProcessOptions| SETTINGS.iter().map(|of| (of.name, (of.show)(options))).collect::<Vec<_>>();
-        assert_eq!(resolved(&[]).options.config, Config::default());
+        assert_eq!(resolved(&[]).options.config, Config::default().into());
         for setting in SETTINGS.iter() {
             let options = changed(setting);
             let differing = shown(&options).into_iter().zip(shown(&defaults())).filter(|(one, other)| one != other);
@@ -640,7 +639,7 @@ mod tests {
         for setting in SETTINGS.iter() {
             let text = (setting.show)(&changed(setting));
             let given = Given { file: None, flags: vec![(setting.name, text)] };
-            let Reloaded { config, kept } = reload(&given, &defaults()).expect("settings");
+            let ReloadedV2 { config, kept } = reload(&given, &defaults()).expect("settings");
             let of_broker = defaults().config.reload(&config);
             let named = (of_broker.changed.len(), of_broker.kept.len() + kept.len());
             assert_eq!(named, if setting.at_reload == AtReload::Applied { (1, 0) } else { (0, 1) }, "{}", setting.name);

@@ -10,7 +10,7 @@ use super::topic_settings::{Flag, flags};
 use super::topics;
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Client, Error};
-use plimsoll_core::settings::{Definition, SETTINGS, Setting, Settings};
+use plimsoll_core::settings::{DefinitionV2, SETTINGS, Setting, SettingV2, Settings};
 use std::io::Write;
 
 /// Create, change, show, empty and delete topics
@@ -131,7 +131,7 @@ impl Words {
         }
         let mut settings = Settings::NONE;
         flag.set(&mut settings, text)?;
-        self.0.extend(settings.iter().map(|(row, value)| (row.name, row.show(value))));
+        self.0.extend(settings.iter_v2().map(|(row, value)| (row.name, row.show(value))));
         Ok(())
     }
 }
@@ -242,9 +242,9 @@ fn show(args: &ShowArgs) -> Result<(), Failure> {
         let settings: serde_json::Map<_, _> = shown.iter().map(object).collect();
         return say(escape::json(&serde_json::json!({ "topic": args.topic, "settings": settings })));
     }
-    let find = |row: &Definition| shown.iter().find(|(name, ..)| name == row.name);
-    let number = |setting: Setting| {
-        let row = &SETTINGS[setting as usize];
+    let find = |row: &DefinitionV2| shown.iter().find(|(name, ..)| name == row.name);
+    let number = |setting: SettingV2| {
+        let row = setting.definition();
         find(row).and_then(|(_, value, _)| row.parse(value).ok()).unwrap_or(row.default)
     };
     let mut table = Table::new(&["setting", "value", "from"]);

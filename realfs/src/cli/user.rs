@@ -8,7 +8,7 @@ use crate::server::USERS_BYTES_MAX;
 use crate::{calls, text};
 use argon2::password_hash::SaltString;
 use argon2::{Argon2, PasswordHasher};
-use plimsoll_core::access::{Right, Rights, User, Users, is_user_name};
+use plimsoll_core::access::{Right, RightV2, Rights, User, Users, is_user_name};
 use plimsoll_core::secret::Secret;
 use rustix::fs::FlockOperation;
 use serde_json::json;
@@ -105,8 +105,13 @@ fn add(args: &AddArgs) -> Result<(), Failure> {
         return Err(Failure::Usage(format!("'{name}' can't be a user: a name is 1 to 100 of A-Z a-z 0-9 . _ -")));
     }
     let mut rights = Rights::default();
-    let given =
-        [(Right::Publish, publish), (Right::Consume, consume), (Right::Manage, manage), (Right::Observe, observe)];
+    // The length lets the compiler find a right that has no flag.
+    let given: [(RightV2, _); RightV2::ALL.len()] = [
+        (Right::Publish.into(), publish),
+        (Right::Consume.into(), consume),
+        (Right::Manage.into(), manage),
+        (Right::Observe.into(), observe),
+    ];
     for (right, topics) in given {
         topics.iter().try_for_each(|topics| rights.add(right, topics)).map_err(Failure::Usage)?;
     }
@@ -126,7 +131,7 @@ fn lost_rights(path: &Path, user: &User) -> Option<String> {
     let before = users.iter().find(|old| old.name == user.name)?.rights.show();
     let mut lost = Vec::new();
     for (word, topics) in before.split(' ').filter_map(|right| right.split_once('=')) {
-        let (right, _) = Right::ALL.into_iter().find(|(_, name)| *name == word)?;
+        let &(right, _) = RightV2::ALL.iter().find(|(_, name)| *name == word)?;
         lost.extend(
             topics.split(',').filter(|topic| !user.rights.allow(right, topic)).map(|topic| format!("{word}={topic}")),
         );

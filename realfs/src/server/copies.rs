@@ -7,7 +7,7 @@ use super::Disk;
 use super::clock::now;
 use super::directory::{Directory, Unopened, named_twice};
 use super::disk::Completion;
-use super::options::ServeOptions;
+use super::options::ProcessOptions;
 use super::store::{Store, is_address};
 use super::{
     descriptors,
@@ -63,7 +63,7 @@ pub(super) enum Refused {
 }
 
 /// Opens and locks all directories, and lets the core choose. `last_sign`: for a standby that takes over.
-pub(super) fn open(options: &ServeOptions, last_sign: Option<String>) -> Result<Directories, Refused> {
+pub(super) fn open(options: &ProcessOptions, last_sign: Option<String>) -> Result<Directories, Refused> {
     let paths: Vec<PathBuf> = [options.data.clone()].into_iter().chain(options.copies.iter().cloned()).collect();
     let results = open_all(&paths);
     for (path, result) in paths.iter().zip(&results) {
@@ -147,7 +147,7 @@ pub(super) fn copy_ahead(
 }
 
 /// The object store that was named, in `--copy` or `--from`.
-pub(super) fn store(options: &ServeOptions, last_sign: Option<String>) -> Result<Option<GivenStore>, String> {
+pub(super) fn store(options: &ProcessOptions, last_sign: Option<String>) -> Result<Option<GivenStore>, String> {
     match (&options.store, &options.from) {
         (Some(copy), Some(from)) if copy != from => {
             Err(format!("--copy {copy} and --from {from} are two object stores; a broker can use one"))

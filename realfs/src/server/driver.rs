@@ -18,7 +18,7 @@ use super::listener::{Listener, NewClient};
 use super::local::{Connector, LocalClient};
 use super::memory;
 use super::net::{self, Connection, Flushed, Received};
-use super::options::{Reload, Reloaded, ServeOptions};
+use super::options::{ProcessOptions, ReloadV2, ReloadedV2};
 use super::passwords::Passwords;
 use super::secure::{self, Secured, ServerTls};
 use super::signals::Signals;
@@ -29,7 +29,7 @@ use mio::{Events, Interest, Poll, Token, Waker};
 use plimsoll_core::access::Identity;
 use plimsoll_core::broker::Broker;
 use plimsoll_core::effect::{ConnectionId, FieldValue, Outcome, Report};
-use plimsoll_core::event::Event;
+use plimsoll_core::event::{Event, EventV2};
 use rustix::fd::{AsRawFd, OwnedFd};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 use std::collections::{BTreeMap, VecDeque};
@@ -89,7 +89,7 @@ pub(super) struct Driver {
     /// When the timer will expire, by `monotonic_ns`.
     alarm: Option<u64>,
     signals: Signals,
-    reload: Reload,
+    reload: ReloadV2,
     /// The broker was told to stop.
     stopping: bool,
     listeners: Vec<Listener>,
@@ -98,7 +98,7 @@ pub(super) struct Driver {
     /// The connections before this one were accepted with earlier CAs.
     tls_since: ConnectionId,
     /// The options of the start. They name the files that are read again at SIGHUP.
-    options: ServeOptions,
+    options: ProcessOptions,
     pub(super) advertise: Option<String>,
     /// Connections whose TLS handshake has begun, and when it must be finished, in order.
     handshakes: VecDeque<(u64, ConnectionId)>,
@@ -135,12 +135,12 @@ impl Driver {
     /// # Errors
     /// The process has too few descriptors or threads.
     pub(super) fn new(
-        mut options: ServeOptions,
+        mut options: ProcessOptions,
         secured: Secured,
         (listeners, addresses): (Vec<Listener>, Vec<String>),
         Directories { first, path, choice, locations, copies }: Directories,
         mut signals: Signals,
-        reload: Reload,
+        reload: ReloadV2,
     ) -> io::Result<Driver> {
         let poll = Poll::new()?;
         let waker = Arc::new(Waker::new(poll.registry(), WAKER)?);
@@ -170,7 +170,7 @@ impl Driver {
         let send_stall = Duration::from_millis(options.config.send_stall_ms_max);
         secured.warnings.into_iter().for_each(|warning| options.log.warn(warning));
         options.config.users = secured.users;
-        let mut broker = Broker::new(options.config.clone()).map_err(io::Error::other)?;
+        let mut broker = Broker::new_v2(options.config.clone()).map_err(io::Error::other)?;
         broker.serve_from(&choice);
         broker.locate_copies(locations);
         Ok(Driver {
@@ -248,10 +248,10 @@ impl Driver {
     }
 
     /// Tells the broker what happened.
-    fn tell(&mut self, event: Event) {
+    fn tell(&mut self, event: impl Into<EventV2>) {
         let now = now();
         self.told_ns = now.monotonic_ns;
-        self.broker.handle(now, event, &mut self.backend);
+        self.broker.handle_v2(now, event.into(), &mut self.backend);
     }
 
     /// Notes a transfer of so many bytes. A large one is told at once: the limits of a round have to see the time that it takes.
@@ -560,12 +560,12 @@ impl Driver {
     fn read_configuration(&mut self) {
         let wanted = (self.reload)().and_then(|wanted| self.options.validate(&wanted.config).map(|()| wanted));
         match wanted.and_then(|wanted| Ok((wanted, secure::read(&self.options)?))) {
-            Ok((Reloaded { mut config, kept }, secured)) => {
+            Ok((ReloadedV2 { mut config, kept }, secured)) => {
                 secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
                 self.replace_tls(secured.tls);
                 config.users = secured.users;
                 config.memory_bytes = memory::budget(config.memory_bytes);
-                self.tell(Event::Reconfigure { config: Box::new(config), kept_elsewhere: kept });
+                self.tell(EventV2::Reconfigure { config: Box::new(config), kept_elsewhere: kept });
             }
             Err(sentence) => {
                 let fields = vec![("reason", FieldValue::Text(sentence))];

@@ -2,10 +2,9 @@
 
 use super::report::LogFormat;
 use crate::http::Allowed;
-use plimsoll_core::config::Config;
+use plimsoll_core::config::{Config, ConfigV2};
 use plimsoll_core::copies::Needed;
 use plimsoll_core::settings::Setting;
-use std::ops::{Deref, DerefMut};
 use std::path::PathBuf;
 
 /// The settings that [`serve`](super::serve) runs with.
@@ -47,32 +46,54 @@ pub struct ServeOptions {
     pub disk_threads: usize,
 }
 
-/// All settings of the process. New ones go here: programs construct [`ServeOptions`] field by field, so it can't grow.
+/// All settings of the process: those of [`ServeOptions`], which is closed (decision 21), and then the added ones.
 #[derive(Clone, Debug)]
 pub(crate) struct ProcessOptions {
-    pub(crate) serve: ServeOptions,
+    pub(crate) data: PathBuf,
+    pub(crate) copies: Vec<PathBuf>,
+    pub(crate) store: Option<String>,
+    pub(crate) from: Option<String>,
+    pub(crate) standby: bool,
+    pub(crate) takeover_after_ms: u64,
+    pub(crate) copies_needed: Needed,
+    pub(crate) listen: Vec<String>,
+    pub(crate) insecure: bool,
+    pub(crate) users: Option<PathBuf>,
+    pub(crate) tls_certificate: Option<PathBuf>,
+    pub(crate) tls_key: Option<PathBuf>,
+    pub(crate) tls_client_authorities: Option<PathBuf>,
+    pub(crate) http: HttpAddress,
+    pub(crate) config: ConfigV2,
+    pub(crate) log: LogFormat,
+    pub(crate) disk_threads: usize,
     pub(crate) http_allowed: Allowed,
     /// The `host:port` that Kafka's clients are told. `None`: the one that each has connected to.
     pub(crate) advertise: Option<String>,
 }
 
 impl From<ServeOptions> for ProcessOptions {
-    fn from(serve: ServeOptions) -> ProcessOptions {
-        ProcessOptions { serve, http_allowed: Allowed::default(), advertise: None }
-    }
-}
-
-impl Deref for ProcessOptions {
-    type Target = ServeOptions;
-
-    fn deref(&self) -> &ServeOptions {
-        &self.serve
-    }
-}
-
-impl DerefMut for ProcessOptions {
-    fn deref_mut(&mut self) -> &mut ServeOptions {
-        &mut self.serve
+    fn from(options: ServeOptions) -> ProcessOptions {
+        ProcessOptions {
+            data: options.data,
+            copies: options.copies,
+            store: options.store,
+            from: options.from,
+            standby: options.standby,
+            takeover_after_ms: options.takeover_after_ms,
+            copies_needed: options.copies_needed,
+            listen: options.listen,
+            insecure: options.insecure,
+            users: options.users,
+            tls_certificate: options.tls_certificate,
+            tls_key: options.tls_key,
+            tls_client_authorities: options.tls_client_authorities,
+            http: options.http,
+            config: options.config.into(),
+            log: options.log,
+            disk_threads: options.disk_threads,
+            http_allowed: Allowed::default(),
+            advertise: None,
+        }
     }
 }
 
@@ -85,12 +106,12 @@ pub(super) struct TlsFiles {
     pub(super) client_authorities: Option<PathBuf>,
 }
 
-impl ServeOptions {
+impl ProcessOptions {
     /// Checks a configuration for this process, a new or a changed one.
     ///
     /// # Errors
     /// One sentence: which setting is wrong, and what it must be.
-    pub(super) fn validate(&self, config: &Config) -> Result<(), String> {
+    pub(super) fn validate(&self, config: &ConfigV2) -> Result<(), String> {
         config.validate()?;
         let has_copies = !self.copies.is_empty() || self.store.is_some() || self.from.is_some();
         match config.topic_defaults.get(Setting::Visible) {
@@ -149,3 +170,12 @@ pub struct Reloaded {
 
 /// Reads the settings again. An error is one sentence.
 pub type Reload = Box<dyn FnMut() -> Result<Reloaded, String>>;
+
+/// As [`Reloaded`], with every setting.
+pub(crate) struct ReloadedV2 {
+    pub(crate) config: ConfigV2,
+    pub(crate) kept: Vec<&'static str>,
+}
+
+/// As [`Reload`], with every setting.
+pub(crate) type ReloadV2 = Box<dyn FnMut() -> Result<ReloadedV2, String>>;

@@ -1,7 +1,7 @@
 //! The reasons to refuse a start that can be found without listening, locking or writing. Each error is one sentence.
 
 use super::listener::{self, UNIX};
-use super::options::{HttpAddress, ServeOptions};
+use super::options::{HttpAddress, ProcessOptions};
 use super::secure::{self, Secured};
 use super::store::Monitor;
 use super::{copies, directory};
@@ -16,7 +16,7 @@ use std::path::Path;
 const TAKEOVER_AFTER_MS_MIN: u64 = 15_000;
 
 /// Refuses what `serve` would. A port or a directory that is in use is no error: the broker may be running.
-pub(crate) fn check(options: &ServeOptions) -> Result<(), String> {
+pub(crate) fn check(options: &ProcessOptions) -> Result<(), String> {
     let secured = settings(options)?;
     store_to_wait_for(options)?;
     for address in &options.listen {
@@ -39,7 +39,7 @@ pub(crate) fn check(options: &ServeOptions) -> Result<(), String> {
 }
 
 /// Checks the values, and reads the files that they name.
-pub(super) fn settings(options: &ServeOptions) -> Result<Secured, String> {
+pub(super) fn settings(options: &ProcessOptions) -> Result<Secured, String> {
     options.validate(&options.config)?;
     let directories = options.copies.len() as u64 + 1;
     if let Needed::Number(needed) = options.copies_needed
@@ -51,7 +51,7 @@ pub(super) fn settings(options: &ServeOptions) -> Result<Secured, String> {
 }
 
 /// The store of the other broker, if this process has to wait as a standby.
-pub(super) fn store_to_wait_for(options: &ServeOptions) -> Result<Option<String>, String> {
+pub(super) fn store_to_wait_for(options: &ProcessOptions) -> Result<Option<String>, String> {
     let copies = std::fs::read(options.data.join(layout::COPIES)).ok();
     let has_messages = Standby::has_messages(options.data.join(layout::FORMAT).exists(), copies.as_deref());
     if !options.standby || has_messages {
@@ -66,7 +66,7 @@ pub(super) fn store_to_wait_for(options: &ServeOptions) -> Result<Option<String>
 
 /// What `--insecure` exposes at an address for clients. Without that flag it is an error.
 pub(super) fn client_exposure(
-    options: &ServeOptions,
+    options: &ProcessOptions,
     secured: &Secured,
     address: &str,
     is_local: bool,
@@ -81,7 +81,7 @@ pub(super) fn client_exposure(
 
 /// The same for the HTTP address.
 pub(super) fn http_exposure(
-    options: &ServeOptions,
+    options: &ProcessOptions,
     secured: &Secured,
     address: SocketAddr,
 ) -> Result<Option<&'static str>, String> {
@@ -106,7 +106,7 @@ fn is_local(address: &str) -> std::io::Result<bool> {
 }
 
 /// The default HTTP address is left out: a broker starts without it if it is taken.
-fn distinct_addresses(options: &ServeOptions) -> Result<(), String> {
+fn distinct_addresses(options: &ProcessOptions) -> Result<(), String> {
     let clash = |flag, address, other| {
         Err(format!("{flag} {address}: --listen {other} takes that address; choose another one"))
     };
@@ -141,7 +141,7 @@ fn overlap(one: &str, other: &str) -> bool {
     one.port() != 0 && one.port() == other.port() && (one == other || covers(one, other) || covers(other, one))
 }
 
-fn directories(options: &ServeOptions) -> Result<(), String> {
+fn directories(options: &ProcessOptions) -> Result<(), String> {
     let mut seen = BTreeSet::new();
     let mut paths = [&options.data].into_iter().chain(&options.copies);
     for path in paths.clone() {

@@ -1,6 +1,6 @@
 //! Reads the files that decide who may connect: the users, and the certificate for TLS. They are read at the start and at SIGHUP.
 
-use super::options::{ServeOptions, TlsFiles};
+use super::options::{ProcessOptions, TlsFiles};
 use super::report::shell_word;
 use crate::text;
 use plimsoll_client::Error;
@@ -51,7 +51,7 @@ impl ServerTls {
 ///
 /// # Errors
 /// One sentence that names the file.
-pub(super) fn read(options: &ServeOptions) -> Result<Secured, String> {
+pub(super) fn read(options: &ProcessOptions) -> Result<Secured, String> {
     let users = options.users.as_deref().map(read_users).transpose()?;
     let tls = options.tls_files()?;
     let secret = options.users.iter().chain(tls.iter().map(|files| &files.key));

@@ -2,7 +2,7 @@
 
 use super::clock::now;
 use super::copies;
-use super::options::ServeOptions;
+use super::options::ProcessOptions;
 use super::signals::Signals;
 use super::store::{Monitor, Store};
 use crate::http::{StandbyState, StandbyStatus};
@@ -45,7 +45,7 @@ struct CopyingAhead {
 }
 
 impl CopyingAhead {
-    fn begin(options: &ServeOptions, address: &str) -> io::Result<CopyingAhead> {
+    fn begin(options: &ProcessOptions, address: &str) -> io::Result<CopyingAhead> {
         let is_over = Arc::new(AtomicBool::new(false));
         let logged_bytes = Arc::new(AtomicU64::new(0));
         let (over, logged, address) = (is_over.clone(), logged_bytes.clone(), address.to_owned());
@@ -89,7 +89,7 @@ impl Drop for CopyingAhead {
 
 /// Waits until it is time to take over.
 pub(super) fn wait(
-    options: &ServeOptions,
+    options: &ProcessOptions,
     address: &str,
     silence: Option<Duration>,
     signals: &Signals,

@@ -4,7 +4,7 @@ use super::copies::{self, Refused};
 use super::driver::Driver;
 use super::listener::Listener;
 use super::memory;
-use super::options::{HttpAddress, ProcessOptions, Reload, ServeOptions};
+use super::options::{HttpAddress, ProcessOptions, Reload, ReloadV2, Reloaded, ReloadedV2, ServeOptions};
 use super::preflight;
 use super::secure::{self, Secured};
 use super::signals::Signals;
@@ -34,13 +34,13 @@ pub struct Refusal {
 ///
 /// # Errors
 /// The broker could not start, or its event loop failed.
-pub fn serve(options: ServeOptions, reload: Reload) -> Result<i32, Refusal> {
-    serve_process(options.into(), reload)
+pub fn serve(options: ServeOptions, mut reload: Reload) -> Result<i32, Refusal> {
+    let reload = move || reload().map(|Reloaded { config, kept }| ReloadedV2 { config: config.into(), kept });
+    serve_process(options.into(), Box::new(reload))
 }
 
 /// As [`serve`], with all settings.
-pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i32, Refusal> {
-    let ProcessOptions { serve: mut options, http_allowed, advertise } = options;
+pub(crate) fn serve_process(mut options: ProcessOptions, reload: ReloadV2) -> Result<i32, Refusal> {
     let halted = |sentence: String| Refusal { exit_code: exit::HALTED, sentence };
     // Who stops the process from now on gets a clean stop.
     let signals = Signals::take().map_err(|error| halted(format!("cannot take over the signals: {error}")))?;
@@ -59,7 +59,7 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
                 let started = StandbyServer::start(
                     page,
                     &options.http,
-                    &http_allowed,
+                    &options.http_allowed,
                     status.clone(),
                     options.data.clone(),
                     options.log,
@@ -112,6 +112,7 @@ pub(crate) fn serve_process(options: ProcessOptions, reload: Reload) -> Result<i
     options.config.directory = shown.to_string_lossy().into_owned();
     // An error here has nothing to do with the data directory or with clients: the process lacks threads or descriptors.
     let (address, log) = (options.http.clone(), options.log);
+    let (http_allowed, advertise) = (options.http_allowed.clone(), options.advertise.clone());
     let run = || {
         let mut driver = Driver::new(options, secured, (listeners, addresses), directories, signals, reload)?;
         driver.advertise = advertise;
@@ -127,7 +128,7 @@ fn usage(sentence: String) -> Refusal {
     Refusal { exit_code: exit::USAGE, sentence }
 }
 
-fn listen_for_clients(options: &ServeOptions, secured: &Secured) -> Result<Vec<Listener>, Refusal> {
+fn listen_for_clients(options: &ProcessOptions, secured: &Secured) -> Result<Vec<Listener>, Refusal> {
     let mut listeners = Vec::new();
     for address in &options.listen {
         let listener = listen(address)?;
@@ -141,7 +142,7 @@ fn listen_for_clients(options: &ServeOptions, secured: &Secured) -> Result<Vec<L
     Ok(listeners)
 }
 
-fn listen_for_http(options: &ServeOptions, secured: &Secured) -> Result<Option<TcpListener>, Refusal> {
+fn listen_for_http(options: &ProcessOptions, secured: &Secured) -> Result<Option<TcpListener>, Refusal> {
     let page = http::listen(&options.http, options.log).map_err(|error| cannot_listen(&options.http, &error))?;
     if let Some(address) = page.as_ref().and_then(|page| page.local_addr().ok())
         && let Some(danger) = preflight::http_exposure(options, secured, address).map_err(usage)?

@@ -31,7 +31,7 @@ use crate::passwords;
 use bytes::Bytes;
 use plimsoll_core::access::Identity;
 use plimsoll_core::broker::Broker;
-use plimsoll_core::config::Config;
+use plimsoll_core::config::{Config, ConfigV2};
 use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Effects, Halt, IoErrorKind, Outcome, ReplyPart, Report};
 use plimsoll_core::event::{Event, Now};
 use std::collections::{BTreeMap, VecDeque};
@@ -59,6 +59,8 @@ pub struct Harness {
     /// Whether `Stopped` was emitted since the last start.
     pub stopped: bool,
     broker: Broker,
+    /// That of the last start.
+    config: ConfigV2,
     now: Now,
     todo: VecDeque<(EffectId, Effect)>,
     events: VecDeque<Event>,
@@ -77,13 +79,19 @@ impl Harness {
 
     /// A broker on a given disk, before it starts.
     pub fn with_disk(config: Config, disk: NaiveDisk) -> Harness {
+        Harness::with_disk_v2(config.into(), disk)
+    }
+
+    /// The same with every setting. Those that a [`Config`] lacks keep their values in restarts and reloads.
+    pub fn with_disk_v2(config: ConfigV2, disk: NaiveDisk) -> Harness {
         Harness {
             disk,
             effects: Vec::new(),
             reports: Vec::new(),
             halted: None,
             stopped: false,
-            broker: Broker::new(config).expect("a valid configuration"),
+            broker: Broker::new_v2(config.clone()).expect("a valid configuration"),
+            config,
             now: START_TIME,
             todo: VecDeque::new(),
             events: VecDeque::new(),
@@ -321,7 +329,8 @@ impl Harness {
 
     /// [`Harness::kill_and_restart`] without the start.
     pub fn kill(&mut self, config: Config) {
-        self.broker = Broker::new(config).expect("a valid configuration");
+        self.config.v1 = config;
+        self.broker = Broker::new_v2(self.config.clone()).expect("a valid configuration");
         self.disk.close_all();
         self.todo.clear();
         self.events.clear();

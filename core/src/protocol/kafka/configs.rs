@@ -1,10 +1,10 @@
 //! Kafka's names for the settings of a topic, and DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
 
-use super::exchange::Exchange;
+use super::exchange::{Exchange, told};
 use super::failure::*;
 use super::wire::Reader;
-use crate::protocol::{Reply, Request};
-use crate::settings::{Change, Origin, SETTINGS, Setting};
+use crate::protocol::{Request, Told};
+use crate::settings::{Change, Origin, Setting, SettingV2};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -25,14 +25,14 @@ enum Form {
 
 const POLICIES: [&str; 3] = ["delete", "compact", "compact,delete"];
 
-static MAPPED: [(&str, Setting, Form); 7] = [
-    ("cleanup.policy", Setting::Compact, Form::Policy),
-    ("delete.retention.ms", Setting::TombstoneMs, Form::Number),
-    ("max.message.bytes", Setting::MaxMessageBytes, Form::Number),
-    ("min.compaction.lag.ms", Setting::CompactLagMs, Form::Number),
-    ("retention.bytes", Setting::RetainBytes, Form::Bound(-1)),
-    ("retention.ms", Setting::RetainMs, Form::Bound(-1)),
-    ("segment.ms", Setting::RollMs, Form::Bound(i64::MAX)),
+static MAPPED: [(&str, SettingV2, Form); 7] = [
+    ("cleanup.policy", SettingV2::V1(Setting::Compact), Form::Policy),
+    ("delete.retention.ms", SettingV2::V1(Setting::TombstoneMs), Form::Number),
+    ("max.message.bytes", SettingV2::V1(Setting::MaxMessageBytes), Form::Number),
+    ("min.compaction.lag.ms", SettingV2::V1(Setting::CompactLagMs), Form::Number),
+    ("retention.bytes", SettingV2::V1(Setting::RetainBytes), Form::Bound(-1)),
+    ("retention.ms", SettingV2::V1(Setting::RetainMs), Form::Bound(-1)),
+    ("segment.ms", SettingV2::V1(Setting::RollMs), Form::Bound(i64::MAX)),
 ];
 
 /// What holds for every topic. Only this value is taken.
@@ -69,7 +69,7 @@ pub(super) fn add(change: &mut Change, name: &str, text: Option<&str>) -> Outcom
             _ => Ok(()),
         };
     };
-    let max = SETTINGS[*setting as usize].max;
+    let max = setting.definition().max;
     let value = text.map(|text| match (form, text.trim().parse::<i64>()) {
         (Form::Policy, _) => {
             let mut words: Vec<&str> = text.split(',').map(str::trim).collect();
@@ -106,15 +106,15 @@ fn fixed(name: &'static str, value: &str) -> Described {
 
 pub(super) async fn of_topic(x: &Exchange, name: &str) -> Outcome<Vec<Described>> {
     let request = Request::Settings { topic: Some((*x.topic(name).await?.0).into()) };
-    let Reply::Settings(settings) = x.run(request, Failure::of_topic).await? else {
+    let Told::Settings(settings) = told(x.run(request, Failure::of_topic).await?) else {
         unreachable!("they were asked for")
     };
     let mapped = MAPPED.iter().map(|&(name, setting, form)| {
-        let (_, value, origin) = settings[setting as usize];
+        let (_, value, origin) = settings[setting.index()];
         let value = match form {
             Form::Policy => POLICIES[value as usize].into(),
             Form::Bound(off) if value == 0 => off.to_string(),
-            _ if value == 0 && setting == Setting::MaxMessageBytes => x.message_bytes_max.to_string(),
+            _ if value == 0 && setting == Setting::MaxMessageBytes.into() => x.message_bytes_max.to_string(),
             _ => value.to_string(),
         };
         let source = match origin {

@@ -2,7 +2,7 @@
 
 use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
 use super::wire::{Reader, Writer};
-use crate::error::RequestError;
+use crate::error::RequestErrorV2;
 use crate::format::names;
 use crate::protocol::script::Client;
 use crate::protocol::{Ask, Call, Cluster, Level, Place, Reply, Request, Told, TopicView};
@@ -59,9 +59,9 @@ pub(super) struct Exchange {
 }
 
 impl Exchange {
-    pub(super) async fn run(&self, request: Request, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
+    pub(super) async fn run(&self, request: Request, of_error: fn(RequestErrorV2) -> Failure) -> Outcome<Reply> {
         self.client.keep_only(self.bytes + self.response.out.len());
-        checked(self.client.call(request).await.unwrap_or_else(Reply::Error), of_error)
+        checked(self.client.call_v2(request).await, of_error)
     }
 
     /// Runs a request about a topic.

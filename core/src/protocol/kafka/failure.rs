@@ -1,7 +1,7 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
 use super::wire::Writer;
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::protocol::{Level, Refusal, Reply, Told};
 use alloc::format;
 use alloc::string::String;
@@ -71,8 +71,9 @@ impl Failure {
     }
 
     /// For a request about a topic.
-    pub(super) fn of_topic(error: RequestError) -> Failure {
-        let code = match error.code {
+    pub(super) fn of_topic(error: impl Into<RequestErrorV2>) -> Failure {
+        let error = error.into();
+        let code = match error.code.to_v1() {
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::BadName => INVALID_TOPIC,
             Code::OutOfRange => OFFSET_OUT_OF_RANGE,
@@ -90,8 +91,8 @@ impl Failure {
     }
 
     /// For a request about a group.
-    pub(super) fn of_group(error: RequestError) -> Failure {
-        let code = match error.code {
+    pub(super) fn of_group(error: RequestErrorV2) -> Failure {
+        let code = match error.code.to_v1() {
             Code::Denied => GROUP_AUTHORIZATION_FAILED,
             Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
             Code::TooLarge => INVALID_COMMIT_OFFSET_SIZE,
@@ -133,9 +134,11 @@ impl Failure {
 }
 
 /// Tells errors from other replies.
-pub(super) fn checked(reply: Reply, of_error: fn(RequestError) -> Failure) -> Outcome<Reply> {
-    match reply {
-        Reply::Error(error) => Err(of_error(error)),
+pub(super) fn checked(
+    result: Result<Reply, RequestErrorV2>,
+    of_error: fn(RequestErrorV2) -> Failure,
+) -> Outcome<Reply> {
+    match result.map_err(of_error)? {
         Reply::Called(called) => match *called.0 {
             Told::Refused(refusal) => Err(Failure::of(refusal)),
             told => Ok(Reply::told(told)),

@@ -4,6 +4,7 @@ use super::exchange::{Exchange, place, topic};
 use super::failure::*;
 use super::records::{PRODUCER_BITS, Produced, id_in};
 use super::wire::{ByPartition, Reader};
+use crate::error::RequestErrorV2;
 use crate::meter;
 use crate::protocol::{Ask, Call, Content, Level, Place, Publish, Refusal, Reply, Request, Told};
 use alloc::vec::Vec;
@@ -96,7 +97,7 @@ async fn prepare(
     Ok(Ask::Append(place, Publish { topic: None, level, id: produced.id, content }))
 }
 
-fn offset_in(reply: Reply, wanted: &Outcome<Level>) -> Outcome<u64> {
+fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {
     match checked(reply, Failure::of_topic)? {
         Reply::Published { offset, level, .. } if wanted.as_ref().is_ok_and(|wanted| level >= *wanted) => Ok(offset),
         Reply::Published { level, .. } => Err(Failure::of_level(NOT_ENOUGH_REPLICAS_AFTER_APPEND, level)),

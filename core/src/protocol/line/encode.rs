@@ -4,7 +4,8 @@
 use crate::format::layout;
 use crate::format::message::{Message, Nulls};
 use crate::metric::{Decimal, Histogram, Value};
-use crate::protocol::{Item, LEVELS, Level, PendingState, Reply, WaitingState, percent};
+use crate::protocol::{Item, LEVELS, Level, PendingState, Reply, Told, WaitingState, percent};
+use crate::settings::Origin;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
@@ -170,6 +171,12 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             }
             return encode_end(out, messages.len() as u64);
         }
+        Reply::Called(called) if let Told::Settings(settings) = &*called.0 => {
+            for (row, value, origin) in settings {
+                setting(out, row.name, &row.show(*value), *origin);
+            }
+            return encode_end(out, settings.len() as u64);
+        }
         // No verb has these replies.
         Reply::Called(_) | Reply::Ready(_) | Reply::Reassigned(_) | Reply::Member { .. } => text(out, "OK", ""),
         Reply::Queues(queues) => {
@@ -229,10 +236,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Altered { topic } => text(out, "ALTERED ", topic),
         Reply::Settings(settings) => {
             for (row, value, origin) in settings {
-                text(out, "SETTING ", row.name);
-                text(out, " ", &row.show(*value));
-                text(out, " ", origin.as_str());
-                out.push(b'\n');
+                setting(out, row.name, &row.show(*value), *origin);
             }
             return encode_end(out, settings.len() as u64);
         }
@@ -400,6 +404,13 @@ fn decimal(out: &mut Vec<u8>, decimal: Decimal) {
     out.push(b'.');
     out.resize(out.len() + places - digits.len(), b'0');
     text(out, "", digits);
+}
+
+fn setting(out: &mut Vec<u8>, name: &str, value: &str, origin: Origin) {
+    text(out, "SETTING ", name);
+    text(out, " ", value);
+    text(out, " ", origin.as_str());
+    out.push(b'\n');
 }
 
 fn with_level(out: &mut Vec<u8>, before: &str, value: u64, level: Option<Level>) {

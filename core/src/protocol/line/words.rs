@@ -9,7 +9,7 @@ use crate::format::queue_state::ERROR_BYTES_MAX;
 use crate::protocol::{Level, ReadFrom, SeekTo, TopicRef, percent};
 use crate::queue_settings::{QUEUE_SETTINGS, QueueChange};
 use crate::secret::Secret;
-use crate::settings::{Change, Definition, SETTINGS};
+use crate::settings::{Change, DefinitionV2, SETTING_COUNT, SETTINGS_V2};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -89,10 +89,10 @@ impl<'a> Words<'a> {
     /// Reads all remaining words as settings of a topic.
     pub(super) fn change(&mut self) -> Result<Change, RequestError> {
         let mut change = Change::default();
-        let find = |name: &str| Definition::named(name).map(|row| row.setting as usize);
-        let values =
-            self.settings(SETTINGS.each_ref().map(|row| row.name), find, |at, text| SETTINGS[at].parse(text))?;
-        for (row, value) in SETTINGS.iter().zip(values) {
+        let names: [_; SETTING_COUNT] = core::array::from_fn(|at| SETTINGS_V2[at].name);
+        let find = |name: &str| DefinitionV2::named(name).map(|row| row.setting.index());
+        let values = self.settings(names, find, |at, text| SETTINGS_V2[at].parse(text))?;
+        for (row, value) in SETTINGS_V2.iter().zip(values) {
             value.into_iter().for_each(|value| _ = change.add(row.setting, value));
         }
         Ok(change)

@@ -4,7 +4,7 @@ use crate::error::RequestError;
 use crate::format::message::Message;
 use crate::format::{layout, names};
 use crate::protocol::line;
-use crate::protocol::{Item, Level, Reply, percent};
+use crate::protocol::{Item, Level, Reply, Told, percent};
 use alloc::vec::Vec;
 
 /// Appends values in the form that both versions of the protocol have.
@@ -128,6 +128,7 @@ impl Dialect {
                 messages.for_each(|item| self.item(out, item, *meta));
             }
             Reply::Authenticated { .. } if self.greets => self.greet(out),
+            Reply::Called(called) if matches!(*called.0, Told::Settings(_)) => self.array_of_maps(out, reply),
             Reply::Created { .. }
             | Reply::Altered { .. }
             | Reply::Deleted { .. }
@@ -167,12 +168,7 @@ impl Dialect {
             | Reply::Waiting(_)
             | Reply::Consumers(_)
             | Reply::Groups(_)
-            | Reply::Settings(_) => {
-                let mut list = Vec::new();
-                let count = self.maps(&mut list, reply);
-                out.array(count);
-                out.extend_from_slice(&list);
-            }
+            | Reply::Settings(_) => self.array_of_maps(out, reply),
         }
     }
 
@@ -299,6 +295,13 @@ impl Dialect {
             count += 1;
         }
         count
+    }
+
+    fn array_of_maps(&self, out: &mut Vec<u8>, reply: &Reply) {
+        let mut list = Vec::new();
+        let count = self.maps(&mut list, reply);
+        out.array(count);
+        out.extend_from_slice(&list);
     }
 }
 

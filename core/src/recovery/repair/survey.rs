@@ -294,7 +294,7 @@ impl Survey<'_> {
             return;
         }
         let reason = log.toml_damage.clone().unwrap_or_else(|| "its log id is lost".into());
-        let is_whole = log.toml.settings.iter().next().is_some();
+        let is_whole = log.toml.settings.iter_v2().next().is_some();
         let note = match log.name.queue {
             None if !is_whole => format!("{reason}; the topic gets the default settings of the broker"),
             _ => format!("{reason}; nothing else is lost"),

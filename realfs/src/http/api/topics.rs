@@ -7,7 +7,7 @@ use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use hyper::StatusCode;
 use plimsoll_client::{Code, Error, GroupStatus, TopicStatus, TopicSummary};
-use plimsoll_core::settings::{Definition, SETTINGS, Setting};
+use plimsoll_core::settings::{DefinitionV2, SETTINGS_V2, Setting};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
@@ -71,12 +71,12 @@ struct Settings(Map<String, Value>);
 
 schema!(Settings as "Settings", {
     "type": "object",
-    "properties": Map::from_iter(SETTINGS.iter().map(|row| (row.name.to_owned(), schema_of(row)))),
+    "properties": Map::from_iter(SETTINGS_V2.iter().map(|row| (row.name.to_owned(), schema_of(row)))),
     "additionalProperties": false,
 });
 
-fn schema_of(row: &Definition) -> Value {
-    let least = u64::from(row.setting == Setting::Partitions);
+fn schema_of(row: &DefinitionV2) -> Value {
+    let least = u64::from(row.setting == Setting::Partitions.into());
     setting_schema(row.words, &(least..=row.max), row.help)
 }
 
