@@ -2,6 +2,7 @@
 
 mod at_0722fae;
 mod at_2dcbd70;
+mod at_fc89cb9;
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
