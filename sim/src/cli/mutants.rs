@@ -31,6 +31,9 @@ pub(crate) struct Args {
     /// How many times each mutant is tried
     #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u64).range(1..))]
     rounds: u64,
+    /// Try each mutant once, and use the other rounds only while the check of a promise has caught none
+    #[arg(long)]
+    once: bool,
     /// A mutant survives when this many seeds don't notice it
     #[arg(long, default_value_t = 1000)]
     seeds_max: u64,
@@ -61,18 +64,32 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let only = parse_mutant(args.mutant.as_deref())?;
     let threads = args.threads.map_or_else(cores, usize::from);
     let started = Instant::now();
-    let mut rows = Vec::new();
-    for mutant in Mutant::all().filter(|mutant| only.is_none_or(|only| only == *mutant)) {
-        let rounds = (0..args.rounds).map(|round| hunt(mutant, round, args.seeds_max, threads)).collect();
-        let row = Row { mutant, rounds };
+    let hunt_until = |row: &mut Row, rounds: u64| {
+        for round in row.rounds.len() as u64..rounds {
+            row.rounds.push(hunt(row.mutant, round, args.seeds_max, threads));
+        }
         if !args.json {
             println!("{}", row.text());
         }
+    };
+    let mut rows = Vec::new();
+    for mutant in Mutant::all().filter(|mutant| only.is_none_or(|only| only == *mutant)) {
+        let mut row = Row { mutant, rounds: Vec::new() };
+        hunt_until(&mut row, if args.once { 1 } else { args.rounds });
         rows.push(row);
     }
-    let survivors = rows.iter().filter(|row| row.survived() || row.seeds().0 > args.seeds_max).count();
     // Which promise catches nothing can only be said after all mutants have run.
     let runs_all = only.is_none();
+    if args.once && runs_all {
+        // One round can show a mutant to another check than most rounds do.
+        for index in 0..rows.len() {
+            if promises().all(|promise| !caught_by(&rows, promise).is_empty()) {
+                break;
+            }
+            hunt_until(&mut rows[index], args.rounds);
+        }
+    }
+    let survivors = rows.iter().filter(|row| row.survived() || row.seeds().0 > args.seeds_max).count();
     let caught: Vec<(&str, Vec<String>)> = promises().map(|promise| (promise, caught_by(&rows, promise))).collect();
     let unguarded = if runs_all { caught.iter().filter(|(_, mutants)| mutants.is_empty()).count() } else { 0 };
     let mut not_equivalent = 0;
