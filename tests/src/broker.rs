@@ -24,12 +24,16 @@ pub fn binary() -> &'static Path {
     })
 }
 
-/// The program with injected failures (`realfs/src/server/inject.rs`) and with object stores, built once by cargo. It has another name, so it does
-/// not overwrite the real one.
+/// The program with injected failures (`realfs/src/server/inject.rs`) and with object stores: what
+/// `PLIMSOLL_INJECTING_BIN` names, or else built once by cargo. It has another name, so it does not overwrite the
+/// real one.
 pub fn injecting_binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     crate::assert_declared(&["inject"]);
-    BINARY.get_or_init(|| build(&["--features", "plimsoll/inject,plimsoll/store", "--bin", "plimsoll-inject"]))
+    BINARY.get_or_init(|| match std::env::var_os("PLIMSOLL_INJECTING_BIN") {
+        Some(named) => PathBuf::from(named),
+        None => build(&["--features", "plimsoll/inject,plimsoll/store", "--bin", "plimsoll-inject"]),
+    })
 }
 
 /// An example of the client library, built by cargo.
