@@ -9,7 +9,11 @@ tests_named() {
     NAMES=$(printf '%s\n' "$@") awk -F '\t' '
         BEGIN { count = split(ENVIRON["NAMES"], names, "\n") }
         count == 0 { print }
-        { for (i = 1; i <= count; i++) if (index($3, names[i]) || $2 == names[i]) { print; next } }' "$scratch/tests"
+        {
+            for (i = 1; i <= count; i++) {
+                if (index($3, names[i]) || $2 == names[i] || $2 == "planted/" names[i]) { print; next }
+            }
+        }' "$scratch/tests"
 }
 
 names_without_test() {
@@ -17,6 +21,19 @@ names_without_test() {
     for name in "${names[@]}"; do
         [ -n "$(tests_named "$name")" ] || echo "$name"
     done
+}
+
+# Whether a name that no listed test has may be in the programs that are not built yet. They take minutes to build,
+# which a misspelt name must not cost.
+is_a_name_elsewhere() {
+    local name word
+    while read -r name; do
+        word=${name%%::*}
+        if grep -rqF -- "${word:-$name}" realfs/store tests/power_loss sim/tests/{negative_controls*,stories}; then
+            return 0
+        fi
+    done < <(names_without_test)
+    return 1
 }
 
 # A row that names no test would hide that the test, under its new name, has lost its need.
