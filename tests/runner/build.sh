@@ -42,7 +42,8 @@ build_release() {
 # Reads cargo's messages, and asks each test program for its tests. $1 goes before the name of the program.
 list_tests() {
     local directory program executable lane
-    local fields='"manifest_path":"([^"]*)/Cargo.toml".*"name":"([^"]*)".*"test":true\},"features".*"executable":"([^"]*)"'
+    local fields='"manifest_path":"([^"]*)/Cargo.toml".*"name":"([^"]*)"'
+    fields+='.*"test":true\},"features".*"executable":"([^"]*)"'
     while IFS=$'\t' read -r directory program executable; do
         # The core and the simulator do no I/O.
         case $directory in */core | */sim) lane=computing ;; *) lane=waiting ;; esac

@@ -19,10 +19,13 @@ execute_tests() {
     chmod 711 "$scratch"
     chmod 1777 "$scratch/tmp"
     echo "running $RUNNER_TOTAL tests"
-    execute_lane alone "$cores" 0
+    # In the background a lane ignores Ctrl-C. So clean_up still finds every process below this one.
+    execute_lane alone "$cores" 0 &
+    wait $!
     execute_lane waiting $((cores < 8 ? 2 * cores : 16)) 0 &
     waiting_lane=$!
-    execute_lane computing "$cores" 10
+    execute_lane computing "$cores" 10 &
+    wait $!
     wait "$waiting_lane"
     {
         echo "seconds processor-seconds program test"

@@ -109,6 +109,7 @@ report_left_out() {
         { sub(/::$/, " (all of it)", name); print "    " name }
         END { if (NR) print NR " left out; as root, ./tests/run --strict installs what they need and runs them" }'
     if [ "${has_all_programs?}" = no ]; then
-        echo "left out: tests of object stores, power loss and planted bugs; ./tests/run --all ${names[*]} looks there too"
+        echo "left out: tests of object stores, power loss and planted bugs;" \
+            "./tests/run --all ${names[*]} looks there too"
     fi
 }
