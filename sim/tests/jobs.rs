@@ -1,10 +1,13 @@
 //! Jobs: messages for later, the order by key, the settings of a queue, texts as ids, and failed jobs (P6, P15, P16).
 
-use crate::common::{in_place, plain, reports, run_tool, started};
+use crate::common::{HUNDRED, in_place, plain, reports, run_tool, small_with, started};
+use crate::kafka_client::Kafka;
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::recovery::repair::Repairer;
+use plimsoll_core::recovery::repair::{Repair, Repairer};
+use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
+use serde_json::json;
 
 struct Shop {
     h: Harness,
@@ -51,6 +54,26 @@ impl Shop {
     fn restart(&mut self) {
         self.h.kill_and_restart(self.config.clone());
         self.client = self.h.connect();
+    }
+
+    /// Publishes a job, and lets it become a dead letter of the queue `q`, which has `max-deliveries=1`.
+    fn fail(&mut self, attributes: &str, value: &str) {
+        self.publish(attributes, value);
+        let reserved = self.ask("RESERVE @t q 1 0 60000");
+        let offset = reserved.split("MSG ").nth(1).and_then(|rest| rest.split(' ').next()).expect("a job");
+        self.expect(&format!("ABORT @t q {offset}"), "ABORTED …");
+    }
+
+    /// Stops the broker, damages a file, repairs the directory, and starts again.
+    fn repair(&mut self, path: &str, damage: impl FnOnce(&mut Vec<u8>)) -> Repair {
+        self.h.stop();
+        let mut disk = self.h.disk.clone();
+        damage(disk.file_mut(path));
+        let repair = run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
+        self.h = Harness::with_disk(self.config.clone(), disk);
+        self.h.start();
+        self.client = self.h.connect();
+        repair
     }
 }
 
@@ -331,4 +354,44 @@ fn a_start_reports_names_as_users_write_them() {
     shop.restart();
     let lines = reports(&shop.h, "RECOVERY");
     assert!(lines.iter().any(|line| line.starts_with("RECOVERY topic=a:b c ")), "{lines:?}");
+}
+
+#[test]
+fn p12_no_default_of_the_broker_removes_dead_letters() {
+    for defaults in [
+        &[(Setting::Compact, 1)][..],
+        &[(Setting::RetainMs, 1000)],
+        &[(Setting::RetainBytes, 1000)],
+        &[(Setting::RetainConsumed, 1)],
+        &[(Setting::CapacityBytes, 2500), (Setting::OnFull, 1)],
+    ] {
+        let mut shop = Shop::new(small_with(defaults));
+        shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+        (0..60).for_each(|_| shop.fail("key=k", HUNDRED));
+        shop.expect("DROP @t q 0 1 2 3 4 5 6 7 8 9", "DROPPED 10");
+        for repairs in [false, true] {
+            if repairs {
+                shop.repair("topics/t.dead/topic.toml", Vec::clear);
+            }
+            shop.h.advance_ms(60_000);
+            assert_eq!(shop.ask("READ @t.dead 0 99").matches(HUNDRED).count(), 60, "{defaults:?}");
+        }
+        shop.expect("ALTER @t.dead retain-ms=1", "ALTERED t.dead");
+        shop.h.advance_ms(60_000);
+        shop.expect("READ @t.dead 0 99", "GAP 0 60 | END 0");
+    }
+}
+
+#[test]
+fn p5_the_commits_of_kafka_keep_their_settings_after_a_repair() {
+    let mut k =
+        Kafka::new(small_with(&[(Setting::RetainMs, 1000), (Setting::CapacityBytes, 2500), (Setting::OnFull, 1)]));
+    k.expect("CREATE @t", "CREATED t");
+    assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);
+    let mut shop = Shop { client: k.h.connect(), h: k.h, config: k.config };
+    let values = |shop: &mut Shop| shop.ask("SETTINGS @__kafka_commits").replace(" topic", "").replace(" broker", "");
+    let before = values(&mut shop);
+    assert!(before.contains("SETTING compact yes"), "{before}");
+    shop.repair("topics/__kafka_commits/topic.toml", Vec::clear);
+    assert_eq!(values(&mut shop), before);
 }

@@ -3,12 +3,13 @@
 use super::catalogue::Catalogue;
 use crate::access::Right;
 use crate::context::Context;
-use crate::coordinator::{self, Coordinator};
+use crate::coordinator::Coordinator;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::io::PartitionId;
 use crate::log::admit::only_for_commits;
 use crate::log::create::new_log_id;
+use crate::log::defaults;
 use crate::meter;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partition, Partitions, leader_epoch};
@@ -78,7 +79,7 @@ impl Calls<'_> {
             }
             Ask::Groups => coordinator.list(cx, partitions, op),
             Ask::Group(_, GroupAsk::Commit(..)) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
-                catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, coordinator::settings(), "")
+                catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
             Ask::Group(name, ask) => coordinator.run(cx, partitions, op, name, ask).or_else(|why| {
                 let id = partitions.named(layout::KAFKA_COMMITS).map(Partition::id).unwrap_or_default();

@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
 use crate::io::LogKey;
+use crate::log::defaults::LETTERS_KNOWN;
 use crate::notice::DeadLetter;
 use crate::partition::Partitions;
 use crate::settings::{Setting, Settings};
@@ -13,9 +14,6 @@ use crate::timers::Timer;
 use crate::units::{Instant, Offset};
 use alloc::vec::Vec;
 
-/// The deduplication window of a dead-letter topic, in messages of one queue. A crash can only repeat the moves since
-/// the last force of the journal, and these are far fewer.
-const LETTERS_KNOWN: u64 = 1_000;
 /// The time after which a failed publish is tried again.
 const RETRY_MS: u64 = 1_000;
 

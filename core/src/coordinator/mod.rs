@@ -29,7 +29,6 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use group::Group;
 use store::Store;
-pub(crate) use store::settings;
 
 /// See the module.
 pub(crate) struct Coordinator {

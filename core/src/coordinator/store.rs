@@ -26,7 +26,6 @@ use crate::notice::Notice;
 use crate::operation::{Operation, Outcome, Output};
 use crate::partition::{NotPublished, Partition, Partitions};
 use crate::protocol::{Commit, Content, Item, Level, Place, Publish, Refusal, Reply, Told};
-use crate::settings::{Setting, Settings};
 use crate::tasks::Tasks;
 use crate::units::Offset;
 use alloc::collections::{BTreeSet, VecDeque};
@@ -34,20 +33,6 @@ use alloc::format;
 use alloc::vec::Vec;
 
 const READ_BYTES: u64 = 256 << 10;
-
-/// The settings of the topic, whatever the defaults of the broker are.
-pub(crate) fn settings() -> Settings {
-    // A start reads all that is not compacted.
-    const ROLL_MS: u64 = 3_600_000;
-    // A start that has read a commit must still find its deletion.
-    const TOMBSTONE_MS: u64 = 86_400_000;
-    Settings::keeping_all()
-        .with(Setting::Compact, 1)
-        .with(Setting::CompactLagMs, 0)
-        .with(Setting::TombstoneMs, TOMBSTONE_MS)
-        .with(Setting::Visible, 0)
-        .with(Setting::RollMs, ROLL_MS)
-}
 
 /// See the module.
 pub(super) struct Store {

@@ -19,6 +19,7 @@ pub(crate) mod compact;
 mod coverage;
 pub(crate) mod create;
 pub(crate) mod dedup;
+pub(crate) mod defaults;
 mod driver;
 pub(crate) mod files;
 pub(crate) mod gather;
@@ -59,7 +60,6 @@ use crate::format::layout;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Io, LogKey};
 use crate::protocol::{ByLevel, Level};
-use crate::settings::Policy;
 use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::rc::Rc;
@@ -252,7 +252,7 @@ pub(crate) struct Parts {
 impl Parts {
     /// For a topic, or for the commit log.
     pub(crate) fn of_topic(io: Io, config: &Rc<ConfigV2>, indexes: &Indexes, name: &str, toml: &TopicToml) -> Parts {
-        let policy = Policy::new(&toml.settings, &config.topic_defaults);
+        let policy = defaults::policy(name, &toml.settings, config);
         Parts {
             io,
             config: config.clone(),

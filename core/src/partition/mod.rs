@@ -58,12 +58,12 @@ use crate::format::topic_file::TopicToml;
 use crate::io::{Home, Io, IoResult, LogKey, PartitionId, TaskId, Work};
 use crate::log::admit::Sender;
 use crate::log::rules::Rules;
-use crate::log::{Driver, LogHandle, Progress, SharedLog};
+use crate::log::{Driver, LogHandle, Progress, SharedLog, defaults};
 use crate::memory::Use;
 use crate::notice::Notice;
 use crate::operation::{Caller, Cause, Operation, Outcome, Waiters};
 use crate::protocol::{Awaited, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus};
-use crate::settings::{Policy, Setting};
+use crate::settings::Setting;
 use crate::units::Offset;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -104,8 +104,8 @@ pub(crate) struct Partition {
 impl Partition {
     /// For a log that was just created, or found at the start. `groups`: what their offset files say.
     pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicToml, groups: Vec<(String, u64)>) -> Partition {
-        let (key, name) = (cx.new_log_key(None), log.borrow().name().into());
-        let (driver, policy) = (Driver::new(cx, key, log), Policy::new(&toml.settings, &cx.config.topic_defaults));
+        let (key, name) = (cx.new_log_key(None), String::from(log.borrow().name()));
+        let (driver, policy) = (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings, &cx.config));
         let (log, waiters) = (driver.log().clone(), Waiters::default());
         let topic = Topic { name, log, toml, policy, waiters, delivered: 0, part: None };
         let mut disk = Part::default();
@@ -391,7 +391,7 @@ impl Partition {
     /// Applies the topic's settings, and those of the broker, to its logs.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
         let visible = self.log().visible_level();
-        self.topic.policy = Policy::new(self.topic.settings(), &cx.config.topic_defaults);
+        self.topic.policy = defaults::policy(self.name(), self.topic.settings(), &cx.config);
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
         for queue in self.queues.all_mut() {

@@ -6,7 +6,7 @@ use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, Io, TaskId};
-use crate::log::{SharedLog, Trouble, clean, files};
+use crate::log::{SharedLog, Trouble, clean, defaults, files};
 use crate::notice::Notice;
 use crate::operation::Outcome;
 use crate::protocol::{Level, Reply, Ticket, Told};
@@ -124,7 +124,7 @@ pub(super) fn not_stored(cx: &mut Context, operation: Ticket, of: &str, trouble:
 
 /// The reply to SETTINGS.
 pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
-    Reply::told(Told::Settings(all_effective(topic.settings(), &cx.config.topic_defaults).into()))
+    Reply::told(Told::Settings(all_effective(topic.settings(), &defaults::of_topic(&topic.name, &cx.config)).into()))
 }
 
 /// Fails if a topic of this name can't have these settings.

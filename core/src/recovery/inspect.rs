@@ -46,11 +46,12 @@ use crate::format::topic_file::{FileError, TopicToml};
 use crate::format::watermark::{self, Slot, Watermark};
 use crate::io::{Io, side_by_side};
 use crate::log::dedup::{Dedup, Window};
+use crate::log::defaults;
 use crate::log::index::Index;
 use crate::recovery::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
 use crate::recovery::redo::{Pending, Redo};
 use crate::recovery::search::{Found, Search};
-use crate::settings::{Policy, Settings};
+use crate::settings::Settings;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -769,7 +770,7 @@ async fn read_segments_of(
     let (begun, before_ms) = (io.now().monotonic_ns, topic.elapsed_ms);
     let (stride, dir) = (config.index_stride_bytes, topic.dir());
     let settings = settings_of_whole_topic(io, &topic).await.unwrap_or(topic.toml.settings);
-    let window = Window::new(&Policy::new(&settings, &config.topic_defaults), config);
+    let window = Window::new(&defaults::policy(&topic.name, &settings, config), config);
     topic.stored_below = producers.below;
     for (id, publish) in producers.publishes {
         topic.dedup.note(id, publish, window);

@@ -330,11 +330,6 @@ impl Journal {
         offset < self.next && !self.pending.contains_key(&offset) && !self.backlog.contains(&offset)
     }
 
-    /// The queue is done with every message below this offset.
-    pub(crate) fn floor(&self) -> u64 {
-        self.pending.keys().chain(&self.backlog).copied().fold(self.next, u64::min)
-    }
-
     fn apply(&mut self, operation: &[u8]) -> Option<()> {
         let (kind, mut rest) = operation.split_first()?;
         match kind {

@@ -3,7 +3,7 @@
 use super::{Flow, SECONDS, World};
 use crate::paths;
 use crate::promise::broken;
-use crate::stored::{self, Journal, Layer, StoredLog};
+use crate::stored::{self, Layer, StoredLog};
 use plimsoll_core::effect::Effect;
 use plimsoll_core::format::layout;
 use plimsoll_core::format::watermark::{self, Watermark};
@@ -160,6 +160,9 @@ impl World {
 
     /// P12, from the files, just before a new start is recorded: whether a policy allows to remove each segment below `start`.
     fn policies_allow(&self, dir: &str, start: u64) -> bool {
+        if layout::is_of_dead_letters(dir) {
+            return false;
+        }
         let policy = Policy::new(&Settings::NONE, &self.plan.config.topic_defaults);
         let bases = self.segments(dir);
         let bytes = |base: u64| self.file_bytes(&layout::segment(dir, base));
@@ -203,9 +206,7 @@ impl World {
         });
         let there = self.disk.cached_names(&layout::queues(dir)).unwrap_or_default();
         let done = self.checker.queues_are_done_up_to(dir.trim_start_matches("topics/"), &there);
-        // The broker itself keeps this queue of a topic of dead letters. It is done with those that were retried.
-        let retried = Journal::read(Layer::Cache, dir.trim_start_matches("topics/"), "redrive", &self.disk);
-        committed.chain(done).chain(retried.map(|journal| journal.floor())).min()
+        committed.chain(done).min()
     }
 
     /// While segments are about to be removed that were consumed, a group may be moved back below them, a work queue may begin there, and the last
