@@ -1,6 +1,7 @@
 //! Tests of the command line, and of its work without a broker.
 
 mod cli;
+mod compacted;
 mod jobs;
 mod offline;
 mod offline_commit_log;

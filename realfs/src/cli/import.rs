@@ -7,6 +7,7 @@
 pub(super) mod ids;
 mod line;
 pub(super) mod reader;
+mod replaced;
 mod topic;
 
 use super::failure::{Failure, complain, exit_code, messages, offsets};
@@ -19,6 +20,7 @@ use indicatif::ProgressBar;
 use line::Line;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
 use plimsoll_client::{Code, Error, Level, Publisher};
+use replaced::Compacted;
 use serde_json::json;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -80,11 +82,12 @@ fn import(args: &Args) -> Result<i32, Failure> {
     let mut client = args.at.connection.connect()?;
     let payload_bytes_max = client.hello()?.payload_bytes_max;
     let status = client.status(name)?;
+    let compacted = Compacted::of(&mut client, &args.at.topic)?;
     let size = args.file.as_ref().and_then(|path| path.metadata().ok()).map_or(0, |metadata| metadata.len());
     // With --json standard error has one object.
     let bar = if args.json { ProgressBar::hidden() } else { progress::begin("import", Unit::Bytes, size) };
     let publisher = Publisher::new(client, name, args.level.level(), args.in_flight as usize, false);
-    let topic = Topic::new(publisher, status, bar.clone());
+    let topic = Topic::new(publisher, status, compacted, bar.clone());
     let mut import = Import { topic, payload_bytes_max, without_origin: 0, line: 0 };
     let stopped = import.lines(BufReader::with_capacity(1 << 20, bar.wrap_read(input))).err();
     let Import { mut topic, without_origin, line, .. } = import;
@@ -120,6 +123,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
             "stored": summary.stored,
             "duplicates": left_out,
             "leftOut": left_out,
+            "replaced": summary.replaced,
             "removedEarlier": summary.removed_earlier,
             "unknown": summary.unknown,
             "seconds": begun.elapsed().as_secs_f64(),
@@ -136,6 +140,12 @@ fn import(args: &Args) -> Result<i32, Failure> {
     };
     if left_out > 0 {
         text += &format!("; left out, because the topic has them already: {left_out}");
+    }
+    if summary.replaced > 0 {
+        text += &format!(
+            "; left out, because their keys were written or may have been deleted since: {}",
+            summary.replaced
+        );
     }
     if summary.removed_earlier > 0 {
         text += &format!(
@@ -185,7 +195,7 @@ impl Import {
 
     fn publish(&mut self, line: &[u8]) -> Result<(), Failure> {
         let line = Line::parse(self.line, line).map_err(Failure::Usage)?;
-        if self.topic.has(&line)? {
+        if self.topic.has(&line)? || self.topic.has_replaced(&line)? {
             return Ok(());
         }
         let (bytes, max) = (line.content.bytes() as u64, self.payload_bytes_max);

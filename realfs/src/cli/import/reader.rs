@@ -4,7 +4,7 @@ use super::super::failure::Failure;
 use super::super::record::Content;
 use super::ids::Id;
 use indicatif::ProgressBar;
-use plimsoll_client::{Batch, Delivered, Level, Publisher, TopicStatus};
+use plimsoll_client::{Batch, Delivered, Level, Message, Publisher, TopicStatus};
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
@@ -63,15 +63,24 @@ impl Reader {
     }
 
     /// Calls `found` with the id and the offset of each message that has an id.
-    pub(crate) fn search(&mut self, mut range: Range<u64>, mut found: impl FnMut(Id, u64)) -> Result<(), Failure> {
+    pub(crate) fn search(&mut self, range: Range<u64>, mut found: impl FnMut(Id, u64)) -> Result<(), Failure> {
+        self.visit(range, |message| {
+            if let Some(id) = message.id() {
+                found(id, message.offset);
+            }
+        })
+    }
+
+    /// Calls `found` with each message.
+    pub(super) fn visit(&mut self, mut range: Range<u64>, mut found: impl FnMut(&Message<'_>)) -> Result<(), Failure> {
         while !range.is_empty() {
             let left = range.end - range.start;
             self.bar.set_message(format!("searching the topic, {left} messages left"));
             for delivered in self.read(range.start, left.min(MESSAGES_A_SEARCH))?.iter() {
                 range.start = match delivered {
                     Delivered::Message(message) => {
-                        if let Some(id) = message.id().filter(|_| message.offset < range.end) {
-                            found(id, message.offset);
+                        if message.offset < range.end {
+                            found(&message);
                         }
                         message.offset + 1
                     }

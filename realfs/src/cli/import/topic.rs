@@ -11,6 +11,7 @@ use super::super::record::Content;
 use super::ids::{Index, Origin};
 use super::line::Line;
 use super::reader::Reader;
+use super::replaced::{Compacted, compaction_key};
 use indicatif::ProgressBar;
 use plimsoll_client::{Error, Level, Publication, Publisher, TopicStatus};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +29,8 @@ pub(super) struct Summary {
     pub(super) last_offset: Option<u64>,
     pub(super) level: Option<Level>,
     pub(super) left_out: u64,
+    /// Lines that were not published, because a compacted topic has replaced them.
+    pub(super) replaced: u64,
     /// Stored messages that could not be compared, because the topic has removed the message that may have been the same.
     pub(super) removed_earlier: u64,
     pub(super) unknown: u64,
@@ -44,6 +47,7 @@ pub(super) struct Topic {
     reader: Reader,
     /// As it was before the import.
     status: TopicStatus,
+    compacted: Option<Compacted>,
     summary: Summary,
     /// Behind the last message that is known to be there. A new message gets at least this offset.
     end: u64,
@@ -66,9 +70,15 @@ pub(super) struct Topic {
 }
 
 impl Topic {
-    pub(super) fn new(publisher: Publisher, status: TopicStatus, bar: ProgressBar) -> Topic {
+    pub(super) fn new(
+        publisher: Publisher,
+        status: TopicStatus,
+        compacted: Option<Compacted>,
+        bar: ProgressBar,
+    ) -> Topic {
         Topic {
             reader: Reader::new(publisher.with_receipts(), &status, bar),
+            compacted,
             summary: Summary::default(),
             end: status.next,
             input_end: 0,
@@ -92,6 +102,14 @@ impl Topic {
             self.leave_out(offset);
         }
         Ok(found.is_some())
+    }
+
+    /// Whether compaction has replaced the message of a line that the topic lacks. If so, it is counted.
+    pub(super) fn has_replaced(&mut self, line: &Line) -> Result<bool, Failure> {
+        let (Some(origin), Some(compacted)) = (self.first_origin(line), &mut self.compacted) else { return Ok(false) };
+        let is_replaced = compacted.has_replaced(&mut self.reader, &self.status, line, origin)?;
+        self.summary.replaced += u64::from(is_replaced);
+        Ok(is_replaced)
     }
 
     pub(super) fn publish(&mut self, line: Line) -> Result<(), Failure> {
@@ -270,11 +288,15 @@ impl Topic {
             if offset >= self.end { self.count_stored(&sent, offset) } else { duplicates.push((sent, offset)) }
         }
         for (sent, offset) in duplicates {
-            if !self.is_import_of(&sent.line, offset)? {
-                let was_removed = self.reader.is_removed(offset)?;
-                self.send(sent.line, was_removed)?;
-            } else {
+            if self.is_import_of(&sent.line, offset)? {
                 self.leave_out(offset);
+                continue;
+            }
+            let was_removed = self.reader.is_removed(offset)?;
+            if was_removed && self.compacted.is_some() && compaction_key(&sent.line.content).is_some() {
+                self.summary.replaced += 1;
+            } else {
+                self.send(sent.line, was_removed)?;
             }
         }
         Ok(())
