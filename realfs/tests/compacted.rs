@@ -98,3 +98,20 @@ fn a_repeated_import_into_another_topic_brings_back_no_replaced_value() {
         assert_eq!(import(&broker, "d", &lines)["stored"], 0);
     }
 }
+
+#[test]
+fn every_consumer_goes_on_behind_a_gap() {
+    let broker = broker("1d");
+    write(&broker, "c", "a1 a2 a3 b1 a4 a5 a6 c1 a7");
+    compact_to(&broker, "c", "b1 c1 a7");
+    let count = export(&broker, "c").lines().count();
+    assert_eq!(broker.run(&["queue", "create", "ordered", "--topic", "c", "--order", "key"]).0, 0);
+    for queue in ["plain", "ordered"] {
+        let (code, out, _) = broker.run(&["queue", "work", queue, "--topic", "c", "--wait", "0s", "--exec", "true"]);
+        assert_eq!((code, out), (0, format!("{count} confirmed, 0 given back\n")), "{queue}");
+    }
+    for flags in [&["--group", "g"][..], &["--group", "h", "--exec", "echo"], &["--exec", "echo"], &[]] {
+        let (code, out, _) = broker.run(&[&["consume", "--topic", "c"], flags].concat());
+        assert_eq!((code, out.lines().count()), (0, count), "{flags:?}");
+    }
+}

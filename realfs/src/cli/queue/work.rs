@@ -72,7 +72,7 @@ pub(super) struct Args {
     jobs: u16,
     #[command(flatten)]
     terms: Terms,
-    /// Stop if no message has come for this long [default: never]
+    /// Stop if the queue has had no message for this long [default: never]
     #[arg(long, value_name = "TIME", value_parser = values::duration)]
     wait: Option<Duration>,
     /// Stop after this many messages
@@ -224,6 +224,15 @@ enum Ended {
     NotRun(Failure),
 }
 
+/// What came of asking for a message.
+enum Reserved {
+    Task(Task),
+    /// The queue has no message.
+    Nothing,
+    /// There was a gap, or an error that can pass. Messages may wait behind it.
+    AskAgain,
+}
+
 struct Job<'a> {
     args: &'a Args,
     shared: &'a Shared,
@@ -277,11 +286,14 @@ impl<'a> Job<'a> {
                 break;
             }
             match self.next()? {
-                Some(task) => {
+                Reserved::Task(task) => {
                     self.carry_out(&task)?;
                     idle_since = Instant::now();
                 }
-                None => {
+                Reserved::AskAgain => {
+                    self.shared.left.fetch_add(1, Ordering::AcqRel);
+                }
+                Reserved::Nothing => {
                     self.shared.left.fetch_add(1, Ordering::AcqRel);
                     if self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
                         self.count_delayed();
@@ -323,7 +335,7 @@ impl<'a> Job<'a> {
     }
 
     /// Waits a short time for a message and reserves it.
-    fn next(&mut self) -> Result<Option<Task>, Failure> {
+    fn next(&mut self) -> Result<Reserved, Failure> {
         let Args { group, terms, wait, from, no_create, at, .. } = self.args;
         let prepared = match self.read_settings() {
             Ok(true) if *no_create => return Err(first_use::no_queue(&mut self.client, &at.topic, group)),
@@ -331,27 +343,29 @@ impl<'a> Job<'a> {
             read => read,
         };
         if let Err(error) = prepared {
-            return self.go_on_after(error).map(|()| None);
+            return self.go_on_after(error).map(|()| Reserved::AskAgain);
         }
         self.lease = terms.lease(&self.settings);
         let step = wait.map_or(WAIT_STEP, |wait| wait.min(WAIT_STEP));
         let topic = self.topic();
         let reserved = self.client.reserve(topic, group, 1, ms(step), ms(self.lease), true).map(|batch| {
-            let mut task = None;
+            let mut found = if batch.is_empty() { Reserved::Nothing } else { Reserved::AskAgain };
             for delivered in batch.iter() {
                 match delivered {
-                    Delivered::Message(message) => task = Some(Task::new(&self.args.at.topic, Some(group), &message)),
+                    Delivered::Message(message) => {
+                        found = Reserved::Task(Task::new(&self.args.at.topic, Some(group), &message))
+                    }
                     Delivered::Gap { first, next } => complain("queue work", format_args!("GAP {first} {next}")),
                 }
             }
-            task
+            found
         });
         match reserved {
-            Ok(task) => {
+            Ok(found) => {
                 self.was_full = false;
-                Ok(task)
+                Ok(found)
             }
-            Err(error) => self.go_on_after(error).map(|()| None),
+            Err(error) => self.go_on_after(error).map(|()| Reserved::AskAgain),
         }
     }
 
