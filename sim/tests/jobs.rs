@@ -395,3 +395,29 @@ fn p5_the_commits_of_kafka_keep_their_settings_after_a_repair() {
     shop.repair("topics/__kafka_commits/topic.toml", Vec::clear);
     assert_eq!(values(&mut shop), before);
 }
+
+#[test]
+fn a_repair_keeps_the_settings_of_a_queue_that_it_can_read_and_names_the_others() {
+    const FILE: &str = "topics/t/queues/q/queue.toml";
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t q start order=key retry-ms=700 max-deliveries=3", "OPENED 0 new");
+    let garble = |word: &'static str| {
+        move |file: &mut Vec<u8>| {
+            let at = file.windows(word.len()).position(|bytes| bytes == word.as_bytes()).expect("the word");
+            file[at] ^= 1;
+        }
+    };
+    let note = shop.repair(FILE, garble("format")).hurts.remove(0).note;
+    assert!(note.ends_with("nothing else is lost"), "{note}");
+
+    let note = shop.repair(FILE, garble("max_deliveries")).hurts.remove(0).note;
+    let told = "may be wrong: retry-ms=700, order=key; settings that get their defaults: lease-ms, retry-max-ms, max-deliveries,";
+    assert!(note.contains(told), "{note}");
+    shop.expect("CONFIGURE @t q", "… retry-ms=700 … order=key …");
+
+    let note = shop.repair(FILE, Vec::clear).hurts.remove(0).note;
+    assert!(
+        note.contains("may be wrong: none;") && note.contains("retry-ms, retry-max-ms, max-deliveries, order"),
+        "{note}"
+    );
+}

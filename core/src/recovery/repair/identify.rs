@@ -10,7 +10,7 @@ use crate::format::frame::{self, Decoded, HEADER_BYTES, LogId, Salt};
 use crate::format::history::Removal;
 use crate::format::layout::{self, LogName};
 use crate::format::producers;
-use crate::format::topic_file::{FileError, TopicToml};
+use crate::format::topic_file::{FileError, TopicToml, salvage_queue_settings};
 use crate::format::watermark::{Slot, Watermark};
 use crate::history;
 use crate::recovery::redo::{Pending, Redo};
@@ -31,6 +31,8 @@ pub(super) struct FoundLog {
     pub(super) toml: TopicToml,
     /// Why its `topic.toml` must be written again.
     pub(super) toml_damage: Option<String>,
+    /// Whether `toml` has all that the file said.
+    pub(super) is_toml_whole: bool,
     /// The slots that belong to this log.
     pub(super) slots: Watermark,
     /// Whether the watermark file must be written again.
@@ -167,15 +169,31 @@ pub(super) async fn identify(
     if toml_damage.is_none() && toml.as_ref().is_none_or(|toml| toml.log_id != id) {
         toml_damage = Some("it belongs to another log".into());
     }
+    let is_toml_whole = toml.as_ref().is_some_and(|toml| toml.log_id == id || is_new_id);
+    let anew = TopicToml { log_id: id, created_ms: originals.io.now().wall_ms, ..TopicToml::default() };
     let toml = match toml {
-        Some(toml) if toml.log_id == id || is_new_id => TopicToml { log_id: id, ..toml },
-        _ => TopicToml { log_id: id, created_ms: originals.io.now().wall_ms, ..TopicToml::default() },
+        Some(toml) if is_toml_whole => TopicToml { log_id: id, ..toml },
+        // A line that can be read is probably right, and the default is then certainly wrong: it gives up the order.
+        None if name.queue.is_some() => TopicToml { queue: salvage_queue_settings(&text), ..anew },
+        _ => anew,
     };
     let ours = |slot: &Slot| slot.log_id == id && slot.start <= slot.durable;
     let slots = Watermark { running: raw.running.filter(ours), anchored: raw.anchored.filter(ours) };
     watermark_is_hurt |= slots.current().is_none();
     let pending = redo.take(&id);
-    Ok(FoundLog { name, dir, toml, toml_damage, slots, watermark_is_hurt, segments, misplaced, is_new_id, pending })
+    Ok(FoundLog {
+        name,
+        dir,
+        toml,
+        toml_damage,
+        is_toml_whole,
+        slots,
+        watermark_is_hurt,
+        segments,
+        misplaced,
+        is_new_id,
+        pending,
+    })
 }
 
 /// The id under which the commit log has records for a log that has lost its own. It is never guessed: the commit log also has

@@ -15,6 +15,7 @@ use crate::format::queue_state::QueueState;
 use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::io::Io;
 use crate::log::create::new_log_id;
+use crate::queue_settings::QUEUE_SETTINGS;
 use crate::recovery::inspect::PRODUCERS_UNREADABLE;
 use crate::recovery::redo::Redo;
 use alloc::format;
@@ -294,11 +295,7 @@ impl Survey<'_> {
             return;
         }
         let reason = log.toml_damage.clone().unwrap_or_else(|| "its log id is lost".into());
-        let is_whole = log.toml.settings.iter_v2().next().is_some();
-        let note = match log.name.queue {
-            None if !is_whole => format!("{reason}; the topic gets the default settings of the broker"),
-            _ => format!("{reason}; nothing else is lost"),
-        };
+        let note = format!("{reason}; {}", lost_with_toml(log));
         let path = layout::log_toml(&log.dir);
         self.plan.hurt_file(&log.name, &path, "topic-unreadable", note);
         self.plan.write(path, log.toml.render().into());
@@ -322,6 +319,31 @@ impl Survey<'_> {
         self.plan.write(path, producers::encode(&known.unwrap_or_default(), &log.toml.log_id));
         Ok(())
     }
+}
+
+/// What a log loses when its `topic.toml` or `queue.toml` is written again.
+fn lost_with_toml(log: &FoundLog) -> String {
+    if log.is_toml_whole {
+        return "nothing else is lost".into();
+    }
+    if log.name.queue.is_none() {
+        let own = log.name.topic == layout::KAFKA_COMMITS || layout::is_of_dead_letters(&log.name.topic);
+        let which = if own { " that lose no message" } else { ", and one partition" };
+        return format!("the topic gets the default settings of the broker{which}; paused groups go on");
+    }
+    let kept: Vec<String> =
+        log.toml.queue.iter().map(|(row, value)| format!("{}={}", row.name, row.show(value))).collect();
+    let mut reset = Vec::new();
+    for row in QUEUE_SETTINGS.iter().filter(|row| log.toml.queue.iter().all(|(kept, _)| kept.name != row.name)) {
+        reset.push(row.name);
+    }
+    let list = |words: String| if words.is_empty() { "none".into() } else { words };
+    format!(
+        "settings of the work queue that could be read, and may be wrong: {}; settings that get their defaults: {}; set \
+         them with plimsoll queue alter; if the queue began at a later offset, it may deliver earlier messages",
+        list(kept.join(", ")),
+        list(reset.join(", "))
+    )
 }
 
 /// Up to where a log that is not changed was forced. Closed segments were.
