@@ -1,9 +1,9 @@
 //! The age of the oldest message of each topic, group and work queue. The broker doesn't measure it, because it would have to read
 //! messages for that. So whoever shows it reads them: the web page with `/metrics`, and `plimsoll top`.
 
-use crate::clock;
+use crate::{clock, letters};
 use plimsoll_client::{Client, Delivered, Error, Measured, Message};
-use plimsoll_core::format::job;
+use plimsoll_core::format::{job, layout};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -12,8 +12,25 @@ pub(crate) const NAME: &str = "oldest_message_age_seconds";
 /// How long messages are read to find their age. Those that are left get theirs at the next time.
 const READING: Duration = Duration::from_millis(300);
 
-/// A message: its topic, when the topic was created, and its offset.
-type Place = (String, String, u64);
+/// The counts of a work queue whose messages have an age.
+const UNFINISHED: [&str; 6] = [
+    "ready_messages",
+    "reserved_messages",
+    "delayed_messages",
+    "blocked_messages",
+    "dying_messages",
+    "damaged_messages",
+];
+
+/// Where the first message from an offset on is looked for.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Place {
+    topic: String,
+    created: String,
+    /// How many segments were packed. Each time, that message may have gone.
+    packed: u64,
+    offset: u64,
+}
 
 /// The times of messages that were read. They never change, so each is read once.
 #[derive(Default)]
@@ -33,15 +50,17 @@ impl Ages {
         let now_ms = clock::now_ms();
         let mut used = BTreeMap::new();
         // Groups and work queues come behind their topic.
-        let (mut created, mut start, mut durable) = (String::new(), 0, 0);
+        let (mut created, mut packed, mut start, mut durable) = (String::new(), 0, 0, 0);
         for of in all {
             let position = match of.scope.as_str() {
                 "topic" => {
                     created = value(of, "created_timestamp_seconds").unwrap_or_default().to_owned();
+                    packed = number(of, "packed_segments_total").unwrap_or(0);
                     (start, durable) =
                         (number(of, "start_offset").unwrap_or(0), number(of, "durable_offset").unwrap_or(0));
                     Some(start)
                 }
+                "group" | "queue" if awaits_nothing(of) => Some(durable),
                 "group" => number(of, "committed_offset"),
                 "queue" if number(of, "scheduled_messages") > Some(0) => match begun.elapsed() < READING {
                     true => Some(first_due(client, of)?.unwrap_or(durable)),
@@ -55,7 +74,7 @@ impl Ages {
             let age_ms = if offset >= durable {
                 0
             } else {
-                let place = (topic.to_owned(), created.clone(), offset);
+                let place = Place { topic: topic.to_owned(), created: created.clone(), packed, offset };
                 let known = used.get(&place).or_else(|| self.0.get(&place)).copied();
                 let times = match known {
                     None if begun.elapsed() < READING => time_of(client, topic, offset)?,
@@ -81,6 +100,14 @@ pub(crate) fn value<'a>(of: &'a Measured, name: &str) -> Option<&'a str> {
 /// The value of a metric that is a whole number.
 pub(crate) fn number(of: &Measured, name: &str) -> Option<u64> {
     value(of, name)?.parse().ok()
+}
+
+/// Whether no message waits for a group or work queue, wherever its offset is.
+fn awaits_nothing(of: &Measured) -> bool {
+    let Some(queue) = value(of, "queue") else { return number(of, "lag_messages") == Some(0) };
+    // This one only records which dead letters are dealt with. No consumer is late for the others.
+    let is_record = queue == letters::GROUP && value(of, "topic").is_some_and(layout::is_of_dead_letters);
+    is_record || UNFINISHED.iter().all(|count| number(of, count).unwrap_or(0) == 0)
 }
 
 /// The first message of a work queue that is due and not confirmed.
@@ -116,5 +143,27 @@ fn time_of(client: &mut Client, topic: &str, offset: u64) -> Result<Option<Times
         // After a failover the client reads on only when it has gone back.
         Err(Error::Diverged { resume, .. }) => time_of(client, topic, resume).map(|_| None),
         Err(error) => Err(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_messages_that_a_consumer_will_get_have_an_age() {
+        for (fields, has_age) in [
+            ("topic=t queue=redrive ready_messages=2", true),
+            ("topic=t.dead queue=redrive ready_messages=2", false),
+            ("topic=t.dead queue=review ready_messages=2", true),
+            ("topic=t queue=q ready_messages=0 delayed_messages=1", true),
+            ("topic=t queue=q ready_messages=0 scheduled_messages=1", false),
+            ("topic=t group=g lag_messages=1", true),
+            ("topic=t group=g lag_messages=0", false),
+        ] {
+            let field = |word: &str| word.split_once('=').map(|(name, value)| (name.into(), value.into())).unwrap();
+            let of = Measured { scope: String::new(), fields: fields.split(' ').map(field).collect() };
+            assert_eq!(awaits_nothing(&of), !has_age, "{fields}");
+        }
     }
 }

@@ -421,3 +421,42 @@ fn a_repair_keeps_the_settings_of_a_queue_that_it_can_read_and_names_the_others(
         "{note}"
     );
 }
+
+#[test]
+fn counts_and_lag_leave_out_what_was_removed() {
+    let mut shop = Shop::new(small_with(&[(Setting::Compact, 1)]));
+    shop.expect("OPEN @t plain start", "OPENED 0 new");
+    shop.expect("OPEN @t ordered start order=key", "OPENED 0 new");
+    shop.expect("SEEK @t g 0", "…0");
+    (0..60).for_each(|order| shop.publish(&format!("key={}", order % 6), HUNDRED));
+    shop.h.advance_ms(60_000);
+    let expect_counts = |shop: &mut Shop| {
+        let count = shop.ask("READ @t 0 99").matches(HUNDRED).count();
+        assert!(count < 30, "{count}");
+        shop.expect("GROUPS @t", &format!("… lag={count} …"));
+        let queues = shop.ask("QUEUES @t");
+        assert!(queues.contains(&format!("name=plain confirmed=0 next=0 ready={count} ")), "{queues}");
+        let redis = shop.h.connect();
+        assert_eq!(shop.h.ask(redis, b"XLEN t\r\n"), format!(":{count}\r\n"));
+        let groups = shop.h.ask(redis, b"XINFO GROUPS t\r\n");
+        assert_eq!(groups.matches(&format!("lag\r\n:{count}\r\n")).count(), 2, "{groups}");
+    };
+    expect_counts(&mut shop);
+    shop.restart();
+    expect_counts(&mut shop);
+    shop.expect("PURGE @t 59", "PURGED 59");
+    expect_counts(&mut shop);
+}
+
+#[test]
+fn a_retry_that_a_group_has_passed_is_no_lag() {
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+    shop.fail("", "job");
+    shop.expect("RETRY @t q all", "RETRIED 1");
+    shop.expect("FETCH @t g 9 0", "MSG 0 job | GAP 1 2 | END 1");
+    shop.expect("ACK @t g 0", "ACKED …");
+    shop.expect("GROUPS @t", "… committed=1 lag=0 …");
+    shop.publish("", "next");
+    shop.expect("GROUPS @t", "… committed=1 lag=1 …");
+}

@@ -1,4 +1,4 @@
-//! Runs the operations that only Kafka's clients need.
+//! Runs the operations of `protocol/call.rs`, most of which only Kafka's clients need.
 
 use super::catalogue::Catalogue;
 use crate::access::Right;
@@ -36,6 +36,9 @@ impl Calls<'_> {
         match ask {
             Ask::Topics(names) => Ok(Outcome::told(Told::Cluster(cluster(cx, partitions, op, names.as_deref())))),
             Ask::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::told(Told::Done)),
+            Ask::Contents { topic, with_queues } => {
+                Ok(Outcome::told(Told::Contents(partitions.find(topic)?.contents(cx, *with_queues))))
+            }
             Ask::Producer => {
                 let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
                 Ok(Outcome::told(Told::Producer(random as u64)))

@@ -23,6 +23,7 @@ use crate::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// The consumer that holds the group.
 #[derive(Debug)]
@@ -101,6 +102,8 @@ pub(super) struct Group {
     promised: (u32, Offset),
     /// Its records in the commit log are below this offset.
     records_end: Offset,
+    /// The last gap that it was sent. A consumer that acknowledges only messages stays before it.
+    gap: Range<Offset>,
     holder: Option<Holder>,
     running: Option<Replacement>,
     wished: VecDeque<Replacement>,
@@ -123,6 +126,16 @@ impl Group {
 
     pub(super) fn committed(&self) -> Offset {
         self.committed
+    }
+
+    /// The first offset that may have a message for it.
+    pub(super) fn first_awaited(&self) -> Offset {
+        if self.gap.contains(&self.committed) { self.gap.end } else { self.committed }
+    }
+
+    pub(super) fn note_gap(&mut self, gap: Range<Offset>) {
+        let continues = (self.gap.start..=self.gap.end).contains(&gap.start);
+        self.gap = if continues { self.gap.start..gap.end.max(self.gap.end) } else { gap };
     }
 
     pub(super) fn has_file(&self) -> bool {

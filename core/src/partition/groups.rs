@@ -106,7 +106,7 @@ impl Groups {
         let status = |(name, group): (&String, &Group)| GroupStatus {
             group: name.clone(),
             committed: group.committed().0,
-            lag: topic.log.durable().above(group.committed()),
+            lag: topic.log.messages_in(group.first_awaited()..topic.log.durable()),
             held: group.holder().is_some_and(|holder| !holder.caller.has_left()),
             paused: topic.is_paused(name),
         };
@@ -171,6 +171,9 @@ impl Groups {
         let Delivered { mut messages, next, hint, damage, has_job_header, .. } = delivered;
         if has_job_header {
             messages.hide_those_for_one_queue();
+        }
+        if let (Some(gap), Some(group)) = (messages.gaps().last(), self.by_name.get_mut(name)) {
+            group.note_gap(Offset(gap.start)..Offset(gap.end));
         }
         if let Some(holder) = self.note_active(cx, &op.caller, name) {
             holder.advance(Offset(next), hint);

@@ -62,7 +62,7 @@ use crate::log::{Driver, LogHandle, Progress, SharedLog, defaults};
 use crate::memory::Use;
 use crate::notice::Notice;
 use crate::operation::{Caller, Cause, Operation, Outcome, Waiters};
-use crate::protocol::{Awaited, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus};
+use crate::protocol::{Awaited, Contents, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus};
 use crate::settings::Setting;
 use crate::units::Offset;
 use alloc::string::String;
@@ -424,6 +424,16 @@ impl Partition {
     /// Each work queue, with its number of dead letters.
     pub(crate) fn queue_status(&self, cx: &Context) -> impl Iterator<Item = (QueueStatus, u64)> {
         self.queues.by_name().map(|queue| (queue.status(cx, &self.topic), queue.dead_letters()))
+    }
+
+    /// See [`Ask::Contents`](crate::protocol::Ask::Contents).
+    pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> Contents {
+        let queues = with_queues.then(|| self.queues.by_name()).into_iter().flatten();
+        Contents {
+            messages: self.log().messages_in(self.log().start()..self.log().durable()),
+            created_ms: self.toml().created_ms,
+            queues: queues.map(|queue| queue.contents(cx, &self.topic)).collect(),
+        }
     }
 
     // ---- a stop, and a deletion (see `removal.rs`) ----

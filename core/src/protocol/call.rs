@@ -1,7 +1,8 @@
 //! The requests and replies that the closed types `Request` and `Reply` have no variant for (decision 21), as plain
 //! data. Most are for Kafka's clients. `broker/calls.rs` runs them.
 
-use super::{Messages, Publish};
+use super::script::Client;
+use super::{Messages, Publish, Reply, Request, TopicRef, name_of};
 use crate::error::RequestError;
 use crate::settings::{DefinitionV2, Origin};
 use alloc::boxed::Box;
@@ -34,6 +35,7 @@ impl Call {
         match self.ask() {
             Ask::Topics(_) => ("TOPICS", None),
             Ask::Ensure(topic) => ("CREATE", Some(topic)),
+            Ask::Contents { topic, .. } => ("STATUS", Some(topic)),
             Ask::Producer => ("PUB", None),
             Ask::Append(place, _) => ("PUB", Some(&place.topic)),
             Ask::Slice { place, .. } => ("READ", Some(&place.topic)),
@@ -67,6 +69,11 @@ pub(crate) enum Ask {
     Topics(Option<Vec<Arc<str>>>),
     /// Creates a missing topic as an XADD would.
     Ensure(Arc<str>),
+    /// What `STATUS` and `QUEUES` don't tell of the log with this escaped name.
+    Contents {
+        topic: Arc<str>,
+        with_queues: bool,
+    },
     /// A new number for a producer.
     Producer,
     /// A publish that waits for room, and that has to be the next one of its producer.
@@ -169,6 +176,7 @@ pub(crate) enum Told {
     Done,
     Refused(Refusal),
     Cluster(Cluster),
+    Contents(Contents),
     Producer(u64),
     Slice(Slice),
     /// `time_ms`: that of the message, if one was sought.
@@ -189,6 +197,37 @@ pub(crate) enum Told {
     Committed(Vec<Commit>),
     /// To `SETTINGS`: every row of the table, with its value.
     Settings(Vec<(&'static DefinitionV2, u64, Origin)>),
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Contents {
+    /// The durable messages that were not removed.
+    pub(crate) messages: u64,
+    pub(crate) created_ms: i64,
+    pub(crate) queues: Vec<QueueContents>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct QueueContents {
+    /// Escaped.
+    pub(crate) name: String,
+    /// The producer id of its dead letters.
+    pub(crate) letters_producer: u64,
+    /// The messages that are due, and that no consumer has got yet.
+    pub(crate) undelivered: u64,
+}
+
+impl Contents {
+    /// Asks for them in a script.
+    pub(super) async fn of(client: &Client, topic: &TopicRef, with_queues: bool) -> Result<Contents, RequestError> {
+        let ask = Ask::Contents { topic: name_of(topic).into(), with_queues };
+        if let Reply::Called(called) = client.call(Request::Call(Call::new(ask))).await?
+            && let Told::Contents(contents) = *called.0
+        {
+            return Ok(contents);
+        }
+        unreachable!("that is its reply")
+    }
 }
 
 /// The errors that other protocols don't have.

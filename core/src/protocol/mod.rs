@@ -23,8 +23,8 @@ pub(crate) mod script;
 
 pub use crate::format::percent;
 pub(crate) use call::{
-    Ask, Belief, Cluster, Commit, GroupAsk, GroupState, GroupView, Join as JoinGroup, MemberView, Place, Refusal,
-    Slice, Sought, Told, TopicView, Who,
+    Ask, Belief, Cluster, Commit, Contents, GroupAsk, GroupState, GroupView, Join as JoinGroup, MemberView, Place,
+    QueueContents, Refusal, Slice, Sought, Told, TopicView, Who,
 };
 pub use call::{Call, Called};
 pub use compound::{Compound, Join};

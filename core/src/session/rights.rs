@@ -56,19 +56,20 @@ pub(super) fn is_allowed(cx: &Context, request: &Request, rights: Option<&Rights
         Request::Create { topic, .. } | Request::Alter { topic, .. } | Request::Delete { topic, .. } => {
             rights.allow(Right::Manage, cx.topic_of(topic))
         }
-        Request::Call(call) => may_ask(call.ask(), rights),
+        Request::Call(call) => may_ask(cx, call.ask(), rights),
         Request::Scrub { now: false } | Request::Metrics => rights.allow_everywhere(Right::Observe),
         Request::Scrub { now: true } | Request::Snapshot { .. } => rights.allow_everywhere(Right::Manage),
     }
 }
 
 /// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
-fn may_ask(ask: &Ask, rights: &Rights) -> bool {
+fn may_ask(cx: &Context, ask: &Ask, rights: &Rights) -> bool {
     match ask {
         // Lists have only what the client may see.
         Ask::Topics(_) | Ask::Groups | Ask::Producer => true,
         // Without `--auto-create on`, the second of these is checked again.
         Ask::Ensure(topic) => rights.allow(Right::Publish, topic) || rights.allow(Right::Manage, topic),
+        Ask::Contents { topic, .. } => rights.allow(Right::Observe, cx.topic_of(topic)),
         Ask::Append(place, _) => rights.allow(Right::Publish, &place.topic),
         Ask::Slice { place, .. } | Ask::Locate { place, sought: Sought::Time(_) | Sought::Latest, .. } => {
             rights.allow(Right::Consume, &place.topic)

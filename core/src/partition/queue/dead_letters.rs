@@ -134,11 +134,15 @@ impl DeadLetters {
     }
 }
 
+/// The producer id of the dead letters of the queue with this journal.
+pub(super) fn producer(journal: &Journal) -> u64 {
+    u64::from_be_bytes(*journal.log().borrow().id().first_chunk().expect("it has 16 bytes"))
+}
+
 /// Builds the dead letter: the message with headers that say where it comes from, how often it was delivered, and what
 /// happened after its last delivery.
 fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Offset, stored: Stored) -> Publish {
     let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
-    let producer = u64::from_be_bytes(*journal.log().borrow().id().first_chunk().expect("it has 16 bytes"));
     let Stored { timestamp_ms, mut attributes, mut nulls, value } = stored;
     attributes.forget_fate(&mut nulls);
     let headers: [(&str, String); 6] = [
@@ -154,7 +158,7 @@ fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Of
     attributes
         .headers
         .extend(headers.map(|(name, value)| (format!("{}{name}", job::DEAD).into_bytes(), value.into_bytes())));
-    let id = Some((producer, dying.sequence));
+    let id = Some((producer(journal), dying.sequence));
     let content = Content::message(attributes, &nulls, Body::One(value), id);
     Publish { topic: Some(layout::dead_letters(topic).into()), level: Level::Durable, id, content }
 }

@@ -40,7 +40,7 @@ use crate::memory::Use;
 use crate::meter;
 use crate::notice::Notice;
 use crate::operation::{Caller, Cause, Consumer, Operation};
-use crate::protocol::{ConsumerStatus, Level, PendingStatus, QueueStatus, Ticket};
+use crate::protocol::{ConsumerStatus, Level, PendingStatus, QueueContents, QueueStatus, Ticket};
 use crate::tasks::Tasks;
 use crate::timers::Timer;
 use crate::units::{Instant, Offset};
@@ -306,8 +306,7 @@ impl Queue {
 
     pub(super) fn status(&self, cx: &Context, topic: &Topic) -> QueueStatus {
         let (journal, backlog) = (self.log().status(), &self.share.backlog);
-        let (status, due) =
-            (self.share.status(topic.log.visible(), cx.now()), backlog.index().due(cx.io.now().wall_ms));
+        let (status, due) = (self.share.status(cx.now()), backlog.index().due(cx.io.now().wall_ms));
         cx.io.spend(due * meter::PENDING);
         QueueStatus {
             group: self.full_name.clone(),
@@ -315,10 +314,28 @@ impl Queue {
             journal_bytes: journal.bytes,
             journal_forces: journal.forces,
             paused: topic.is_paused(&self.name),
-            ready: status.ready + backlog.ready() + due,
+            ready: self.with_unseen(topic, status.ready + backlog.ready() + due),
             scheduled: backlog.index().scheduled() - due,
             blocked: backlog.blocked(),
             ..status
+        }
+    }
+
+    /// Adds the messages that it has not looked at to a number of those that it has. These can have been removed since.
+    fn with_unseen(&self, topic: &Topic, seen: u64) -> u64 {
+        let (log, next) = (&topic.log, self.share.next());
+        let all = seen + log.messages_in(next..log.visible());
+        all.min(log.messages_in(self.share.floor()..log.visible().max(next)))
+    }
+
+    pub(super) fn contents(&self, cx: &Context, topic: &Topic) -> QueueContents {
+        let backlog = &self.share.backlog;
+        let due = backlog.index().due(cx.io.now().wall_ms);
+        cx.io.spend(meter::TOPIC + due * meter::PENDING);
+        QueueContents {
+            name: self.full_name.clone(),
+            letters_producer: dead_letters::producer(&self.journal),
+            undelivered: self.with_unseen(topic, backlog.ready() + backlog.blocked() + due),
         }
     }
 

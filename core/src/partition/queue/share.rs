@@ -588,8 +588,8 @@ impl Share {
 
     // ---- lists ----
 
-    /// The counts of `QUEUES`, if consumers get the messages below `limit`. Damaged messages are neither ready nor delayed.
-    pub(super) fn status(&self, limit: Offset, now: Instant) -> QueueStatus {
+    /// The counts of `QUEUES`, for the pending messages alone. Damaged messages are neither ready nor delayed.
+    pub(super) fn status(&self, now: Instant) -> QueueStatus {
         let due = self.damaged.iter().filter_map(|offset| match self.pending[offset].state {
             State::Ready { due } => Some(due),
             _ => None,
@@ -599,7 +599,7 @@ impl Share {
         QueueStatus {
             confirmed: self.floor().0,
             next: self.next.0,
-            ready: (self.ready.len() - delayed - damaged_ready.len()) as u64 + limit.above(self.next),
+            ready: (self.ready.len() - delayed - damaged_ready.len()) as u64,
             reserved: (self.pending.len() - self.ready.len() - self.dying.len()) as u64,
             pending: self.pending(),
             consumers: self.owned.len() as u64,

@@ -3,21 +3,21 @@
 use super::groups::without_group;
 use super::pending::holder;
 use super::words::{Group, Key, Words};
-use super::{Extent, Parsed, Run, Setup, error_of_redis, script};
+use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
 use crate::error::{Code, RequestError};
 use crate::format::names::unescape;
 use crate::protocol::line::quoted;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
-use crate::protocol::{ConsumerStatus, QueueStatus, Reply, Request, TopicStatus};
+use crate::protocol::{ConsumerStatus, Contents, QueueStatus, Reply, Request, TopicStatus};
 use alloc::format;
 use alloc::vec::Vec;
 
 pub(super) fn xlen(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let key = words.key()?;
     script(setup, async move |run, out| {
-        let Extent { start, end } = run.extent(&key).await?.unwrap_or_default();
-        out.integer(end - start);
+        let contents = unless(Code::NoTopic, Contents::of(&run.client, &key.topic, false).await)?;
+        out.integer(contents.map_or(0, |contents| contents.messages));
         Ok(())
     })
 }
@@ -82,9 +82,9 @@ trait Fields: Write {
     }
 
     /// Seven fields.
-    fn of_stream(&mut self, status: &TopicStatus) {
+    fn of_stream(&mut self, status: &TopicStatus, contents: &Contents) {
         let Extent { start, end } = Extent::of(status);
-        self.number("length", end - start);
+        self.number("length", contents.messages);
         // Clients expect these. The nearest thing is the number of files.
         self.number("radix-tree-keys", status.segments);
         self.number("radix-tree-nodes", status.segments);
@@ -95,21 +95,28 @@ trait Fields: Write {
     }
 
     /// Three fields.
-    fn of_progress(&mut self, queue: &QueueStatus, Extent { start, end }: Extent) {
+    fn of_progress(&mut self, queue: &QueueStatus, contents: &Contents) {
         self.id_or_zero("last-delivered-id", queue.next.checked_sub(1));
         self.number("entries-read", queue.next);
-        self.number("lag", end.saturating_sub(queue.next.max(start)));
+        let found = contents.queues.iter().find(|other| other.name == queue.group);
+        self.number("lag", found.map_or(0, |queue| queue.undelivered));
     }
 }
 
 impl Fields for Vec<u8> {}
 
+fn no_such_key(error: RequestError) -> RequestError {
+    if error.code == Code::NoTopic { error_of_redis("ERR no such key") } else { error }
+}
+
 impl Run {
     /// Runs a request about a stream that has to exist.
     async fn about(&self, request: Request) -> Result<Reply, RequestError> {
-        let missing =
-            |error: RequestError| if error.code == Code::NoTopic { error_of_redis("ERR no such key") } else { error };
-        self.client.call(request).await.map_err(missing)
+        self.client.call(request).await.map_err(no_such_key)
+    }
+
+    async fn contents(&self, key: &Key) -> Result<Contents, RequestError> {
+        Contents::of(&self.client, &key.topic, true).await.map_err(no_such_key)
     }
 
     async fn status(&self, key: &Key) -> Result<TopicStatus, RequestError> {
@@ -134,12 +141,12 @@ impl Run {
     }
 
     async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
-        let groups = self.queues(key).await?.len() as u64;
+        let contents = self.contents(key).await?;
         let request = Request::Describe { topic: key.topic.clone() };
         let Reply::Description { status, first, last } = self.about(request).await? else { unreachable!("its reply") };
         self.dialect.map(out, 10);
-        out.of_stream(&status);
-        out.number("groups", groups);
+        out.of_stream(&status, &contents);
+        out.number("groups", contents.queues.len() as u64);
         for (name, messages) in [("first-entry", first), ("last-entry", last)] {
             let mut entries = Entries::default();
             entries.add(&messages, u64::MAX);
@@ -150,7 +157,7 @@ impl Run {
     }
 
     async fn groups(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
-        let (extent, queues) = (Extent::of(&self.status(key).await?), self.queues(key).await?);
+        let (contents, queues) = (self.contents(key).await?, self.queues(key).await?);
         out.array(queues.len() as u64);
         for queue in queues {
             let consumers = self.named_consumers(&Group { key: key.clone(), name: queue.group.clone() }).await?;
@@ -158,7 +165,7 @@ impl Run {
             out.text("name", &unescape(&queue.group));
             out.number("consumers", consumers.len() as u64);
             out.number("pending", queue.pending);
-            out.of_progress(&queue, extent);
+            out.of_progress(&queue, &contents);
         }
         Ok(())
     }
@@ -166,10 +173,10 @@ impl Run {
     /// Each of its lists of messages has at most `max`.
     async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestError> {
         let (status, queues, mut entries) = (self.status(key).await?, self.queues(key).await?, Entries::default());
-        let extent = Extent::of(&status);
+        let (extent, contents) = (Extent::of(&status), self.contents(key).await?);
         self.range(key, extent.start..extent.end, max, &mut entries).await?;
         self.dialect.map(out, 9);
-        out.of_stream(&status);
+        out.of_stream(&status, &contents);
         out.bulk(b"entries");
         entries.write(out);
         out.bulk(b"groups");
@@ -178,7 +185,7 @@ impl Run {
             let (group, before) = (Group { key: key.clone(), name: queue.group.clone() }, out.len());
             self.dialect.map(out, 7);
             out.text("name", &unescape(&queue.group));
-            out.of_progress(&queue, extent);
+            out.of_progress(&queue, &contents);
             self.full_pending(out, &group, (queue.pending, max), None).await?;
             let consumers = self.named_consumers(&group).await?;
             out.bulk(b"consumers");
