@@ -5,6 +5,9 @@
 //! from the log id of the work queue and a number that it uses only once in that queue. So a message that becomes a dead letter a second time
 //! has another id, and can be published again.
 
+mod earlier;
+
+use earlier::Earlier;
 use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{
     BrokerError, Client, Code, Delivered, Error, Failed, Level, Message, Nulls, Outcome, Publication,
@@ -99,6 +102,7 @@ pub(crate) struct Letter {
     /// Its offset in the topic of dead letters.
     pub(crate) offset: u64,
     id: (u64, u32),
+    time_ms: Option<i64>,
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) headers: Vec<(Vec<u8>, Vec<u8>)>,
     pub(crate) value: Vec<u8>,
@@ -110,6 +114,7 @@ impl Letter {
         Letter {
             offset: message.offset,
             id: redrive_id(message),
+            time_ms: message.time_ms(),
             key: message.key().map(|key| key.into_owned()),
             headers: message.decoded_headers().map(|(name, value)| (name.into_owned(), value.into_owned())).collect(),
             nulls: message.nulls(),
@@ -176,7 +181,7 @@ pub(crate) fn list<E>(
     tally: &mut Tally,
     mut tell: impl FnMut(&Letter) -> Result<(), E>,
 ) -> Result<(), Trouble<E>> {
-    let mut from = 0;
+    let (mut from, mut earlier) = (0, Earlier::new(topic));
     loop {
         // All of them, because those that are not wanted are counted.
         let letters = failed(client, topic, &Failed::default(), from, AT_ONCE)?;
@@ -186,7 +191,7 @@ pub(crate) fn list<E>(
             if wanted.max.is_some_and(|max| tally.done >= max) {
                 return Ok(());
             }
-            match wanted.takes(letter) {
+            match wanted.takes(letter) && !earlier.has(client, letter)? {
                 true => {
                     tally.done += 1;
                     tell(letter).map_err(Trouble::Told)?;
@@ -212,7 +217,7 @@ pub(crate) fn work<E>(
         return Ok(());
     }
     let dead = layout::dead_letters(topic);
-    let mut seen = BTreeSet::new();
+    let (mut seen, mut earlier) = (BTreeSet::new(), Earlier::new(topic));
     // A connection can reserve only a limited number of messages. When the letters that stay reserved fill one, open another.
     let mut full: Vec<Client> = Vec::new();
     let mut is_new = true;
@@ -241,9 +246,15 @@ pub(crate) fn work<E>(
             return Ok(());
         }
         is_new = false;
-        let (taken, others): (Vec<Letter>, Vec<Letter>) = letters.into_iter().partition(|letter| wanted.takes(letter));
-        tally.passed_over += others.len() as u64;
-        seen.extend(others.iter().map(|letter| letter.offset));
+        let mut taken = Vec::new();
+        for letter in letters {
+            if wanted.takes(&letter) && !earlier.has(&mut client, &letter)? {
+                taken.push(letter);
+            } else {
+                tally.passed_over += 1;
+                seen.insert(letter.offset);
+            }
+        }
         match deed {
             Deed::BringBack => seen.extend(bring_back(&mut client, (topic, &dead), &taken, tally, &mut tell)?),
             Deed::Discard => discard(&mut client, &dead, &taken, tally, &mut tell)?,

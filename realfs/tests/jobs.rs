@@ -246,3 +246,33 @@ fn an_older_broker_gets_nothing_for_later_and_keeps_its_workers() {
     assert_eq!(code, Some(0), "{error}");
     assert_eq!(done, ["RESERVE @default q 1 1000 30000 META", "ABORT @default q 0 1000"]);
 }
+
+#[test]
+fn redrive_passes_over_the_dead_letters_of_a_deleted_topic() {
+    let broker = Broker::start(&["--max-deliveries", "1"]);
+    let fail = |queue: &str, letters: usize| {
+        broker.ok(&format!("queue work {queue} --topic t --count 1 --exec false"));
+        let begun = Instant::now();
+        while broker.json("queue failed --topic t").as_array().unwrap().len() < letters {
+            assert!(begun.elapsed() < Duration::from_secs(30));
+            thread::sleep(Duration::from_millis(10));
+        }
+    };
+    broker.ok("topic create t");
+    broker.ok("pub --topic t old");
+    fail("kept", 1);
+    fail("gone", 2);
+    broker.ok("topic delete t --yes");
+    broker.ok("topic create t");
+    broker.ok("pub --topic t new");
+    fail("kept", 3);
+    fail("deleted", 4);
+    broker.ok("topic delete t --group deleted --yes");
+    assert!(
+        broker
+            .ok("queue redrive --topic t --dry-run")
+            .ends_with("2 dead letters would come back to t, 2 passed over\n")
+    );
+    assert_eq!(broker.ok("queue redrive --topic t"), "2 dead letters came back to t, 2 passed over\n");
+    assert_eq!(broker.ok("consume --topic t"), "new\nnew\nnew\n");
+}

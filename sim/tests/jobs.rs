@@ -460,3 +460,29 @@ fn a_retry_that_a_group_has_passed_is_no_lag() {
     shop.publish("", "next");
     shop.expect("GROUPS @t", "… committed=1 lag=1 …");
 }
+
+#[test]
+fn a_new_topic_does_not_run_the_failed_jobs_of_a_deleted_one() {
+    let mut shop = Shop::new(plain());
+    shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+    shop.fail("", "old");
+    shop.expect("DELETE @t", "DELETED …");
+    shop.expect("CREATE @t", "CREATED t");
+    shop.expect("OPEN @t q start max-deliveries=1", "OPENED 0 new");
+    shop.h.step_wall_ms(-5000);
+    shop.fail("", "new");
+    shop.restart();
+    shop.expect("FAILED @t q 0 9", "MSGX 1 …| new | END 1");
+    shop.expect("RETRY @t q 0", "RETRIED 0");
+    shop.expect("RETRY @t * all", "RETRIED 1");
+    shop.expect("RESERVE @t q 9 0 60000", "MSG 1 new | END 1");
+    shop.expect("FAILED @t * 0 9", "MSGX 0 …| old | END 1");
+    shop.expect("DROP @t * all", "DROPPED 1");
+
+    // A queue that is made again in the same topic gets the letters of its name.
+    shop.h.step_wall_ms(10_000);
+    shop.expect("ABORT @t q 1", "ABORTED 1");
+    shop.expect("DELETE @t q", "DELETED …");
+    shop.expect("OPEN @t q end", "OPENED 2 new");
+    shop.expect("RETRY @t q all", "RETRIED 1");
+}

@@ -3,14 +3,16 @@
 //! A letter is dealt with when the work queue `redrive` of the dead-letter topic has confirmed it. A retry first publishes it
 //! again, with a header that names its queue, forces that, and then cancels it there. After a crash in between, the letter is still
 //! listed. The next retry publishes it with the same id, so it is stored once (P16).
+//!
+//! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted queue.
 
 use super::script::{Client, Order, Script};
 use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
-use super::{WaitingKind, name_of};
+use super::{Contents, WaitingKind, name_of};
 use crate::error::{Code, RequestError};
 use crate::format::message::Message;
 use crate::format::{job, layout, names};
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -47,6 +49,24 @@ pub(super) enum Action {
     Drop,
 }
 
+/// The work queues of the topic. A retry for one that is gone would reach nobody.
+struct Queues {
+    /// The producer id of the letters of each, by its name.
+    producers: BTreeMap<Vec<u8>, u64>,
+    topic_created_ms: i64,
+}
+
+impl Queues {
+    /// The name of the queue to which a letter goes back.
+    fn of<'a>(&self, letter: &Message<'a>) -> Option<&'a [u8]> {
+        let name = noted(letter, "group")?;
+        let producer = self.producers.get(name)?;
+        // The id is certain, whatever the clock did. The time is for a queue that was made again in the same topic.
+        let is_its = letter.producer.is_some_and(|(id, _)| id == *producer);
+        (is_its || letter.timestamp_ms > self.topic_created_ms).then_some(name)
+    }
+}
+
 fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
     let is_it = |name: &[u8]| name.strip_prefix(job::DEAD.as_bytes()) == Some(what.as_bytes());
     letter.headers().find(|(name, _)| is_it(name)).map(|(_, value)| value)
@@ -78,8 +98,8 @@ impl Failed {
             let (mut chosen, mut publishes) = (Vec::new(), Vec::new());
             letters.for_each(|item| match item {
                 Item::Message { offset, message, .. } if open.contains(&offset) && self.takes(offset, &message) => {
-                    let queue = noted(&message, "group").filter(|queue| queues.contains(*queue));
-                    if self.action != Action::Retry || queue.is_some() {
+                    let queue = queues.of(&message);
+                    if queue.is_some() || (self.action != Action::Retry && self.group.is_none()) {
                         chosen.push(offset);
                     }
                     publishes.extend(
@@ -110,17 +130,16 @@ impl Failed {
         })
     }
 
-    /// The names of the topic's work queues. A retry for one that is gone would reach nobody.
-    async fn queues(&self, client: &Client) -> Result<BTreeSet<Vec<u8>>, RequestError> {
-        let Reply::Queues(all) = client.call(Request::Queues { topic: self.topic.clone() }).await? else {
-            unreachable!("that is its reply")
-        };
-        if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.group != **group)) {
+    async fn queues(&self, client: &Client) -> Result<Queues, RequestError> {
+        let Contents { queues: all, created_ms, .. } = Contents::of(client, &self.topic, true).await?;
+        if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.name != **group)) {
             let topic = name_of(&self.topic);
             let message = format!("topic {topic} has no work queue {group}; * stands for all, also for deleted ones");
             return Err(RequestError::new(Code::NoGroup, message));
         }
-        Ok(all.iter().map(|queue| names::unescape(&queue.group).as_bytes().into()).collect())
+        let producers =
+            all.iter().map(|queue| (names::unescape(&queue.name).as_bytes().into(), queue.letters_producer));
+        Ok(Queues { producers: producers.collect(), topic_created_ms: created_ms })
     }
 
     /// Reads on. Also returns the offsets of those that were not dealt with. `None`: there are no more.
