@@ -284,3 +284,43 @@ fn each_topic_has_its_own_largest_message() {
         }
     }
 }
+
+/// With so many messages in the stream `s`, which the consumer `a` of the group `g` has. Also returns their ids.
+fn delivered(config: Config, count: usize) -> (Harness, ConnectionId, String) {
+    let (mut h, [client, line, _]) = connected(config);
+    ask(&mut h, client, "XGROUP CREATE s g 0 MKSTREAM");
+    for _ in 0..count / 500 {
+        let batch = [&b"PUBB @s DURABLE 500 2500\n"[..], &b"\0\0\0\x01x".repeat(500), b"\n"].concat();
+        assert!(h.ask(line, &batch).starts_with("OK "));
+    }
+    while ask(&mut h, client, "XREADGROUP GROUP g a STREAMS s >") != "*-1" {}
+    (h, client, (0..count).map(|offset| format!("{offset}-1")).collect::<Vec<_>>().join(" "))
+}
+
+#[test]
+fn one_command_takes_all_ids_of_a_read() {
+    let (mut h, client, ids) = delivered(plain(), 14_000);
+    assert_eq!(ask(&mut h, client, &format!("XCLAIM s g b 0 {ids} JUSTID")), ids);
+    let (first, second) = ids.split_once(" 7000-1 ").expect("it is there");
+    assert_eq!(ask(&mut h, client, &format!("XACK s g {first}")), ":7000");
+    assert_eq!(ask(&mut h, client, &format!("MULTI; XACK s g {second}; EXEC")), "+OK +QUEUED :6999");
+    let refused = ask(&mut h, client, &format!("XACK s g {}7000-1; XACK s g 7000-1", "1 ".repeat(500_100)));
+    assert!(refused.starts_with("-TOO_LARGE") && refused.ends_with("split it :1"), "{refused}");
+}
+
+#[test]
+fn a_claim_is_not_cut_at_the_size_of_one_fetch() {
+    let (mut h, client, ids) = delivered(Config { fetch_bytes_max: 1000, ..plain() }, 2000);
+    for command in [format!("XCLAIM s g b 0 {ids}"), "XREADGROUP GROUP g b STREAMS s 0".into()] {
+        assert_eq!(ask(&mut h, client, &command).matches(" value x").count(), 2000, "{command:.20}");
+    }
+}
+
+#[test]
+fn one_command_takes_many_keys() {
+    let (mut h, [client, ..]) = connected(plain());
+    let keys = |count| (0..count).map(|key| format!("k{key}")).collect::<Vec<_>>().join(" ");
+    ask(&mut h, client, "XADD k499 * a 1; XADD k11999 * a 2");
+    assert_eq!(ask(&mut h, client, &format!("XREAD STREAMS {}{}", keys(500), " 0".repeat(500))), "k499 0-1 a 1");
+    assert_eq!(ask(&mut h, client, &format!("EXISTS {0}; DEL {0}; EXISTS k499", keys(12_000))), ":2 :2 :0");
+}

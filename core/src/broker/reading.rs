@@ -3,6 +3,7 @@
 use super::Broker;
 use crate::error::Code;
 use crate::format::names;
+use crate::meter;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::partition::{Read, Source};
 use crate::protocol::{Awaited, ReadFrom, Reply, Request, TopicRef, name_of};
@@ -40,6 +41,7 @@ impl Broker {
 
     /// See [`Request::Await`].
     pub(super) fn await_any(&mut self, op: &Operation, awaited: &[(TopicRef, Awaited)], wait_ms: u64) -> HandlerResult {
+        self.cx.io.spend(awaited.len() as u64 * meter::TOPIC);
         let (mut causes, mut ready, mut awaited) = (Vec::new(), Vec::new(), awaited.to_vec());
         for (index, (topic, what)) in awaited.iter_mut().enumerate() {
             let cause = match (self.partitions.find(name_of(topic)), &*what) {
@@ -65,6 +67,9 @@ impl Broker {
         if wait_ms == 0 || op.caller.has_ended() {
             return Ok(Outcome::Done(Reply::nothing()));
         }
+        // Otherwise one message would run it again for each time that its topic is named (P13).
+        causes.sort_unstable();
+        causes.dedup();
         let deadline = (wait_ms < u64::MAX).then(|| self.cx.now().after_ms(wait_ms));
         Ok(Outcome::Wait(Wait { causes, deadline, request: Some(Box::new(Request::Await { awaited, wait_ms })) }))
     }

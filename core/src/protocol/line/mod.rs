@@ -32,7 +32,7 @@ pub(super) use failed::read as read_failed;
 pub(super) use names::LastTopic;
 pub(super) use publish::check_size;
 pub(super) use quote::quoted;
-pub(super) use verbs::{TOPICS_MAX, request};
+pub(super) use verbs::request;
 pub use words::SKIPPED_BYTES_MAX;
 pub(super) use words::{Verb, parse_number};
 

@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 /// The most lines in a reply to PENDING or WAITING (P13).
 const PENDING_MAX: u64 = 10_000;
 /// The most topics that one READ may name: each costs at least one search.
-pub(in crate::protocol) const TOPICS_MAX: usize = 100;
+const TOPICS_MAX: usize = 100;
 
 /// Reads the words after a verb, up to the last optional one.
 type Read = fn(&mut Words<'_>) -> Result<Request, RequestError>;

@@ -17,6 +17,15 @@ impl<'a> Strings<'a> {
         strings
     }
 
+    /// Takes all that are left, as the bytes that [`Strings::again`] reads.
+    pub(super) fn take_all(&mut self) -> Vec<u8> {
+        core::mem::take(&mut self.rest).into()
+    }
+
+    pub(super) fn again(rest: &'a [u8]) -> Strings<'a> {
+        Strings { rest }
+    }
+
     /// Takes a head, and returns its number.
     fn number(&mut self) -> Option<usize> {
         let (number, length) = short_head(self.rest)?;

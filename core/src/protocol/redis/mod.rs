@@ -20,6 +20,7 @@ mod streams;
 mod tests;
 
 use crate::error::{Code, RequestError};
+use crate::format::journal::PENDING_CEILING;
 use crate::protocol::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
 use crate::protocol::{Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request, Script};
 use alloc::format;
@@ -30,8 +31,15 @@ pub use form::{Reader, StreamForm};
 
 /// Longer than any valid `*<number>` or `$<number>` with its line break.
 const HEAD_BYTES_MAX: usize = 24;
+/// The name of a command ends within so many bytes.
+const NAME_END_MAX: usize = 2 * HEAD_BYTES_MAX;
 /// The most bytes that the head of a string takes, with the line break after the string.
 const BESIDE_STRING: usize = 16;
+/// The commands that take any number of ids or keys. One can name all pending messages of a group.
+const LISTS: [&str; 7] = ["XACK", "XCLAIM", "XREAD", "XREADGROUP", "DEL", "UNLINK", "EXISTS"];
+const LIST_STRINGS_MAX: usize = PENDING_CEILING as usize + 16;
+/// The most bytes of such a command, if the limits for messages allow less. An id takes at most 29.
+const LIST_BYTES_MAX: usize = 16 << 20;
 
 /// The codec of one connection. See the module.
 #[derive(Debug)]
@@ -167,11 +175,16 @@ impl RedisCodec {
             State::Strings { count, left, end } => {
                 let Some((bytes, head)) = head(input, end, b'$')? else { return NEED_MORE };
                 let end = end + head + bytes + 2;
-                if count > self.strings_max() || end > self.bytes_max(count) {
-                    self.commands.multi.fail();
-                    let is_quiet = begins_with_quiet(input);
-                    self.state = State::Refused { bytes: end, strings: left - 1 };
-                    return Ok((!is_quiet).then(|| Next::Refused(self.too_large())));
+                // The name decides, so a first string that may be one is waited for.
+                let is_name = left == count && end <= NAME_END_MAX;
+                if !is_name && (count > self.strings_max() || end > self.bytes_max(count)) {
+                    let is_list = begins_with(input, &LISTS);
+                    if !is_list || count > LIST_STRINGS_MAX || end > LIST_BYTES_MAX {
+                        self.commands.multi.fail();
+                        let error = if is_list { list_too_large() } else { self.too_large() };
+                        self.state = State::Refused { bytes: end, strings: left - 1 };
+                        return Ok((!begins_with(input, &[QUIET])).then_some(Next::Refused(error)));
+                    }
                 }
                 if end > input.len() {
                     return NEED_MORE;
@@ -257,11 +270,19 @@ fn head(input: &Input, position: usize, marker: u8) -> Result<Option<(usize, usi
     Ok(Some((number as usize, end + 1)))
 }
 
-/// Whether the command is a publish without a reply. Its first string has arrived.
-fn begins_with_quiet(input: &Input) -> bool {
-    let mut bytes = [0; 2 * HEAD_BYTES_MAX];
+/// Whether the command has one of these names. Its first string has arrived, unless that is too long for a name.
+fn begins_with(input: &Input, names: &[&str]) -> bool {
+    let mut bytes = [0; NAME_END_MAX];
     let filled = input.peek(&mut bytes);
-    Strings::of(&bytes[..filled]).next().is_some_and(|name| name.eq_ignore_ascii_case(QUIET.as_bytes()))
+    let first = Strings::of(&bytes[..filled]).next().unwrap_or_default();
+    names.iter().any(|name| first.eq_ignore_ascii_case(name.as_bytes()))
+}
+
+fn list_too_large() -> RequestError {
+    let sentence = format!(
+        "the command is too large; it may name {PENDING_CEILING} ids or keys in {LIST_BYTES_MAX} bytes; split it"
+    );
+    RequestError::new(Code::TooLarge, sentence)
 }
 
 fn unexpected(expected: &str, found: &[u8]) -> RequestError {

@@ -110,6 +110,18 @@ fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(),
     Ok(script_in(Order::Alone, setup, body))
 }
 
+/// The same for a command whose arguments take so many bytes until it ends (P13).
+fn script_keeping(
+    bytes: usize,
+    setup: Setup,
+    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+) -> Parsed {
+    Ok(match script_in(Order::Alone, setup, body) {
+        Meaning::Script(script) => Meaning::Script(script.keeping(bytes)),
+        other => other,
+    })
+}
+
 pub(super) fn script_in(
     order: Order,
     Setup { dialect, lease_ms }: Setup,

@@ -1,30 +1,30 @@
 //! The commands for keys of any type. Here every key is a stream.
 
-use super::words::{Key, Words};
-use super::{Parsed, Run, Setup, error_of_redis, script, unless};
+use super::words::{Key, Words, without_at};
+use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
 use crate::error::{Code, RequestError};
 use crate::format::layout::DEFAULT_TOPIC;
 use crate::format::names::unescape;
+use crate::protocol::redis::arguments::Strings;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::glob;
 use crate::protocol::{Level, Reply, Request, TopicStatus};
 use alloc::vec::Vec;
 
-/// Each costs at least one request (P13).
-const KEYS_MAX: usize = 10_000;
 const PATTERN_BYTES_MAX: usize = 256;
 
-fn all_keys(words: &mut Words<'_>) -> Vec<Key> {
+/// They are read one at a time, because a key takes many times the memory of its name (P13).
+fn all_keys(names: &[u8]) -> impl Iterator<Item = Key> {
     // What can't be a name does not exist.
-    words.rest.by_ref().take(KEYS_MAX).filter_map(|name| Key::of(name).ok()).collect()
+    Strings::again(names).filter_map(|name| Key::of(name).ok())
 }
 
 pub(super) fn exists(setup: Setup, words: &mut Words<'_>) -> Parsed {
-    let keys = all_keys(words);
-    script(setup, async move |run, out| {
+    let names = words.rest.take_all();
+    script_keeping(names.len(), setup, async move |run, out| {
         let mut count = 0;
-        for key in &keys {
-            count += u64::from(run.extent(key).await?.is_some());
+        for key in all_keys(&names) {
+            count += u64::from(run.extent(&key).await?.is_some());
         }
         out.integer(count);
         Ok(())
@@ -41,17 +41,17 @@ pub(super) fn kind(setup: Setup, words: &mut Words<'_>) -> Parsed {
 }
 
 pub(super) fn del(setup: Setup, words: &mut Words<'_>) -> Parsed {
-    let topics: Option<Vec<_>> = all_keys(words).into_iter().map(|key| key.topic).collect();
-    let topics = topics.ok_or_else(|| {
-        error_of_redis("ERR the stream 'default' can't be deleted; XTRIM default MAXLEN 0 empties it")
-    })?;
-    script(setup, async move |run, out| {
+    if words.rest.clone().any(|name| without_at(name) == DEFAULT_TOPIC.as_bytes()) {
+        return Err(error_of_redis("ERR the stream 'default' can't be deleted; XTRIM default MAXLEN 0 empties it"));
+    }
+    let names = words.rest.take_all();
+    script_keeping(names.len(), setup, async move |run, out| {
         // A missing right must fail before anything is deleted. To remove no message needs the same right.
-        for topic in topics.iter().skip(1) {
-            super::Trim::check_right(run, &Some(topic.clone())).await?;
+        for key in all_keys(&names).skip(1) {
+            super::Trim::check_right(run, &key.topic).await?;
         }
         let mut count = 0;
-        for topic in topics {
+        for topic in all_keys(&names).filter_map(|key| key.topic) {
             let deleted = run.client.call(Request::Delete { topic: (*topic).into(), group: None }).await;
             count += u64::from(unless(Code::NoTopic, deleted)?.is_some());
         }

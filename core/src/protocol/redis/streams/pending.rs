@@ -2,13 +2,14 @@
 
 use super::ids::{Id, Place};
 use super::words::{Group, Words};
-use super::{Parsed, Run, Setup, StreamForm, error_of_redis, in_form, refuse, script};
+use super::{Parsed, Run, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_keeping};
 use crate::error::RequestError;
 use crate::protocol::redis::arguments::answer;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
 use crate::protocol::{Claim, ConsumerStatus, PendingState, PendingStatus, Reply, Request};
 use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -71,10 +72,11 @@ impl Run {
             let ((topic, group), consumer) = (of.parts(), consumer.into());
             self.client.call(Request::Member { topic, group, consumer, is_listed: true }).await?;
         }
-        self.claim(of, consumer, Claim { own: true, idle_ms: 0, from: 0, max, only }, &mut entries).await?;
+        self.claim_all(of, consumer, Claim { own: true, idle_ms: 0, from: 0, max, only }, &mut entries).await?;
         Ok(entries)
     }
 
+    /// Delivers about `--max-fetch-bytes` of these messages.
     async fn claim(&self, of: &Group, consumer: &str, claim: Claim, entries: &mut Entries) -> Result<(), RequestError> {
         if !claim.only.is_empty() {
             let (topic, group) = of.parts();
@@ -83,6 +85,28 @@ impl Run {
             self.collect(request, entries, u64::MAX).await.map_err(|error| of.error(error))?;
         }
         Ok(())
+    }
+
+    /// Goes on until the reply is full, for a command that has no cursor to say what is left.
+    async fn claim_all(
+        &self,
+        of: &Group,
+        consumer: &str,
+        mut claim: Claim,
+        entries: &mut Entries,
+    ) -> Result<(), RequestError> {
+        let before = entries.count();
+        loop {
+            let count = entries.count();
+            match self.claim(of, consumer, claim.clone(), entries).await {
+                Err(error) if count == before => return Err(error),
+                // What was delivered must reach the client, also after an error.
+                _ if entries.count() == count || self.is_full() => return Ok(()),
+                _ => {}
+            }
+            let delivered: BTreeSet<u64> = entries.offsets().skip(count as usize).collect();
+            claim.only.retain(|offset| !delivered.contains(offset));
+        }
     }
 }
 
@@ -159,6 +183,8 @@ struct Claimer {
     idle_ms: u64,
     /// JUSTID.
     delivers_nothing: bool,
+    /// The reply says where to go on.
+    has_cursor: bool,
 }
 
 impl Claimer {
@@ -168,6 +194,7 @@ impl Claimer {
             consumer: words.consumer()?,
             idle_ms: words.count()?,
             delivers_nothing: false,
+            has_cursor: false,
         })
     }
 
@@ -176,7 +203,10 @@ impl Claimer {
         let claim = Claim { own: false, idle_ms: self.idle_ms, from: 0, max: u64::MAX, only };
         if !self.delivers_nothing || claim.only.is_empty() {
             let mut entries = Entries::default();
-            run.claim(&self.group, &self.consumer, claim, &mut entries).await?;
+            match self.has_cursor {
+                true => run.claim(&self.group, &self.consumer, claim, &mut entries).await?,
+                false => run.claim_all(&self.group, &self.consumer, claim, &mut entries).await?,
+            }
             entries.write(out);
             return Ok(entries.offsets().next_back());
         }
@@ -206,7 +236,7 @@ pub(super) fn xclaim(setup: Setup, words: &mut Words<'_>) -> Parsed {
             "the broker counts the deliveries and their times; leave it out",
         );
     }
-    script(setup, async move |run, out| {
+    script_keeping(size_of_val(&offsets[..]), setup, async move |run, out| {
         run.pending(&claimer.group, (0, 0), (0, None)).await?;
         let start = run.start(&claimer.group).await?;
         let (removed, only) = offsets.into_iter().partition(|offset| *offset < start);
@@ -221,6 +251,7 @@ pub(super) fn xautoclaim(setup: Setup, words: &mut Words<'_>) -> Parsed {
     const MAX: u64 = 100;
     const ATTEMPTS: u64 = 10;
     let (mut claimer, first, mut max) = (Claimer::parse(words)?, Place::first(words.next()?)?, MAX);
+    claimer.has_cursor = true;
     loop {
         match words.takes("COUNT") {
             true => max = words.count()?,

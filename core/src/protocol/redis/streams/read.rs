@@ -2,9 +2,8 @@
 
 use super::ids::Place;
 use super::words::{Group, Key, Words};
-use super::{Parsed, Run, Setup, error_of_redis, script, unless};
+use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
 use crate::error::{Code, RequestError};
-use crate::protocol::line::TOPICS_MAX;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
 use crate::protocol::{Awaited, Messages, ReadFrom, Reply, Request};
@@ -15,6 +14,12 @@ use core::ops::Range;
 
 /// A reply is made in memory (P13). Beyond this a range is refused, and each further stream of a read gives one message.
 const REPLY_BYTES_MAX: u64 = 32 << 20;
+/// A reply that is full ends with so many streams. The next read finds the others.
+const STREAMS_WHEN_FULL: usize = 100;
+/// The most streams of a read. All clients wait while the broker looks at each (P13).
+const STREAMS_MAX: usize = 10_000;
+/// The memory for each of them, with the longest names.
+const STREAM_BYTES: usize = 2048;
 
 impl Run {
     /// Runs a request for messages, and adds those below `end`. Returns the offset behind what was read. `None`: nothing.
@@ -34,7 +39,7 @@ impl Run {
         Ok(behind)
     }
 
-    fn is_full(&self) -> bool {
+    pub(super) fn is_full(&self) -> bool {
         self.client.keep(0) > REPLY_BYTES_MAX
     }
 
@@ -120,11 +125,11 @@ impl<'a> Options<'a> {
                     .unwrap_or_else(|| error_of_redis("ERR syntax error: STREAMS is missing")));
             }
         }
-        let all: Vec<&[u8]> = words.rest.by_ref().collect();
+        let all: Vec<&[u8]> = words.rest.by_ref().take(2 * STREAMS_MAX + 1).collect();
         let (names, ids) = all.split_at(all.len() / 2);
-        if names.is_empty() || names.len() != ids.len() || names.len() > TOPICS_MAX {
+        if names.is_empty() || names.len() != ids.len() {
             let sentence =
-                format!("ERR Unbalanced list of streams: name 1 to {TOPICS_MAX} streams, and then as many ids");
+                format!("ERR Unbalanced list of streams: name 1 to {STREAMS_MAX} streams, and then as many ids");
             return Err(error_of_redis(sentence));
         }
         let streams = names.iter().zip(ids).map(|(name, id)| Ok((Key::of(name)?, *id)));
@@ -178,7 +183,7 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
         id => Place::behind(id).map(|place| (key, Begin::At(place))),
     };
     let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
-    script(setup, async move |run, out| {
+    script_keeping(streams.len() * STREAM_BYTES, setup, async move |run, out| {
         let (patience, mut nexts, mut found) = (Patience::new(run, wait_ms), Vec::new(), Vec::new());
         for (key, begin) in &streams {
             nexts.push(match *begin {
@@ -192,6 +197,9 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
             let request = Request::Await { awaited: awaited.collect(), wait_ms: patience.left_ms(run) };
             let Reply::Ready(ready) = run.client.call(request).await? else { break };
             for index in ready {
+                if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
+                    break;
+                }
                 let (key, mut entries) = (&streams[index].0, Entries::default());
                 let request = read(key, nexts[index], if run.is_full() { 1 } else { max });
                 // If it was deleted meanwhile, all messages of a stream with its name are new.
@@ -227,7 +235,7 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     };
     let streams = streams.into_iter().map(stream).collect::<Result<_, RequestError>>()?;
     let read = GroupRead { consumer, max, confirms, streams };
-    script(setup, async move |run, out| {
+    script_keeping(read.streams.len() * STREAM_BYTES, setup, async move |run, out| {
         let patience = Patience::new(run, wait_ms);
         // A missing group must fail before another one delivers.
         for (group, _) in read.streams.iter().skip(1) {
@@ -261,6 +269,9 @@ impl GroupRead {
     async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
         let mut found = Vec::new();
         for (group, place) in &self.streams {
+            if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
+                break;
+            }
             let max = if run.is_full() { 1 } else { self.max };
             let entries = match place {
                 None => self.reserve(run, group, max, wait_ms).await,
