@@ -324,8 +324,8 @@ settings! {
         groups_per_client_max: u32 = 500, "max-groups-per-client", Count, 0..=u32::MAX as u64, Applied;
         /// A consumer that sends nothing for this time can lose its group to another one that asks.
         group_idle_ms: u64 = 300_000, "group-idle", Milliseconds, 0..=MS_MAX, Applied;
-        /// Maximum number of messages of a work queue that were delivered and are not confirmed. Each takes about 150 bytes of
-        /// memory.
+        /// Maximum number of messages of a work queue that its consumers have. Each takes about 150 bytes of memory. Those that
+        /// wait for a retry don't count.
         pending_max: u32 = 100_000, "max-pending", Count, 1..=PENDING_CEILING, Applied;
     }
 

@@ -486,3 +486,23 @@ fn a_new_topic_does_not_run_the_failed_jobs_of_a_deleted_one() {
     shop.expect("OPEN @t q end", "OPENED 2 new");
     shop.expect("RETRY @t q all", "RETRIED 1");
 }
+
+#[test]
+fn p6_jobs_that_wait_for_a_retry_block_no_others() {
+    for order in ["none", "key"] {
+        let mut shop = Shop::new(Config { pending_max: 3, journal_bytes: 512, ..plain() });
+        shop.expect(&format!("OPEN @t q start retry-ms=60000 order={order}"), "OPENED 0 new");
+        for key in 0..20 {
+            shop.fail(&format!("key={key}"), "fails");
+        }
+        shop.restart();
+        shop.publish("key=other", "new");
+        shop.expect("RESERVE @t q 9 0 600000", "MSG 20 new | END 1");
+        shop.expect("QUEUES @t", "… ready=0 reserved=1 delayed=20 …");
+        shop.h.advance_ms(60_000);
+        shop.expect("RESERVE @t q 9 0 600000", "MSG 0 fails | MSG 1 fails | END 2");
+        shop.expect("RESERVE @t q 9 0 600000", "ERR QUEUE_FULL …--max-pending");
+        shop.expect("CONFIRM @t q 0 1", "CONFIRMED 2");
+        shop.expect("RESERVE @t q 9 0 600000 META", "MSGX 2 …deliveries=2…END 2");
+    }
+}

@@ -231,7 +231,7 @@ static TOPIC: [Row<OfTopic>; 20] = [
 
 static GROUP: [Row<GroupStatus>; 4] = [
     row("committed_offset", Gauge, "All messages below this offset are acknowledged", |of| number(of.committed)),
-    row("lag_messages", Gauge, "Durable messages that are not acknowledged", |of| number(of.lag)),
+    row("lag_messages", Gauge, "Durable messages that are not acknowledged, and still there", |of| number(of.lag)),
     row("held", Gauge, "1 if a connection reads for the group, else 0", |of| number(of.held)),
     row("paused", Gauge, "1 if the group is paused, else 0", |of| number(of.paused)),
 ];

@@ -504,8 +504,8 @@ impl Checker {
             }
         }
         let count = listed.len() as u64;
-        if count > max.min(reply.limits.pending_max) {
-            return broken("P13", format!("{count} lines of PENDING, over {max} or --max-pending"));
+        if count > max {
+            return broken("P13", format!("{count} lines of PENDING, over {max}"));
         }
         let end = if count < max { u64::MAX } else { listed.last().map_or(from, |last| last + 1) };
         if self.damaged { Ok(()) } else { self.queue(topic, queue).are_all(reply, &listed, (from, end)) }
@@ -556,7 +556,8 @@ impl Checker {
     /// The most bytes that a journal may have: in the segment that is being left, in the new one, and in one that is being removed.
     pub(crate) fn journal_bytes_max(&self, dir: &str, disk: &SimDisk) -> u64 {
         let messages = self.model.logs.values().map(|log| log.firm_end).max().unwrap_or(0);
-        let pending = u64::from(self.limits.pending_max).min(messages);
+        // Any number of them can wait for a retry.
+        let pending = messages;
         // Each message of the backlog has an entry, and with small thresholds a page of its own.
         let backlog = if self.jobs.settings.is_some() { messages } else { 0 };
         let segment = self.limits.journal_bytes

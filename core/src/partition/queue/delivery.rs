@@ -103,7 +103,6 @@ impl Queue {
             // The backlog has left room for pending messages, and these have become dead letters instead.
             taken = self.take(max, limit, bounds, reader, now);
         }
-        let pending = self.share.pending();
         let has_none = limit <= self.share.next() && self.share.backlog.ready() == 0;
         let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
             let gap = self.gap.take();
@@ -111,26 +110,38 @@ impl Queue {
             Ok(self.begin_reading(cx, topic, op, taken, Purpose::Reserve { request, deadline, gap }))
         } else if has_none && request.wait_ms == 0 && self.look.is_busy() {
             Ok(Outcome::wait([Cause::Reads(self.key())]))
-        } else if has_none || pending < bounds.pending_max {
+        } else if (has_none && !self.share.has_due(now)) || self.share.room_for_new(bounds) > 0 {
             Ok(Outcome::no_messages(&cx.config, now, waits_for, request.wait_ms))
-        } else if bounds.pending_max < u64::from(cx.config.pending_max) {
-            Err(cx.memory.refusal(Use::State))
         } else {
-            let message = format!(
-                "work queue {} has {pending} messages that were reserved and are not confirmed, the most that --max-pending allows",
-                self.name
-            );
-            Err(RequestError::new(Code::TooManyPending, message))
+            Err(self.at_limit(cx, bounds))
         };
         self.changed(cx, topic);
         outcome
+    }
+
+    /// Why the messages that wait can't be delivered.
+    fn at_limit(&self, cx: &Context, bounds: Bounds) -> RequestError {
+        let (name, held, pending) = (&self.name, self.share.held(), self.share.pending());
+        let message = if held >= bounds.held_max {
+            format!(
+                "work queue {name} has {held} messages that were reserved and are not confirmed, the most that --max-pending allows"
+            )
+        } else if pending >= journal::PENDING_CEILING {
+            format!(
+                "work queue {name} has {pending} messages that are reserved or wait for a retry, the most that a queue can \
+                 have; cancel some, or set max-deliveries"
+            )
+        } else {
+            return cx.memory.refusal(Use::State);
+        };
+        RequestError::new(Code::TooManyPending, message)
     }
 
     /// Takes messages that are due again, those of the backlog, and unseen ones below `limit`.
     #[inline]
     fn take(&mut self, max: u64, limit: Offset, bounds: Bounds, reader: Reader<'_>, now: Instant) -> Vec<Taken> {
         if self.share.backlog.ready() > 0 {
-            let offsets = self.share.take_from_backlog(max, bounds.pending_max, now);
+            let offsets = self.share.take_from_backlog(max, bounds, now);
             if !offsets.is_empty() {
                 self.journal.push(Extension::Take(journal::runs(offsets)).encode(), None);
             }

@@ -31,6 +31,7 @@ pub(super) use settings::check_settings;
 use super::topic::Topic;
 use crate::context::Context;
 use crate::effect::ConnectionId;
+use crate::format::journal::PENDING_CEILING;
 use crate::format::names;
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::TopicToml;
@@ -286,20 +287,21 @@ impl Queue {
 
     pub(super) fn can_deliver(&self, cx: &Context, topic: &Topic) -> bool {
         let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
-        let is_ready = self.share.has_ready(limit, self.bounds(cx, topic).pending_max, cx.now());
+        let is_ready = self.share.has_ready(limit, self.bounds(cx, topic), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
         let has_gap = limit < start && start < topic.log.visible();
         (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name)
     }
 
     fn bounds(&self, cx: &Context, topic: &Topic) -> Bounds {
-        let mut pending_max = u64::from(cx.config.pending_max);
+        // A checkpoint has all pending messages, and is one frame.
+        let mut pending_max = PENDING_CEILING;
         // Without memory for more, consumers get the messages that are pending already. A few new ones are always allowed,
         // so that nobody can stop a queue by filling the memory.
         if cx.memory.is_full(Use::State) {
             pending_max = pending_max.min(self.share.pending().max(PENDING_ALWAYS));
         }
-        Bounds { pending_max, deliveries_max: self.deliveries_max(topic) }
+        Bounds { held_max: cx.config.pending_max.into(), pending_max, deliveries_max: self.deliveries_max(topic) }
     }
 
     // ---- QUEUES, PENDING, CONSUMERS ----

@@ -111,7 +111,9 @@ pub(super) struct Reader<'a> {
 /// The limits of a work queue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Bounds {
-    /// How many messages may be pending.
+    /// How many messages consumers may have, with those that are dying. Others that wait for a retry must not block new ones.
+    pub(super) held_max: u64,
+    /// How many messages may be pending, in whatever state.
     pub(super) pending_max: u64,
     /// How often a message is delivered before it becomes a dead letter.
     pub(super) deliveries_max: Option<u64>,
@@ -227,9 +229,30 @@ impl Share {
     }
 
     /// Whether a message below `limit` could be delivered now.
-    pub(super) fn has_ready(&self, limit: Offset, pending_max: u64, now: Instant) -> bool {
+    pub(super) fn has_ready(&self, limit: Offset, bounds: Bounds, now: Instant) -> bool {
         let has_new = self.next < limit || self.backlog.ready() > 0;
-        self.ready.first().is_some_and(|(due, _)| *due <= now) || (has_new && self.pending() < pending_max)
+        self.next_again(bounds, now).is_some() || (has_new && self.room_for_new(bounds) > 0)
+    }
+
+    /// Whether a message that was given back is due.
+    pub(super) fn has_due(&self, now: Instant) -> bool {
+        self.ready.first().is_some_and(|(due, _)| *due <= now)
+    }
+
+    /// How many messages consumers have, with those that are dying.
+    pub(super) fn held(&self) -> u64 {
+        (self.pending.len() - self.ready.len()) as u64
+    }
+
+    /// How many messages can be delivered for the first time.
+    pub(super) fn room_for_new(&self, bounds: Bounds) -> u64 {
+        bounds.held_max.saturating_sub(self.held()).min(bounds.pending_max.saturating_sub(self.pending()))
+    }
+
+    /// The message that is delivered again next. Dead letters that wait for their topic don't hold it back.
+    fn next_again(&self, bounds: Bounds, now: Instant) -> Option<Offset> {
+        let has_room = self.held() - (self.dying.len() as u64) < bounds.held_max;
+        self.ready.first().filter(|(due, _)| *due <= now && has_room).map(|(_, offset)| *offset)
     }
 
     // ---- the backlog ----
@@ -244,9 +267,9 @@ impl Share {
     }
 
     /// Makes messages of the backlog pending, until [`Share::take`] finds `max`. Returns their offsets, in order.
-    pub(super) fn take_from_backlog(&mut self, max: u64, pending_max: u64, now: Instant) -> Vec<u64> {
+    pub(super) fn take_from_backlog(&mut self, max: u64, bounds: Bounds, now: Instant) -> Vec<u64> {
         let due = self.ready.iter().take(max as usize).take_while(|(due, _)| *due <= now).count() as u64;
-        let count = (max - due).min(pending_max.saturating_sub(self.pending()));
+        let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
         let mut offsets: Vec<u64> = (0..count).map_while(|_| self.backlog.take()).map(|offset| offset.0).collect();
         // The times keep their order.
         for (offset, due) in offsets.iter().zip(0..) {
@@ -279,9 +302,9 @@ impl Share {
     ) -> Vec<Taken> {
         let mut taken = Vec::new();
         while (taken.len() as u64) < max {
-            let (offset, before) = match self.ready.first().copied().filter(|(due, _)| *due <= now) {
-                Some((_, offset)) => (offset, self.remove(offset).expect("it was just seen")),
-                None if self.next < limit && self.pending() < bounds.pending_max => {
+            let (offset, before) = match self.next_again(bounds, now) {
+                Some(offset) => (offset, self.remove(offset).expect("it was just seen")),
+                None if self.next < limit && self.room_for_new(bounds) > 0 => {
                     self.next = self.next + 1;
                     let state = State::Ready { due: Instant::ZERO };
                     (self.next - 1, Pending { deliveries: 0, reason: Reason::Restarted, since: now, state })
@@ -698,7 +721,7 @@ impl Share {
 mod tests {
     use super::*;
 
-    const BOUNDS: Bounds = Bounds { pending_max: 10, deliveries_max: None };
+    const BOUNDS: Bounds = Bounds { held_max: 10, pending_max: 10, deliveries_max: None };
     const NOW: Now = Now { monotonic_ns: 5, wall_ms: 0 };
 
     fn ticket(connection: u64) -> Ticket {
@@ -763,5 +786,18 @@ mod tests {
         claim(&mut share, 2, &[]);
         share.put_back(Offset(0), Instant(7), |_| false);
         assert_eq!((share.holder(Offset(0)), share.is_delayed(Offset(0), Instant(6))), (None, true));
+    }
+
+    #[test]
+    fn p13_messages_that_wait_for_a_retry_count_only_towards_all_that_are_pending() {
+        let (mut share, bounds) = (Share::default(), Bounds { held_max: 2, pending_max: 5, deliveries_max: None });
+        let reader = Reader { consumer: &consumer(1), by: ticket(1) };
+        for expected in [2, 2, 1, 0] {
+            let taken = share.take(9, Offset(9), bounds, reader, Instant(0));
+            assert_eq!(taken.len(), expected);
+            taken.iter().for_each(|taken| share.postpone(taken.offset, Instant(50)));
+        }
+        assert!(!share.has_ready(Offset(9), bounds, Instant(0)));
+        assert_eq!(share.take(9, Offset(9), bounds, reader, Instant(50)).len(), 2);
     }
 }

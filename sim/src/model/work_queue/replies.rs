@@ -37,10 +37,16 @@ impl WorkQueue {
             self.others_were_claimed(reply, idle_ns.is_none(), messages);
         }
         if certain {
-            let pending = self.pending_for_sure(&topic, &limits).count() as u64;
+            // Those that wait for a retry don't count, and a CLAIM can have taken some of them since the request was sent.
+            let was_held = |offset: &u64| {
+                let is_sure = |lease: &Lease| !lease.doubtful && !self.may_be_over(*offset, lease, now_ns);
+                self.items[offset].leases.iter().any(|lease| is_sure(lease) && lease.told_ns < open.asked_ns)
+                    && messages.iter().all(|(other, _)| other != offset)
+            };
+            let held = (self.pending_for_sure(&topic, &limits).filter(was_held).count() + messages.len()) as u64;
             let (reserved, _) = self.reserved_by(open.consumer, now_ns);
-            if pending > limits.pending_max {
-                return broken("P13", format!("{name} has {pending} messages pending, over --max-pending"));
+            if wait_ns.is_some() && !messages.is_empty() && held > limits.pending_max {
+                return broken("P13", format!("consumers have {held} messages of {name}, over --max-pending"));
             }
             if reserved > limits.reserved_max {
                 let consumer = open.consumer.0;
