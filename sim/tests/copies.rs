@@ -11,7 +11,11 @@ use plimsoll_sim::world::Verdict;
 use std::cell::RefCell;
 use std::rc::Rc;
 
+mod ahead;
+mod full_disk;
 mod healing;
+mod indexes;
+mod stalls;
 
 fn config() -> Config {
     Config { segment_bytes: 512, ballast_bytes: 0, space_ahead: 0, idle_anchor_ms: 60_000, ..Config::default() }

@@ -1,7 +1,9 @@
 //! File systems mounted for a test.
 
+use std::io::Read;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 
 /// A mounted file system. It is unmounted when this is dropped, also after a panic.
 pub struct Mounted {
@@ -13,6 +15,13 @@ pub struct Mounted {
 pub struct Image {
     path: PathBuf,
     mounted: Mounted,
+}
+
+/// A file system on which every change waits until this is dropped. Drop it before a process that uses the file system:
+/// that can't end meanwhile.
+pub struct Frozen {
+    /// It thaws the file system when its input ends, so also when the test is killed.
+    keeper: Child,
 }
 
 impl Image {
@@ -52,6 +61,17 @@ impl Image {
     /// Makes the file system read-only, even if files are open. This also happens when its journal can't be written.
     pub fn abort(&self) {
         mount(&["-o", "remount,abort"], self.path());
+    }
+
+    /// Freezes the file system with fsfreeze(8). It still answers reads.
+    pub fn freeze(&self) -> Frozen {
+        const SCRIPT: &str = r#"trap '' HUP INT PIPE TERM; fsfreeze -f "$0" || exit; echo; read _; fsfreeze -u "$0""#;
+        let mut command = Command::new("sh");
+        command.args(["-c", SCRIPT]).arg(self.path()).stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);
+        let mut frozen = Frozen { keeper: command.spawn().expect("sh is installed") };
+        let told = frozen.keeper.stdout.as_mut().expect("it is a pipe");
+        told.read_exact(&mut [0]).expect("fsfreeze(8) freezes the file system");
+        frozen
     }
 
     /// Where it is mounted.
@@ -105,6 +125,13 @@ impl Mounted {
 pub fn room(path: &Path) -> (u64, u64) {
     let found = rustix::fs::statvfs(path).expect("a file system");
     (found.f_blocks * found.f_frsize, found.f_bavail * found.f_frsize)
+}
+
+impl Drop for Frozen {
+    fn drop(&mut self) {
+        // This closes its input first.
+        let _ = self.keeper.wait();
+    }
 }
 
 impl Drop for Mounted {

@@ -14,6 +14,7 @@ mod doctor;
 mod documentation;
 mod export;
 mod failover;
+mod frozen_copy;
 mod golden_format;
 mod healing;
 mod hostile;

@@ -6,6 +6,9 @@
 //! While the copy is being made, some of its files are missing. An effect on such a file is left out: the file is copied later, and then has
 //! what the effect did. Effects on a file that is being copied wait until it is complete. They are carried out even if the copied bytes have
 //! them already: to write the same bytes to the same places again, in the same order, changes nothing.
+//!
+//! An index is rebuilt only when a reader needs it, so one that has vanished from one directory stays in the others. The copy must not
+//! fail for that: it need not have an index that is removed, and one that only it has goes with its segment or before a new one.
 
 use super::names::Names;
 use super::stream::Entry;
@@ -188,6 +191,7 @@ impl Follower {
             }
             return true;
         }
+        self.remove_stray_index(entry);
         let is_filling = |path: &str| self.filling.contains(path);
         let place = |path: &str| layout::in_copy(self.root, path);
         let emitted = match &entry.effect {
@@ -210,7 +214,7 @@ impl Follower {
                 let path_in_copy = place(path);
                 self.names.removed(path);
                 self.missing.removed(path);
-                (!was_missing).then_some((Effect::Remove { path: path_in_copy }, false))
+                (!was_missing).then_some((Effect::Remove { path: path_in_copy }, path.ends_with(layout::INDEX_SUFFIX)))
             }
             // The file that is copied would get lost.
             Effect::Rename { .. } if !self.filling.is_empty() => return false,
@@ -262,6 +266,21 @@ impl Follower {
             None => self.memory.set(self.memory.bytes() - memory),
         }
         true
+    }
+
+    /// Removes an index that the first directory no longer has, if it would be in the way of this effect or be left over.
+    fn remove_stray_index(&mut self, entry: &Entry) {
+        let index = match &entry.effect {
+            Effect::Create { path, .. } if path.ends_with(layout::INDEX_SUFFIX) => path.clone(),
+            Effect::Remove { path } if path.ends_with(layout::LOG_SUFFIX) && !self.filling.contains(path) => {
+                layout::index_of(path)
+            }
+            _ => return,
+        };
+        // One that is still to be copied is in the first directory.
+        if !self.missing.has(&index) {
+            self.emit(entry, 0, Effect::Remove { path: layout::in_copy(self.root, &index) }, true);
+        }
     }
 
     fn emit(&mut self, entry: &Entry, memory: u64, effect: Effect, may_be_missing: bool) {

@@ -5,7 +5,7 @@
 //! carried out in every copy that is answered for, and these are enough (`--copies-needed`).
 //!
 //! - `choose.rs`: which directory a start serves from.
-//! - `follower.rs` carries out the effects in one copy.
+//! - `follower.rs` carries out the effects in one copy. `in_flight.rs` shows whether it hangs.
 //! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs` copies the
 //!   files, and `supersede.rs` decides whether the old ones may go.
 //! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
@@ -17,6 +17,7 @@
 
 mod choose;
 mod follower;
+mod in_flight;
 mod location;
 mod make;
 pub(crate) mod membership;
@@ -57,6 +58,7 @@ use core::cell::RefCell;
 use core::future::poll_fn;
 use core::task::Poll;
 use follower::Follower;
+use in_flight::{InFlight, only_reads};
 use location::Locations;
 use stream::{Stream, changes_names, changes_open_file};
 
@@ -113,10 +115,7 @@ pub(crate) struct Copy {
     pub(crate) task: Option<TaskId>,
     /// It is being made, and needs all names in the first directory to stay as they are.
     holds_names: bool,
-    /// The effects on it that have not ended.
-    in_flight: BTreeSet<EffectId>,
-    /// When one of its effects has ended last, or has begun while there was no other.
-    progress_ns: u64,
+    in_flight: InFlight,
     /// It is in a store that does not answer. The operator knows that.
     is_silent: bool,
     pause_ns: u64,
@@ -143,11 +142,10 @@ impl Copy {
         core::mem::replace(&mut self.lost_because, reason.into()) != reason
     }
 
-    /// Whether it has something to do and has not answered for this long.
+    /// Whether it has something to do and has made no progress for this long.
     fn is_silent_for(&self, now_ns: u64, time_ns: u64) -> bool {
         !matches!(self.state, State::Lost { .. } | State::Unusable)
-            && !self.in_flight.is_empty()
-            && now_ns.saturating_sub(self.progress_ns) >= time_ns
+            && self.in_flight.stalled_since_ns().is_some_and(|since_ns| now_ns.saturating_sub(since_ns) >= time_ns)
     }
 
     /// Whether it has everything.
@@ -274,8 +272,7 @@ impl Copies {
                 follower: None,
                 task: None,
                 holds_names: false,
-                in_flight: BTreeSet::new(),
-                progress_ns: 0,
+                in_flight: InFlight::default(),
                 is_silent: false,
                 pause_ns: RETRY_NS,
                 lost_because: String::new(),
@@ -390,12 +387,10 @@ impl Copies {
 
     /// Passes an effect to the backend, or holds it back.
     fn emit(&mut self, now_ns: u64, id: EffectId, effect: Effect, to: &mut dyn Effects) {
-        if let Effect::OnCopy { copy, .. } = &effect {
+        if let Effect::OnCopy { copy, effect } = &effect {
             let on = self.copies.get_mut(copy).expect("a copy that was configured");
-            if on.in_flight.is_empty() {
-                on.progress_ns = now_ns;
-            }
-            on.in_flight.insert(id);
+            // Healing and the scrub have timeouts of their own for their reads. The task that makes a copy has none.
+            on.in_flight.begin(now_ns, id, on.state == State::Making || !only_reads(effect));
             self.on_copy.insert(id, *copy);
         } else {
             self.stream.emitted(now_ns, id, &effect);
@@ -421,9 +416,7 @@ impl Copies {
     /// An effect has ended. The copies will carry it out too.
     pub(crate) fn completed(&mut self, now_ns: u64, id: EffectId, succeeded: bool) {
         if let Some(copy) = self.on_copy.remove(&id) {
-            let copy = self.get_mut(copy);
-            copy.in_flight.remove(&id);
-            copy.progress_ns = now_ns;
+            self.get_mut(copy).in_flight.end(now_ns, id);
         } else {
             self.stream.completed(now_ns, id, succeeded);
             self.pass_on();

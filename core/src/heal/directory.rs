@@ -147,6 +147,11 @@ impl Healing {
     /// inner error is that of a file that still can't be read.
     pub(crate) async fn inspect(&mut self, config: &Config) -> Result<IoResult<DirectoryFindings>, Trouble> {
         let mut findings = inspect(&self.io, config).await;
+        let logs = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
+        let whole: Vec<_> = logs.filter(|log| log.conclusion != Conclusion::Corrupt && !log.is_unfinished()).collect();
+        for source in &mut self.sources {
+            source.limit_if_compacted(&self.history, &whole).await;
+        }
         for _ in 0..ROUNDS_MAX {
             let before = self.healed.len();
             self.round(findings.as_ref().ok()).await.map_err(Trouble::Halt)?;
@@ -346,6 +351,7 @@ impl Healing {
         };
         let done = if is_wanted { suspect.carry_out(&plan, &mut self.aside, &mut self.healed).await } else { Ok(true) };
         self.healed[before..].iter().for_each(|healed| healed.report(&self.io));
+        let is_full = matches!(done, Err(Trouble::Full(_)));
         let is_done = match done {
             Ok(is_done) => is_done,
             Err(Trouble::Full(IoError { detail, .. })) if self.mode == Mode::Start => {
@@ -365,6 +371,8 @@ impl Healing {
             _ if !is_done && plan.fetches_producers() && log.is_some_and(TopicFindings::may_lack_publishes) => {
                 Some(Unhealed::Producers)
             }
+            // The disk was too full to fetch durable messages, and their offsets would go to others.
+            Some(end) if is_full && end < plan.evidence => Some(Unhealed::Short(end)),
             // A copy that has failed counts as one that is not there.
             Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(Unhealed::Short),
         };

@@ -61,7 +61,7 @@ pub(super) struct Plan<'a> {
     /// The highest log start that a copy of this history has recorded.
     start_in_copies: u64,
     /// Everything below this offset is known to have been durable.
-    evidence: u64,
+    pub(super) evidence: u64,
     /// The first durable offset that is whole nowhere.
     pub(super) hole: Option<u64>,
     /// A small file is damaged, and no current copy has it.

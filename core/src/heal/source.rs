@@ -1,12 +1,16 @@
 //! A copy as a source for healing, and how its history relates to that of the primary.
 
+use super::records::Records;
 use crate::format::copies_file::Membership;
 use crate::format::frame::LogId;
 use crate::format::history::{Epoch, History};
 use crate::format::layout;
 use crate::history;
 use crate::io::Io;
+use crate::recovery::inspect::TopicFindings;
+use alloc::collections::BTreeMap;
 use alloc::string::String;
+use core::ops::Range;
 
 /// A copy that can be read.
 #[derive(Clone)]
@@ -16,12 +20,14 @@ pub(crate) struct Source {
     pub(crate) membership: Membership,
     /// `None`: it is from before format 2, or the file is damaged.
     pub(crate) history: Option<History>,
+    /// Its records from these offsets on are not used, although they are of shared history.
+    limits: BTreeMap<LogId, u64>,
 }
 
 impl Source {
     pub(crate) async fn open(name: String, io: Io, membership: Membership) -> Source {
         let history = history::read(&io).await.unwrap_or_default();
-        Source { name, io, membership, history }
+        Source { name, io, membership, history, limits: BTreeMap::new() }
     }
 
     /// Whether it is still in the same epoch. Another broker can rewrite a store that this one has not claimed.
@@ -52,7 +58,48 @@ impl Source {
     pub(crate) fn shared_end(&self, own: &History, log: &LogId) -> u64 {
         let Some(common) = self.common(own) else { return 0 };
         let histories = [own].into_iter().chain(&self.history);
-        histories.filter_map(|history| history.first_offset_after(log, common.number)).min().unwrap_or(u64::MAX)
+        let firsts = histories.filter_map(|history| history.first_offset_after(log, common.number));
+        firsts.chain(self.limits.get(log).copied()).min().unwrap_or(u64::MAX)
+    }
+
+    /// If it has seen a later start, and has removed messages after the end of one of these whole logs, it extends none of them.
+    ///
+    /// Crash story: a copy was made again after a restart, and the primary was lost before a run began with it. Another copy took
+    /// over, which was behind. The first one knew more offsets as durable, but had compacted them, so the start was refused.
+    ///
+    /// Its runs can't be taken: the messages that have replaced them may be of the later epoch, which is not fetched. Nor can the
+    /// other logs be extended alone, because commits and transactions tie them together (P21). None of this was answered
+    /// `REPLICATED`, and the copy's files are kept aside when it is made again.
+    pub(super) async fn limit_if_compacted(&mut self, own: &History, logs: &[&TopicFindings]) {
+        let Some(common) = self.common(own).filter(|_| self.ancestor(own).is_none()) else { return };
+        let (mut limits, mut has_gap) = (BTreeMap::new(), false);
+        for log in logs {
+            let id = log.toml.log_id;
+            // What the primary has served since, it must still have.
+            let end = log.end.max(own.first_offset_after(&id, common.number).unwrap_or(0));
+            limits.insert(id, end);
+            has_gap = has_gap || self.has_run(&log.dir(), id, end..self.shared_end(own, &id)).await;
+        }
+        if has_gap {
+            self.limits = limits;
+        }
+    }
+
+    /// Whether a run stands for any of these offsets.
+    async fn has_run(&self, dir: &str, id: LogId, mut offsets: Range<u64>) -> bool {
+        if offsets.is_empty() {
+            return false;
+        }
+        let mut records = Records::open(&self.io, dir, id).await;
+        while !offsets.is_empty()
+            && let Some(record) = records.seek(offsets.start).await
+        {
+            if record.is_run() && record.offsets.start < offsets.end {
+                return true;
+            }
+            offsets.start = record.offsets.end;
+        }
+        false
     }
 
     /// Whether it followed the primary for as long as this log was served. Only then are its small files the right ones

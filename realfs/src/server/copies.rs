@@ -50,7 +50,12 @@ impl Directories {
     /// Writes into all lock files which process has the lock.
     pub(super) fn sign(&mut self, address: &str) {
         self.first.sign(address);
-        self.copies.locked.values_mut().for_each(|directory| directory.sign(address));
+        for (copy, directory) in &mut self.copies.locked {
+            // A directory that was given up has a disk that hangs, and a write to it would hold up the start for good.
+            if self.copies.threads.contains_key(copy) {
+                directory.sign(address);
+            }
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! A process that serves from one of several directories, each on a disk of its own.
 
 use super::mutant::CopyMutant;
+use super::stall::Stall;
 use super::store::{Access, Store};
 use crate::disk::{Choices, Fault, Options, Seeded, SimDisk};
 use crate::driver::{START_TIME, advance_to, client::Client};
@@ -108,6 +109,7 @@ pub struct Machine {
     is_fenced: bool,
     /// The directories that are on one file system. Each of the others has its own.
     pub shared_file_system: Vec<CopyId>,
+    stalls: BTreeMap<CopyId, Stall>,
     pub(super) config: Config,
     pub(super) needed: Needed,
     process: Process,
@@ -133,6 +135,7 @@ impl Machine {
             mutant: None,
             is_fenced: false,
             shared_file_system: Vec::new(),
+            stalls: BTreeMap::new(),
             config,
             needed,
             process: Process::Off,
@@ -201,6 +204,14 @@ impl Machine {
         *of = Directory { disk: SimDisk::new(of.disk.options().clone()), condition: Condition::Works };
     }
 
+    /// From now on the disk of a directory does not carry out some effects. `None`: it does again.
+    pub fn stall(&mut self, copy: CopyId, stall: Option<Stall>) {
+        match stall {
+            Some(stall) => self.stalls.insert(copy, stall),
+            None => self.stalls.remove(&copy),
+        };
+    }
+
     /// Whether a process runs.
     pub fn is_running(&self) -> bool {
         !matches!(self.process, Process::Off)
@@ -233,7 +244,13 @@ impl Machine {
             store.access.next().filter(|_| answers)
         });
         let on_disks = answering.flat_map(|(copy, of)| of.disk.runnable().into_iter().map(move |id| (copy, id)));
+        let on_disks = on_disks.filter(|(copy, id)| !self.is_stalled(*copy, *id));
         on_disks.chain(in_store.map(|id| (self.store_id(), id))).collect()
+    }
+
+    fn is_stalled(&self, copy: CopyId, id: EffectId) -> bool {
+        let Some(stall) = self.stalls.get(&copy) else { return false };
+        self.directories[copy.0 as usize].disk.pending().any(|(of, effect)| of == id && stall.holds(effect))
     }
 
     /// The number of the copy in the object store.

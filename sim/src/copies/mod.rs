@@ -4,9 +4,10 @@
 //! and which disks are replaced by empty ones. Whenever a broker has chosen the directory from which it serves, a second one reads a copy of
 //! that directory: every message that was answered `REPLICATED` must be there.
 //!
-//! At the end all disks work, and three more things are checked:
+//! At the end all disks work, and more things are checked:
 //!
 //! - The copies become complete, and then they have the same files as the first directory, byte for byte.
+//! - A copy that hangs in part is given up in time, and is made again (`stall.rs`).
 //! - After a clean stop the first disk is lost, and nothing is missing.
 //! - A message that was answered `DURABLE` is still on the disk that had it, even if a broker had to go on without that disk.
 
@@ -15,11 +16,13 @@ pub mod jobs;
 mod machine;
 pub mod mutant;
 mod operator;
+mod stall;
 mod store;
 pub mod takeover;
 mod transactions;
 
 pub use machine::{Condition, Directory, Ended, Machine, Reach};
+pub use stall::Stall;
 pub use store::Store;
 
 use crate::disk::{Options, Profile, Replay, Seeded, SimDisk};
@@ -117,6 +120,7 @@ struct Producer {
 struct World {
     seeded: Seeded,
     losses: Seeded,
+    stalls: Seeded,
     machine: Machine,
     config: Config,
     trace: Trace,
@@ -180,6 +184,7 @@ impl World {
         let mut world = World {
             seeded,
             losses: Seeded::new(seed, 19),
+            stalls: Seeded::new(seed, 22),
             machine: Machine::new(config.clone(), needed, directories as usize, &options),
             config,
             trace: Trace::new(keep_words),
@@ -479,6 +484,7 @@ impl World {
         }
         // A directory that was left out at the start is used again at the next one.
         self.machine.kill(&mut self.losses);
+        self.draw_timeout();
         self.start();
         self.machine.run_until(|machine| machine.first().is_some() || !machine.is_running());
         if let Some(Ended::Refused(sentence)) = self.machine.ended.clone() {
@@ -507,6 +513,10 @@ impl World {
             return self.calm_down();
         }
         equal?;
+        if self.stalls.chance(1, 4) {
+            self.a_copy_stalls(&others)?;
+            self.copies_become_equal(choice.first, &others, choice.membership.needed)?;
+        }
         self.a_disk_is_lost_behind_a_clean_stop(choice.first)
     }
 

@@ -275,6 +275,11 @@ impl World {
         if directories > 1 && self.machine.needed != plimsoll_core::copies::Needed::Majority {
             return Ok(());
         }
+        // What is only DURABLE goes with the disk, unless the copies have it.
+        if !self.is_complete() {
+            self.becomes_complete()?;
+            self.quiesce();
+        }
         self.end_process();
         self.note("the disk of the primary is replaced");
         self.machine.replace_disk(self.primary);

@@ -1,0 +1,63 @@
+//! The primary is lost, and the copy that takes over is behind another one, which has seen a later start (P18, P20).
+
+use super::{config, numbered, set, started};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_core::format::layout;
+use plimsoll_sim::copies::{Condition, Machine};
+use plimsoll_sim::disk::{Options, POSIX, Replay};
+
+/// The second disk has 15 messages in each of the topics `t` and `u`, and serves. The third has all 40. It was made again
+/// after a restart, but the first disk was lost before a run began with it.
+fn taken_over(settings: &str, commit_log_bytes: u64) -> (Machine, ConnectionId) {
+    let config = Config { threshold_divisor: 1024, commit_log_bytes, ..config() };
+    let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, &format!("CREATE @t {settings}\n")), "CREATED t\n");
+    assert_eq!(machine.ask(client, "CREATE @u\n"), "CREATED u\n");
+    for number in 0..40 {
+        if number == 15 {
+            set(&mut machine, 1, Condition::Hangs);
+        }
+        assert_eq!(machine.ask(client, &numbered(number)), format!("OK {number} DURABLE\n"));
+        assert_eq!(machine.ask(client, "PUB @u DURABLE a\n"), format!("OK {number} DURABLE\n"));
+        machine.wait(2_000_000);
+        machine.run_until(|machine| machine.runnable().is_empty());
+    }
+    machine.kill(&mut Replay::default());
+
+    let history = |machine: &Machine| machine.directories[2].disk.read_file(layout::HISTORY);
+    let before = history(&machine);
+    machine.start();
+    assert!(machine.run_until(|machine| history(machine).is_some() && history(machine) != before));
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+    let client = started(&mut machine);
+    assert_eq!(machine.first(), Some(CopyId(1)));
+    (machine, client)
+}
+
+#[test]
+fn p20_a_copy_of_a_later_start_gives_what_the_new_primary_lacks() {
+    let (mut machine, client) = taken_over("compact=no", 0);
+    for topic in ["t", "u"] {
+        assert_eq!(machine.ask(client, &format!("PUB @{topic} REPLICATED b\n")), "OK 40 REPLICATED\n");
+    }
+}
+
+#[test]
+fn p18_a_copy_of_a_later_start_that_has_compacted_does_not_block_the_start() {
+    for commit_log_bytes in [0, 64 << 20] {
+        let (mut machine, client) = taken_over("compact=yes", commit_log_bytes);
+        // No topic gets ahead of another, and no publish is remembered whose message is gone (P16, P21).
+        assert_eq!(machine.ask(client, "PUB @u REPLICATED b\n"), "OK 15 REPLICATED\n");
+        assert_eq!(machine.ask(client, &numbered(14)), "OK 14 DURABLE\n");
+        assert_eq!(machine.ask(client, &numbered(20)), "OK 15 DURABLE\n");
+        let kept = machine.content_of(CopyId(2)).tree();
+        for log in ["/topics/t/log/", "/topics/u/log/"] {
+            assert!(kept.keys().any(|path| layout::is_in(path, layout::DAMAGED) && path.contains(log)), "{log}");
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! A start finds what looks like a torn tail, and has no room to fetch the message from a copy (P7, P11, P20).
+
+use super::{machine, started};
+use plimsoll_core::effect::CopyId;
+use plimsoll_core::format::layout;
+use plimsoll_sim::copies::{Ended, Machine};
+use plimsoll_sim::disk::{Replay, Vandal};
+
+const SEGMENT: &str = "topics/t/log/00000000000000000000.log";
+const WATERMARK: &str = "topics/t/watermark";
+
+/// The only message of the topic is cut in the primary, whose disk is full. These directories have lost the last write of
+/// their watermark, which is not forced.
+fn started_without_room(with_old_watermark: &[u32]) -> Machine {
+    let mut machine = machine(2);
+    let client = started(&mut machine);
+    machine.ask(client, "CREATE @t\n");
+    let old = machine.directories[0].disk.read_file(WATERMARK).unwrap();
+    assert_eq!(machine.ask(client, "PUB @t REPLICATED order\n"), "OK 0 REPLICATED\n");
+    machine.run_until(|machine| machine.runnable().is_empty());
+    machine.kill(&mut Replay::default());
+    for place in with_old_watermark {
+        machine.tamper(CopyId(*place), &|disk| {
+            let new = disk.read_file(WATERMARK).unwrap();
+            for (at, (old, new)) in (0..).zip(old.iter().zip(&new)).filter(|(_, (old, new))| old != new) {
+                Vandal::new(disk).flip(WATERMARK, at, old ^ new);
+            }
+        });
+    }
+    let disk = &mut machine.directories[0].disk;
+    Vandal::new(disk).truncate(SEGMENT, 27);
+    // Enough for the small files of a start, and too little for a watermark.
+    disk.set_capacity(Some(disk.used_bytes() + 3000));
+    machine.reports.clear();
+    machine.start();
+    machine.run_until(|machine| machine.is_ready() || !machine.is_running());
+    assert!(machine.reports.iter().any(|report| report.name == "HEAL_FAILED"), "{:?}", machine.reports);
+    machine.directories[0].disk.set_capacity(None);
+    machine
+}
+
+#[test]
+fn p7_a_message_that_a_copy_knows_as_durable_is_not_cut_off() {
+    let mut machine = started_without_room(&[0]);
+    assert_eq!(machine.ended, Some(Ended::Halted("topic t: below-copy".into())));
+    machine.kill(&mut Replay::default());
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "READ @t 0 9\n"), "MSG 0 order\nEND 1\n");
+}
+
+/// A power loss leaves the same of a message that was only written, and that must not block a start (P8).
+#[test]
+fn p11_a_message_that_nobody_knows_as_durable_does_not_block_the_start_and_is_kept_aside() {
+    let mut machine = started_without_room(&[0, 1]);
+    assert!(machine.is_ready());
+    assert!(machine.run_until(|machine| machine.reports.iter().any(|report| report.name == "COPY_DIFFERED")));
+    let kept = machine.directories[1].disk.read_file(&format!("{}/1/{SEGMENT}", layout::DAMAGED)).unwrap();
+    assert!(kept.windows(5).any(|bytes| bytes == b"order"));
+}
