@@ -223,6 +223,8 @@ settings! {
 
     // The rows above are closed. A new setting goes at the end.
     @v2
+    /// Compact a message when it is this old, also in a quiet topic. Its segment is closed for that.
+    CompactMaxLagMs: "compact-max-lag-ms", "compact-max-lag", AGE, MS_MAX, 0;
     /// Only for the tests of this crate.
     #[cfg(test)]
     Test: "test-ms", "test-age", AGE, MS_MAX, 7;

@@ -8,6 +8,7 @@ use plimsoll_core::effect::{ConnectionId, CopyId, Effect};
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Vandal};
 use plimsoll_sim::kafka::records::{self, Record};
+use serde_json::json;
 
 const C: (&str, u32) = ("c", 0);
 
@@ -55,6 +56,67 @@ fn p6_a_tombstone_stays_for_its_time_after_the_values_that_it_has_replaced() {
     assert_eq!(left(&mut k), "2c 3b");
     assert_eq!(k.offsets(C), [2, 3, 5, 6], "records without a key stay");
     k.expect("READ @c 0 2", "GAP 0 2 | MSG 2 …");
+}
+
+#[test]
+fn p6_the_age_of_a_tombstone_survives_restarts_and_backups() {
+    let mut k = compacted(small(), "tombstone-ms=60000");
+    fill(&mut k, "abc A");
+    k.h.advance_ms(30_000);
+    // This rewrites the segment of the first tombstone, and adds a younger one.
+    fill(&mut k, "B d e f g");
+    for _ in 0..2 {
+        k.h.advance_ms(14_000);
+        k.restart();
+    }
+    assert_eq!(left(&mut k), "2c 3A 6B 7d 8e 9f 10g");
+    let (mut restored, wall_ms) = (k.restored(), k.h.now().wall_ms);
+    restored.h.step_wall_ms(wall_ms - restored.h.now().wall_ms);
+    for k in [&mut k, &mut restored] {
+        k.h.advance_ms(7000);
+        assert_eq!(left(k), "2c 6B 7d 8e 9f 10g");
+        k.h.advance_ms(24_000);
+        assert_eq!(left(k), "2c 6B 7d 8e 9f 10g");
+        k.h.advance_ms(6000);
+        assert_eq!(left(k), "2c 7d 8e 9f 10g");
+    }
+}
+
+#[test]
+fn a_deleted_value_leaves_a_quiet_topic_after_the_largest_lag() {
+    for restarts in [false, true] {
+        let mut k = compacted(small(), "compact-max-lag-ms=80000 tombstone-ms=0");
+        fill(&mut k, "abc d e f g");
+        fill(&mut k, "h");
+        k.h.advance_ms(100_000);
+        // It is in the open segment, and much smaller than what is compacted already.
+        k.append(C, &letters("A"));
+        for _ in 0..7 {
+            k.h.advance_ms(11_000);
+            if restarts {
+                k.restart();
+            }
+        }
+        assert_eq!(left(&mut k), "0a 1b 2c 3d 4e 5f 6g 9h 12A");
+        k.h.advance_ms(16_000);
+        assert_eq!(left(&mut k), "1b 2c 3d 4e 5f 6g 9h", "{restarts}");
+    }
+}
+
+#[test]
+fn any_topic_takes_the_largest_lag_by_the_name_that_kafka_has_for_it() {
+    let mut k = Kafka::new(small());
+    k.expect("CREATE @c", "CREATED c");
+    let configs = json!([{"config": "max.compaction.lag.ms", "operation": 0, "value": "1000"}]);
+    k.call("IncrementalAlterConfigs", json!({"resources": [{"kind": 2, "name": "c", "configs": configs}]}));
+    k.append(C, &letters("aa"));
+    k.restart();
+    k.expect("SETTINGS @c", "SETTING …SETTING compact-max-lag-ms 1000 topic…");
+    k.h.advance_ms(10_000);
+    k.expect("STATUS @c", "STATUS … segments=1 …");
+    k.expect("ALTER @c compact=yes", "ALTERED c");
+    k.h.advance_ms(3000);
+    assert_eq!(left(&mut k), "1a");
 }
 
 #[test]

@@ -19,6 +19,7 @@ pub mod message;
 pub mod names;
 mod nulls;
 pub mod offset_file;
+pub(crate) mod packed;
 pub mod percent;
 pub mod producers;
 pub mod queue_state;

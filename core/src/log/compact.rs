@@ -7,15 +7,19 @@
 //! - Only a visible message replaces another. Otherwise a consumer could find neither of them.
 //! - A tombstone, which is a message with a null value, goes in a later pass than the messages that it has replaced. Crash story: the
 //!   tombstone was removed, and the power failed before the older segment was rewritten. The deleted value was back.
+//! - The pass that has removed the older values gives the tombstone a [`Stamp`] in its segment. Its age counts from then, also across
+//!   restarts.
 //! - Messages without a key stay. So do those that work queues act on: a retry is older than its offset says, and a scheduled message
 //!   must not go silently (P6).
 
 use super::read::{self, Wanted};
-use super::{Checked, Log, SharedLog};
+use super::walk::{self, SegmentPosition};
+use super::{Checked, Log, Segment, SharedLog};
 use crate::account::Part;
 use crate::error::RequestError;
 use crate::format::frame::LogId;
 use crate::format::message::Message;
+use crate::format::packed::Stamp;
 use crate::io::Io;
 use crate::protocol::Item;
 use alloc::collections::BTreeMap;
@@ -26,6 +30,8 @@ use siphasher::sip128::SipHasher24;
 /// The memory for one key.
 pub(crate) const KEY_BYTES: u64 = 48;
 const READ_BYTES: u64 = 256 << 10;
+/// The work of looking up one message.
+const MESSAGE_WORK: u64 = 8;
 
 /// What a pass knows.
 pub(crate) struct Keys {
@@ -35,23 +41,28 @@ pub(crate) struct Keys {
     latest: BTreeMap<[u64; 2], u64>,
     /// The pass concerns the messages below this offset.
     pub(crate) end: u64,
-    /// The tombstones below this offset have stayed long enough.
-    tombstones_below: u64,
-    /// It has met a tombstone that has to stay for now.
-    pub(crate) has_tombstones: Cell<bool>,
+    /// A tombstone with a stamp of this time or before has stayed long enough.
+    expired_ms: i64,
+    /// The time of the oldest stamp of a tombstone that has to stay for now.
+    pub(crate) oldest_stamp_ms: Cell<Option<i64>>,
     memory: Part,
 }
 
+/// What a pass does with a message.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fate {
+    Stays,
+    /// It is a tombstone that stays, and whose age begins now.
+    NeedsStamp,
+    /// A later message has its key.
+    Replaced,
+    /// It is a tombstone that has stayed long enough.
+    Expired,
+}
+
 impl Keys {
-    pub(crate) fn new(log: &Log, tombstones_below: u64, memory: Part) -> Keys {
-        Keys {
-            secret: log.id(),
-            latest: BTreeMap::new(),
-            end: 0,
-            tombstones_below,
-            has_tombstones: Cell::new(false),
-            memory,
-        }
+    pub(crate) fn new(log: &Log, expired_ms: i64, memory: Part) -> Keys {
+        Keys { secret: log.id(), latest: BTreeMap::new(), end: 0, expired_ms, oldest_stamp_ms: Cell::new(None), memory }
     }
 
     /// Reads the keys of these messages, but no more than `max` different ones.
@@ -68,14 +79,29 @@ impl Keys {
         Ok(())
     }
 
-    /// Whether a message stays.
-    pub(crate) fn keep(&self, offset: u64, message: &Message<'_>) -> bool {
-        let Some(key) = self.hash(message).filter(|_| offset < self.end) else { return true };
+    /// `stamp`: the last one before the message in its segment.
+    pub(super) fn fate(&self, offset: u64, message: &Message<'_>, stamp: Option<Stamp>) -> Fate {
+        let Some(key) = self.hash(message).filter(|_| offset < self.end) else { return Fate::Stays };
         let is_replaced = self.latest.get(&key).is_some_and(|latest| *latest > offset);
-        let is_old_tombstone = message.is_null() && offset < self.tombstones_below;
-        let stays = !is_replaced && !is_old_tombstone;
-        self.has_tombstones.update(|has| has || (stays && message.is_null()));
-        stays
+        if is_replaced {
+            return Fate::Replaced;
+        }
+        if !message.is_null() {
+            return Fate::Stays;
+        }
+        match stamp.filter(|stamp| offset < stamp.end) {
+            None => Fate::NeedsStamp,
+            Some(stamp) if stamp.since_ms <= self.expired_ms => Fate::Expired,
+            Some(stamp) => {
+                self.note(stamp);
+                Fate::Stays
+            }
+        }
+    }
+
+    /// A tombstone with this stamp stays.
+    pub(super) fn note(&self, Stamp { since_ms, .. }: Stamp) {
+        self.oldest_stamp_ms.update(|oldest| Some(oldest.map_or(since_ms, |oldest| oldest.min(since_ms))));
     }
 
     fn hash(&self, message: &Message<'_>) -> Option<[u64; 2]> {
@@ -92,7 +118,7 @@ pub(crate) struct Reader {
 
 impl Reader {
     /// The first of these messages for which `is_it` holds. If the log is wound down meanwhile, that is the next one.
-    pub(crate) async fn find(
+    async fn find(
         &self,
         offsets: Range<u64>,
         mut is_it: impl FnMut(u64, &Message<'_>) -> bool,
@@ -106,7 +132,7 @@ impl Reader {
             let wanted = Wanted { next, limit: offsets.end, messages_max: u64::MAX, bytes_max, hint };
             let delivered = read::deliver(self.io.clone(), self.log.clone(), wanted).await;
             delivered.damage.map_or(Ok(()), Err)?;
-            self.io.spend(8 * delivered.count);
+            self.io.spend(MESSAGE_WORK * delivered.count);
             delivered.messages.for_each(|item| match item {
                 Item::Message { offset, message, .. } if found.is_none() && is_it(offset, &message) => {
                     found = Some(offset)
@@ -117,23 +143,73 @@ impl Reader {
         }
         Ok(found)
     }
+
+    /// The first message from `next` on for which its segment must be rewritten. If the pass is cancelled meanwhile, that is
+    /// the next one.
+    pub(crate) async fn next_to_change(&self, keys: &Keys, mut next: u64) -> Result<Option<u64>, RequestError> {
+        let Reader { io, log } = self;
+        loop {
+            next = next.max(log.borrow().start);
+            if next >= keys.end {
+                return Ok(None);
+            }
+            let segment = log.borrow().segment_of(next).map(|segment| SegmentPosition::new(segment, 0));
+            let Some(place) = segment.filter(|_| !log.borrow().is_packing_cancelled()) else { return Ok(Some(next)) };
+            let (first, mut stamp, mut found) = (next, None, None);
+            let walked = walk::from(io, log, place, &mut |_, frame| {
+                stamp = Stamp::of(&frame).or(stamp);
+                for (offset, message) in frame.messages().into_iter().flatten() {
+                    io.spend(MESSAGE_WORK);
+                    if offset >= first && keys.fate(offset, &message, stamp) != Fate::Stays {
+                        found = Some(offset);
+                        return false;
+                    }
+                }
+                next = next.max(frame.offset + frame.count);
+                next < keys.end && !log.borrow().is_packing_cancelled()
+            })
+            .await;
+            if found.is_some() {
+                return Ok(found);
+            }
+            let is_cut_short = next == first && !log.borrow().is_packing_cancelled();
+            if place.is_there(log) && (walked.is_err() || is_cut_short) {
+                let position = walked.err().unwrap_or(place.end);
+                return Err(read::corrupt(log, next, place.origin.base, position, "a damaged or missing record"));
+            }
+        }
+    }
 }
 
 impl Log {
-    /// Where the closed segments end that are visible and have no message from after `newest_ms`. Also whether it is worth a pass if
-    /// the last one has ended at `clean`: what is new must be as large as the rest, or each byte would be rewritten too often.
-    pub(crate) fn to_compact(&self, clean: u64, newest_ms: i64) -> (u64, bool) {
-        let (mut end, mut old_bytes, mut new_bytes) = (clean, 0, 0);
+    /// Where the closed segments end that are visible and at least `lag_ms` old. Also whether a pass is due if the last one has
+    /// ended at `clean`: what is new must be overdue, or as large as the rest, or each byte would be rewritten too often.
+    pub(crate) fn to_compact(&self, clean: u64, lag_ms: u64) -> (u64, bool) {
+        let wall_ms = self.io.now().wall_ms;
+        let newest_ms = if lag_ms == 0 { i64::MAX } else { wall_ms.saturating_sub_unsigned(lag_ms) };
+        let (mut end, mut old_bytes, mut new_bytes, mut is_overdue) = (clean, 0, 0, false);
         for (segment, after) in self.segments.iter().zip(self.segments.iter().skip(1)) {
             if after.base <= clean {
                 old_bytes += segment.end;
             } else if after.base <= self.visible() && segment.index.time_max_ms() <= Some(newest_ms) {
                 (end, new_bytes) = (after.base, new_bytes + segment.end);
+                is_overdue |= self.is_overdue(segment, wall_ms);
             } else {
                 break;
             }
         }
-        (end, end > clean && new_bytes >= old_bytes)
+        (end, end > clean && (new_bytes >= old_bytes || is_overdue))
+    }
+
+    /// Whether a segment has a message that is older than `compact-max-lag-ms`.
+    pub(super) fn is_overdue(&self, segment: &Segment, wall_ms: i64) -> bool {
+        let limit_ms = self.rules.compact_max_lag_ms.map(|lag_ms| wall_ms.saturating_sub_unsigned(lag_ms));
+        segment.index.time_min_ms().zip(limit_ms).is_some_and(|(oldest_ms, limit_ms)| oldest_ms <= limit_ms)
+    }
+
+    /// Whether it has a `compact-max-lag-ms`.
+    pub(crate) fn has_max_lag(&self) -> bool {
+        self.rules.compact_max_lag_ms.is_some()
     }
 
     /// The offsets of the closed segment that has this one. `None`: it is gone, or can't be rewritten now.

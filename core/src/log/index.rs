@@ -3,7 +3,7 @@
 //! read. It is never evidence of what was durable.
 //!
 //! The entries of the active segment stay in memory. Those of a closed segment go into its sidecar (`log/sidecar.rs`).
-//! What stays in memory has a fixed size: the latest timestamp, and the fingerprint that the sidecar must have.
+//! What stays in memory has a fixed size: the range of the timestamps, and the fingerprint that the sidecar must have.
 
 use crate::format::frame::{Frame, Kind};
 use crate::format::sidecar::take_in;
@@ -44,6 +44,7 @@ pub(crate) struct Index {
     /// Two entries are at least this many bytes of frames apart.
     stride: u64,
     places: Places,
+    time_min_ms: Option<i64>,
     time_max_ms: Option<i64>,
     fingerprint: u64,
 }
@@ -51,13 +52,14 @@ pub(crate) struct Index {
 impl Index {
     /// The index of an empty segment.
     pub(crate) fn new(stride: u64) -> Index {
-        Index { stride, places: Places::default(), time_max_ms: None, fingerprint: 0 }
+        Index { stride, places: Places::default(), time_min_ms: None, time_max_ms: None, fingerprint: 0 }
     }
 
     /// The index of a closed segment that was not read. Only the time of its newest message is known.
     pub(crate) fn unread(newest_ms: i64) -> Index {
         let time_max_ms = (newest_ms > i64::MIN).then_some(newest_ms);
-        Index { stride: 0, places: Places::default(), time_max_ms, fingerprint: 0 }
+        let time_min_ms = time_max_ms.map(|_| i64::MIN);
+        Index { stride: 0, places: Places::default(), time_min_ms, time_max_ms, fingerprint: 0 }
     }
 
     /// Adds a frame. Frames must be added in the order of their positions.
@@ -74,6 +76,9 @@ impl Index {
                 n % 2 == 1
             });
             self.stride *= 2;
+        }
+        if timestamp_ms > i64::MIN {
+            self.time_min_ms = Some(self.time_min_ms.map_or(timestamp_ms, |min| min.min(timestamp_ms)));
         }
         self.time_max_ms = Some(self.time_max_ms.map_or(timestamp_ms, |max| max.max(timestamp_ms)));
         self.fingerprint = take_in(self.fingerprint, (offset, position, timestamp_ms));
@@ -99,6 +104,11 @@ impl Index {
     /// Takes the entries out, because the segment is closed.
     pub(crate) fn close(&mut self) -> Places {
         core::mem::take(&mut self.places)
+    }
+
+    /// No message in the segment is older than this. `None`: it has none.
+    pub(crate) fn time_min_ms(&self) -> Option<i64> {
+        self.time_min_ms
     }
 
     /// The latest timestamp in the segment.

@@ -123,7 +123,7 @@ pub(crate) struct Segment {
     pub(crate) removed: u64,
     /// How many unconfirmed messages it had when it was packed. `None`: it was not packed since the start.
     pub(crate) kept: Option<u64>,
-    /// How often it was healed since the start. That can move its frames.
+    /// How often it was healed or rewritten since the start. That can move its frames.
     pub(crate) heals: u32,
     pub(crate) checked: Checked,
 }

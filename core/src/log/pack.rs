@@ -12,10 +12,10 @@
 //! Only closed segments are packed. So there are no runs in the last segment, which recovery searches byte by byte.
 //! Before messages are removed, the ids of their publishes are stored, as when the log start moves (P16).
 
+mod output;
+
 use crate::effect::{FileId, IoError};
-use crate::format::frame::{self, Frame, Kind, Salt};
 use crate::format::layout;
-use crate::format::message::Batch;
 use crate::format::scan::{Scan, Step};
 use crate::io::Io;
 use crate::log::compact::Keys;
@@ -26,6 +26,7 @@ use alloc::rc::Rc;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
+use output::Output;
 
 const READ_BYTES: u64 = 1 << 20;
 /// How many bytes are written between two forces of the new file. One force of the whole file would delay the forces
@@ -202,18 +203,18 @@ async fn write(
     keep: &Keep,
     file: FileId,
 ) -> Result<Option<Written>, IoError> {
-    let (old, length, salt, durable, mut index) = {
+    let (old, length, salt, index) = {
         let log = log.borrow();
         let Some(segment) = log.segment_of(base).filter(|segment| segment.base == base) else { return Ok(None) };
-        (segment.file, segment.end, segment.salt, log.durable(), log.indexes.new_index())
+        (segment.file, segment.end, segment.salt, log.indexes.new_index())
     };
     let mut scan = Scan::new(salt, 0, base);
-    let mut out = Out { bytes: Vec::new(), position: 0, run: None, removed: 0, salt, durable };
+    let mut out = Output::new(salt, index, io.now().wall_ms);
     let (mut read_to, mut written, mut forced) = (0, 0, 0);
     while scan.position() < length {
         match scan.step() {
             Step::Frame { frame, .. } => {
-                out.take(&frame, keep, io.now().wall_ms, &mut index);
+                out.take(&frame, keep, end);
                 continue;
             }
             Step::NeedBytes(_) => {}
@@ -238,14 +239,15 @@ async fn write(
     if scan.expected() != end {
         return Err(damaged(length, base, "the segment ends too early"));
     }
-    out.end_run(io.now().wall_ms, &mut index);
+    out.end_run();
     flush(io, file, &mut out, written).await?;
+    let Output { position, mut index, removed, .. } = out;
     io.force(file).await?;
     index.close();
-    Ok(Some((out.position, index, out.removed)))
+    Ok(Some((position, index, removed)))
 }
 
-async fn flush(io: &Io, file: FileId, out: &mut Out, written: u64) -> Result<u64, IoError> {
+async fn flush(io: &Io, file: FileId, out: &mut Output, written: u64) -> Result<u64, IoError> {
     if out.bytes.is_empty() {
         return Ok(written);
     }
@@ -259,83 +261,6 @@ fn damaged(position: u64, base: u64, what: &str) -> IoError {
     let kind = crate::effect::IoErrorKind::Other;
     IoError { kind, detail: format!("segment {base} has damage at position {position} ({what}); run plimsoll verify") }
 }
-
-/// The part of the new file that is not written yet.
-struct Out {
-    bytes: Vec<u8>,
-    /// Where the next frame begins.
-    position: u64,
-    /// Consecutive offsets that are removed, and have no run yet.
-    run: Option<Range<u64>>,
-    removed: u64,
-    salt: Salt,
-    durable: u64,
-}
-
-impl Out {
-    fn take(&mut self, frame: &Frame<'_>, keep: &Keep, wall_ms: i64, index: &mut Index) {
-        let end = frame.offset + frame.count;
-        let goes = match frame.kind {
-            // Padding was needed only for an earlier force.
-            Kind::Padding => return,
-            Kind::RemovedRun => true,
-            Kind::Message | Kind::Batch => match keep {
-                Keep::Offsets(live) => within(live, frame.offset..end).is_empty(),
-                Keep::Latest(keys) if frame.visit_messages(|offset, it| keys.keep(offset, &it)) == Some(false) => {
-                    return self.split(frame, keys, wall_ms, index);
-                }
-                Keep::Latest(_) => false,
-            },
-            Kind::LostRun | Kind::QueueOperation => false,
-        };
-        if goes {
-            return self.remove(frame.offset..end);
-        }
-        self.end_run(wall_ms, index);
-        index.note_frame(self.position, frame);
-        frame::seal(&mut self.bytes, self.salt, frame.offset, frame.payload);
-        self.position += frame.size() as u64;
-    }
-
-    fn remove(&mut self, offsets: Range<u64>) {
-        self.run = Some(self.run.take().map_or(offsets.start, |run| run.start)..offsets.end);
-    }
-
-    /// Makes a frame of each row of messages that stay.
-    fn split(&mut self, frame: &Frame<'_>, keys: &Keys, wall_ms: i64, index: &mut Index) {
-        let mut messages = frame.messages().into_iter().flatten().peekable();
-        while let Some(first) = messages.peek().map(|(offset, _)| *offset) {
-            let mut piece = Batch::default();
-            while let Some((_, message)) = messages.next_if(|(offset, message)| keys.keep(*offset, message)) {
-                piece.push_stored(&message);
-            }
-            if piece.count() == 0 {
-                messages.next();
-                self.remove(first..first + 1);
-                continue;
-            }
-            self.end_run(wall_ms, index);
-            let at = self.bytes.len();
-            frame.encode_piece(&mut self.bytes, self.salt, first, &piece);
-            index.note(first, self.position, frame.stamped_ms());
-            self.position += (self.bytes.len() - at) as u64;
-        }
-    }
-
-    fn end_run(&mut self, wall_ms: i64, index: &mut Index) {
-        let Some(run) = self.run.take() else { return };
-        let count = run.end - run.start;
-        index.note(run.start, self.position, i64::MIN);
-        frame::encode(&mut self.bytes, self.salt, run.start, self.durable, Kind::RemovedRun as u8, wall_ms, |out| {
-            out.extend_from_slice(&count.to_be_bytes());
-        });
-        self.position += RUN_BYTES;
-        self.removed += count;
-    }
-}
-
-/// The size of a frame for a run.
-const RUN_BYTES: u64 = (frame::OVERHEAD_BYTES + 8) as u64;
 
 /// Uses the new file in place of the old one. Returns the id of the old file.
 pub(crate) fn replace(
@@ -355,6 +280,7 @@ pub(crate) fn replace(
     log.retention.due = true;
     let before = core::mem::replace(&mut segment.end, end);
     (segment.index, segment.removed, segment.kept, segment.checked) = (index, removed, Some(live), Checked::Whole);
+    segment.heals += 1;
     let old = core::mem::replace(&mut segment.file, file);
     log.resize(end, before);
     Some(old)

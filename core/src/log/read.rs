@@ -497,7 +497,7 @@ impl Sink {
     }
 }
 
-fn corrupt(log: &SharedLog, offset: u64, base: u64, position: u64, what: &str) -> RequestError {
+pub(super) fn corrupt(log: &SharedLog, offset: u64, base: u64, position: u64, what: &str) -> RequestError {
     let log = log.borrow();
     log.mending.unreadable.set(Some(offset));
     RequestError::new(

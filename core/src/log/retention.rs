@@ -162,8 +162,8 @@ impl Log {
         self.rules.retain_ms.map(|ms| wall_ms.saturating_sub(ms as i64))
     }
 
-    /// Time has passed: closes the active segment if it has taken messages for too long, or if all its messages are too
-    /// old.
+    /// Time has passed: closes the active segment if it has taken messages for too long, if all its messages are too
+    /// old, or if one must be compacted.
     pub(crate) fn age(&mut self, now: Now) {
         self.retention.due = true;
         let is_empty = self.next() == self.active().base;
@@ -171,14 +171,14 @@ impl Log {
         let roll_ns = self.rules.roll_ms.map(|ms| ms.saturating_mul(1_000_000));
         let since_ns = self.retention.active_since_ns.unwrap_or(now.monotonic_ns);
         let is_due = roll_ns.is_some_and(|roll_ns| now.monotonic_ns - since_ns >= roll_ns);
-        if !is_empty && !self.deleting && (is_due || is_old) {
+        if !is_empty && !self.deleting && (is_due || is_old || self.is_overdue(self.active(), now.wall_ms)) {
             self.want_roll();
         }
     }
 
     /// How often [`Log::age`] must be called, in milliseconds. `None`: never.
     pub(crate) fn age_interval_ms(&self) -> Option<u64> {
-        [self.rules.retain_ms, self.rules.roll_ms].into_iter().flatten().min()
+        [self.rules.retain_ms, self.rules.roll_ms, self.rules.compact_max_lag_ms].into_iter().flatten().min()
     }
 
     /// Asks for the removal of the oldest segments, until this many bytes are free. If that takes the active segment

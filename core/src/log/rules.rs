@@ -5,7 +5,7 @@ use crate::config::Config;
 use crate::format::layout;
 use crate::log::dedup::Window;
 use crate::protocol::Level;
-use crate::settings::{Policy, Setting};
+use crate::settings::{Policy, Setting, SettingV2};
 
 /// For a topic they come from its settings, for a journal from the configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -24,6 +24,8 @@ pub(crate) struct Rules {
     pub(crate) retain_consumed: bool,
     /// How long a segment takes new messages, in milliseconds.
     pub(crate) roll_ms: Option<u64>,
+    /// A segment is closed for compaction when its oldest message is this many milliseconds old.
+    pub(crate) compact_max_lag_ms: Option<u64>,
     /// The largest size of the log, in bytes.
     pub(crate) capacity_bytes: Option<u64>,
     /// If there is no room for a new message, the oldest ones are removed. `false`: the new one is refused.
@@ -68,6 +70,7 @@ impl Rules {
             retain_bytes: policy.bound(Setting::RetainBytes),
             retain_consumed: policy.get(Setting::RetainConsumed) == 1,
             roll_ms: policy.bound(Setting::RollMs),
+            compact_max_lag_ms: policy.bound(Setting::Compact).and(policy.bound(SettingV2::CompactMaxLagMs)),
             capacity_bytes: policy.bound(Setting::CapacityBytes),
             drops_oldest: policy.get(Setting::OnFull) == 1,
             dedup: Window::new(policy, config),
@@ -89,6 +92,7 @@ impl Rules {
             retain_bytes: None,
             retain_consumed: false,
             roll_ms: None,
+            compact_max_lag_ms: None,
             capacity_bytes: None,
             drops_oldest: false,
             dedup: Window::NONE,

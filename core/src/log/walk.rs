@@ -10,7 +10,7 @@ use bytes::Bytes;
 pub(super) const READ_BYTES_MIN: u64 = 4 << 10;
 pub(super) const READ_BYTES_MAX: u64 = 1 << 20;
 
-/// Identifies a segment until it is packed or healed. Packing moves the frames, and increases `removed`.
+/// Identifies a segment until it is packed or healed, which moves its frames.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Origin {
     pub(crate) base: u64,

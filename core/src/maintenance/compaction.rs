@@ -1,6 +1,7 @@
 //! Compaction: chooses the topic for the next pass, and leads that through the segments. `log/compact.rs` says what a pass is.
 //!
 //! One pass runs at a time. How far a topic is compacted is known only in memory, so the first pass after a start reads all of it.
+//! That also finds the stamps of its tombstones.
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -24,8 +25,10 @@ const LOOK_MS: u64 = 1_000;
 const RETRY_MS: u64 = 30_000;
 /// The most keys of one pass.
 const KEYS_MAX: u64 = 1 << 20;
+/// A pass reads the whole topic, so at most this many begin for tombstones alone within `tombstone-ms`.
+const TOMBSTONE_PASSES: u64 = 8;
 
-/// The keys of a pass, and the offset of the next message that has to go.
+/// The keys of a pass, and the offset of the next message that has to go or needs a stamp.
 type Found = (Rc<Keys>, Option<u64>);
 
 /// See the module.
@@ -43,13 +46,14 @@ pub(super) struct Compaction {
 struct Progress {
     /// No message below this offset replaces another one any more.
     clean: u64,
-    /// That was so at this time for the messages below this offset, among which are tombstones.
-    tombstones: Option<(Instant, u64)>,
+    /// The time of the oldest stamp of a tombstone below that offset.
+    oldest_stamp_ms: Option<i64>,
+    /// No pass begins for tombstones alone before this time.
+    tombstones_not_before: Instant,
     not_before: Instant,
 }
 
 struct Pass {
-    removes_tombstones: bool,
     /// With the offset of a message that has to go, until its segment is rewritten.
     found: Option<(Rc<Keys>, u64)>,
     /// Where it goes on after that.
@@ -82,27 +86,30 @@ impl Compaction {
         for partition in behind.into_iter().chain(before) {
             let Some((lag_ms, tombstone_ms)) = partition.compaction() else { continue };
             let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
-            let newest_ms = if lag_ms == 0 { i64::MAX } else { cx.io.now().wall_ms.saturating_sub_unsigned(lag_ms) };
-            let (end, is_worthwhile) = log.borrow().to_compact(progress.clean, newest_ms);
-            let expired = progress.tombstones.filter(|(since, _)| cx.now().ms_since(*since) >= tombstone_ms);
-            let is_due = is_worthwhile || expired.is_some();
+            let (end, is_worthwhile) = log.borrow().to_compact(progress.clean, lag_ms);
+            let expired_ms = cx.io.now().wall_ms.saturating_sub_unsigned(tombstone_ms);
+            let has_expired = progress.oldest_stamp_ms.is_some_and(|since_ms| since_ms <= expired_ms);
+            let is_due = is_worthwhile || (has_expired && progress.tombstones_not_before <= cx.now());
             if is_due && !is_packing && progress.not_before <= cx.now() {
+                if has_expired {
+                    progress.tombstones_not_before = cx.now().after_ms(tombstone_ms / TOMBSTONE_PASSES);
+                }
                 let new = progress.clean..end;
-                return self.begin(cx, log, new, expired.map(|(_, below)| below));
+                return self.begin(cx, log, new, expired_ms);
             }
-            waits |= is_due || progress.tombstones.is_some() || end < log.active_base().0;
+            let becomes_overdue = end > progress.clean && log.borrow().has_max_lag();
+            waits |= is_due || becomes_overdue || progress.oldest_stamp_ms.is_some() || end < log.active_base().0;
         }
         if waits {
             self.look_soon(cx, partitions);
         }
     }
 
-    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: core::ops::Range<u64>, tombstones_below: Option<u64>) {
+    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: core::ops::Range<u64>, expired_ms: i64) {
         self.last = log.key().partition;
-        let removes_tombstones = tombstones_below.is_some();
-        self.pass = Some(Pass { removes_tombstones, found: None, rewriting: None });
+        self.pass = Some(Pass { found: None, rewriting: None });
         log.borrow_mut().begin_pass();
-        let mut keys = Keys::new(&log.borrow(), tombstones_below.unwrap_or(0), cx.memory.part(Use::State));
+        let mut keys = Keys::new(&log.borrow(), expired_ms, cx.memory.part(Use::State));
         let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(Use::State) / 4 / KEY_BYTES).max(1);
         let shared = log.shared();
         self.tasks.spawn(cx, log.in_use(), |io| async move {
@@ -125,9 +132,7 @@ impl Compaction {
             Ok((keys, Some(offset))) => pass.found = Some((keys, offset)),
             Ok((keys, None)) => {
                 let progress = self.topics.entry(self.last).or_default();
-                let waiting = progress.tombstones.filter(|_| !pass.removes_tombstones);
-                progress.tombstones = waiting.or(keys.has_tombstones.get().then_some((cx.now(), keys.end)));
-                progress.clean = keys.end;
+                (progress.clean, progress.oldest_stamp_ms) = (keys.end, keys.oldest_stamp_ms.get());
                 self.end(cx, partitions, 0);
             }
             Err(damage) => {
@@ -180,6 +185,6 @@ impl Compaction {
 }
 
 async fn next_to_go(reader: Reader, keys: Rc<Keys>, from: u64) -> Result<Found, RequestError> {
-    let found = reader.find(from..keys.end, |offset, message| !keys.keep(offset, message)).await?;
+    let found = reader.next_to_change(&keys, from).await?;
     Ok((keys, found))
 }

@@ -25,9 +25,10 @@ enum Form {
 
 const POLICIES: [&str; 3] = ["delete", "compact", "compact,delete"];
 
-static MAPPED: [(&str, SettingV2, Form); 7] = [
+static MAPPED: [(&str, SettingV2, Form); 8] = [
     ("cleanup.policy", SettingV2::V1(Setting::Compact), Form::Policy),
     ("delete.retention.ms", SettingV2::V1(Setting::TombstoneMs), Form::Number),
+    ("max.compaction.lag.ms", SettingV2::CompactMaxLagMs, Form::Bound(i64::MAX)),
     ("max.message.bytes", SettingV2::V1(Setting::MaxMessageBytes), Form::Number),
     ("min.compaction.lag.ms", SettingV2::V1(Setting::CompactLagMs), Form::Number),
     ("retention.bytes", SettingV2::V1(Setting::RetainBytes), Form::Bound(-1)),

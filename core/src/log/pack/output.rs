@@ -1,0 +1,138 @@
+//! Builds the frames of a rewritten segment from those of the old one.
+
+use super::{Keep, within};
+use crate::format::frame::{self, Frame, Kind, Salt};
+use crate::format::message::Batch;
+use crate::format::packed::Stamp;
+use crate::log::compact::{Fate, Keys};
+use crate::log::index::Index;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+/// The new file.
+pub(super) struct Output {
+    /// The part that is not written yet.
+    pub(super) bytes: Vec<u8>,
+    /// Where the next frame begins.
+    pub(super) position: u64,
+    pub(super) index: Index,
+    /// How many offsets its runs stand for.
+    pub(super) removed: u64,
+    /// Consecutive offsets that are removed, and have no run yet.
+    run: Option<Range<u64>>,
+    /// The last stamp of the old file, and of the new one.
+    stamp_read: Option<Stamp>,
+    stamp_written: Option<Stamp>,
+    salt: Salt,
+    wall_ms: i64,
+}
+
+impl Output {
+    pub(super) fn new(salt: Salt, index: Index, wall_ms: i64) -> Output {
+        Output {
+            bytes: Vec::new(),
+            position: 0,
+            index,
+            removed: 0,
+            run: None,
+            stamp_read: None,
+            stamp_written: None,
+            salt,
+            wall_ms,
+        }
+    }
+
+    /// Takes the next frame of a segment whose offsets end at `segment_end`.
+    pub(super) fn take(&mut self, frame: &Frame<'_>, keep: &Keep, segment_end: u64) {
+        let offsets = frame.offset..frame.offset + frame.count;
+        match (frame.kind, keep) {
+            // Other padding was needed only for an earlier force.
+            (Kind::Padding, _) => self.stamp_read = Stamp::of(frame).or(self.stamp_read),
+            (Kind::RemovedRun, _) => self.remove(offsets),
+            (Kind::Message | Kind::Batch, Keep::Latest(keys)) => self.compact(frame, keys, segment_end),
+            (Kind::Message | Kind::Batch, Keep::Offsets(live)) if within(live, offsets.clone()).is_empty() => {
+                self.remove(offsets);
+            }
+            _ => self.copy(frame, self.stamp_read),
+        }
+    }
+
+    /// Makes a frame of each row of messages that stay.
+    fn compact(&mut self, frame: &Frame<'_>, keys: &Keys, segment_end: u64) {
+        let read = self.stamp_read;
+        let (mut stamp, mut is_whole) = (read, true);
+        for (offset, message) in frame.messages().into_iter().flatten() {
+            match keys.fate(offset, &message, read) {
+                Fate::Stays => {}
+                Fate::NeedsStamp => {
+                    let new = Stamp { since_ms: self.wall_ms, end: keys.end.min(segment_end) };
+                    keys.note(new);
+                    stamp = Some(new);
+                }
+                Fate::Replaced | Fate::Expired => is_whole = false,
+            }
+        }
+        if is_whole {
+            return self.copy(frame, stamp);
+        }
+        let (mut piece, mut first, mut has_tombstone) = (Batch::default(), frame.offset, false);
+        for (offset, message) in frame.messages().into_iter().flatten() {
+            if let Fate::Stays | Fate::NeedsStamp = keys.fate(offset, &message, read) {
+                piece.push_stored(&message);
+                has_tombstone |= message.is_null();
+                continue;
+            }
+            self.push_piece(frame, first, &piece, stamp.filter(|_| has_tombstone));
+            self.remove(offset..offset + 1);
+            (piece, first, has_tombstone) = (Batch::default(), offset + 1, false);
+        }
+        self.push_piece(frame, first, &piece, stamp.filter(|_| has_tombstone));
+    }
+
+    /// `stamp`: for its tombstones, if it has any.
+    fn copy(&mut self, frame: &Frame<'_>, stamp: Option<Stamp>) {
+        let has_tombstone = || frame.visit_messages(|_, message| !message.is_null()) == Some(false);
+        self.begin_frame(frame.offset, stamp.filter(|_| has_tombstone()));
+        self.index.note_frame(self.position, frame);
+        self.append(|bytes, salt| frame::seal(bytes, salt, frame.offset, frame.payload));
+    }
+
+    fn push_piece(&mut self, frame: &Frame<'_>, first: u64, piece: &Batch, stamp: Option<Stamp>) {
+        if piece.count() > 0 {
+            self.begin_frame(first, stamp);
+            self.index.note(first, self.position, frame.stamped_ms());
+            self.append(|bytes, salt| frame.encode_piece(bytes, salt, first, piece));
+        }
+    }
+
+    /// Appends what must come before a frame with this offset.
+    fn begin_frame(&mut self, offset: u64, stamp: Option<Stamp>) {
+        self.end_run();
+        if let Some(stamp) = stamp.filter(|stamp| offset < stamp.end && self.stamp_written != Some(*stamp)) {
+            self.append(|bytes, salt| stamp.encode(bytes, salt, offset));
+            self.stamp_written = Some(stamp);
+        }
+    }
+
+    fn remove(&mut self, offsets: Range<u64>) {
+        self.run = Some(self.run.take().map_or(offsets.start, |run| run.start)..offsets.end);
+    }
+
+    pub(super) fn end_run(&mut self) {
+        let Some(run) = self.run.take() else { return };
+        let (count, wall_ms) = (run.end - run.start, self.wall_ms);
+        self.index.note(run.start, self.position, i64::MIN);
+        self.append(|bytes, salt| {
+            frame::encode(bytes, salt, run.start, run.start, Kind::RemovedRun as u8, wall_ms, |out| {
+                out.extend_from_slice(&count.to_be_bytes());
+            });
+        });
+        self.removed += count;
+    }
+
+    fn append(&mut self, encode: impl FnOnce(&mut Vec<u8>, Salt)) {
+        let before = self.bytes.len();
+        encode(&mut self.bytes, self.salt);
+        self.position += (self.bytes.len() - before) as u64;
+    }
+}
