@@ -75,6 +75,11 @@ impl Memory {
         }
     }
 
+    /// What all uses take together.
+    pub(crate) fn used(&self) -> u64 {
+        self.0.accounts.iter().map(Account::bytes).sum()
+    }
+
     /// How many bytes are left for this use.
     pub(crate) fn left(&self, of: Use) -> u64 {
         self.limit(of).saturating_sub(self.account(of).bytes())

@@ -12,7 +12,8 @@ use crate::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltK
 use crate::format::layout;
 use crate::io::{Home, IoResult, Owner, TaskId};
 use crate::log::{LogHandle, Trouble};
-use crate::operation::ReplyAt;
+use crate::notice::Notice;
+use crate::operation::{Cause, ReplyAt};
 use crate::partition::Partitions;
 use crate::protocol::Level;
 use crate::recovery::reading::list_or_nothing;
@@ -40,6 +41,8 @@ pub(crate) struct Replication {
     is_writing_heartbeat: bool,
     /// The broker stops, and has begun to end the last run.
     is_ending: bool,
+    /// What [`Replication::has_enough_copies`] said last.
+    had_enough_copies: bool,
 }
 
 /// The result of a task.
@@ -73,6 +76,7 @@ impl Replication {
             is_watching: false,
             is_writing_heartbeat: false,
             is_ending: false,
+            had_enough_copies: false,
         })
     }
 
@@ -196,6 +200,18 @@ impl Replication {
         self.copies.borrow_mut().hurry();
     }
 
+    /// Whether a message that is stored now can be expected to become replicated.
+    pub(crate) fn has_enough_copies(&self) -> bool {
+        self.copies.borrow().is_replicating() && !self.is_detached()
+    }
+
+    fn wake_if_enough_copies(&mut self, cx: &mut Context) {
+        let has_enough = self.has_enough_copies();
+        if !mem::replace(&mut self.had_enough_copies, has_enough) && has_enough {
+            cx.notify(Notice::Wake(Cause::Copies));
+        }
+    }
+
     /// Sends this reply when the copies have everything that is durable now.
     pub(crate) fn hold(&mut self, cx: &Context, reply: ReplyAt) {
         self.copies.borrow_mut().hold_reply(cx.now().0, reply);
@@ -211,6 +227,7 @@ impl Replication {
 
     /// Answers what enough copies have now, and begins a new run if other copies are answered for.
     pub(crate) fn acknowledge(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.wake_if_enough_copies(cx);
         let (mut copies, now) = (self.copies.borrow_mut(), cx.now());
         while let Some((key, mark)) = copies.next_mark(now.0) {
             partitions
@@ -267,6 +284,7 @@ impl Replication {
         if is_store_silent || !self.copies.borrow().is_replicating() {
             self.stop_waiting(cx, partitions);
         }
+        self.wake_if_enough_copies(cx);
     }
 
     /// Writes a heartbeat into the object store, for standbys. So a broker that serves nobody finds out too that another

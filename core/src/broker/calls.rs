@@ -43,7 +43,8 @@ impl Calls<'_> {
                 let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
                 Ok(Outcome::told(Told::Producer(random as u64)))
             }
-            Ask::Append(place, batch) => {
+            Ask::May(..) => Ok(Outcome::told(Told::Done)),
+            Ask::Append(place, batch, _) => {
                 cx.can_reach(batch.level)?;
                 let partition = partitions.at(place)?;
                 let (id, appended) = (partition.id(), partition.append(cx, op, batch));

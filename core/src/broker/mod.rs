@@ -170,6 +170,11 @@ impl Broker {
         if self.has_turns() { Some(self.cx.now().0) } else { next() }
     }
 
+    /// How many bytes of `--memory` are in use (P13).
+    pub fn memory_bytes(&self) -> u64 {
+        self.cx.memory.used()
+    }
+
     /// Passes an event to the owner that it concerns.
     #[inline]
     fn apply(&mut self, event: Event) {

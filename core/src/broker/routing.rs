@@ -14,7 +14,7 @@ use crate::format::{layout, names};
 use crate::log::admit::only_for_commits;
 use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
 use crate::partition::no_topic;
-use crate::protocol::{Ask, Hello, Level, Publish, Reply, Request, Ticket, Transaction, name_of};
+use crate::protocol::{Ask, Hello, Level, Place, Publish, Reply, Request, Ticket, Transaction, name_of};
 use crate::session::audit_request;
 use crate::settings::Settings;
 use alloc::boxed::Box;
@@ -129,8 +129,27 @@ impl Broker {
         {
             return creation;
         }
+        if let Ask::Append(place, batch, wait_ms) = ask
+            && self.lacks_copies_for(place, batch)?
+        {
+            if *wait_ms == 0 || op.caller.has_ended() {
+                return Ok(Outcome::Done(Reply::nothing()));
+            }
+            let deadline = Some(self.cx.now().after_ms(*wait_ms));
+            return Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }));
+        }
         let Broker { cx, partitions, catalogue, coordinator, .. } = self;
         Calls { cx, partitions, catalogue, coordinator }.run(op, ask)
+    }
+
+    /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so each attempt
+    /// would store it once more. One that is stored already must not be said to be refused.
+    fn lacks_copies_for(&mut self, place: &Place, batch: &Publish) -> Result<bool, RequestError> {
+        let is_short = self.replication.as_ref().is_some_and(|replication| !replication.has_enough_copies());
+        if !is_short || !batch.level.definition().needs_copies {
+            return Ok(false);
+        }
+        Ok(self.partitions.at(place)?.log().borrow().known(batch).is_none())
     }
 
     /// Begins to create the missing topic of a publish. `None`: the settings don't allow that.
@@ -258,11 +277,14 @@ impl Broker {
         self.cx.outbox.answer(id, Reply::nothing());
     }
 
-    /// A client has closed its sending side. Waits without a limit end now.
+    /// A client has closed its sending side. Waits without a limit end now. So do those for copies: a producer that has
+    /// given up its connection sends the batch again on another one.
     pub(super) fn input_ended(&mut self, connection: ConnectionId) {
         self.sessions.input_ended(connection);
         for id in self.sessions.caller(connection).map(Caller::waiting).unwrap_or_default() {
-            if self.waits.get(id).is_some_and(|parked| matches!(*parked.request, Request::Await { .. })) {
+            let ends =
+                |parked: &Parked| matches!(*parked.request, Request::Await { .. }) || parked.causes == [Cause::Copies];
+            if self.waits.get(id).is_some_and(ends) {
                 self.give_up(id);
             }
         }

@@ -30,6 +30,8 @@ pub(crate) enum Cause {
     CommitLog,
     /// The snapshot was removed.
     Snapshot,
+    /// There are enough copies again.
+    Copies,
     /// It never happens, so only the deadline ends the wait.
     Nothing,
 }
@@ -40,7 +42,8 @@ impl Cause {
         match self {
             Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
             Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
-            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot | Cause::Nothing => None,
+            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot => None,
+            Cause::Copies | Cause::Nothing => None,
         }
     }
 

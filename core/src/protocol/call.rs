@@ -3,6 +3,7 @@
 
 use super::script::Client;
 use super::{Messages, Publish, Reply, Request, TopicRef, name_of};
+use crate::access::Right;
 use crate::error::RequestError;
 use crate::settings::{DefinitionV2, Origin};
 use alloc::boxed::Box;
@@ -37,7 +38,9 @@ impl Call {
             Ask::Ensure(topic) => ("CREATE", Some(topic)),
             Ask::Contents { topic, .. } => ("STATUS", Some(topic)),
             Ask::Producer => ("PUB", None),
-            Ask::Append(place, _) => ("PUB", Some(&place.topic)),
+            Ask::May(Right::Publish, topic) => ("PUB", Some(topic)),
+            Ask::May(_, topic) => ("ALTER", Some(topic)),
+            Ask::Append(place, ..) => ("PUB", Some(&place.topic)),
             Ask::Slice { place, .. } => ("READ", Some(&place.topic)),
             Ask::Await { places, .. } => ("READ", places.first().map(|(place, _)| &*place.topic)),
             Ask::Locate { place, .. } => ("FIND", Some(&place.topic)),
@@ -76,8 +79,11 @@ pub(crate) enum Ask {
     },
     /// A new number for a producer.
     Producer,
-    /// A publish that waits for room, and that has to be the next one of its producer.
-    Append(Place, Publish),
+    /// Does nothing but check a right for a topic.
+    May(Right, Arc<str>),
+    /// A publish that waits for room, and that has to be the next one of its producer. If there are too few copies for its level, it
+    /// waits for them for so many milliseconds. Then nothing is stored, and the reply is one without messages.
+    Append(Place, Publish, u64),
     /// The marks of a partition, and its messages from an offset on. There is at least one, unless `bytes_max` is 0.
     Slice {
         place: Place,

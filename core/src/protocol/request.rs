@@ -134,7 +134,7 @@ impl Request {
             }
             Request::Confirm { offsets, .. } | Request::Cancel { offsets, .. } => 8 * offsets.len() as u64,
             Request::Call(call) => match call.ask() {
-                Ask::Append(_, Publish { content: Content::Batch(batch), .. }) => batch.size() as u64,
+                Ask::Append(_, Publish { content: Content::Batch(batch), .. }, _) => batch.size() as u64,
                 Ask::Await { places, .. } => 256 * places.len() as u64,
                 _ => 0,
             },

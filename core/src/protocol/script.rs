@@ -64,11 +64,17 @@ impl Client {
     /// The same for a script that tells added codes apart.
     pub(crate) async fn call_v2(&self, request: Request) -> Result<Reply, RequestErrorV2> {
         self.step(Step::Run(0, request)).await;
-        self.next().await.1
+        // The replies to requests that it has begun stay.
+        let take = || {
+            let mut replies = self.0.replies.borrow_mut();
+            let at = replies.iter().rposition(|(index, _)| *index == 0)?;
+            replies.remove(at)
+        };
+        poll_fn(|_| take().map_or(Poll::Pending, Poll::Ready)).await.1
     }
 
-    /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. The next request of the connection
-    /// begins when the script waits. It has to take all replies before it ends, or [calls](Client::call) again.
+    /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. If the request has to wait, so does
+    /// the script. The next request of the connection begins when the script waits for a reply. It has to take all before it ends.
     pub(crate) async fn begin(&self, index: u32, request: Request) {
         self.step(Step::Run(index, request)).await;
     }

@@ -174,7 +174,8 @@ impl Session {
     /// The next request of any script that can go on, or the work that one has done instead.
     pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<Result<(Ticket, Request), u64>> {
         loop {
-            match self.scripts.advance(cx.io.now(), |number| self.replies.are_due_before(number))? {
+            let is_first = |number| self.replies.are_due_before(number);
+            match self.scripts.advance(cx.io.now(), self.caller.is_blocked(), is_first)? {
                 (number, Step::Run(index, next)) => {
                     let request = scripts::operation(number, index);
                     return Some(Ok((Ticket { connection: self.caller.connection(), request }, next)));

@@ -70,7 +70,8 @@ fn may_ask(cx: &Context, ask: &Ask, rights: &Rights) -> bool {
         // Without `--auto-create on`, the second of these is checked again.
         Ask::Ensure(topic) => rights.allow(Right::Publish, topic) || rights.allow(Right::Manage, topic),
         Ask::Contents { topic, .. } => rights.allow(Right::Observe, cx.topic_of(topic)),
-        Ask::Append(place, _) => rights.allow(Right::Publish, &place.topic),
+        Ask::May(right, topic) => rights.allow(*right, topic),
+        Ask::Append(place, ..) => rights.allow(Right::Publish, &place.topic),
         Ask::Slice { place, .. } | Ask::Locate { place, sought: Sought::Time(_) | Sought::Latest, .. } => {
             rights.allow(Right::Consume, &place.topic)
         }

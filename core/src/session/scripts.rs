@@ -9,6 +9,8 @@ use core::mem;
 
 /// The memory for the state of a script (P13).
 const SCRIPT_BYTES: u64 = 2 << 10;
+/// The most operations under way. The results of all can come in one event (P13).
+const OPERATIONS_MAX: usize = 4096;
 /// No connection lives for so many requests that their numbers need more bits.
 const NUMBER_BITS: u32 = 44;
 
@@ -29,6 +31,11 @@ pub(super) struct Scripts {
     ready: VecDeque<u64>,
     /// The one with [`Order::Alone`], if it has not begun.
     waiting: Option<u64>,
+    /// The one that has just begun an operation beside others. It goes on only when its session could run another request: otherwise
+    /// one request could make thousands of operations wait, and each cause that happens would run them all again (P13).
+    beginning: Option<u64>,
+    /// How many operations have no result yet.
+    operations: usize,
     /// What all of them keep.
     bytes: u64,
 }
@@ -64,7 +71,8 @@ impl Scripts {
     /// Whether the next request has to wait. Nothing follows a script that runs alone, so only the last one can be such.
     #[inline]
     pub(super) fn block(&self) -> bool {
-        !self.is_empty() && self.running.values().next_back().is_some_and(|last| last.script.order() == Order::Alone)
+        let is_alone = |last: &Running| last.script.order() == Order::Alone;
+        !self.is_empty() && (self.beginning.is_some() || self.running.values().next_back().is_some_and(is_alone))
     }
 
     pub(super) fn memory(&self) -> u64 {
@@ -92,24 +100,38 @@ impl Scripts {
         let has_ended =
             matches!(output, Output::Reply(_) | Output::Refused(_) | Output::Published { .. } | Output::Release);
         if has_ended {
+            self.operations -= 1;
             running.script.give(index, running.result.take().expect("an operation has a result"));
             self.ready.extend((!mem::replace(&mut running.is_ready, true)).then_some(number));
         }
         has_ended
     }
 
-    /// Lets the next script go on. `is_first`: whether all replies before the one with this number are ready.
-    pub(super) fn advance(&mut self, now: Now, is_first: impl FnOnce(u64) -> bool) -> Option<(u64, Step)> {
-        let number = self.ready.pop_front().or_else(|| self.waiting.take_if(|number| is_first(*number)))?;
+    /// Lets the next script go on. `is_first`: whether all replies before the one with this number are ready. `is_blocked`: an
+    /// operation of the session waits.
+    pub(super) fn advance(
+        &mut self,
+        now: Now,
+        is_blocked: bool,
+        is_first: impl FnOnce(u64) -> bool,
+    ) -> Option<(u64, Step)> {
+        let may_begin = !is_blocked && self.operations < OPERATIONS_MAX;
+        let number = self.ready.pop_front().or_else(|| self.beginning.take_if(|_| may_begin));
+        let number = number.or_else(|| self.waiting.take_if(|number| is_first(*number)))?;
         let Running { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
         self.bytes -= script.bytes();
         let step = script.advance(now);
         *is_ready = matches!(step, Step::Run(1.., _) | Step::Pause(_));
+        self.operations += usize::from(matches!(step, Step::Run(..)));
         if let Step::Done(_) = step {
             self.running.remove(&number);
-        } else {
-            self.bytes += script.bytes();
-            self.ready.extend(is_ready.then_some(number));
+            return Some((number, step));
+        }
+        self.bytes += script.bytes();
+        match step {
+            Step::Run(1.., _) => assert!(self.beginning.replace(number).is_none(), "the next request has waited"),
+            Step::Pause(_) => self.ready.push_back(number),
+            _ => {}
         }
         Some((number, step))
     }

@@ -116,7 +116,7 @@ impl Actor<'_> {
             parts.map(|it| (it.log, json!({"records": wire::from_bytes(&records::batch(it.sender, &it.records))})));
         // Without copies both promise the same.
         let acks = if self.random.chance(1, 4) && !logs.has_copies { 1 } else { -1 };
-        let body = json!({"acks": acks, "topics": topics(parts)});
+        let body = json!({"acks": acks, "timeout": 1000, "topics": topics(parts)});
         (!batches.is_empty()).then(|| self.command("Produce", body, Purpose::Produce(attempts)))
     }
 

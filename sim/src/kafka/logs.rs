@@ -132,6 +132,7 @@ impl Logs {
                 self.uncertain += 1;
                 return Ok(());
             }
+            NOT_ENOUGH_REPLICAS if self.has_copies => {}
             UNKNOWN_TOPIC_OR_PARTITION if !attempt.must_exist => {}
             KAFKA_STORAGE_ERROR if may_be_full => {}
             _ => return broken("P14", format!("batch {number} is refused: {reply}")),

@@ -17,6 +17,7 @@ pub(super) const OFFSET_METADATA_TOO_LARGE: i16 = 12;
 pub(super) const COORDINATOR_LOAD_IN_PROGRESS: i16 = 14;
 pub(super) const COORDINATOR_NOT_AVAILABLE: i16 = 15;
 pub(super) const INVALID_TOPIC: i16 = 17;
+pub(super) const NOT_ENOUGH_REPLICAS: i16 = 19;
 pub(super) const NOT_ENOUGH_REPLICAS_AFTER_APPEND: i16 = 20;
 pub(super) const INVALID_REQUIRED_ACKS: i16 = 21;
 pub(super) const ILLEGAL_GENERATION: i16 = 22;

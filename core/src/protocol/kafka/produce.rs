@@ -26,8 +26,9 @@ pub(super) async fn produce(x: &mut Exchange) -> Option<()> {
     if version >= 3 {
         request.nullable_string()?;
     }
-    let (acks, _timeout_ms, topics) = (request.i16()?, request.i32()?, request.partitions(Reader::shared_bytes)?);
+    let (acks, timeout_ms, topics) = (request.i16()?, request.i32()?, request.partitions(Reader::shared_bytes)?);
     x.request = Reader::default();
+    let deadline_ms = x.client.now_ms() + timeout_ms.max(0) as u64;
     let level = match acks {
         _ if version < 3 => Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "")),
         0 => Ok(Level::Accepted),
@@ -42,7 +43,7 @@ pub(super) async fn produce(x: &mut Exchange) -> Option<()> {
         for (index, bytes) in batches {
             parts.push(Part { order: None, result: None });
             let number = parts.len();
-            match prepare(x, &mut parts[number - 1], &level, place(&escaped, index), &bytes).await {
+            match prepare(x, &mut parts[number - 1], &level, place(&escaped, index), &bytes, deadline_ms).await {
                 Ok(append) => x.client.begin(number as u32, Request::Call(Call::new(append))).await,
                 Err(failure) => finish(x, &mut parts[number - 1], Err(failure)),
             }
@@ -80,6 +81,7 @@ async fn prepare(
     level: &Outcome<Level>,
     place: Outcome<Place>,
     bytes: &[u8],
+    deadline_ms: u64,
 ) -> Outcome<Ask> {
     let (level, place) = (level.clone()?, place?);
     part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
@@ -94,13 +96,17 @@ async fn prepare(
     }
     let content = Content::Batch(produced.convert(&x.client, x.bytes).await?);
     x.client.keep_only(x.bytes);
-    Ok(Ask::Append(place, Publish { topic: None, level, id: produced.id, content }))
+    let wait_ms = deadline_ms.saturating_sub(x.client.now_ms());
+    Ok(Ask::Append(place, Publish { topic: None, level, id: produced.id, content }, wait_ms))
 }
 
 fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {
     match checked(reply, Failure::of_topic)? {
         Reply::Published { offset, level, .. } if wanted.as_ref().is_ok_and(|wanted| level >= *wanted) => Ok(offset),
         Reply::Published { level, .. } => Err(Failure::of_level(NOT_ENOUGH_REPLICAS_AFTER_APPEND, level)),
+        Reply::Messages { .. } => {
+            Err(Failure::new(NOT_ENOUGH_REPLICAS, "there are too few copies; nothing was stored"))
+        }
         _ => unreachable!("it was a publish"),
     }
 }

@@ -94,6 +94,10 @@ impl Dialect {
     pub(super) fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
         match reply {
             Reply::Published { offset, level, batch } => published(out, *offset, *level, *batch, false),
+            // Clients know these words of Redis, and connect again later.
+            Reply::Error(error) if error.code == crate::error::Code::TooManyConnections => {
+                out.error("ERR", &alloc::format!("max number of clients reached: {}", error.sentence));
+            }
             Reply::Error(error) => match error.sentence.split_once(' ').filter(|(word, _)| WORDS.contains(word)) {
                 Some((word, rest)) => out.error(word, rest),
                 None => out.error(error.code.as_str(), &error.sentence),
