@@ -2,7 +2,7 @@
 
 use super::exchange::{Exchange, place, topic};
 use super::failure::*;
-use super::records;
+use super::records::{self, Room};
 use super::wire::{ByPartition, Reader};
 use crate::meter;
 use crate::protocol::{Ask, Belief, Place, Slice, Sought, Told};
@@ -72,7 +72,17 @@ async fn names_of(x: &Exchange, wanted: &[Wanted]) -> Vec<Outcome<Arc<str>>> {
         .collect()
 }
 
+/// The most bytes of a response beside its batches.
+fn bytes_beside_batches(wanted: &[Wanted]) -> usize {
+    const HEAD_BYTES: usize = 32;
+    const PARTITION_BYTES: usize = 42;
+    let of_topic = |topic: &Wanted| HEAD_BYTES + topic.name.len() + PARTITION_BYTES * topic.partitions.len();
+    HEAD_BYTES + wanted.iter().map(of_topic).sum::<usize>()
+}
+
 /// Writes what the partitions have now. If that is no message and no error, returns what to wait for.
+///
+/// Only the first record of the response can exceed the limit of the request, or that of its partition (KIP-74).
 async fn respond(
     x: &mut Exchange,
     wanted: &[Wanted],
@@ -80,26 +90,32 @@ async fn respond(
     max_bytes: i32,
 ) -> Option<Vec<(Place, u64)>> {
     let (version, mut waiting) = (x.version, Some(Vec::new()));
-    let (mut limit, mut used) = (max_bytes.max(1) as u64, 0);
+    // librdkafka drops a response that has 512 bytes more than it has asked for. But a tiny limit must leave room for records.
+    let max_bytes = max_bytes.max(1) as usize;
+    let mut limit = max_bytes - bytes_beside_batches(wanted).min(max_bytes / 2);
+    let (mut used, mut is_first) = (0, true);
     x.response.length(wanted.len());
     for (Wanted { name, id, partitions }, topic) in wanted.iter().zip(topics) {
         if let Some(id) = id { x.response.uuid(*id) } else { x.response.string(name) }.length(partitions.len());
         for &(index, leader_epoch, offset, bytes_max) in partitions {
             let (place, belief) = (place(topic, index), Belief { topic_id: *id, leader_epoch });
-            let bytes_max = (bytes_max.max(1) as u64).min(limit.saturating_sub(used));
+            let room = Room { bytes: (bytes_max.max(1) as usize).min(limit.saturating_sub(used)), is_first };
             // A negative offset is out of range too.
-            let slice = slice(x, place.clone(), belief, offset as u64, bytes_max).await;
+            let slice = slice(x, place.clone(), belief, offset as u64, room.bytes as u64).await;
             let (visible, start) =
                 slice.as_ref().map_or((-1, -1), |it| (it.visible.max(it.start) as i64, it.start as i64));
             let w = x.response.i32(index).code(&slice).i64(visible).i64(visible).when(version >= 5, |w| w.i64(start));
             // No aborted transactions, and no other replica to read from.
             w.length(0).when(version >= 11, |w| w.i32(-1));
-            let expected = slice.as_ref().map_or(0, |it| it.messages.stored_bytes().min(it.reply_bytes_max as usize));
-            let bytes = w.bytes_with(expected, |out| {
-                slice.iter().for_each(|slice| records::encode(out, &slice.messages, slice.leader_epoch));
+            let read = slice.as_ref().map_or(0, |it| it.messages.stored_bytes().min(it.reply_bytes_max as usize));
+            let bytes = w.bytes_with(read.min(room.bytes), |out| {
+                slice.iter().for_each(|slice| records::encode(out, &slice.messages, slice.leader_epoch, room));
             });
             w.tags();
-            (limit, used) = (slice.as_ref().map_or(limit, |it| limit.min(it.reply_bytes_max)), used + bytes as u64);
+            limit = slice.as_ref().map_or(limit, |it| limit.min(it.reply_bytes_max as usize));
+            // What was read in vain counts too. Otherwise one request could read a large message of every partition (P13).
+            used += if bytes == 0 && !is_first { read } else { bytes };
+            is_first &= bytes == 0;
             waiting = waiting.filter(|_| slice.is_ok() && bytes == 0);
             waiting.iter_mut().zip(place).for_each(|(waiting, place)| waiting.push((place, offset as u64)));
             if bytes > 0 {

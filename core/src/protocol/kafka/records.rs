@@ -155,16 +155,27 @@ fn put_sized(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     out.extend_from_slice(bytes.unwrap_or_default());
 }
 
-/// Appends batches with these messages. If there is only a gap, a batch without records leads the client across it.
+/// How much a partition may add to the response to a fetch.
+#[derive(Clone, Copy)]
+pub(super) struct Room {
+    pub(super) bytes: usize,
+    /// The response has no batch yet. It gets a record of any size, or the consumer could never pass that.
+    pub(super) is_first: bool,
+}
+
+/// Appends batches with the first of these messages, as many as fit. If there is only a gap, a batch without records leads the client
+/// across it.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
-pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32) {
+pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32, room: Room) {
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
     let (mut open, mut gap_end): (Option<Building>, _) = (None, None);
+    let (begin, mut is_cut) = (out.len(), false);
     messages.for_each(
         #[inline(always)]
         |item| match item {
+            _ if is_cut => {}
             Item::Topic(_) => {}
             Item::Gap { next, .. } => gap_end = Some(next),
             Item::Message { offset, message, .. } => {
@@ -174,16 +185,23 @@ pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32) 
                 if let Some(full) = open.take_if(is_full) {
                     full.finish(out, leader_epoch);
                 }
+                let (end_before, batch_before) = (out.len(), open);
                 open.get_or_insert_with(|| Building::begin(out, offset, message.time_ms())).push(out, offset, &message);
+                if out.len() - begin > room.bytes && !(room.is_first && end_before == begin) {
+                    out.truncate(end_before);
+                    (open, gap_end, is_cut) = (batch_before, None, true);
+                }
             }
         },
     );
+    let gap_end = gap_end.filter(|_| room.is_first || room.bytes >= HEAD_BYTES);
     if let Some(last) = open.or_else(|| gap_end.map(|end| Building::begin(out, end - 1, -1))) {
         last.finish(out, leader_epoch);
     }
 }
 
 /// A batch whose head is not written yet.
+#[derive(Clone, Copy)]
 struct Building {
     begin: usize,
     base: u64,
