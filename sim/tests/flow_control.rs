@@ -286,8 +286,7 @@ fn the_broker_stops_reading_from_a_client_that_takes_no_replies_and_then_disconn
 fn a_connection_beyond_the_limit_is_refused() {
     let mut h = started(Config { connections_max: 2, ..plain() });
     let (a, _b, c) = (h.connect(), h.connect(), h.connect());
-    h.run();
-    let refused = h.replies(c);
+    let refused = h.ask(c, b"PING\n");
     assert!(refused.starts_with("ERR TOO_MANY_CONNECTIONS 2 clients"), "{refused}");
     assert!(!h.is_connected(c));
     h.disconnect(a);

@@ -95,6 +95,9 @@ fn a_plain_client_is_told_that_the_port_requires_tls() {
     stream.write_all(b"PUB DURABLE hello\n").unwrap();
     let reply = io::read_to_string(stream).unwrap();
     assert_eq!(reply, format!("ERR DENIED {CAUSE}; connect with TLS (plimsoll: --tls or --ca FILE)\n"));
+    let mut kafka = open(&broker);
+    kafka.write_all(b"\0\0\0\x0a\0\x12\0\0\0\0\0\x01\0\0").unwrap();
+    assert_eq!(io::read_to_string(kafka).unwrap(), "", "its client would take words for a length");
     setup.expect(&broker, "pub first --ca broker.pem", "offset 0");
 }
 

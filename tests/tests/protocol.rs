@@ -223,7 +223,7 @@ fn one_connection_too_many_is_told_so() {
     raise_own_descriptor_limit();
     let mut connections: Vec<Connection> = (0..1024).map(|_| Connection::open(broker.address())).collect();
     assert_eq!(connections[1023].ask("PING"), "PONG");
-    let refused = Connection::open(broker.address()).line();
+    let refused = Connection::open(broker.address()).ask("PING");
     assert!(refused.starts_with("ERR TOO_MANY_CONNECTIONS 1024 clients"), "{refused}");
     for (n, connection) in connections.iter_mut().enumerate() {
         assert_eq!(connection.ask("PUB ACCEPTED from each"), format!("OK {n} ACCEPTED"));

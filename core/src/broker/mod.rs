@@ -210,9 +210,10 @@ impl Broker {
     }
 
     fn disconnected(&mut self, connection: ConnectionId) {
-        let Some(caller) = self.sessions.caller(connection).cloned() else { return };
-        let waiting = caller.waiting();
+        let caller = self.sessions.caller(connection).cloned();
+        let waiting = caller.as_ref().map(|caller| caller.waiting()).unwrap_or_default();
         self.sessions.disconnected(&mut self.cx, connection);
+        let Some(caller) = caller else { return };
         waiting.into_iter().for_each(|operation| drop(self.unpark(operation)));
         self.partitions.disconnect(&mut self.cx, &caller);
         self.maintenance.disconnected(&mut self.cx, connection);

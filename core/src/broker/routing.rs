@@ -280,7 +280,7 @@ impl Broker {
     /// A client has closed its sending side. Waits without a limit end now. So do those for copies: a producer that has
     /// given up its connection sends the batch again on another one.
     pub(super) fn input_ended(&mut self, connection: ConnectionId) {
-        self.sessions.input_ended(connection);
+        self.sessions.input_ended(&mut self.cx, connection);
         for id in self.sessions.caller(connection).map(Caller::waiting).unwrap_or_default() {
             let ends =
                 |parked: &Parked| matches!(*parked.request, Request::Await { .. }) || parked.causes == [Cause::Copies];

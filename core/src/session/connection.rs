@@ -124,12 +124,8 @@ impl Session {
     #[inline]
     pub(super) fn decode(&mut self, cx: &Context, codec_for: CodecFor, next: &mut Next) {
         *next = Next::NeedMore;
-        let Some(first) = self.input.first_piece().first() else { return };
-        let codec = self.codec.get_or_insert_with(|| {
-            let mut codec = codec_for(*first, self.limits, self.caller.connection());
-            codec.set_traits(Traits { has_copies: cx.has_copies, message_bytes_max: cx.config.payload_bytes_max });
-            codec
-        });
+        self.choose_codec(cx, codec_for);
+        let Some(codec) = self.codec.as_mut().filter(|_| !self.input.is_empty()) else { return };
         // There is nothing to drop. An assignment would keep the request aside meanwhile, and so move it twice.
         mem::forget(mem::replace(next, codec.next(&mut self.input)));
         let now = cx.now();
@@ -142,6 +138,17 @@ impl Session {
                 (self.unfinished_since, self.last_request) = (self.unfinished_since.or(Some(now)), now);
             }
             _ => (self.unfinished_since, self.last_request) = (None, now),
+        }
+    }
+
+    /// Does nothing if it has one, or the client has sent nothing.
+    #[inline]
+    fn choose_codec(&mut self, cx: &Context, codec_for: CodecFor) {
+        if self.codec.is_none()
+            && let Some(first) = self.input.first_piece().first()
+        {
+            let codec = self.codec.insert(codec_for(*first, self.limits, self.caller.connection()));
+            codec.set_traits(Traits { has_copies: cx.has_copies, message_bytes_max: cx.config.payload_bytes_max });
         }
     }
 
@@ -356,8 +363,9 @@ impl Session {
     }
 
     /// Disconnects the client because it takes too much memory. If it has only sent a part of a request, it is told so.
-    pub(super) fn evict(&mut self, cx: &mut Context) {
-        if self.is_waiting_for_replies() || self.replies.unsent() > 0 {
+    pub(super) fn evict(&mut self, cx: &mut Context, codec_for: CodecFor) {
+        self.choose_codec(cx, codec_for);
+        if self.codec.is_none() || self.is_waiting_for_replies() || self.replies.unsent() > 0 {
             return self.cut_off(cx);
         }
         self.input = Input::default();

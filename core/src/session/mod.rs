@@ -6,6 +6,7 @@
 //! | file | what it does |
 //! |---|---|
 //! | `connection.rs` | one session |
+//! | `newcomers.rs` | clients that have no place, until they can be told so |
 //! | `replies.rs` | the order of its replies, and how the results of one request are joined |
 //! | `scripts.rs` | its commands that take several requests |
 //! | `turns.rs` | who is served next, and how a turn makes operations of its input |
@@ -13,6 +14,7 @@
 
 mod audit;
 mod connection;
+mod newcomers;
 mod replies;
 mod rights;
 mod scripts;
@@ -39,6 +41,7 @@ use alloc::vec::Vec;
 use audit::Refusals;
 use bytes::Bytes;
 use connection::{SESSION_BYTES, Session};
+use newcomers::{Newcomer, Newcomers};
 use sign_in::{SignIn, SignIns};
 use turns::{Step, Turn, Turns};
 
@@ -61,6 +64,7 @@ impl Key for ConnectionId {
 /// 3. Call [`Sessions::deliver`] whenever the outbox has results.
 pub(crate) struct Sessions {
     by_id: SortedMap<ConnectionId, Box<Session>>,
+    newcomers: Newcomers,
     codec_for: CodecFor,
     turns: Turns,
     /// Whether requests are answered, if only with an error. Those that arrive earlier wait.
@@ -77,6 +81,7 @@ impl Sessions {
     pub(crate) fn new(codec_for: CodecFor) -> Sessions {
         Sessions {
             by_id: SortedMap::default(),
+            newcomers: Newcomers::default(),
             codec_for,
             turns: Turns::default(),
             takes_requests: false,
@@ -108,24 +113,50 @@ impl Sessions {
     // ---- events of connections ----
 
     pub(crate) fn connected(&mut self, cx: &mut Context, connection: ConnectionId, peer: String, identity: Identity) {
-        let principal = sign_in::principal(cx, &identity);
-        if let Err(refusal) = self.check_place(cx, &peer, principal == Principal::Operator) {
-            let (mut bytes, limits) = (Vec::new(), connection::limits(cx));
-            (self.codec_for)(b'\n', limits, connection).encode(&mut bytes, &Reply::Error(refusal));
-            cx.io.tell(Effect::Reply { connection, part: ReplyPart::Bytes(Bytes::from(bytes)) });
-            cx.io.tell(Effect::Disconnect { connection, now: false });
-            self.refused[Code::TooManyConnections as usize] += 1;
-            return;
+        let newcomer = Newcomer { connection, peer, identity, reached: String::new() };
+        if self.check_place(cx, &newcomer).is_ok() {
+            self.admit(cx, newcomer);
+        } else if let Some(oldest) = self.newcomers.add(cx, newcomer) {
+            self.close_if_newcomer(cx, oldest);
         }
+    }
+
+    fn admit(&mut self, cx: &mut Context, Newcomer { connection, peer, identity, reached }: Newcomer) {
         self.connections += 1;
-        let mut session = Session::new(cx, CallerControl::new(connection, peer, principal), identity);
+        let caller = CallerControl::new(connection, peer, sign_in::principal(cx, &identity));
+        caller.set_reached(reached);
+        let mut session = Session::new(cx, caller, identity);
         session.arm(cx);
         self.by_id.insert(connection, Box::new(session));
     }
 
+    /// A client that had no place has sent its first byte, so it can be refused in its own protocol.
+    fn admit_or_refuse(&mut self, cx: &mut Context, newcomer: Newcomer, first: u8) {
+        let Err(refusal) = self.check_place(cx, &newcomer) else { return self.admit(cx, newcomer) };
+        let (connection, mut bytes) = (newcomer.connection, Vec::new());
+        (self.codec_for)(first, connection::limits(cx), connection).encode(&mut bytes, &Reply::Error(refusal));
+        if !bytes.is_empty() {
+            cx.io.tell(Effect::Reply { connection, part: ReplyPart::Bytes(Bytes::from(bytes)) });
+        }
+        self.turn_away(cx, connection);
+    }
+
+    /// Closes the connection of a client that has no place and has sent nothing. No words are right for every protocol.
+    fn close_if_newcomer(&mut self, cx: &mut Context, id: ConnectionId) {
+        if self.newcomers.remove(cx, id).is_some() {
+            self.turn_away(cx, id);
+        }
+    }
+
+    fn turn_away(&mut self, cx: &Context, connection: ConnectionId) {
+        cx.io.tell(Effect::Disconnect { connection, now: false });
+        self.refused[Code::TooManyConnections as usize] += 1;
+    }
+
     /// Fails if a client can't be served, because there are too many others (P13). The operator always has a place, so
     /// that somebody can look at a broker whose places are all taken.
-    fn check_place(&self, cx: &Context, peer: &str, is_operator: bool) -> Result<(), RequestError> {
+    fn check_place(&self, cx: &Context, Newcomer { peer, identity, .. }: &Newcomer) -> Result<(), RequestError> {
+        let is_operator = matches!(identity, Identity::Operator);
         let too_many = |message| Err(RequestError::new(Code::TooManyConnections, message));
         let max = cx.config.connections_max as usize;
         if self.by_id.len() >= max + if is_operator { OPERATORS } else { 0 } {
@@ -143,22 +174,32 @@ impl Sessions {
         if is_operator { Ok(()) } else { cx.memory.check(Use::Clients) }
     }
 
-    pub(crate) fn reached(&self, id: ConnectionId, address: String) {
+    pub(crate) fn reached(&mut self, id: ConnectionId, address: String) {
         if let Some(session) = self.by_id.get(&id) {
             session.caller.set_reached(address);
+        } else if let Some(newcomer) = self.newcomers.get_mut(id) {
+            newcomer.reached = address;
         }
     }
 
     /// A client has proved its name by a certificate.
     pub(crate) fn identified(&mut self, cx: &Context, id: ConnectionId, name: &str) {
-        if let (Some(user), Some(session)) = (sign_in::user(cx, name), self.by_id.get_mut(&id)) {
+        let Some(user) = sign_in::user(cx, name) else { return };
+        if let Some(session) = self.by_id.get_mut(&id) {
             session.caller.set_principal(Principal::User(user));
             session.identity = Identity::Named(name.into());
+        } else if let Some(newcomer) = self.newcomers.get_mut(id) {
+            newcomer.identity = Identity::Named(name.into());
         }
     }
 
     /// Takes in what a client has sent. It is served when it has its turn.
-    pub(crate) fn received(&mut self, cx: &Context, id: ConnectionId, bytes: Bytes) {
+    pub(crate) fn received(&mut self, cx: &mut Context, id: ConnectionId, bytes: Bytes) {
+        if let Some(first) = bytes.first()
+            && let Some(newcomer) = self.newcomers.remove(cx, id)
+        {
+            self.admit_or_refuse(cx, newcomer, *first);
+        }
         let must_wait = self.has_turns() || cx.io.has_given_way();
         let Some(session) = self.by_id.get_mut(&id) else { return };
         session.received(bytes);
@@ -169,7 +210,8 @@ impl Sessions {
         }
     }
 
-    pub(crate) fn input_ended(&mut self, id: ConnectionId) {
+    pub(crate) fn input_ended(&mut self, cx: &mut Context, id: ConnectionId) {
+        self.close_if_newcomer(cx, id);
         if let Some(session) = self.by_id.get_mut(&id) {
             session.caller.end_input();
             self.turns.add(session);
@@ -187,6 +229,7 @@ impl Sessions {
     }
 
     pub(crate) fn disconnected(&mut self, cx: &mut Context, id: ConnectionId) {
+        self.newcomers.remove(cx, id);
         self.by_id.remove(&id).iter_mut().for_each(|session| session.disarm(cx));
     }
 
@@ -395,6 +438,7 @@ impl Sessions {
 
     /// The timer of a session has fired. `has_reserved`: it has messages of a work queue.
     pub(crate) fn check_deadlines(&mut self, cx: &mut Context, id: ConnectionId, has_reserved: bool) {
+        self.close_if_newcomer(cx, id);
         if let Some(session) = self.by_id.get_mut(&id) {
             session.check_deadlines(cx, has_reserved, self.takes_requests);
         }
@@ -408,7 +452,9 @@ impl Sessions {
 
     /// Disconnects a client because it takes too much memory.
     pub(crate) fn evict(&mut self, cx: &mut Context, id: ConnectionId) {
-        self.by_id.get_mut(&id).into_iter().for_each(|session| session.evict(cx));
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.evict(cx, self.codec_for);
+        }
     }
 
     /// Call this before files are closed, from which replies may be sent.

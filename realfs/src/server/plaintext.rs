@@ -6,13 +6,17 @@ use std::io::{self, Write};
 /// The content type of the record that begins every TLS connection (RFC 8446, section 5.1).
 const HANDSHAKE: u8 = 22;
 
-/// Looks at the first bytes of a connection without consuming them. If they are not TLS, sends an error and returns `true`.
+/// Looks at the first bytes of a connection without consuming them. If they are not TLS, refuses them and returns `true`.
 pub(super) fn refuse(mut stream: &TcpStream) -> io::Result<bool> {
     let mut start = [0; 512];
     let length = stream.peek(&mut start)?;
     let reply = match &start[..length] {
         [] | [HANDSHAKE, ..] => return Ok(false),
-        [b'*', ..] => "-ERR this port requires TLS; connect with TLS (redis-cli: --tls --cacert FILE)\r\n",
+        // Kafka's clients would take any words for the length of a response.
+        [0, ..] => "",
+        [b'*' | b'X' | b'x', ..] => {
+            "-ERR this port requires TLS; connect with TLS (redis-cli: --tls --cacert FILE)\r\n"
+        }
         start if is_http(start) => {
             "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\nthis port requires TLS and does not serve HTTP; use the address of --http\n"
         }

@@ -231,7 +231,7 @@ impl Checker {
             own.turned_away = true;
             own.asked.clear();
         }
-        if begun == 0 && own.buffer.starts_with(b"ERR OVER_MEMORY ") && own.asked.is_empty() {
+        if begun == 0 && own.buffer.starts_with(b"ERR OVER_MEMORY requests and replies of clients ") {
             if self.limits.memory_bytes == 0 {
                 return broken("P13", "a connection was refused for lack of memory, and there is no limit for it");
             }
