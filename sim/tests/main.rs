@@ -1,6 +1,7 @@
 //! The tests of the simulator, and of the broker in it. Each module has the scenarios of one subject.
 
 mod access;
+mod admission;
 mod batches;
 mod broker;
 mod capacity;
@@ -27,6 +28,7 @@ mod jobs;
 mod kafka;
 mod kafka_client;
 mod kafka_compression;
+mod kafka_limits;
 mod memory;
 mod metrics;
 mod packing;

@@ -61,7 +61,7 @@ impl Budget {
     /// Disconnects the client that uses the most memory. Returns false if all of them use little: then new connections are
     /// refused.
     fn evict_greediest(&mut self, cx: &mut Context, sessions: &mut Sessions) -> bool {
-        let Some((caller, bytes)) = sessions.greediest() else { return false };
+        let Some((caller, bytes)) = sessions.greediest(cx) else { return false };
         if self.reported.is_none_or(|before| cx.now() >= before.after_ms(REPORT_EVERY_MS)) {
             self.reported = Some(cx.now());
             let fields = [("bytes", FieldValue::Number(bytes)), ("peer", FieldValue::Text(caller.peer().into()))];

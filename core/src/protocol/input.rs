@@ -166,6 +166,10 @@ impl Input {
 
     /// If only the end of a large piece is left, copies it, so that the piece can be freed (P13).
     pub(crate) fn let_go(&mut self) {
+        const PIECES_KEPT: usize = 16;
+        if self.pieces.capacity() > 4 * self.pieces.len() + PIECES_KEPT {
+            self.pieces.shrink_to_fit();
+        }
         if let Some(rest) = self.pieces.front_mut()
             && self.length == rest.len()
             && self.received > SMALL_BYTES
@@ -284,8 +288,9 @@ impl Input {
             Body::One(piece) => piece,
             Body::Many(pieces) => {
                 let mut joined = BytesMut::with_capacity(n);
-                for piece in &pieces {
-                    joined.extend_from_slice(piece);
+                // Each is freed as soon as it is copied.
+                for piece in pieces {
+                    joined.extend_from_slice(&piece);
                 }
                 joined.freeze()
             }

@@ -70,6 +70,11 @@ pub trait Codec {
     /// Frees that memory, because the connection runs no more requests.
     fn drop_unfinished(&mut self) {}
 
+    /// The memory that the codec keeps between requests. It counts as the connection's (P13).
+    fn kept_bytes(&self) -> u64 {
+        0
+    }
+
     /// Appends an encoded reply to `out`. For [`Reply::Frames`] this is only the line before the frames: the backend
     /// sends the frames from their file. For [`Reply::End`], `out` has the parts of the list and nothing else.
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply);

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::effect::{Effect, FileId};
 use crate::error::{Code, RequestError};
 use crate::memory::Use;
-use crate::operation::{CallerControl, Operation, Output};
+use crate::operation::{CallerControl, Operation, Output, Principal};
 use crate::protocol::{Codec, CodecFor, Compound, Form, Input, Limits, Next, Reply, Request, Step, Ticket, Traits};
 use crate::timers::Timer;
 use crate::units::Instant;
@@ -21,6 +21,9 @@ use core::mem;
 
 /// While a client's next request has to wait, the broker stops reading from it at this many buffered bytes.
 const INPUT_BYTES_MAX: usize = 64 << 10;
+
+/// The most bytes of a request from a client that has not signed in (P13). A name and a password are much shorter.
+const BEFORE_SIGN_IN_BYTES_MAX: u64 = 16 << 10;
 
 /// The memory for a client that has sent nothing.
 pub(super) const SESSION_BYTES: u64 = 4 << 10;
@@ -110,6 +113,12 @@ impl Session {
         self.last_request
     }
 
+    /// Whether the broker has users, and the client is none of them yet.
+    #[inline]
+    pub(super) fn must_sign_in(&self, cx: &Context) -> bool {
+        cx.config.users.is_some() && *self.caller.principal() == Principal::Unknown
+    }
+
     /// Flow control: whether the next request may run.
     #[inline]
     pub(super) fn may_take(&self, config: &Config) -> bool {
@@ -125,9 +134,17 @@ impl Session {
     pub(super) fn decode(&mut self, cx: &Context, codec_for: CodecFor, next: &mut Next) {
         *next = Next::NeedMore;
         self.choose_codec(cx, codec_for);
+        let (bytes_before, must_sign_in) = (self.input.len(), self.must_sign_in(cx));
         let Some(codec) = self.codec.as_mut().filter(|_| !self.input.is_empty()) else { return };
         // There is nothing to drop. An assignment would keep the request aside meanwhile, and so move it twice.
         mem::forget(mem::replace(next, codec.next(&mut self.input)));
+        if must_sign_in && !matches!(next, Next::Broken(_)) {
+            let behind = if matches!(next, Next::NeedMore) { 0 } else { self.input.len() };
+            if (bytes_before - behind) as u64 + codec.unfinished_bytes().unwrap_or(0) > BEFORE_SIGN_IN_BYTES_MAX {
+                *next = Next::Broken(too_large_before_sign_in());
+                self.input.skip(usize::MAX);
+            }
+        }
         let now = cx.now();
         match next {
             Next::NeedMore => {
@@ -358,14 +375,19 @@ impl Session {
             self.input.let_go();
             let unfinished = self.codec.as_ref().and_then(|codec| codec.unfinished_bytes()).unwrap_or(0);
             let running = self.caller.blocked_bytes() + if self.has_scripts() { self.scripts.memory() } else { 0 };
-            self.memory.set(SESSION_BYTES + self.input.memory() + unfinished + self.replies.memory() + running);
+            let kept = self.codec.as_ref().map_or(0, |codec| codec.kept_bytes());
+            self.memory.set(SESSION_BYTES + self.input.memory() + unfinished + kept + self.replies.memory() + running);
         }
     }
 
     /// Disconnects the client because it takes too much memory. If it has only sent a part of a request, it is told so.
     pub(super) fn evict(&mut self, cx: &mut Context, codec_for: CodecFor) {
         self.choose_codec(cx, codec_for);
-        if self.codec.is_none() || self.is_waiting_for_replies() || self.replies.unsent() > 0 {
+        if self.codec.is_none()
+            || self.stage != Stage::Open
+            || self.is_waiting_for_replies()
+            || self.replies.unsent() > 0
+        {
             return self.cut_off(cx);
         }
         self.input = Input::default();
@@ -426,6 +448,13 @@ impl Session {
         ];
         deadlines.into_iter().filter_map(|(at, overdue)| Some((at?, overdue))).min_by_key(|(at, _)| *at)
     }
+}
+
+fn too_large_before_sign_in() -> RequestError {
+    let sentence = format!(
+        "sign in first, with AUTH <user> <password>; until then a request may have {BEFORE_SIGN_IN_BYTES_MAX} bytes; the connection is closed"
+    );
+    RequestError::new(Code::Denied, sentence)
 }
 
 /// The limits for requests, as `HELLO` tells them.

@@ -444,10 +444,13 @@ impl Sessions {
         }
     }
 
-    /// The client that takes the most memory, and how much that is. `None`: all of them take little.
-    pub(crate) fn greediest(&self) -> Option<(Caller, u64)> {
-        let session = self.by_id.values().max_by_key(|session| session.memory())?;
-        (session.memory() > 2 * SESSION_BYTES).then(|| (session.caller.clone(), session.memory()))
+    /// The client that takes the most memory, and how much that is. Those that have not signed in come before all others, so that
+    /// they can't push a user out (P13). `None`: all clients take little.
+    pub(crate) fn greediest(&self, cx: &Context) -> Option<(Caller, u64)> {
+        let sessions = || self.by_id.values().filter(|session| session.memory() > 0);
+        let session = sessions().max_by_key(|session| (session.must_sign_in(cx), session.memory()))?;
+        let takes_much = sessions().any(|session| session.memory() > 2 * SESSION_BYTES);
+        takes_much.then(|| (session.caller.clone(), session.memory()))
     }
 
     /// Disconnects a client because it takes too much memory.

@@ -114,7 +114,20 @@ pub(super) struct Replies {
     emitted: u64,
     /// File ranges that may not be completely sent yet: the value of `emitted` after the range, and the length.
     ranges: VecDeque<(u64, u64, FileId)>,
+    /// The large buffers that are not completely sent. The backend holds all of a buffer until its last byte is sent.
+    buffers: VecDeque<Buffer>,
 }
+
+/// Emitted bytes that are in one allocation.
+struct Buffer {
+    /// The value of [`Replies::emitted`] after them.
+    end: u64,
+    length: u64,
+    capacity: u64,
+}
+
+/// A smaller buffer counts only with its unsent bytes.
+const LARGE_BUFFER_BYTES: usize = 16 << 10;
 
 /// The memory for a request without a reply: its slot, and its place in the list of those that wait for a force.
 const SLOT_BYTES: u64 = 128;
@@ -143,7 +156,8 @@ impl Replies {
         }
         let sent = self.emitted - self.unsent;
         let of_files: u64 = self.ranges.iter().map(|(end, length, _)| (end - sent).min(*length)).sum();
-        self.unsent - of_files + self.owed + self.slots.capacity() as u64 * SLOT_BYTES
+        let beside_unsent: u64 = self.buffers.iter().map(|it| it.capacity - (it.end - sent).min(it.length)).sum();
+        self.unsent - of_files + beside_unsent + self.owed + self.slots.capacity() as u64 * SLOT_BYTES
     }
 
     /// Adds a slot for the next request and returns its number. `form`: if the reply has another form than usual.
@@ -289,6 +303,7 @@ impl Replies {
         while self.ranges.front().is_some_and(|(end, ..)| *end <= sent) {
             self.ranges.pop_front();
         }
+        while self.buffers.pop_front_if(|buffer| buffer.end <= sent).is_some() {}
     }
 
     /// Removes the replies at the front that can be sent, and returns them. They count as emitted.
@@ -329,6 +344,11 @@ impl Replies {
             }
         }
         if !out.is_empty() {
+            if out.capacity() >= LARGE_BUFFER_BYTES {
+                let (length, capacity) = (out.len() as u64, out.capacity() as u64);
+                let end = self.emitted + parts.iter().map(ReplyPart::len).sum::<u64>() + length;
+                self.buffers.push_back(Buffer { end, length, capacity });
+            }
             parts.push(ReplyPart::Bytes(Bytes::from(out)));
         }
         for part in &parts {

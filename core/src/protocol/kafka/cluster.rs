@@ -42,6 +42,7 @@ pub(super) async fn metadata(x: &mut Exchange) -> Option<()> {
     let by_id =
         if wanted.iter().flatten().any(|(id, _)| *id != 0) { x.topics_by_id().await.ok()? } else { BTreeMap::new() };
     for (id, name) in wanted.into_iter().flatten() {
+        x.next_entry().await;
         match by_id.get(&id).map(|name| names::unescape(name).into()).or((id == 0 || !name.is_empty()).then_some(name))
         {
             Some(name) => topics.insert((name.clone(), 0), find_or_create(x, &name, creates && id == 0).await),
@@ -101,7 +102,11 @@ pub(super) async fn find_coordinator(x: &mut Exchange) -> Option<()> {
     }
     let w = x.response.when(version >= 1, |w| w.throttle());
     if version >= 4 {
-        w.structs(keys, |w, key| node(w.string(&key), &cluster).code(&cluster).sentence(&cluster));
+        w.length(keys.len());
+        for key in keys {
+            x.next_entry().await;
+            node(x.response.string(&key), &cluster).code(&cluster).sentence(&cluster).tags();
+        }
     } else {
         node(w.code(&cluster).when(version >= 1, |w| w.sentence(&cluster)), &cluster);
     }
@@ -117,7 +122,8 @@ pub(super) async fn describe_cluster(x: &mut Exchange) -> Option<()> {
 
 /// The size of each partition. The path of the data directory is not told.
 pub(super) async fn describe_log_dirs(x: &mut Exchange) -> Option<()> {
-    let wanted = x.request.nullable_structs(|r| Some((r.string()?, r.array(Reader::i32)?)))?.map(BTreeMap::from_iter);
+    let wanted = x.request.nullable_structs(|r| Some((r.string()?, BTreeSet::from_iter(r.array(Reader::i32)?))))?;
+    let wanted = wanted.map(BTreeMap::from_iter);
     let Ok(Reply::Topics(logs)) = x.run(Request::Topics, Failure::of_topic).await else { return None };
     let sizes: BTreeMap<String, u64> = logs.into_iter().map(|log| (log.topic, log.bytes)).collect();
     let of_topic = |(escaped, view): (Arc<str>, Result<TopicView, _>)| {

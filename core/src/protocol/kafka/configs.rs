@@ -143,6 +143,7 @@ pub(super) async fn describe_configs(x: &mut Exchange) -> Option<()> {
     let resources = x.request.structs(|r| Some((r.i8()?, r.string()?, r.array(Reader::string)?)))?;
     x.response.throttle().length(resources.len());
     for (kind, name, keys) in resources {
+        x.next_entry().await;
         let described = match kind {
             TOPIC => of_topic(x, &name).await,
             // Tools look for these before they offer to do something.
@@ -170,6 +171,7 @@ pub(super) async fn alter_configs(x: &mut Exchange, is_incremental: bool) -> Opt
     let only_checks = x.request.bool()?;
     x.response.throttle().length(resources.len());
     for (kind, name, mut configs) in resources {
+        x.next_entry().await;
         let left_out =
             MAPPED.iter().filter(|(known, ..)| !is_incremental && configs.iter().all(|(name, ..)| name != known));
         configs.extend(left_out.map(|(name, ..)| (String::from(*name), 0, None)).collect::<Vec<_>>());
@@ -180,6 +182,7 @@ pub(super) async fn alter_configs(x: &mut Exchange, is_incremental: bool) -> Opt
 }
 
 async fn alter(x: &Exchange, name: &str, configs: Vec<(String, i8, Option<String>)>, only_checks: bool) -> Outcome {
+    x.authorize(crate::access::Right::Manage, name).await?;
     let (policy, mut change) = (of_topic(x, name).await?.remove(0), Change::default());
     for (config, operation, value) in configs {
         let value = match (operation, value) {

@@ -2,8 +2,10 @@
 
 use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
 use super::wire::{Reader, Writer};
+use crate::access::Right;
 use crate::error::RequestErrorV2;
 use crate::format::names;
+use crate::meter;
 use crate::protocol::script::Client;
 use crate::protocol::{Ask, Call, Cluster, Level, Place, Reply, Request, Told, TopicView};
 use alloc::collections::BTreeMap;
@@ -12,10 +14,15 @@ use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::cell::RefCell;
+use core::cell::{Cell, RefCell};
 
 /// The only broker of the cluster.
 pub(super) const NODE: i32 = 1;
+
+/// The memory for an entry of a map, beside its name.
+const MAP_ENTRY_BYTES: usize = 128;
+/// Less [work](crate::meter) than this is not worth a pause.
+const PAUSE_WORK_MIN: u64 = 256;
 
 /// What a connection remembers.
 #[derive(Default)]
@@ -24,11 +31,29 @@ pub(super) struct Connection {
     /// What the client has called its library.
     pub(super) software: String,
     /// The topics that it has fetched by id.
-    pub(super) topics: BTreeMap<u128, Arc<str>>,
+    topics: BTreeMap<u128, Arc<str>>,
+    /// Their memory.
+    topics_bytes: usize,
     /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
     pub(super) refused: BTreeMap<(Place, u64), u32>,
     /// No further request is run.
     pub(super) is_ended: bool,
+}
+
+impl Connection {
+    pub(super) fn topics(&self) -> &BTreeMap<u128, Arc<str>> {
+        &self.topics
+    }
+
+    pub(super) fn set_topics(&mut self, topics: BTreeMap<u128, Arc<str>>) {
+        self.topics_bytes = topics.values().map(|name| MAP_ENTRY_BYTES + name.len()).sum();
+        self.topics = topics;
+    }
+
+    /// What it keeps between requests (P13).
+    pub(super) fn memory(&self) -> usize {
+        self.topics_bytes + self.refused.len() * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
+    }
 }
 
 /// How far a client is with signing in.
@@ -50,8 +75,11 @@ pub(super) struct Exchange {
     pub(super) client_id: String,
     pub(super) request: Reader,
     pub(super) response: Writer,
-    /// The memory that the request takes.
+    /// The memory of the bytes of the request, and of anything else that neither `request` nor `response` counts.
     pub(super) bytes: usize,
+    /// How many steps were taken for entries, and for how many of them and of the entries themselves it has paused.
+    pub(super) steps: Cell<u64>,
+    pub(super) paused_for: Cell<u64>,
     /// The level of `acks=all`, and of commits.
     pub(super) safest: Level,
     /// The largest message of a topic without a limit of its own.
@@ -59,14 +87,39 @@ pub(super) struct Exchange {
 }
 
 impl Exchange {
+    /// All that the request makes the broker hold now (P13).
+    pub(super) fn memory(&self) -> usize {
+        self.bytes + self.request.memory() + self.response.out.capacity()
+    }
+
+    /// Counts its memory and its work, and lets other clients have their turns (P13). A loop over the entries of a request calls this
+    /// for each, because an entry that is refused needs no operation.
+    pub(super) async fn next_entry(&self) {
+        self.client.keep_only(self.memory());
+        self.steps.update(|steps| steps + 1);
+        let done = self.steps.get() + self.request.entries() as u64;
+        let work = (done - self.paused_for.get()) * meter::REQUEST;
+        if work >= PAUSE_WORK_MIN {
+            self.paused_for.set(done);
+            self.client.pause(work).await;
+        }
+    }
+
     pub(super) async fn run(&self, request: Request, of_error: fn(RequestErrorV2) -> Failure) -> Outcome<Reply> {
-        self.client.keep_only(self.bytes + self.response.out.len());
+        self.next_entry().await;
         checked(self.client.call_v2(request).await, of_error)
     }
 
     /// Runs a request about a topic.
     pub(super) async fn ask(&self, ask: Ask) -> Outcome<Told> {
         self.run(Request::Call(Call::new(ask)), Failure::of_topic).await.map(told)
+    }
+
+    /// The escaped name of a topic for which the client has this right. It need not exist.
+    pub(super) async fn authorize(&self, right: Right, name: &str) -> Outcome<Arc<str>> {
+        self.next_entry().await;
+        let topic = topic(name)?;
+        self.ask(Ask::May(right, topic.clone())).await.map(|_| topic)
     }
 
     /// The topics with these escaped names, or all.
@@ -77,6 +130,7 @@ impl Exchange {
 
     /// The escaped name of a topic that exists, and its state.
     pub(super) async fn topic(&self, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+        self.next_entry().await;
         let (name, view) = self.cluster(Some(Vec::from([topic(name)?]))).await?.topics.remove(0);
         Ok((name, view.map_err(Failure::of_topic)?))
     }

@@ -4,7 +4,7 @@ use super::wire::Writer;
 use crate::error::{Code, RequestErrorV2};
 use crate::protocol::{Level, Refusal, Reply, Told};
 use alloc::format;
-use alloc::string::String;
+use alloc::rc::Rc;
 
 pub(super) const UNKNOWN_SERVER_ERROR: i16 = -1;
 pub(super) const OFFSET_OUT_OF_RANGE: i16 = 1;
@@ -61,13 +61,14 @@ pub(super) const UNKNOWN_TOPIC_ID: i16 = 100;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Failure {
     pub(super) code: i16,
-    pub(super) sentence: String,
+    /// Shared, because thousands of partitions of a request can have the same (P13).
+    pub(super) sentence: Rc<str>,
 }
 
 pub(super) type Outcome<T = ()> = Result<T, Failure>;
 
 impl Failure {
-    pub(super) fn new(code: i16, sentence: impl Into<String>) -> Failure {
+    pub(super) fn new(code: i16, sentence: impl Into<Rc<str>>) -> Failure {
         Failure { code, sentence: sentence.into() }
     }
 

@@ -6,6 +6,7 @@ use super::records::{self, Room};
 use super::wire::{ByPartition, Reader};
 use crate::meter;
 use crate::protocol::{Ask, Belief, Place, Slice, Sought, Told};
+use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -46,6 +47,7 @@ pub(super) async fn fetch(x: &mut Exchange) -> Option<()> {
     let waiting = respond(x, &wanted, &topics, max_bytes).await;
     if let Some(places) = waiting.filter(|_| wait_ms > 0 && min_bytes > 0) {
         x.response.out.truncate(begin);
+        let places = places.into_iter().collect();
         // An error shows again in the partitions.
         let _ = x.ask(Ask::Await { places, wait_ms: wait_ms as u64 }).await;
         respond(x, &wanted, &topics, max_bytes).await;
@@ -57,15 +59,17 @@ pub(super) async fn fetch(x: &mut Exchange) -> Option<()> {
 async fn names_of(x: &Exchange, wanted: &[Wanted]) -> Vec<Outcome<Arc<str>>> {
     let ids = || wanted.iter().filter_map(|it| it.id);
     let mut missing = Failure::new(UNKNOWN_TOPIC_ID, "");
-    if ids().any(|id| !x.connection.borrow().topics.contains_key(&id)) {
+    if ids().any(|id| !x.connection.borrow().topics().contains_key(&id)) {
         match x.topics_by_id().await {
             Ok(all) => {
-                x.connection.borrow_mut().topics = ids().filter_map(|id| Some((id, all.get(&id)?.clone()))).collect()
+                let known = ids().filter_map(|id| Some((id, all.get(&id)?.clone()))).collect();
+                x.connection.borrow_mut().set_topics(known);
             }
             Err(failure) => missing = failure,
         }
     }
-    let known = &x.connection.borrow().topics;
+    let connection = x.connection.borrow();
+    let known = connection.topics();
     wanted
         .iter()
         .map(|it| it.id.map_or_else(|| topic(&it.name), |id| known.get(&id).cloned().ok_or_else(|| missing.clone())))
@@ -88,8 +92,8 @@ async fn respond(
     wanted: &[Wanted],
     topics: &[Outcome<Arc<str>>],
     max_bytes: i32,
-) -> Option<Vec<(Place, u64)>> {
-    let (version, mut waiting) = (x.version, Some(Vec::new()));
+) -> Option<BTreeMap<Place, u64>> {
+    let (version, mut waiting) = (x.version, Some(BTreeMap::new()));
     // librdkafka drops a response that has 512 bytes more than it has asked for. But a tiny limit must leave room for records.
     let max_bytes = max_bytes.max(1) as usize;
     let mut limit = max_bytes - bytes_beside_batches(wanted).min(max_bytes / 2);
@@ -117,12 +121,20 @@ async fn respond(
             used += if bytes == 0 && !is_first { read } else { bytes };
             is_first &= bytes == 0;
             waiting = waiting.filter(|_| slice.is_ok() && bytes == 0);
-            waiting.iter_mut().zip(place).for_each(|(waiting, place)| waiting.push((place, offset as u64)));
+            if let (Some(waiting), Ok(place)) = (&mut waiting, place) {
+                // A request can name a partition many times, and it waits there once (P13).
+                let lowest = waiting.entry(place).or_insert(u64::MAX);
+                *lowest = (offset as u64).min(*lowest);
+            }
+            // The frames that were read can be much larger than the messages that were taken from them.
+            drop(slice);
+            x.next_entry().await;
             if bytes > 0 {
                 x.client.pause(meter::bytes(bytes)).await;
             }
         }
         x.response.tags();
+        x.next_entry().await;
     }
     waiting
 }
@@ -133,7 +145,7 @@ async fn slice(x: &Exchange, place: Outcome<Place>, belief: Belief, offset: u64,
         Ok(_) => unreachable!("a slice was asked for"),
         Err(failure) => {
             if [UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION].contains(&failure.code) {
-                x.connection.borrow_mut().topics.clear();
+                x.connection.borrow_mut().set_topics(BTreeMap::new());
             }
             Err(failure)
         }
@@ -147,7 +159,9 @@ async fn locate(x: &Exchange, topics: ByPartition<(Option<u32>, Sought)>) -> ByP
     let mut found = Vec::new();
     for (name, partitions) in topics {
         let (escaped, mut results) = (topic(&name), Vec::new());
+        x.next_entry().await;
         for (index, (leader_epoch, sought)) in partitions {
+            x.next_entry().await;
             let belief = Belief { topic_id: None, leader_epoch };
             let told = async { x.ask(Ask::Locate { place: place(&escaped, index)?, belief, sought }).await }.await;
             let located = told.map(|told| match told {
@@ -156,7 +170,8 @@ async fn locate(x: &Exchange, topics: ByPartition<(Option<u32>, Sought)>) -> ByP
                 }
                 _ => (-1, -1, -1),
             });
-            results.push((index, (sought, located)));
+            // No response has room for the sentence.
+            results.push((index, (sought, located.map_err(|failure| Failure::new(failure.code, "")))));
         }
         found.push((name, results));
     }

@@ -17,6 +17,7 @@ const PROTOCOLS_MAX: usize = 32;
 
 /// Runs a request about a group.
 pub(super) async fn ask(x: &Exchange, group: &str, ask: GroupAsk) -> Outcome<Told> {
+    x.next_entry().await;
     if !NAME_BYTES.contains(&group.len()) {
         return Err(Failure::new(INVALID_GROUP_ID, ""));
     }
@@ -64,7 +65,8 @@ pub(super) async fn join_group(x: &mut Exchange) -> Option<()> {
         };
         ask(x, &group, GroupAsk::Join(join)).await
     };
-    let member = joined.clone().err().filter(|it| it.code == MEMBER_ID_REQUIRED).map_or(member, |it| it.sentence);
+    let member =
+        joined.clone().err().filter(|it| it.code == MEMBER_ID_REQUIRED).map_or(member, |it| (*it.sentence).into());
     let view = view_in(&joined).cloned().unwrap_or(GroupView { generation: -1, member, ..GroupView::default() });
     let w = x.response.when(version >= 2, |w| w.throttle()).code(&joined).i32(view.generation);
     w.when(version >= 7, |w| w.nullable_string(joined.is_ok().then_some(&view.kind[..])));

@@ -20,13 +20,14 @@ mod unpack;
 mod wire;
 
 use crate::error::{Code, RequestError};
+use crate::event::RECEIVED_BYTES_MAX;
 use crate::protocol::{Codec, Input, Level, Limits, Next, Order, Reply, Request, Script, Traits};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::cell::RefCell;
+use core::cell::{Cell, RefCell};
 use core::ops::RangeInclusive;
 use core::pin::Pin;
 use exchange::{Connection, Exchange, Sasl};
@@ -106,13 +107,25 @@ impl Codec for KafkaCodec {
             return Next::NeedMore;
         }
         input.skip(4);
-        let request = if length == 0 { Bytes::new() } else { input.take_joined(length) };
+        let mut request = if length == 0 { Bytes::new() } else { input.take_joined(length) };
+        // A small request that waits for long must not keep all that was received with it (P13).
+        if length < RECEIVED_BYTES_MAX as usize / 2 {
+            request = Bytes::copy_from_slice(&request);
+        }
         self.script = self.script_for(request).map(|script| script.keeping(length));
         if self.script.is_some() { Next::Answered(Vec::new()) } else { broken() }
     }
 
     fn script(&mut self) -> Option<Script> {
         self.script.take()
+    }
+
+    fn kept_bytes(&self) -> u64 {
+        self.connection.borrow().memory() as u64
+    }
+
+    fn drop_unfinished(&mut self) {
+        self.script = None;
     }
 
     /// Only the error before the end of a connection comes here.
@@ -140,6 +153,8 @@ impl KafkaCodec {
             request,
             response,
             bytes: length,
+            steps: Cell::new(0),
+            paused_for: Cell::new(0),
             safest,
             message_bytes_max,
         };
@@ -171,6 +186,7 @@ impl KafkaCodec {
 
 /// The bytes of the response. `ran`: `None` closes the connection instead.
 async fn finish(mut x: Exchange, ran: Option<()>) -> Vec<u8> {
+    x.next_entry().await;
     if ran.is_none() {
         x.connection.borrow_mut().is_ended = true;
         let _ = x.client.call(Request::Quit).await;

@@ -4,6 +4,7 @@ use super::exchange::{Exchange, place, topic};
 use super::failure::*;
 use super::records::{PRODUCER_BITS, Produced, id_in};
 use super::wire::{ByPartition, Reader};
+use crate::access::Right;
 use crate::error::RequestErrorV2;
 use crate::meter;
 use crate::protocol::{Ask, Call, Content, Level, Place, Publish, Refusal, Reply, Request, Told};
@@ -27,7 +28,8 @@ pub(super) async fn produce(x: &mut Exchange) -> Option<()> {
         request.nullable_string()?;
     }
     let (acks, timeout_ms, topics) = (request.i16()?, request.i32()?, request.partitions(Reader::shared_bytes)?);
-    x.request = Reader::default();
+    x.request.drop_rest();
+    let request_bytes = x.bytes;
     let deadline_ms = x.client.now_ms() + timeout_ms.max(0) as u64;
     let level = match acks {
         _ if version < 3 => Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "")),
@@ -38,9 +40,12 @@ pub(super) async fn produce(x: &mut Exchange) -> Option<()> {
     };
     let (mut parts, mut answers): (Vec<Part>, ByPartition<usize>) = (Vec::new(), Vec::new());
     for (name, batches) in topics {
-        let (escaped, first) = (topic(&name), parts.len());
+        // The right comes first, so that a stranger can't have batches unpacked.
+        let (allowed, escaped, first) = (x.authorize(Right::Publish, &name).await, topic(&name), parts.len());
+        let level = allowed.and(level.clone());
         answers.push((name, batches.iter().map(|(index, _)| *index).zip(first..).collect()));
         for (index, bytes) in batches {
+            x.next_entry().await;
             parts.push(Part { order: None, result: None });
             let number = parts.len();
             match prepare(x, &mut parts[number - 1], &level, place(&escaped, index), &bytes, deadline_ms).await {
@@ -53,24 +58,32 @@ pub(super) async fn produce(x: &mut Exchange) -> Option<()> {
             x.client.pause(2 * meter::bytes(bytes.len().min(1 << 20))).await;
         }
     }
-    x.client.keep_only(256 * parts.len());
+    x.bytes -= request_bytes;
+    x.client.keep_only(x.memory());
     for _ in 0..parts.iter().filter(|part| part.result.is_none()).count() {
         let (number, reply) = x.client.next().await;
         finish(x, &mut parts[number as usize - 1], offset_in(reply, &level));
+        x.next_entry().await;
     }
     if acks == 0 {
         // There is no response, so only a closed connection tells of an error.
         x.response.out.clear();
         return parts.iter().all(|part| matches!(part.result, Some(Ok(_)))).then_some(());
     }
-    x.response.partitions(answers, |w, at| {
-        let result = parts[at].result.take().expect("all were waited for");
-        w.code(&result).i64(result.as_ref().map_or(-1, |offset| *offset as i64));
-        // The time of the append, the start of the log, and the errors of single records.
-        w.when(version >= 2, |w| w.i64(-1))
-            .when(version >= 5, |w| w.i64(-1))
-            .when(version >= 8, |w| w.length(0).sentence(&result))
-    });
+    x.response.length(answers.len());
+    for (name, partitions) in answers {
+        x.next_entry().await;
+        x.response.string(&name).length(partitions.len());
+        for (index, at) in partitions {
+            x.next_entry().await;
+            let result = parts[at].result.take().expect("all were waited for");
+            let w = x.response.i32(index).code(&result).i64(result.as_ref().map_or(-1, |offset| *offset as i64));
+            // The time of the append, the start of the log, and the errors of single records.
+            w.when(version >= 2, |w| w.i64(-1)).when(version >= 5, |w| w.i64(-1));
+            w.when(version >= 8, |w| w.length(0).sentence(&result)).tags();
+        }
+        x.response.tags();
+    }
     x.response.when(version >= 1, |w| w.throttle());
     Some(())
 }
@@ -94,8 +107,8 @@ async fn prepare(
         }
         refused.remove(key);
     }
-    let content = Content::Batch(produced.convert(&x.client, x.bytes).await?);
-    x.client.keep_only(x.bytes);
+    let content = Content::Batch(produced.convert(&x.client, x.memory()).await?);
+    x.client.keep_only(x.memory());
     let wait_ms = deadline_ms.saturating_sub(x.client.now_ms());
     Ok(Ask::Append(place, Publish { topic: None, level, id: produced.id, content }, wait_ms))
 }
@@ -111,7 +124,7 @@ fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> O
     }
 }
 
-fn finish(x: &Exchange, part: &mut Part, result: Outcome<u64>) {
+fn finish(x: &mut Exchange, part: &mut Part, result: Outcome<u64>) {
     // The log itself knows the producers to which it gives the other errors.
     let is_unknown = |failure: &Failure| {
         ![NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH]
@@ -122,6 +135,7 @@ fn finish(x: &Exchange, part: &mut Part, result: Outcome<u64>) {
         connection.refused.entry(key).or_insert(sequence);
         connection.is_ended |= connection.refused.len() > REFUSED_MAX;
     }
+    x.bytes += result.as_ref().err().map_or(0, |failure| failure.sentence.len());
     part.result = Some(result);
 }
 

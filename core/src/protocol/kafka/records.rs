@@ -18,6 +18,8 @@ const LENGTH_FROM: usize = 12;
 const CHECKED_FROM: usize = 21;
 const PRODUCER_FROM: usize = 43;
 const MAGIC: u8 = 2;
+/// The memory for a header of the record that is being converted.
+const HEADER_BYTES: usize = 64;
 /// How many bytes are converted between two pauses.
 const STEP_BYTES: usize = 64 << 10;
 
@@ -86,7 +88,8 @@ impl<'a> Produced<'a> {
         };
         let mut rest = unpacked.as_deref().unwrap_or(self.records);
         let capacity = (rest.len() + 16 * self.count.min(rest.len() / 7)).min(unpack::BYTES_MAX);
-        client.keep_only(kept + unpacked.as_ref().map_or(0, Vec::capacity) + capacity);
+        let kept = kept + unpacked.as_ref().map_or(0, Vec::capacity);
+        client.keep_only(kept + capacity);
         let (mut batch, mut headers, mut counted) = (Batch::with_capacity(capacity), Vec::new(), 0);
         for index in 0..self.count {
             let malformed = || invalid(&format!("record {index} is malformed"));
@@ -103,6 +106,9 @@ impl<'a> Produced<'a> {
                 return Err(too_large());
             }
             if batch.size() - counted >= STEP_BYTES {
+                // Headers take more here than in the request, so the batch can have doubled its buffer.
+                let batch_bytes = if batch.size() > capacity { 2 * batch.size() } else { capacity };
+                client.keep_only(kept + batch_bytes + headers.capacity() * HEADER_BYTES);
                 client.pause(2 * meter::bytes(batch.size() - core::mem::replace(&mut counted, batch.size()))).await;
             }
         }

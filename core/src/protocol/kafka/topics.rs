@@ -4,6 +4,7 @@ use super::configs;
 use super::exchange::{Exchange, new_topic, place, topic};
 use super::failure::*;
 use super::wire::Reader;
+use crate::access::Right;
 use crate::format::names;
 use crate::protocol::{Ask, Call, Reply, Request};
 use crate::settings::{Change, SETTINGS, Setting, Settings};
@@ -59,6 +60,7 @@ pub(super) async fn create_topics(x: &mut Exchange) -> Option<()> {
 }
 
 async fn create(x: &Exchange, new: &New, only_checks: bool) -> Outcome {
+    x.authorize(Right::Manage, &new.name).await?;
     new_topic(&new.name)?;
     let exists = || Failure::new(TOPIC_ALREADY_EXISTS, format!("Topic '{}' already exists.", new.name));
     match x.topic(&new.name).await {
@@ -90,6 +92,7 @@ pub(super) async fn create_partitions(x: &mut Exchange) -> Option<()> {
     x.response.throttle().length(topics.len());
     for (name, count, _) in topics {
         let grow = async {
+            x.authorize(Right::Manage, &name).await?;
             let ((topic, view), mut change) = (x.topic(&name).await?, Box::<Change>::default());
             change.add(Setting::Partitions, Some(partitions(count, view.partitions + 1)?));
             if only_checks {
@@ -115,6 +118,7 @@ pub(super) async fn delete_topics(x: &mut Exchange) -> Option<()> {
         if topics.iter().any(|(name, _)| name.is_none()) { x.topics_by_id().await } else { Ok(BTreeMap::new()) };
     x.response.throttle().length(topics.len());
     for (name, id) in topics {
+        x.next_entry().await;
         let name = name.or_else(|| Some(names::unescape(by_id.as_ref().ok()?.get(&id)?).into()));
         let delete = async {
             let unknown =
@@ -133,10 +137,13 @@ pub(super) async fn delete_records(x: &mut Exchange) -> Option<()> {
     let topics = x.request.partitions(Reader::i64)?;
     x.response.throttle().length(topics.len());
     for (name, partitions) in topics {
+        x.next_entry().await;
         x.response.string(&name).length(partitions.len());
+        let escaped = topic(&name);
         for (index, before) in partitions {
+            x.next_entry().await;
             let purge = async {
-                let ask = Ask::Purge(place(&topic(&name), index)?, (before != -1).then_some(before as u64));
+                let ask = Ask::Purge(place(&escaped, index)?, (before != -1).then_some(before as u64));
                 x.run(Request::Call(Call::new(ask)), Failure::of_topic).await
             };
             let purged = purge.await;

@@ -7,13 +7,18 @@ use bytes::{Buf, Bytes};
 
 /// The most entries of all arrays of a request together. Each takes more memory and time than its few bytes (P13).
 const ENTRIES_MAX: usize = 1 << 16;
+/// The memory for an entry while its request runs: its fields, what is made of them, and its result.
+const ENTRY_BYTES: usize = 256;
+/// The same for each byte of a string. A name is copied, and can be three times as long when it is escaped.
+const STRING_COPIES: usize = 4;
 
 /// Reads a request. `None` always means that it is malformed.
-#[derive(Default)]
 pub(super) struct Reader {
     rest: Bytes,
     pub(super) is_flexible: bool,
     entries: usize,
+    /// The memory for the strings and bytes that were read.
+    copied: usize,
 }
 
 /// Takes an unsigned varint off the front.
@@ -41,7 +46,22 @@ pub(super) fn put_varint(out: &mut Vec<u8>, mut value: u64) {
 
 impl Reader {
     pub(super) fn new(rest: Bytes) -> Reader {
-        Reader { rest, is_flexible: false, entries: 0 }
+        Reader { rest, is_flexible: false, entries: 0, copied: 0 }
+    }
+
+    /// How many entries of arrays were read.
+    pub(super) fn entries(&self) -> usize {
+        self.entries
+    }
+
+    /// The memory for what was read, beside the bytes of the request (P13).
+    pub(super) fn memory(&self) -> usize {
+        ENTRY_BYTES * self.entries + self.copied
+    }
+
+    /// Lets go of the bytes of the request.
+    pub(super) fn drop_rest(&mut self) {
+        self.rest = Bytes::new();
     }
 
     pub(super) fn i8(&mut self) -> Option<i8> {
@@ -93,6 +113,7 @@ impl Reader {
         let Some(length) = self.length(|reader| reader.i16().map(i32::from))? else { return Some(None) };
         // It may be sent back in a version that is not flexible.
         let bytes = self.take(length).filter(|bytes| bytes.len() <= i16::MAX as usize)?;
+        self.copied += STRING_COPIES * bytes.len();
         str::from_utf8(&bytes).ok().map(|text| Some(text.into()))
     }
 
@@ -108,7 +129,9 @@ impl Reader {
     }
 
     pub(super) fn bytes(&mut self) -> Option<Bytes> {
-        self.shared_bytes().map(|bytes| Bytes::copy_from_slice(&bytes))
+        let bytes = self.shared_bytes()?;
+        self.copied += bytes.len();
+        Some(Bytes::copy_from_slice(&bytes))
     }
 
     fn count(&mut self, entries: usize) -> Option<()> {

@@ -1,0 +1,302 @@
+//! Valid requests of Kafka's with extreme shapes (P13): the broker counts the memory that it allocates for them, and works on them
+//! in short turns.
+//!
+//! This is a test program of its own, because it replaces the allocator. Allocations also stand for work: unlike time, they are the
+//! same in every run. `SEEDS=<count>` tries more shapes.
+
+use allocation_counter::{AllocationInfo, measure};
+use bytes::Bytes;
+use plimsoll_core::access::Identity;
+use plimsoll_core::broker::Broker;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Outcome, ReplyPart};
+use plimsoll_core::event::{Event, Now, RECEIVED_BYTES_MAX};
+use plimsoll_sim::disk::Seeded;
+use plimsoll_sim::harness::NaiveDisk;
+use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
+use plimsoll_sim::kafka::schema::{APIS, Api, Field};
+use plimsoll_sim::kafka::wire;
+use serde_json::{Value, json};
+use std::collections::VecDeque;
+
+/// What the broker may allocate without counting it, whatever the size of the requests.
+const UNCOUNTED_BYTES_MAX: i64 = 256 << 10;
+/// An event with more allocations is long. A few turns of small operations have fewer.
+const SHORT_ALLOCATIONS_MAX: u64 = 20_000;
+/// A request is read in one step, its entries are sorted in another, and some responses are written in a third.
+const LONG_EVENTS_MAX: usize = 3;
+/// Even those steps do little for each entry.
+const ALLOCATIONS_AN_ENTRY_MAX: u64 = 12;
+
+#[test]
+fn p13_requests_of_extreme_shapes_are_counted_and_take_short_turns() {
+    let seeds = std::env::var("SEEDS").map_or(1, |count| count.parse().expect("a number"));
+    let mut failures = Vec::new();
+    for seed in 0..seeds {
+        let mut random = Seeded::new(seed, 0);
+        for api in APIS.iter() {
+            for wide in arrays_in(&api.request) {
+                let shape = Shape::draw(&mut random, api, wide);
+                let checked = Rig::new().check(&shape.request(), shape.entries);
+                failures.extend(checked.err().map(|what| format!("seed {seed}, {shape}: {what}")));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn p13_a_produce_that_names_a_partition_40_000_times_takes_short_turns() {
+    let batch = wire::from_bytes(&records::batch(ANYBODY, &[Record::default()]));
+    let body = json!({"topics": [{"name": "t", "partitions": vec![json!({"records": batch}); 40_000]}]});
+    let mut rig = Rig::new();
+    assert_eq!(rig.check(&wire::request(wire::api("Produce"), 9, 0, &body), 40_000), Ok(()));
+    assert!(rig.line("STATUS @t#0\n").contains(" durable=40000 "));
+}
+
+#[test]
+fn p13_a_fetch_that_waits_keeps_nothing_of_the_requests_before_it() {
+    let before = wire::request(wire::api("Heartbeat"), 0, 0, &json!({"member": "m".repeat(30_000)}));
+    let waiting = json!({"wait": 60_000, "min": 1, "topics": [{"name": "t", "partitions": [{}]}]});
+    let bytes = [before.clone(), before, wire::request(wire::api("Fetch"), 12, 0, &waiting)].concat();
+    let mut rig = Rig::new();
+    for _ in 0..50 {
+        let client = rig.connect();
+        rig.send(client, &bytes);
+    }
+    assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+}
+
+// ---- shapes ----
+
+/// The paths of all arrays in a request.
+fn arrays_in(fields: &'static [Field]) -> Vec<Vec<&'static str>> {
+    let mut paths = Vec::new();
+    for field in fields.iter().filter(|field| field.kind.starts_with(['[', '*'])) {
+        paths.push(vec![field.name]);
+        paths.extend(arrays_in(&field.fields).into_iter().map(|inner| [vec![field.name], inner].concat()));
+    }
+    paths.sort();
+    paths.dedup();
+    paths
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Names {
+    /// All entries mean the same partition, which exists.
+    Same,
+    Distinct,
+    /// They are as long as a name can be, and three times as long when they are escaped.
+    Escaped,
+    Empty,
+}
+
+/// A request in which one array is long, and every other has one entry.
+struct Shape {
+    api: &'static Api,
+    version: i16,
+    wide: Vec<&'static str>,
+    entries: u64,
+    names: Names,
+}
+
+fn pick<T: Copy>(random: &mut Seeded, all: &[T]) -> T {
+    all[random.below(all.len() as u64) as usize]
+}
+
+impl Shape {
+    fn draw(random: &mut Seeded, api: &'static Api, wide: Vec<&'static str>) -> Shape {
+        let names = pick(random, &[Names::Same, Names::Same, Names::Distinct, Names::Escaped, Names::Empty]);
+        // A request has at most 65,536 entries and 8 MiB.
+        let entries = if matches!(names, Names::Escaped) { 3000 } else { pick(random, &[4000, 8000]) };
+        let mut shape = Shape { api, version: 0, wide, entries, names };
+        // Not every version has every array.
+        let has_array = |version: &i16| {
+            let length =
+                |entries| wire::request(api, *version, 0, &shape.fields(&api.request, &shape.wide, entries, 0));
+            length(2).len() > length(1).len()
+        };
+        shape.version = pick(random, &Vec::from_iter(api.versions.clone().filter(has_array)));
+        shape
+    }
+
+    fn request(&self) -> Vec<u8> {
+        wire::request(self.api, self.version, 0, &self.fields(&self.api.request, &self.wide, self.entries, 0))
+    }
+
+    /// `wide`: the rest of the path to the array with so many `entries`. `at`: the index of this entry in that array.
+    fn fields(&self, fields: &[Field], wide: &[&str], entries: u64, at: u64) -> Value {
+        let mut object = json!({});
+        for field in fields {
+            let (count, rest) = match wide {
+                [last] if *last == field.name => (entries, &[][..]),
+                [next, rest @ ..] if *next == field.name => (1, rest),
+                _ => (1, &[][..]),
+            };
+            let indexes = at..at + count;
+            let value = match field.kind.strip_prefix('*') {
+                Some(kind) => indexes.map(|at| self.value(field.name, kind, at)).collect(),
+                None if field.kind == "[" => indexes.map(|at| self.fields(&field.fields, rest, entries, at)).collect(),
+                None => self.value(field.name, field.kind, at),
+            };
+            if !value.is_null() {
+                object[field.name] = value;
+            }
+        }
+        object
+    }
+
+    /// Null leaves the field to its default.
+    fn value(&self, name: &str, kind: &str, at: u64) -> Value {
+        match (name, self.names) {
+            ("transaction" | "instance", _) => Value::Null,
+            ("records", _) => wire::from_bytes(&records::batch(ANYBODY, &[Record::default()])),
+            // Nobody creates thousands of topics here.
+            ("checks" | "min" | "wait", _) => 1.into(),
+            ("kind", Names::Same | Names::Escaped) if kind == "i8" => 2.into(),
+            ("kind", Names::Distinct) if kind == "i8" => 4.into(),
+            ("index" | "partitions", Names::Distinct | Names::Escaped) => at.into(),
+            _ if !kind.starts_with("str") => Value::Null,
+            ("member", Names::Same) | (_, Names::Empty) => "".into(),
+            (_, Names::Same) => "t".into(),
+            (_, Names::Distinct) => format!("name {at}").into(),
+            (_, Names::Escaped) => format!("{at:%>249}").into(),
+        }
+    }
+}
+
+impl std::fmt::Display for Shape {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Shape { api, version, wide, entries, names } = self;
+        write!(f, "{} {version} with {entries} {}, names {names:?}", api.name, wide.join("."))
+    }
+}
+
+// ---- a backend that measures ----
+
+/// A broker with the topic `t`. What passes between it and this backend is allocated and freed under measurement, so `allocated`
+/// is what the broker holds, with the replies that no client has taken.
+struct Rig {
+    broker: Broker,
+    disk: NaiveDisk,
+    now: Now,
+    events: VecDeque<Event>,
+    effects: Vec<(EffectId, Effect)>,
+    connections: u64,
+    replies: Vec<Bytes>,
+    allocated: i64,
+    /// The most by which `allocated` has exceeded what the broker counts.
+    uncounted_max: i64,
+    /// The allocations of each long event.
+    long_events: Vec<u64>,
+}
+
+impl Rig {
+    fn new() -> Rig {
+        let config = Config { memory_bytes: 1 << 30, ballast_bytes: 0, gather_ns_max: 0, ..Config::default() };
+        let mut rig = Rig {
+            broker: Broker::new(Config { space_ahead: 64 << 10, auto_create_streams: false, ..config }).unwrap(),
+            disk: NaiveDisk::default(),
+            now: Now { monotonic_ns: 1, wall_ms: 1 },
+            events: VecDeque::from([Event::Start]),
+            effects: Vec::with_capacity(1 << 12),
+            connections: 0,
+            replies: Vec::new(),
+            allocated: 0,
+            uncounted_max: 0,
+            long_events: Vec::new(),
+        };
+        rig.run();
+        assert_eq!(rig.line("CREATE @t partitions=2\n"), "CREATED t\n");
+        (rig.allocated, rig.uncounted_max) = (rig.broker.memory_bytes() as i64, 0);
+        rig
+    }
+
+    /// Sends a request, and takes its response, of which the last byte comes late.
+    fn check(&mut self, request: &[u8], entries: u64) -> Result<(), String> {
+        let connection = self.connect();
+        self.send(connection, request);
+        // That ends the wait of a fetch.
+        self.now.monotonic_ns += 10_000_000;
+        self.run();
+        let length: u64 = self.replies.iter().map(|part| part.len() as u64).sum();
+        if length == 0 {
+            return Err("there is no response".into());
+        }
+        self.handle(Event::Sent { connection, bytes: length - 1 });
+        self.allocated += measure(|| self.replies.clear()).bytes_current;
+        self.handle(Event::Sent { connection, bytes: 1 });
+        if self.uncounted_max > UNCOUNTED_BYTES_MAX {
+            return Err(format!("{} bytes were not counted", self.uncounted_max));
+        }
+        let is_too_long = |allocations: &u64| *allocations > SHORT_ALLOCATIONS_MAX + ALLOCATIONS_AN_ENTRY_MAX * entries;
+        if self.long_events.len() > LONG_EVENTS_MAX || self.long_events.iter().any(is_too_long) {
+            return Err(format!("events had {:?} allocations", self.long_events));
+        }
+        Ok(())
+    }
+
+    fn connect(&mut self) -> ConnectionId {
+        self.connections += 1;
+        let connection = ConnectionId(self.connections);
+        let peer = self.counted(|| "127.0.0.1:1".into());
+        self.handle(Event::Connected { connection, peer, identity: Identity::Unknown });
+        connection
+    }
+
+    fn line(&mut self, request: &str) -> String {
+        let connection = self.connect();
+        self.send(connection, request.as_bytes());
+        String::from_utf8(std::mem::take(&mut self.replies).concat()).expect("text")
+    }
+
+    fn send(&mut self, connection: ConnectionId, bytes: &[u8]) {
+        for piece in bytes.chunks(RECEIVED_BYTES_MAX as usize) {
+            let bytes = self.counted(|| Bytes::copy_from_slice(piece));
+            self.handle(Event::Received { connection, bytes });
+            self.run();
+        }
+    }
+
+    fn run(&mut self) {
+        loop {
+            let is_due = self.broker.next_wake().is_some_and(|at| at <= self.now.monotonic_ns);
+            // The disk is slower than the turns, so that work piles up before it.
+            let Some(event) = is_due.then_some(Event::Wake).or_else(|| self.events.pop_front()) else { return };
+            let event = match event {
+                Event::Completed { id, result: Ok(Outcome::Read(bytes)) } => {
+                    Event::Completed { id, result: Ok(Outcome::Read(self.counted(|| Bytes::copy_from_slice(&bytes)))) }
+                }
+                other => other,
+            };
+            self.handle(event);
+        }
+    }
+
+    fn handle(&mut self, event: Event) {
+        let AllocationInfo { bytes_current, count_total, .. } =
+            measure(|| self.broker.handle(self.now, event, &mut self.effects));
+        self.allocated += bytes_current;
+        self.long_events.extend((count_total > SHORT_ALLOCATIONS_MAX).then_some(count_total));
+        self.uncounted_max = self.uncounted_max.max(self.allocated - self.broker.memory_bytes() as i64);
+        for (id, effect) in self.effects.drain(..) {
+            match &effect {
+                Effect::Reply { part: ReplyPart::Bytes(_), .. } => {
+                    let Effect::Reply { part: ReplyPart::Bytes(bytes), .. } = effect else { unreachable!() };
+                    self.replies.push(bytes);
+                    continue;
+                }
+                Effect::SetReading { .. } | Effect::Disconnect { .. } | Effect::Report(_) => {}
+                on_disk => self.events.push_back(Event::Completed { id, result: self.disk.execute(on_disk) }),
+            }
+            self.allocated += measure(|| drop(effect)).bytes_current;
+        }
+    }
+
+    /// Makes something that the broker will own.
+    fn counted<T>(&mut self, make: impl FnOnce() -> T) -> T {
+        let mut made = None;
+        self.allocated += measure(|| made = Some(make())).bytes_current;
+        made.expect("it was made")
+    }
+}
