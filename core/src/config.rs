@@ -318,7 +318,7 @@ settings! {
         topics_max: u32 = 10_000, "max-topics", Count, 0..=u32::MAX as u64, Applied;
         /// Maximum number of topics that clients at one address have created since the start.
         topics_per_client_max: u32 = 5000, "max-topics-per-client", Count, 0..=u32::MAX as u64, Applied;
-        /// Maximum number of groups of a topic.
+        /// Maximum number of groups of a topic, without those of Kafka.
         groups_max: u32 = 1000, "max-groups", Count, 0..=u32::MAX as u64, Applied;
         /// Maximum number of groups of a topic that clients at one address have made since the start.
         groups_per_client_max: u32 = 500, "max-groups-per-client", Count, 0..=u32::MAX as u64, Applied;
@@ -331,6 +331,12 @@ settings! {
 
     // The rows above are closed. A new setting goes below, under one of their headings or a new one.
     @v2
+    "Topics and groups" {
+        /// Maximum number of Kafka groups of a topic.
+        kafka_groups_max: u32 = 100_000, "max-kafka-groups", Count, 0..=u32::MAX as u64, Applied;
+        /// Delete the commits of a Kafka group that has had no member and no commit for this time.
+        kafka_group_expiry_ms: u64 = 0, "kafka-group-expiry", Or("off", &Milliseconds), 0..=MS_MAX, Applied;
+    }
     "Tests" {
         /// Only for the tests of this crate.
         #[cfg(test)]

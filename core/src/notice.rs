@@ -9,6 +9,7 @@ use crate::protocol::{Publish, Request, Ticket};
 use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 /// Something that has happened, or that only another owner can do.
@@ -61,6 +62,8 @@ pub(crate) enum Notice {
     DiskFull(IoError, Option<LogKey>),
     /// A topic was added or removed, or has other settings.
     TopicsChanged,
+    /// The topic with this escaped name, and with these groups of Kafka's, has lost its name.
+    TopicDeleted(Arc<str>, Vec<Arc<str>>),
     /// A log was anchored for the last time.
     Sealed,
 

@@ -33,6 +33,8 @@ pub(crate) enum Timer {
     Compact,
     /// Check the time limits of the members of Kafka's groups.
     Members,
+    /// Delete the commits of Kafka's groups whose topic is gone, or whose group has expired.
+    Commits,
     /// Check the next piece of a closed segment.
     Scrub,
     /// Check whether a client has kept its time limits.

@@ -182,7 +182,9 @@ fn a_static_member_comes_back_without_a_rebalance_and_fences_the_process_before_
     for (old, instance, assignment) in [(&b, "b", "B"), (&a, "a", "A")] {
         let joined = k.call("JoinGroup", join("", instance));
         assert_eq!((joined.int("error"), &joined["generation"]), (0, &leader["generation"]));
-        assert_ne!(joined["leader"], joined["member"], "nobody would get what it assigns");
+        let leads = instance == "a";
+        assert_eq!((joined["leader"] == joined["member"], joined.int("skip")), (leads, leads.into()), "KIP-814");
+        assert_eq!(joined.list("members").len(), if leads { 2 } else { 0 });
         assert_eq!(k.call("SyncGroup", member(&joined, instance)).text("assignment"), assignment);
         assert_eq!(errors(&mut k, old), [FENCED_INSTANCE_ID; 2]);
         assert_eq!(k.call("JoinGroup", join(old.text("member"), instance)).int("error"), FENCED_INSTANCE_ID);
@@ -195,6 +197,16 @@ fn a_static_member_comes_back_without_a_rebalance_and_fences_the_process_before_
     assert_eq!(errors(&mut k, &again[0]), [REBALANCE_IN_PROGRESS, 0]);
     k.restart();
     assert_eq!(errors(&mut k, &again[0]), [UNKNOWN_MEMBER_ID; 2]);
+}
+
+#[test]
+fn a_static_leader_that_cannot_skip_the_assignment_is_not_told_that_it_leads_again() {
+    let mut k = with_topic(plain(), "");
+    let first = k.call("JoinGroup", join("", "a"));
+    assert_eq!(k.call("SyncGroup", member(&first, "a")).int("error"), 0);
+    let joined = k.exchange(&wire::request(wire::api("JoinGroup"), 8, 0, &join("", "a")));
+    assert_eq!((joined.int("error"), &joined["generation"]), (0, &first["generation"]));
+    assert_ne!(joined["leader"], joined["member"], "nobody would get what it assigns");
 }
 
 /// Only librdkafka is offered the request, because it would otherwise wait in silence.

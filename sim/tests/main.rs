@@ -27,6 +27,7 @@ mod groups;
 mod jobs;
 mod kafka;
 mod kafka_client;
+mod kafka_commits;
 mod kafka_compression;
 mod kafka_limits;
 mod memory;

@@ -81,7 +81,7 @@ impl Calls<'_> {
                 audit_request(cx, &op.caller, &Request::Purge { topic: Some(partition.full_name().into()), before });
                 Ok(outcome)
             }
-            Ask::Groups => coordinator.list(cx, partitions, op),
+            Ask::Groups => coordinator.list(cx, op),
             Ask::Group(_, GroupAsk::Commit(..)) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }

@@ -255,9 +255,13 @@ impl Catalogue {
         if self.creating.contains(name) || self.deleting.contains_key(name) {
             return Ok(wait);
         }
-        self.check_quotas(cx, partitions.len() + self.creating.len(), maker)?;
+        // Kafka's groups must be able to make their first commit at these limits too, because consuming makes room (P11).
+        let is_limited = name != layout::KAFKA_COMMITS;
+        if is_limited {
+            self.check_quotas(cx, partitions.len() + self.creating.len(), maker)?;
+        }
         cx.memory.check(Use::State)?;
-        if !capacity::make_room_for_topic(cx, partitions, self.creating.len())? {
+        if is_limited && !capacity::make_room_for_topic(cx, partitions, self.creating.len())? {
             return Ok(Outcome::wait([Cause::Capacity]));
         }
         self.creating.insert(name.into());
@@ -317,6 +321,9 @@ impl Catalogue {
         if let Some(damaged) = others.iter().find(|other| partitions.quarantined().contains_key(*other)) {
             return Err(partitions.missing(damaged));
         }
+        let topic = partitions.topic(full_name)?;
+        let groups = topic.topic_groups().borrow().iter().cloned().collect();
+        cx.notify(Notice::TopicDeleted(topic.topic_name().into(), groups));
         let first = (name.into(), Vec::from([operation]), others.clone());
         for (name, operations, after) in others.into_iter().map(|other| (other, Vec::new(), Vec::new())).chain([first])
         {

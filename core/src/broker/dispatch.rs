@@ -74,6 +74,7 @@ impl Broker {
                 }
             }
             Notice::TopicsChanged => self.topics_changed(),
+            Notice::TopicDeleted(topic, groups) => self.coordinator.topic_deleted(cx, &topic, &groups),
             Notice::Sealed => self.lifecycle.sealed(),
 
             Notice::AwaitCopies => replication.iter_mut().for_each(|replication| replication.hurry()),
@@ -177,6 +178,7 @@ impl Broker {
             Timer::Refusals => sessions.report_refusals(cx),
 
             Timer::Members => self.coordinator.timer_fired(cx),
+            Timer::Commits => self.coordinator.commits_timer(cx, partitions, !catalogue.is_settled()),
 
             Timer::Compact => maintenance.compact_timer(cx, partitions),
             Timer::Pack => maintenance.pack_timer(cx, partitions),

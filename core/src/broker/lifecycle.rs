@@ -152,6 +152,7 @@ impl Broker {
         sessions.reconfigure(cx, before.users.as_ref());
         partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
         maintenance.reconfigure(cx, partitions);
+        self.coordinator.reconfigure(cx);
         cx.notify(Notice::TopicsChanged);
         cx.notify(Notice::SpaceFreed);
         let (names, kept) = (|names: &[&str]| FieldValue::Text(names.join(",")), [kept, kept_elsewhere].concat());

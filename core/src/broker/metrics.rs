@@ -229,14 +229,17 @@ static TOPIC: [Row<OfTopic>; 20] = [
     }),
 ];
 
-static GROUP: [Row<GroupStatus>; 4] = [
-    row("committed_offset", Gauge, "All messages below this offset are acknowledged", |of| number(of.committed)),
-    row("lag_messages", Gauge, "Durable messages that are not acknowledged, and still there", |of| number(of.lag)),
-    row("held", Gauge, "1 if a connection reads for the group, else 0", |of| number(of.held)),
-    row("paused", Gauge, "1 if the group is paused, else 0", |of| number(of.paused)),
+const HOLDS_RETENTION: &str = "1 if retain-consumed waits for it, because no other consumer is further behind, else 0";
+
+static GROUP: [Row<(GroupStatus, bool)>; 5] = [
+    row("committed_offset", Gauge, "All messages below this offset are acknowledged", |of| number(of.0.committed)),
+    row("lag_messages", Gauge, "Durable messages that are not acknowledged, and still there", |of| number(of.0.lag)),
+    row("held", Gauge, "1 if a connection reads for the group, else 0", |of| number(of.0.held)),
+    row("paused", Gauge, "1 if the group is paused, else 0", |of| number(of.0.paused)),
+    row("holds_retention", Gauge, HOLDS_RETENTION, |of| number(of.1)),
 ];
 
-static QUEUE: [Row<(QueueStatus, u64)>; 14] = [
+static QUEUE: [Row<(QueueStatus, u64, bool)>; 15] = [
     row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.0.confirmed)),
     row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.0.next)),
     row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.0.ready)),
@@ -257,6 +260,7 @@ static QUEUE: [Row<(QueueStatus, u64)>; 14] = [
     row("paused", Gauge, "1 if the queue is paused, else 0", |of| number(of.0.paused)),
     row("journal_bytes", Gauge, "Size of the journal", |of| number(of.0.journal_bytes)),
     row("journal_forces_total", Counter, "Forces of the journal since the start", |of| number(of.0.journal_forces)),
+    row("holds_retention", Gauge, HOLDS_RETENTION, |of| number(of.2)),
 ];
 
 /// Collects the values, up to the limit.
@@ -306,11 +310,17 @@ impl List {
         let created_ms = u64::try_from(partition.toml().created_ms).unwrap_or(0);
         let whole = OfTopic { status, created_ms, delivered: partition.delivered(), queues: queues.len() as u64 };
         self.add(of_topic, &[name], &TOPIC, &whole);
-        for group in partition.group_status() {
-            self.add(of_group, &[name, &unescape(&group.group)], &GROUP, &group);
+        let (log, (groups, left_out)) = (partition.log().borrow(), partition.measured_groups(cx));
+        self.left_out += left_out;
+        for status in groups {
+            let holds_retention = log.is_retention_held_at(status.committed);
+            let group = (status, holds_retention);
+            self.add(of_group, &[name, &unescape(&group.0.group)], &GROUP, &group);
         }
-        for queue in &queues {
-            self.add(of_queue, &[name, &unescape(&queue.0.group)], &QUEUE, queue);
+        for (status, dead_letters) in queues {
+            let holds_retention = log.is_retention_held_at(status.confirmed);
+            let queue = (status, dead_letters, holds_retention);
+            self.add(of_queue, &[name, &unescape(&queue.0.group)], &QUEUE, &queue);
         }
     }
 

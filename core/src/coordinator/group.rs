@@ -5,6 +5,8 @@
 //! 3. *Stable*: the leader has said who gets what, and each member is told its part.
 //!
 //! A static member that comes back within its session takes its old place without a rebalance, and the process before it is fenced.
+//! Clients leave it to their leader to notice new partitions. So a leader that comes back is told that it is the leader, and
+//! that it must not assign (KIP-814).
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -32,6 +34,8 @@ pub(super) struct Group {
     /// When a rebalance goes on without those who have not answered.
     until: Option<Instant>,
     generation: i32,
+    /// When it began, by the wall clock.
+    generation_ms: i64,
     protocol: String,
     leader: String,
     members: BTreeMap<String, Member>,
@@ -120,7 +124,8 @@ impl Group {
 
     // ---- joining ----
 
-    pub(super) fn join(&mut self, cx: &mut Context, op: &Operation, join: &Join) -> Answer {
+    /// `newest_ms`: for a static member that has restarted, when the newest partition of the group's topics was created.
+    pub(super) fn join(&mut self, cx: &mut Context, op: &Operation, join: &Join, newest_ms: Option<i64>) -> Answer {
         let before = match (&join.who.member[..], &join.who.instance) {
             ("", Some(instance)) => self.id_of(instance).cloned(),
             ("", None) => None,
@@ -150,6 +155,8 @@ impl Group {
             old.answer(cx, |_| Told::Refused(if is_new { Refusal::FencedInstance } else { Refusal::Rebalancing }));
             let is_same = old.join.protocols == join.protocols;
             goes_on = match self.state {
+                // A leader that was away when a partition was created takes it for assigned.
+                GroupState::Stable if newest_ms.is_some_and(|created_ms| created_ms > self.generation_ms) => false,
                 // What it tells may differ, because it has no partitions yet.
                 GroupState::Stable if is_new => member.metadata(&self.protocol).is_some(),
                 // The leader joins again when it has seen a reason to assign anew.
@@ -166,10 +173,13 @@ impl Group {
         member.waiting = (!goes_on).then_some(op.id);
         if goes_on {
             self.members.insert(id.clone(), member);
-            // A static member does not learn that it is the leader. It would assign, and nobody would get that.
+            // An older client does not learn that it is the leader again. It would assign, and nobody would get that.
+            let skips_assignment = is_new && id == self.leader && join.can_skip_assignment;
+            let leader = if skips_assignment { id.clone() } else { leader };
             return Ok(Some(Told::Group(GroupView {
                 member: id.clone(),
                 leader: leader.clone(),
+                skips_assignment,
                 ..self.view(id == leader)
             })));
         }
@@ -236,6 +246,7 @@ impl Group {
         };
         (self.leader, self.protocol) = (leader.clone(), self.vote());
         (self.state, self.generation) = (GroupState::Completing, self.generation % i32::MAX + 1);
+        self.generation_ms = cx.io.now().wall_ms;
         self.members.values_mut().for_each(|member| member.assignment = Bytes::new());
         let views = [self.view(false), self.view(true)];
         for (id, member) in &mut self.members {

@@ -4,14 +4,20 @@
 //! |---|---|
 //! | this one | finds the group of an operation, and keeps the time and the memory of all |
 //! | `group.rs` | the members of one group, and its rebalances |
-//! | `store.rs` | the commits |
+//! | `store.rs` | writes the commits, and gives them to the partitions |
+//! | `index.rs` | which commits each group has |
+//! | `load.rs` | reads the commits after a start |
+//! | `upkeep.rs` | deletes the commits of deleted topics and of expired groups |
 //!
 //! Members live only in memory. After a restart none is known, so they join again, and a commit of an earlier generation is refused.
 //!
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
 
 mod group;
+mod index;
+mod load;
 mod store;
+mod upkeep;
 
 use crate::access::Right;
 use crate::account::Part;
@@ -21,14 +27,16 @@ use crate::io::{LogKey, TaskId};
 use crate::memory::Use;
 use crate::meter;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::partition::{NotPublished, Partition, Partitions};
+use crate::partition::{NotPublished, Partitions};
 use crate::protocol::{GroupAsk, GroupState, GroupView, Refusal, Told};
 use crate::timers::Timer;
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use group::Group;
+use load::Load;
 use store::Store;
+use upkeep::Upkeep;
 
 /// See the module.
 pub(crate) struct Coordinator {
@@ -38,27 +46,56 @@ pub(crate) struct Coordinator {
     timer: Option<Instant>,
     memory: Part,
     store: Store,
+    load: Load,
+    upkeep: Upkeep,
 }
 
 impl Coordinator {
     pub(crate) fn new(cx: &Context) -> Coordinator {
-        let (groups, deadlines) = (BTreeMap::new(), BTreeSet::new());
-        Coordinator { groups, deadlines, timer: None, memory: cx.memory.part(Use::State), store: Store::new() }
+        Coordinator {
+            groups: BTreeMap::new(),
+            deadlines: BTreeSet::new(),
+            timer: None,
+            memory: cx.memory.part(Use::State),
+            store: Store::new(cx),
+            load: Load::new(),
+            upkeep: Upkeep::default(),
+        }
     }
 
     /// The broker is ready: begins to read the commits.
     pub(crate) fn started(&mut self, cx: &mut Context, partitions: &Partitions) {
-        self.store.started(cx, partitions);
+        self.load.begin(cx, partitions);
     }
 
     pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
-        self.store.resume(cx, partitions, task);
+        if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, task) {
+            self.upkeep.loaded(cx, &self.store, losses);
+        }
     }
 
     /// The durable watermark of some log has moved.
     #[inline]
     pub(crate) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions, log: LogKey) {
-        self.store.durable_moved(cx, partitions, log);
+        if self.store.durable_moved(cx, partitions, log) {
+            self.upkeep.arm(cx, &self.store);
+        }
+    }
+
+    /// A topic with these groups has lost its name.
+    pub(crate) fn topic_deleted(&mut self, cx: &mut Context, topic: &Arc<str>, groups: &[Arc<str>]) {
+        self.store.topic_deleted(cx, topic, groups);
+        self.upkeep.arm(cx, &self.store);
+    }
+
+    /// The broker has new settings.
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
+        self.upkeep.arm(cx, &self.store);
+    }
+
+    /// `is_deleting`: the deletion of some topic is not durable yet.
+    pub(crate) fn commits_timer(&mut self, cx: &mut Context, partitions: &mut Partitions, is_deleting: bool) {
+        self.upkeep.timer_fired(cx, partitions, &mut self.store, &self.groups, is_deleting);
     }
 
     /// The broker stops, so those who wait for other members wait in vain.
@@ -84,7 +121,7 @@ impl Coordinator {
         ask: &GroupAsk,
     ) -> Result<Outcome, NotPublished> {
         let refused = |refusal| Ok(Outcome::told(Told::Refused(refusal)));
-        if !self.store.is_loaded(cx).map_err(NotPublished::Refused)? {
+        if !self.load.is_done(cx).map_err(NotPublished::Refused)? {
             return refused(Refusal::Loading);
         }
         let result = match ask {
@@ -92,7 +129,9 @@ impl Coordinator {
                 if !self.groups.get(name).is_some_and(|(group, ..)| group.stays_as_large(join)) {
                     cx.memory.check(Use::State).map_err(NotPublished::Refused)?;
                 }
-                self.change(cx, name, |group, cx| group.join(cx, op, join))
+                let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
+                let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
+                self.change(cx, name, |group, cx| group.join(cx, op, join, newest_ms))
             }
             GroupAsk::Sync { who, kind, protocol, assignments } => self.change(cx, name, |group, cx| {
                 group.check_protocol(who, kind.as_deref(), protocol.as_deref())?;
@@ -100,20 +139,17 @@ impl Coordinator {
             }),
             GroupAsk::Heartbeat(who) => self.change(cx, name, |group, cx| group.heartbeat(cx, who)),
             GroupAsk::Leave(who) => self.change(cx, name, |group, cx| group.leave(cx, who)),
-            GroupAsk::Describe => {
-                let has_commits = || partitions.iter().any(|partition| partition.commit_of(name).is_some());
-                Ok(Some(Told::Group(match self.groups.get(name) {
-                    Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
-                    None if has_commits() => without_members(name),
-                    None => GroupView { name: name.clone(), ..GroupView::default() },
-                })))
-            }
+            GroupAsk::Describe => Ok(Some(Told::Group(match self.groups.get(name) {
+                Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
+                None if self.store.index.active_ms(name).is_some() => without_members(name),
+                None => GroupView { name: name.clone(), ..GroupView::default() },
+            }))),
             GroupAsk::Commit(who, commits) => match self.change(cx, name, |group, cx| group.check_commit(cx, who)) {
                 Ok(()) => return self.store.commit(cx, partitions, op, name, commits),
                 Err(refusal) => Err(refusal),
             },
             GroupAsk::Settle => return Ok(self.store.settle(cx, op)),
-            GroupAsk::Committed => Ok(Some(Told::Committed(store::committed(cx, partitions, op, name)))),
+            GroupAsk::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
             GroupAsk::Forget(_) if self.groups.contains_key(name) => Err(Refusal::HasMembers),
             GroupAsk::Forget(places) => return self.store.forget(cx, partitions, op, name, places.as_deref()),
         };
@@ -121,13 +157,13 @@ impl Coordinator {
     }
 
     /// All groups that have members or commits, as far as the client may see them.
-    pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
-        if !self.store.is_loaded(cx)? {
+    pub(crate) fn list(&self, cx: &Context, op: &Operation) -> HandlerResult {
+        if !self.load.is_done(cx)? {
             return Ok(Outcome::told(Told::Refused(Refusal::Loading)));
         }
         let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
-        names.extend(partitions.iter().flat_map(Partition::groups_with_commits).map(|name| &name[..]));
-        cx.io.spend((partitions.len() + names.len()) as u64 * meter::TOPIC);
+        names.extend(self.store.index.groups().map(|name| &**name));
+        cx.io.spend(names.len() as u64 * meter::TOPIC);
         names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
         let view = |name: &str| match self.groups.get(name) {
             Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
@@ -144,6 +180,7 @@ impl Coordinator {
         change: impl FnOnce(&mut Group, &mut Context) -> T,
     ) -> T {
         let (group, deadline, memory) = self.groups.entry(name.clone()).or_default();
+        let had_members = deadline.is_some();
         let result = change(group, cx);
         cx.io.spend(group.len() as u64 * meter::PENDING);
         if let Some(before) = core::mem::replace(deadline, group.deadline()) {
@@ -156,7 +193,12 @@ impl Coordinator {
                 self.deadlines.insert((at, name.clone()));
                 cx.timers.advance(&mut self.timer, at, Timer::Members);
             }
-            None => drop(self.groups.remove(name)),
+            None => {
+                self.groups.remove(name);
+                if had_members {
+                    self.store.index.touch(name, cx.io.now().wall_ms);
+                }
+            }
         }
         result
     }

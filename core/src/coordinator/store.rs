@@ -4,109 +4,79 @@
 //! What is on disk if the power fails:
 //!
 //! 1. The topic is created by the first commit. Before that there is none, and nothing was answered.
-//! 2. All partitions of a commit are one batch: it is there as a whole, or not at all (P2).
-//! 3. When it is durable, the partitions take it, and the client gets its reply (P5). Until then nobody sees it, so retention never
+//! 2. Before its first commit in a topic, a group is registered for that topic, in a batch of its own. So the group is
+//!    still known if a repair gives up the commit. A registration alone only holds retention back.
+//! 3. All partitions of a commit are one batch: it is there as a whole, or not at all (P2).
+//! 4. When it is durable, the partitions take it, and the client gets its reply (P5). Until then nobody sees it, so retention never
 //!    goes by a commit that a crash can undo (P12).
 
+use super::index::{Index, KEY_BYTES};
 use crate::access::Right;
+use crate::account::Part;
 use crate::context::Context;
-use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
 use crate::format::frame::BATCH_BYTES_CEILING;
-use crate::format::group_commit::GroupCommit;
+use crate::format::group_commit::{CommitKey, CommitValue, GroupCommit};
 use crate::format::layout::KAFKA_COMMITS;
-use crate::format::message::{Batch, Message};
-use crate::io::{Home, LogKey, TaskId};
+use crate::format::message::Batch;
+use crate::format::names;
+use crate::io::LogKey;
 use crate::log::LogHandle;
 use crate::log::commit::Answer;
-use crate::log::read::{self, Delivered, Hint, Wanted};
 use crate::memory::Use;
 use crate::meter;
-use crate::notice::Notice;
-use crate::operation::{Operation, Outcome, Output};
+use crate::operation::{Cause, Operation, Outcome, Output};
 use crate::partition::{NotPublished, Partition, Partitions};
-use crate::protocol::{Commit, Content, Item, Level, Place, Publish, Refusal, Reply, Told};
-use crate::tasks::Tasks;
+use crate::protocol::{Commit, Content, Level, Place, Publish, Refusal, Reply, Told};
 use crate::units::Offset;
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-const READ_BYTES: u64 = 256 << 10;
 
 /// See the module.
 pub(super) struct Store {
-    /// The batches that are not durable yet, each with its log and the offset behind it.
-    pending: VecDeque<(LogHandle, Offset, Batch)>,
-    /// At most one. It reads the next part of the topic after a start.
-    tasks: Tasks<Delivered>,
-    /// Why the commits can't be read. None is skipped (P7), so no group is served.
-    damage: Option<RequestError>,
+    pub(super) index: Index,
+    /// The batches that are not durable yet, each with its log and the offset after it.
+    pending: VecDeque<(LogHandle, Offset, Vec<GroupCommit>)>,
+    /// The last value of each key in these batches, with the offset after its batch.
+    in_flight: BTreeMap<CommitKey, (Offset, Option<CommitValue>)>,
+    /// The keys whose last message differs from what the broker goes by. `upkeep.rs` writes them again.
+    pub(super) outdated: BTreeSet<CommitKey>,
+    /// The topics that have got or lost a group, until all their partitions are told.
+    changed_topics: BTreeSet<Arc<str>>,
+    memory: Part,
+}
+
+/// Commits, and their messages.
+#[derive(Default)]
+pub(super) struct CommitBatch {
+    commits: Vec<GroupCommit>,
+    pub(super) batch: Batch,
+}
+
+impl CommitBatch {
+    pub(super) fn push(&mut self, key: CommitKey, value: Option<CommitValue>) {
+        let commit = GroupCommit { key, value };
+        commit.push_to(&mut self.batch);
+        self.commits.push(commit);
+    }
 }
 
 impl Store {
-    pub(super) fn new() -> Store {
-        Store { pending: VecDeque::new(), tasks: Tasks::new(Home::Coordinator), damage: None }
-    }
-
-    pub(super) fn is_loaded(&self, cx: &Context) -> Result<bool, RequestError> {
-        self.damage.clone().map_or(Ok(cx.are_commits_known), Err)
-    }
-
-    pub(super) fn started(&mut self, cx: &mut Context, partitions: &Partitions) {
-        if let Some(partition) = partitions.named(KAFKA_COMMITS) {
-            cx.are_commits_known = false;
-            self.read(cx, partition.log(), 0, None, 0);
-        } else if partitions.quarantined().contains_key(KAFKA_COMMITS) {
-            (cx.are_commits_known, self.damage) = (false, Some(partitions.missing(KAFKA_COMMITS)));
+    pub(super) fn new(cx: &Context) -> Store {
+        Store {
+            index: Index::default(),
+            pending: VecDeque::new(),
+            in_flight: BTreeMap::new(),
+            outdated: BTreeSet::new(),
+            changed_topics: BTreeSet::new(),
+            memory: cx.memory.part(Use::State),
         }
     }
 
-    fn read(&mut self, cx: &mut Context, log: &LogHandle, next: u64, hint: Option<Hint>, after_ns: u64) {
-        let wanted =
-            Wanted { next, limit: log.durable().0, messages_max: u64::MAX, bytes_max: cx.io.scaled(READ_BYTES), hint };
-        let shared = log.shared();
-        self.tasks.spawn(cx, log.in_use(), |io| async move {
-            if after_ns > 0 {
-                io.sleep(after_ns).await;
-            }
-            read::deliver(io, shared, wanted).await
-        });
-    }
-
-    pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
-        let Some(delivered) = self.tasks.resume(task) else { return };
-        cx.io.spend(delivered.count * meter::TOPIC);
-        delivered.messages.for_each(|item| {
-            if let Item::Message { message, .. } = item {
-                apply(cx, partitions, &message);
-            }
-        });
-        let log = partitions.named(KAFKA_COMMITS).expect("it can't be deleted").log().clone();
-        if delivered.damage.is_some() && self.damage.is_none() {
-            cx.notify(Notice::Damaged);
-            let reason = delivered.damage.iter().map(|it| ("reason", FieldValue::Text(it.sentence.clone())));
-            cx.report("CORRUPT_RECORD", reason.collect::<Vec<_>>());
-        }
-        self.damage = delivered.damage;
-        if delivered.next >= log.durable().0 {
-            cx.are_commits_known = true;
-            partitions.iter().for_each(|partition| partition.commits_changed(cx));
-        } else if cx.is_serving() && (self.damage.is_none() || cx.has_copies) {
-            /// A copy may heal the damage.
-            const RETRY_NS: u64 = 1_000_000_000;
-            self.read(cx, &log, delivered.next, delivered.hint, if self.damage.is_some() { RETRY_NS } else { 0 });
-        }
-    }
-
-    #[inline]
-    pub(super) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions, key: LogKey) {
-        while let Some((.., batch)) =
-            self.pending.pop_front_if(|(log, end, _)| log.key() == key && *end <= log.durable())
-        {
-            batch.messages().for_each(|message| apply(cx, partitions, &message));
-        }
-    }
+    // ---- requests ----
 
     /// Answers when the commits that were made so far are durable. So the next owner of a partition gets the last one.
     pub(super) fn settle(&self, cx: &mut Context, op: &Operation) -> Outcome {
@@ -121,28 +91,59 @@ impl Store {
         cx: &mut Context,
         partitions: &mut Partitions,
         op: &Operation,
-        group: &str,
+        group: &Arc<str>,
         commits: &[Commit],
     ) -> Result<Outcome, NotPublished> {
-        let mut batch = Batch::default();
-        for Commit { place, offset, leader_epoch, metadata } in commits {
-            let partition = partitions.at(place).map_err(NotPublished::Refused)?;
-            check_room(cx, partition, group, metadata).map_err(NotPublished::Refused)?;
-            // What the client has read behind the end of its epoch is gone, and those offsets name other messages. Some clients
-            // send epoch 0 when they know none, and their commits would never advance.
-            let end = leader_epoch.filter(|epoch| *epoch > 0).and_then(|epoch| partition.end_of_epoch(cx, epoch));
-            let offset = end.map_or(*offset, |end| (*offset).min(end as i64));
-            let value = Some((offset, partition.log_number(), metadata.clone()));
-            GroupCommit { group: group.into(), topic: (*place.topic).into(), partition: place.index, value }
-                .push_to(&mut batch);
-            if batch.size() > BATCH_BYTES_CEILING as usize {
-                return Err(NotPublished::Refused(RequestError::new(
-                    Code::TooLarge,
-                    "commit fewer partitions at once",
-                )));
+        let (mut batch, mut topics) = (CommitBatch::default(), BTreeSet::new());
+        for commit in commits {
+            let Place { topic, index } = &commit.place;
+            let partition = partitions.at(&commit.place).map_err(NotPublished::Refused)?;
+            check_room(cx, partition, group, &commit.metadata).map_err(NotPublished::Refused)?;
+            let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
+            let value = self.value_of(cx, partition, &key, commit);
+            batch.push(key, Some(value));
+            topics.insert(topic);
+            if batch.batch.size() > BATCH_BYTES_CEILING as usize {
+                let error = RequestError::new(Code::TooLarge, "commit fewer partitions at once");
+                return Err(NotPublished::Refused(error));
             }
         }
+        let mut registrations = CommitBatch::default();
+        for topic in topics {
+            let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: None };
+            let log = partitions.topic(topic).map_err(NotPublished::Refused)?.log_number();
+            let is_registered = match self.in_flight.get(&key) {
+                Some((_, value)) => value.as_ref().is_some_and(|value| value.log == log),
+                None => self.index.contains(&key),
+            };
+            if !is_registered {
+                let value = CommitValue { offset: commits.len() as i64, log, ..CommitValue::default() };
+                registrations.push(key, Some(value));
+            }
+        }
+        if !self.append_unawaited(cx, partitions, registrations).map_err(NotPublished::Refused)? {
+            return Ok(Outcome::wait([Cause::Room(own_partition(partitions).log().key())]));
+        }
         self.append(cx, partitions, op, batch)
+    }
+
+    /// What is stored for a commit.
+    fn value_of(&self, cx: &Context, partition: &Partition, key: &CommitKey, commit: &Commit) -> CommitValue {
+        // What the client has read after the end of its epoch is gone, and those offsets name other messages. Some
+        // clients send epoch 0 when they know none, and their commits would never advance.
+        let end = commit.leader_epoch.filter(|epoch| *epoch > 0).and_then(|epoch| partition.end_of_epoch(cx, epoch));
+        let offset = end.map_or(commit.offset, |end| commit.offset.min(end as i64));
+        let log = partition.log_number();
+        let before = match self.in_flight.get(key) {
+            Some((_, value)) => value.as_ref().filter(|value| value.log == log),
+            None => partition.commit_of(&key.group),
+        };
+        // An offset beyond the end is from another log, and says nothing about this one (P12). That stays true if the
+        // client repeats it after the log has grown past it.
+        let is_beyond = offset > partition.log().durable().0 as i64;
+        let is_repeated = before.is_some_and(|before| before.held_at.is_some() && before.offset == offset);
+        let held_at = (is_beyond || is_repeated).then(|| before.map_or(0, CommitValue::position));
+        CommitValue { offset, log, metadata: commit.metadata.clone(), held_at }
     }
 
     /// Deletes these commits of a group, or all. Of very many only some go, and the client has to ask again.
@@ -151,36 +152,87 @@ impl Store {
         cx: &mut Context,
         partitions: &mut Partitions,
         op: &Operation,
-        group: &str,
+        group: &Arc<str>,
         places: Option<&[Place]>,
     ) -> Result<Outcome, NotPublished> {
-        cx.io.spend(partitions.len() as u64 * meter::TOPIC);
-        let places: Option<BTreeSet<(&str, u32)>> =
-            places.map(|all| all.iter().map(|it| (&*it.topic, it.index)).collect());
-        let (mut batch, mut is_known) = (Batch::default(), false);
-        for partition in partitions.by_name().filter(|it| it.commit_of(group).is_some()) {
-            let (topic, index) = (partition.topic_name(), partition.index());
-            is_known = true;
-            if places.as_ref().is_none_or(|places| places.contains(&(topic, index)))
-                && batch.size() < BATCH_BYTES_CEILING as usize
-            {
-                GroupCommit { group: group.into(), topic: topic.into(), partition: index, value: None }
-                    .push_to(&mut batch);
+        if self.index.active_ms(group).is_none() {
+            return Ok(Outcome::told(Told::Refused(Refusal::NoGroup)));
+        }
+        let places: Option<BTreeSet<&Place>> = places.map(BTreeSet::from_iter);
+        let topics: Option<BTreeSet<&str>> = places.as_ref().map(|all| all.iter().map(|it| &*it.topic).collect());
+        let is_named = |key: &CommitKey| match key.partition {
+            Some(_) => places.as_ref().is_none_or(|places| places.contains(&place_of(key))),
+            None => topics.as_ref().is_none_or(|topics| topics.contains(&*key.topic)),
+        };
+        // A registration goes with the last commit of its topic.
+        let goes = |key: &&CommitKey| match key.partition {
+            Some(_) => is_named(key),
+            None => self.index.of_topic(group, &key.topic).all(&is_named),
+        };
+        cx.io.spend(self.index.of_group(group).count() as u64 * meter::TOPIC);
+        let mut keys: Vec<&CommitKey> = self.index.of_group(group).filter(goes).collect();
+        // Registrations first, because the client asks again only while commits are left.
+        keys.sort_by_key(|key| key.partition.is_some());
+        let mut batch = CommitBatch::default();
+        for key in keys {
+            if batch.batch.size() < BATCH_BYTES_CEILING as usize {
+                batch.push(key.clone(), None);
             }
         }
-        if is_known {
-            self.append(cx, partitions, op, batch)
-        } else {
-            Ok(Outcome::told(Told::Refused(Refusal::NoGroup)))
-        }
+        self.append(cx, partitions, op, batch)
     }
+
+    /// The commits of a group in the topics that the client may see.
+    pub(super) fn committed(
+        &self,
+        cx: &Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        group: &Arc<str>,
+    ) -> Told {
+        let may_see = |name: &str| cx.allows(&op.caller, Right::Observe, cx.topic_of(name));
+        let (mut commits, mut unreadable) = (Vec::new(), Vec::new());
+        for key in self.index.of_group(group).filter(|key| key.partition.is_some() && may_see(&key.topic)) {
+            cx.io.spend(meter::TOPIC);
+            let place = place_of(key);
+            match partitions.at(&place).map(|partition| partition.commit_of(group).cloned()) {
+                Ok(Some(CommitValue { offset, metadata, .. })) => {
+                    commits.push(Commit { place, offset, leader_epoch: None, metadata });
+                }
+                Err(error) if error.code == Code::Corrupt => unreadable.push(place),
+                Ok(None) | Err(_) => {}
+            }
+        }
+        cx.io.spend(partitions.quarantined().len() as u64 * meter::TOPIC);
+        let set_aside = partitions.quarantined().keys().filter(|folder| may_see(folder)).cloned().collect();
+        Told::Committed { commits, unreadable, set_aside }
+    }
+
+    /// When the newest partition was created among the topics that the group is known to read.
+    pub(super) fn newest_partition_ms(
+        &self,
+        cx: &Context,
+        partitions: &mut Partitions,
+        group: &Arc<str>,
+    ) -> Option<i64> {
+        let mut topics: Vec<&Arc<str>> = self.index.of_group(group).map(|key| &key.topic).collect();
+        cx.io.spend(topics.len() as u64 * meter::TOPIC);
+        topics.dedup();
+        let created_ms = |topic: &Arc<str>| {
+            let last = Place { topic: topic.clone(), index: partitions.topic(topic).ok()?.count() - 1 };
+            Some(partitions.at(&last).ok()?.toml().created_ms)
+        };
+        topics.into_iter().filter_map(created_ms).max()
+    }
+
+    // ---- writing ----
 
     fn append(
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
         op: &Operation,
-        batch: Batch,
+        CommitBatch { commits, batch }: CommitBatch,
     ) -> Result<Outcome, NotPublished> {
         if batch.count() == 0 {
             return Ok(Outcome::told(Told::Done));
@@ -188,45 +240,166 @@ impl Store {
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let level = if cx.has_copies { Level::Replicated } else { Level::Durable };
         let publish = Publish { topic: None, level, id: None, content: Content::Batch(batch) };
-        let partition = partitions.named_mut(KAFKA_COMMITS).expect("it was created for the first commit");
+        let partition = own_partition(partitions);
         let outcome = partition.append_own(cx, op, &publish)?;
-        if let (Outcome::Pending, Content::Batch(batch)) = (&outcome, publish.content) {
-            self.pending.push_back((partition.log().clone(), partition.log().next(), batch));
+        if matches!(outcome, Outcome::Pending) {
+            self.appended(partition.log(), commits);
         }
         Ok(outcome)
     }
+
+    /// Appends a batch for which no client waits. `false`: it has to wait for room.
+    pub(super) fn append_unawaited(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        CommitBatch { commits, batch }: CommitBatch,
+    ) -> Result<bool, RequestError> {
+        if batch.count() == 0 {
+            return Ok(true);
+        }
+        cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
+        let partition = own_partition(partitions);
+        let is_appended = partition.append_unawaited(cx, batch)?;
+        if is_appended {
+            self.appended(partition.log(), commits);
+        }
+        Ok(is_appended)
+    }
+
+    fn appended(&mut self, log: &LogHandle, commits: Vec<GroupCommit>) {
+        for GroupCommit { key, value } in &commits {
+            self.in_flight.insert(key.clone(), (log.next(), value.clone()));
+            self.outdated.remove(key);
+        }
+        self.pending.push_back((log.clone(), log.next(), commits));
+    }
+
+    /// Whether a message with this key is not durable yet.
+    pub(super) fn is_in_flight(&self, key: &CommitKey) -> bool {
+        self.in_flight.contains_key(key)
+    }
+
+    /// The same for any key of a group.
+    pub(super) fn is_committing(&self, group: &Arc<str>) -> bool {
+        let first = CommitKey { group: group.clone(), topic: Arc::default(), partition: None };
+        self.in_flight.range(first..).next().is_some_and(|(key, _)| key.group == *group)
+    }
+
+    // ---- what is durable ----
+
+    /// Returns whether a batch has become durable.
+    #[inline]
+    pub(super) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions, key: LogKey) -> bool {
+        let mut has_applied = false;
+        while let Some((_, end, commits)) =
+            self.pending.pop_front_if(|(log, end, _)| log.key() == key && *end <= log.durable())
+        {
+            cx.io.spend(commits.len() as u64 * meter::TOPIC);
+            for commit in commits {
+                if self.in_flight.get(&commit.key).is_some_and(|(last, _)| *last == end) {
+                    self.in_flight.remove(&commit.key);
+                }
+                let now_ms = cx.io.now().wall_ms;
+                self.apply(cx, partitions, commit, now_ms);
+            }
+            has_applied = true;
+        }
+        if has_applied {
+            self.recount(cx, partitions);
+        }
+        has_applied
+    }
+
+    /// Goes by a message that was written at this time. Call [`Store::recount`] after the last one.
+    pub(super) fn apply(&mut self, cx: &mut Context, partitions: &mut Partitions, commit: GroupCommit, time_ms: i64) {
+        let GroupCommit { mut key, mut value } = commit;
+        self.outdated.remove(&key);
+        if value.take_if(|value| is_log_deleted(partitions, &key, value.log)).is_some() {
+            self.outdated.insert(key.clone());
+        }
+        if value.is_some() {
+            key = self.index.insert(key, time_ms);
+        } else {
+            self.index.remove(&key);
+        }
+        if let Ok(first) = partitions.topic(&key.topic) {
+            let mut groups = first.topic_groups().borrow_mut();
+            let is_of_topic = self.index.of_topic(&key.group, &key.topic).next().is_some();
+            let has_changed = if is_of_topic { groups.insert(key.group.clone()) } else { groups.remove(&key.group) };
+            if has_changed {
+                self.changed_topics.insert(key.topic.clone());
+            }
+        }
+        if key.partition.is_some()
+            && let Ok(partition) = partitions.at(&place_of(&key))
+        {
+            partition.set_commit(cx, &key.group, value);
+        }
+    }
+
+    /// Counts the memory, and lets retention look again in all partitions of the topics whose groups have changed.
+    pub(super) fn recount(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.memory.set((self.index.memory() + self.outdated.len() * KEY_BYTES) as u64);
+        for topic in core::mem::take(&mut self.changed_topics) {
+            let count = partitions.topic(&topic).map_or(0, Partition::count);
+            cx.io.spend(u64::from(count) * meter::TOPIC);
+            for index in 0..count {
+                if let Ok(partition) = partitions.at(&Place { topic: topic.clone(), index }) {
+                    partition.commits_changed(cx);
+                }
+            }
+        }
+    }
+
+    /// A topic with these groups is being deleted.
+    pub(super) fn topic_deleted(&mut self, cx: &Context, topic: &Arc<str>, groups: &[Arc<str>]) {
+        for group in groups {
+            let keys: Vec<CommitKey> = self.index.of_topic(group, topic).cloned().collect();
+            cx.io.spend(keys.len() as u64 * meter::TOPIC);
+            for key in keys {
+                self.index.remove(&key);
+                self.outdated.insert(key);
+            }
+        }
+    }
+}
+
+/// The partition of a commit. For a registration it is the first one.
+pub(super) fn place_of(key: &CommitKey) -> Place {
+    Place { topic: key.topic.clone(), index: key.partition.unwrap_or(0) }
+}
+
+fn own_partition(partitions: &mut Partitions) -> &mut Partition {
+    partitions.named_mut(KAFKA_COMMITS).expect("it was created for the first commit")
 }
 
 /// Fails if a commit would exceed a limit (P13).
 fn check_room(cx: &Context, partition: &Partition, group: &str, metadata: &[u8]) -> Result<(), RequestError> {
-    let max = cx.config.groups_max as usize;
+    let (groups, max) = (partition.topic_groups().borrow(), cx.config.kafka_groups_max as usize);
     match partition.commit_of(group) {
-        Some((_, before)) if before.len() + 64 >= metadata.len() => Ok(()),
-        None if partition.groups_with_commits().len() >= max => {
-            let message =
-                format!("topic {} has {max} groups already, the most that --max-groups allows", partition.topic_name());
+        Some(before) if before.metadata.len() + 64 >= metadata.len() => Ok(()),
+        None if groups.len() >= max && !groups.contains(group) => {
+            let message = format!(
+                "topic {} has {max} Kafka groups already, the most that --max-kafka-groups allows; delete some, or set \
+                 --kafka-group-expiry",
+                partition.topic_name()
+            );
             Err(RequestError::new(Code::BadRequest, message))
         }
         _ => cx.memory.check(Use::State),
     }
 }
 
-/// A commit for a topic that is gone, or is set aside, stays only in the log.
-fn apply(cx: &mut Context, partitions: &mut Partitions, message: &Message<'_>) {
-    let Some(commit) = GroupCommit::parse(message) else { return };
-    if let Ok(partition) = partitions.at(&Place { topic: commit.topic[..].into(), index: commit.partition }) {
-        partition.take_commit(cx, commit);
+/// Whether the log with this number, which the key was for, is gone. One that is set aside is not.
+fn is_log_deleted(partitions: &mut Partitions, key: &CommitKey, log: u64) -> bool {
+    let place = place_of(key);
+    match partitions.at(&place).map(|partition| partition.log_number()) {
+        Ok(number) => number != log,
+        // A repair can leave a partition whose topic has lost the number of its partitions.
+        Err(error) if error.code == Code::NoTopic => {
+            partitions.named(&names::partition(&place.topic, place.index)).is_none_or(|it| it.log_number() != log)
+        }
+        Err(_) => false,
     }
-}
-
-/// The commits of a group in the topics that the client may see.
-pub(super) fn committed(cx: &Context, partitions: &Partitions, op: &Operation, group: &str) -> Vec<Commit> {
-    cx.io.spend(partitions.len() as u64 * meter::TOPIC);
-    let commit = |partition: &Partition| {
-        let (offset, metadata) = partition.commit_of(group)?.clone();
-        let place = Place { topic: partition.topic_name().into(), index: partition.index() };
-        let may = cx.allows(&op.caller, Right::Observe, &place.topic);
-        may.then_some(Commit { place, offset, leader_epoch: None, metadata })
-    };
-    partitions.by_name().filter_map(commit).collect()
 }

@@ -117,6 +117,12 @@ pub(crate) struct Droppable {
 }
 
 impl Log {
+    /// Whether it has the progress of consumers: it is a journal, or has the commits of Kafka's groups.
+    /// Consuming makes room, so such a log may exceed the total capacity, and use the space of the ballast (P11).
+    pub(crate) fn stores_progress(&self) -> bool {
+        !self.key.is_of_topic() || self.name == layout::KAFKA_COMMITS
+    }
+
     /// Updates the size. Must be called when segments have grown (`come`) or were removed (`gone`), and when the marks
     /// have moved.
     pub(crate) fn resize(&mut self, come: u64, gone: u64) {
@@ -174,7 +180,11 @@ impl Log {
     /// `Some` if a frame of this size would exceed the capacity of all topics together. A capacity of 0 means that there
     /// is no limit.
     pub(super) fn over_total(&self, size: u64) -> Option<OverTotal> {
-        if self.config.total_capacity_bytes == 0 { None } else { self.over_total_by(self.growth(size)) }
+        if self.config.total_capacity_bytes == 0 || self.stores_progress() {
+            None
+        } else {
+            self.over_total_by(self.growth(size))
+        }
     }
 
     /// The same for frames that add this much to the files of all topics.

@@ -256,8 +256,8 @@ impl LogHandle {
             let wanted = log.retention.wanted();
             log.want_start(wanted);
         }
-        // Journals may use the space of the ballast.
-        if !self.key.is_of_topic() {
+        // The progress of consumers may use the space of the ballast.
+        if log.stores_progress() {
             log.space.full = false;
         }
         if log.commit.write_blocked() {

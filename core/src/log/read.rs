@@ -16,6 +16,7 @@ use crate::format::sidecar::Entry;
 use crate::io::Io;
 use crate::protocol::{Attributes, Messages};
 use crate::recovery::search::{Place, Search};
+use alloc::vec::Vec;
 use alloc::{format, vec};
 use bytes::Bytes;
 use core::ops::Range;
@@ -59,6 +60,8 @@ pub(crate) struct Delivered {
     pub(crate) bytes: u64,
     /// Whether one of them has a header that work queues act on.
     pub(crate) has_job_header: bool,
+    /// The gaps that a repair has left.
+    pub(crate) lost: Vec<Range<u64>>,
 }
 
 /// A part of a segment without a valid frame.
@@ -447,6 +450,7 @@ impl Sink {
         let behind = position + frame.size() as u64;
         if let Kind::LostRun | Kind::RemovedRun = frame.kind {
             self.end_run(bytes, run);
+            self.delivered.lost.extend((frame.kind == Kind::LostRun).then_some(frame.offset..end));
             self.gap(end);
             self.delivered.hint = Some(Hint { origin, position: behind, offset: end });
             return !self.is_full();

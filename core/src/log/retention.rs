@@ -157,6 +157,17 @@ impl Log {
         start.max(self.start)
     }
 
+    pub(crate) fn retains_consumed(&self) -> bool {
+        self.rules.retain_consumed
+    }
+
+    /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has messages
+    /// left, and no other consumer is further behind.
+    pub(crate) fn is_retention_held_at(&self, position: u64) -> bool {
+        let lowest = self.retention.consumed.filter(|_| self.rules.retain_consumed).map(|it| it.max(self.start));
+        lowest.is_some_and(|lowest| position <= lowest && lowest < self.durable())
+    }
+
     /// Messages from before this time are too old.
     fn oldest_ms(&self, wall_ms: i64) -> Option<i64> {
         self.rules.retain_ms.map(|ms| wall_ms.saturating_sub(ms as i64))

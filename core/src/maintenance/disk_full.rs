@@ -66,9 +66,9 @@ impl DiskFull {
             arm(cx);
         }
         // Stop publishing in all topics, because they share the disk. The space of the ballast is only for messages
-        // that already have an offset, and for ACKs. Journals go on, because confirmations are ACKs.
+        // that already have an offset, and for ACKs. Confirmations and the commits of Kafka's groups are ACKs too.
         if lacks_space && !mem::replace(&mut self.lacks_space, true) {
-            for partition in partitions.all_mut() {
+            for partition in partitions.all_mut().filter(|it| !it.log().borrow().stores_progress()) {
                 partition.log().set_full(true);
                 partition.progress(cx, partition.log().key(), Progress::ROOM);
             }

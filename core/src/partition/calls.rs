@@ -3,11 +3,12 @@
 use super::{NotPublished, Partition, publish};
 use crate::context::Context;
 use crate::error::{Code, RequestError};
-use crate::log::admit::{BROKER, Sender};
+use crate::format::message::Batch;
+use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::read::{self, Wanted};
 use crate::log::sent;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{Messages, Publish, Slice, Sought, Told};
+use crate::protocol::{Content, Level, Messages, Publish, Slice, Sought, Told};
 use crate::units::Offset;
 
 /// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
@@ -38,6 +39,23 @@ impl Partition {
         batch: &Publish,
     ) -> Result<Outcome, NotPublished> {
         publish::publish(cx, self.log(), op, batch, Sender::Patient(BROKER))
+    }
+
+    /// Stores messages of the broker's own, for which no client waits. `false`: they have to wait for room.
+    pub(crate) fn append_unawaited(&mut self, cx: &mut Context, batch: Batch) -> Result<bool, RequestError> {
+        let publish = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(batch) };
+        let log = self.log();
+        let admission = log.borrow_mut().admit(Sender::Patient(BROKER), &mut None, &publish);
+        cx.pump_soon(log.key());
+        match admission {
+            Admission::Admitted(_) | Admission::Known(_) => {
+                log.want_durable(cx, log.next() - 1);
+                Ok(true)
+            }
+            Admission::Wait => Ok(false),
+            Admission::OverTotal(over) => Err(over.refusal()),
+            Admission::Refused(error) => Err(error),
+        }
     }
 
     /// See [`Ask::Slice`](crate::protocol::Ask::Slice).

@@ -1,62 +1,118 @@
-//! The durable commits of Kafka's groups in one partition. `coordinator/` stores them.
+//! The durable commits of Kafka's groups in one partition, and what they mean for retention (P12). `coordinator/`
+//! stores them.
+//!
+//! A group of the topic that has no commit in this partition has consumed nothing of it.
 
 use super::Partition;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::frame::log_number;
-use crate::format::group_commit::{GroupCommit, SHOWN_PREFIX, shown_name};
+use crate::format::group_commit::{CommitValue, SHOWN_PREFIX, shown_name};
 use crate::format::names;
 use crate::log::LogHandle;
+use crate::meter;
 use crate::protocol::GroupStatus;
 use crate::units::Offset;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
-use alloc::string::String;
+use alloc::rc::Rc;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::cell::RefCell;
 
-/// The memory for a commit, beside its name and its metadata (P13).
-const COMMIT_BYTES: usize = 160;
+/// The memory for a commit, beside its metadata (P13). The coordinator counts the name of its group.
+const COMMIT_BYTES: usize = 192;
 
-/// The offset and the metadata of each group.
+/// Stands for all groups in the metrics, while their commits are not loaded.
+const UNKNOWN_GROUPS: &str = "(commits not loaded)";
+
+/// The groups that have a commit in any partition of a topic, or are registered for it. Its partitions share the set.
+pub(crate) type TopicGroups = Rc<RefCell<BTreeSet<Arc<str>>>>;
+
+/// See the module.
 #[derive(Default)]
 pub(super) struct Commits {
-    by_group: BTreeMap<String, (i64, Vec<u8>)>,
+    /// Each of these groups is in `of_topic` too.
+    by_group: BTreeMap<Arc<str>, CommitValue>,
+    by_position: BTreeSet<(u64, Arc<str>)>,
+    of_topic: TopicGroups,
     memory: u64,
 }
 
 impl Commits {
+    /// The number of groups of the topic.
     pub(super) fn len(&self) -> usize {
-        self.by_group.len()
+        self.of_topic.borrow().len()
     }
 
     pub(super) fn memory(&self) -> u64 {
         self.memory
     }
 
-    /// All groups have consumed the messages below this offset.
+    /// All groups of the topic have consumed the messages below this offset.
     pub(super) fn lowest(&self) -> Option<Offset> {
-        self.by_group.values().map(|(offset, _)| Offset((*offset).max(0) as u64)).min()
+        if self.len() > self.by_group.len() {
+            return Some(Offset(0));
+        }
+        self.by_position.first().map(|(position, _)| Offset(*position))
     }
 
-    pub(super) fn status(&self, log: &LogHandle) -> impl Iterator<Item = GroupStatus> {
-        self.by_group.iter().map(move |(group, (offset, _))| {
-            // A client may commit any number.
-            let committed = Offset((*offset).max(0) as u64).min(log.durable());
-            let lag = log.durable().above(committed);
-            GroupStatus { group: shown_name(group), committed: committed.0, lag, held: false, paused: false }
-        })
+    /// How many groups are listed for the partition. One without a commit here may never read it, so it is listed only
+    /// if retention waits for it.
+    pub(super) fn listed(&self, log: &LogHandle) -> usize {
+        if log.borrow().retains_consumed() { self.len() } else { self.by_group.len() }
+    }
+
+    /// The listed groups, by name.
+    pub(super) fn status(&self, log: &LogHandle) -> Vec<GroupStatus> {
+        let mut groups = self.furthest_behind(log, usize::MAX);
+        groups.sort_unstable_by(|one, other| one.group.cmp(&other.group));
+        groups
+    }
+
+    /// At most `max` of the listed groups, those with the lowest position first.
+    fn furthest_behind(&self, log: &LogHandle, max: usize) -> Vec<GroupStatus> {
+        let without_commit = self.listed(log).saturating_sub(self.by_group.len()).min(max);
+        let (of_topic, mut groups) = (self.of_topic.borrow(), Vec::new());
+        // Both are sorted by name.
+        let mut with_commit = self.by_group.keys().peekable();
+        for group in of_topic.iter().filter(|group| with_commit.next_if_eq(group).is_none()).take(without_commit) {
+            groups.push(status(log, group, log.start()));
+        }
+        for (position, group) in self.by_position.iter().take(max - groups.len()) {
+            groups.push(status(log, group, Offset(*position)));
+        }
+        groups
     }
 }
 
+fn status(log: &LogHandle, group: &str, position: Offset) -> GroupStatus {
+    let lag = log.durable().above(position);
+    GroupStatus { group: shown_name(group), committed: position.0, lag, held: false, paused: false }
+}
+
 impl Partition {
-    /// The offset and the metadata that a group has committed.
-    pub(crate) fn commit_of(&self, group: &str) -> Option<&(i64, Vec<u8>)> {
+    /// What a group has committed.
+    pub(crate) fn commit_of(&self, group: &str) -> Option<&CommitValue> {
         self.commits.by_group.get(group)
+    }
+
+    pub(crate) fn topic_groups(&self) -> &TopicGroups {
+        &self.commits.of_topic
+    }
+
+    /// It is a partition of the topic with these groups. They hold retention in a new partition too.
+    pub(super) fn share_topic_groups(&mut self, cx: &mut Context, groups: &TopicGroups) {
+        if !Rc::ptr_eq(&self.commits.of_topic, groups) {
+            self.commits = Commits { of_topic: groups.clone(), ..Commits::default() };
+            self.commits_changed(cx);
+        }
     }
 
     /// Fails for the name under which a group of Kafka's is listed. A request for it would seem to succeed, on a new group.
     pub(super) fn check_not_of_kafka(&self, folder: &str) -> Result<(), RequestError> {
-        if names::unescape(folder).strip_prefix(SHOWN_PREFIX).and_then(|group| self.commit_of(group)).is_none() {
+        let is_of_topic = |group: &str| self.topic_groups().borrow().contains(group);
+        if !names::unescape(folder).strip_prefix(SHOWN_PREFIX).is_some_and(is_of_topic) {
             return Ok(());
         }
         let message = format!(
@@ -65,24 +121,23 @@ impl Partition {
         Err(RequestError::new(Code::BadName, message))
     }
 
-    pub(crate) fn groups_with_commits(&self) -> impl ExactSizeIterator<Item = &String> {
-        self.commits.by_group.keys()
-    }
-
     /// Tells its log from that of an earlier topic of its name.
     pub(crate) fn log_number(&self) -> u64 {
         log_number(&self.toml().log_id)
     }
 
     /// A commit for it, or its deletion, is durable.
-    pub(crate) fn take_commit(&mut self, cx: &mut Context, GroupCommit { group, value, .. }: GroupCommit) {
-        let bytes = |metadata: &[u8]| (COMMIT_BYTES + group.len() + metadata.len()) as u64;
-        let value = value.filter(|(_, log, _)| *log == self.log_number());
+    pub(crate) fn set_commit(&mut self, cx: &mut Context, group: &Arc<str>, commit: Option<CommitValue>) {
+        let bytes = |commit: &CommitValue| (COMMIT_BYTES + commit.metadata.len()) as u64;
         let commits = &mut self.commits;
-        commits.memory -= commits.by_group.remove(&group).map_or(0, |(_, metadata)| bytes(&metadata));
-        if let Some((offset, _, metadata)) = value {
-            commits.memory += bytes(&metadata);
-            commits.by_group.insert(group, (offset, metadata));
+        if let Some(before) = commits.by_group.remove(group) {
+            commits.memory -= bytes(&before);
+            commits.by_position.remove(&(before.position(), group.clone()));
+        }
+        if let Some(commit) = commit {
+            commits.memory += bytes(&commit);
+            commits.by_position.insert((commit.position(), group.clone()));
+            commits.by_group.insert(group.clone(), commit);
         }
         self.commits_changed(cx);
     }
@@ -91,5 +146,20 @@ impl Partition {
     pub(crate) fn commits_changed(&self, cx: &mut Context) {
         cx.recount_soon(self.id());
         self.log().check_retention(cx);
+    }
+
+    /// Its groups for the metrics, and how many are left out. Only `--max-groups` of Kafka's are measured, so that they
+    /// don't take the place of other topics (P13).
+    pub(crate) fn measured_groups(&self, cx: &Context) -> (Vec<GroupStatus>, u64) {
+        let log = self.log();
+        let of_kafka = self.commits.furthest_behind(log, cx.config.groups_max as usize);
+        let left_out = self.commits.listed(log).saturating_sub(of_kafka.len());
+        cx.io.spend(of_kafka.len() as u64 * meter::TOPIC + left_out as u64 * meter::PENDING);
+        let mut groups = self.groups.status(&self.topic);
+        groups.extend(of_kafka);
+        if !cx.are_commits_known && log.borrow().retains_consumed() {
+            groups.push(status(log, UNKNOWN_GROUPS, log.start()));
+        }
+        (groups, left_out as u64)
     }
 }

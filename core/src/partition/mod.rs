@@ -407,7 +407,7 @@ impl Partition {
 
     pub(crate) fn status(&self, cx: &Context) -> TopicStatus {
         let status = status(cx, &self.topic, &self.groups, &self.queues);
-        TopicStatus { groups: status.groups + self.commits.len() as u64, ..status }
+        TopicStatus { groups: status.groups + self.commits.listed(self.log()) as u64, ..status }
     }
 
     /// How many messages its groups and work queues have got since the start.

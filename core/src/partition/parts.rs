@@ -3,6 +3,7 @@
 //! Partition 0 is the log of the topic, and has its settings. Partition 3 of `orders` is stored as a topic `orders#3`, so recovery,
 //! repair, backup and copies need to know nothing of it. It is a partition for as long as `orders` says that it has more than three.
 
+use super::commits::TopicGroups;
 use super::topic::{Part, no_partition};
 use super::{Partition, Partitions};
 use crate::context::Context;
@@ -50,7 +51,7 @@ impl Partition {
 impl Partitions {
     /// Tells each partition its topic. Call this when topics or their settings have changed.
     pub(crate) fn link(&mut self, cx: &mut Context) {
-        let mut parts: BTreeMap<PartitionId, Part> = BTreeMap::new();
+        let mut parts: BTreeMap<PartitionId, (Part, TopicGroups)> = BTreeMap::new();
         cx.topics_of_parts.clear();
         // A topic is sorted before its partitions, and none of them has partitions of its own.
         for first in self.by_name().filter(|it| it.toml().settings.partitions() > 1) {
@@ -60,11 +61,15 @@ impl Partitions {
                 cx.topics_of_parts.insert(name.clone(), topic.into());
                 cx.topics_of_parts.insert(layout::dead_letters(&name), layout::dead_letters(topic));
                 let id = if index == 0 { Some(first.id()) } else { self.named(&name).map(Partition::id) };
-                parts.extend(id.map(|id| (id, Part { name, index, settings })));
+                parts.extend(id.map(|id| (id, (Part { name, index, settings }, first.topic_groups().clone()))));
             }
         }
         for partition in self.all_mut().filter(|it| !it.log().is_retired()) {
-            partition.set_part(cx, parts.remove(&partition.id()));
+            let (part, groups) = parts.remove(&partition.id()).unzip();
+            if let Some(groups) = groups {
+                partition.share_topic_groups(cx, &groups);
+            }
+            partition.set_part(cx, part);
         }
     }
 

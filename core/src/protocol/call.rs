@@ -165,6 +165,8 @@ pub(crate) struct Join {
     pub(crate) protocols: Vec<(String, Bytes)>,
     /// It takes its id first, and joins again with that. So an attempt that it has given up leaves no member behind.
     pub(crate) takes_id_first: bool,
+    /// It can be the leader without assigning.
+    pub(crate) can_skip_assignment: bool,
 }
 
 /// Where a group goes on in a partition.
@@ -200,7 +202,13 @@ pub(crate) enum Told {
         protocol: String,
         assignment: Bytes,
     },
-    Committed(Vec<Commit>),
+    Committed {
+        commits: Vec<Commit>,
+        /// The partitions in which the group has a commit, and which are not served.
+        unreadable: Vec<Place>,
+        /// The folders of all logs that are set aside.
+        set_aside: Vec<String>,
+    },
     /// To `SETTINGS`: every row of the table, with its value.
     Settings(Vec<(&'static DefinitionV2, u64, Origin)>),
 }
@@ -311,6 +319,8 @@ pub(crate) struct GroupView {
     pub(crate) leader: String,
     /// The id of the member that has joined.
     pub(crate) member: String,
+    /// That member is the leader, and the assignments stay as they are.
+    pub(crate) skips_assignment: bool,
     pub(crate) members: Vec<MemberView>,
 }
 

@@ -7,7 +7,9 @@ use super::place::each_partition;
 use super::shown::Shown;
 use super::table::{Column, Table, When};
 use super::topic_names;
-use plimsoll_client::TopicStatus;
+use crate::ages::value;
+use plimsoll_client::{Client, Code, Error, TopicStatus};
+use std::collections::BTreeMap;
 use std::io::Write;
 
 /// Show the offsets of each topic, and its Plimsoll line
@@ -22,7 +24,7 @@ Examples:
 All offsets are exclusive ends: durable 15 means that messages 0 to 14 survive a power loss. If damage was found in closed segments, \
 the column `damaged` counts them (plimsoll scrub). --wide adds: segments; groups; how often the log was forced since the broker started, \
 and how long a force takes; how many segments were packed, how many bytes that has freed, and how often it failed; bytes that were not \
-checked since the start.")]
+checked since the start. Below the table are the groups and work queues that --retain-consumed waits for.")]
 pub(crate) struct Args {
     /// Show only this topic
     #[arg(long, value_name = "TOPIC", value_parser = topic_name, add = topic_names::completer())]
@@ -55,13 +57,22 @@ fn status(args: &Args) -> Result<(), Failure> {
                 }
             }
         }
+        let holders = retention_holders(client, &topics)?;
+        let holders_of = |topic: &TopicStatus| holders.get(&topic.topic).map_or(&[][..], Vec::as_slice);
         if args.shown.json {
             let damaged =
                 quarantined.iter().map(|(topic, reason)| serde_json::json!({"topic": topic, "quarantined": reason}));
-            let objects: serde_json::Value = topics.iter().map(json).chain(damaged).collect();
+            let served = topics.iter().map(|topic| json(topic, holders_of(topic)));
+            let objects: serde_json::Value = served.chain(damaged).collect();
             return Ok(writeln!(out, "{}", escape::json(&objects))?);
         }
         Table::of(&COLUMNS, &topics, args.shown.wide).print(out)?;
+        for topic in topics.iter().filter(|topic| !holders_of(topic).is_empty()) {
+            let (named, others) = holders_of(topic).split_at(holders_of(topic).len().min(HOLDERS_NAMED));
+            let more = if others.is_empty() { "" } else { " and others" };
+            let line = format!("{}: retention waits for {}{more}", topic.topic, named.join(", "));
+            writeln!(out, "{}", escape::text(&line))?;
+        }
         for (topic, reason) in &quarantined {
             writeln!(
                 out,
@@ -71,6 +82,33 @@ fn status(args: &Args) -> Result<(), Failure> {
         }
         Ok(())
     })
+}
+
+/// How many of those that hold the retention of a topic are named below the table.
+const HOLDERS_NAMED: usize = 3;
+
+/// The groups and work queues that `retain-consumed` waits for, by topic. They are among the metrics, which not every
+/// user may see. So these are asked for only if a topic has that setting.
+fn retention_holders(client: &mut Client, topics: &[TopicStatus]) -> Result<BTreeMap<String, Vec<String>>, Error> {
+    let (mut holders, mut is_needed) = (BTreeMap::<String, Vec<String>>::new(), false);
+    for topic in topics.iter().filter(|topic| topic.start < topic.durable) {
+        let settings = client.settings(Some(&topic.topic))?;
+        if settings.iter().any(|(name, value, _)| name == "retain-consumed" && value == "yes") {
+            is_needed = true;
+            break;
+        }
+    }
+    let all = match is_needed.then(|| client.metrics()) {
+        Some(Err(error)) if error.is(Code::Denied) => Vec::new(),
+        Some(all) => all?,
+        None => Vec::new(),
+    };
+    for of in all.iter().filter(|of| value(of, "holds_retention") == Some("1")) {
+        if let (Some(topic), Some(name)) = (value(of, "topic"), value(of, &of.scope)) {
+            holders.entry(topic.into()).or_default().push(name.into());
+        }
+    }
+    Ok(holders)
 }
 
 const COLUMNS: [Column<TopicStatus>; 16] = [
@@ -92,7 +130,7 @@ const COLUMNS: [Column<TopicStatus>; 16] = [
     ("unchecked bytes", When::Wide, |topic| topic.unchecked_bytes.to_string()),
 ];
 
-fn json(status: &TopicStatus) -> serde_json::Value {
+fn json(status: &TopicStatus, holders: &[String]) -> serde_json::Value {
     serde_json::json!({
         "topic": status.topic,
         "start": status.start,
@@ -113,5 +151,6 @@ fn json(status: &TopicStatus) -> serde_json::Value {
         "pack_failures": status.pack_failures,
         "unchecked_bytes": status.unchecked_bytes,
         "damaged_segments": status.damaged_segments,
+        "retention_waits_for": holders,
     })
 }

@@ -92,10 +92,11 @@ static TABLE: [Row; 30] = [
         "key@0-3:str kind@1:i8 keys@4:*str",
         "throttle@1:i32 error@0-3:i16 message@1-3:str? node@0-3:i32 host@0-3:str port@0-3:i32
          coordinators@4:[ key:str node:i32 host:str port:i32 error:i16 message:str? ]"),
-    ("JoinGroup", 11, 0, 7, 6,
-        "group:str session:i32 rebalance@1:i32 member:str instance@5:str? kind:str protocols:[ name:str metadata:bytes ]",
-        "throttle@2:i32 error:i16 generation:i32 kind@7:str? protocol@0-6:str protocol@7:str? leader:str member:str
-         members:[ member:str instance@5:str? metadata:bytes ]"),
+    ("JoinGroup", 11, 0, 9, 6,
+        "group:str session:i32 rebalance@1:i32 member:str instance@5:str? kind:str protocols:[ name:str metadata:bytes ]
+         reason@8:str?",
+        "throttle@2:i32 error:i16 generation:i32 kind@7:str? protocol@0-6:str protocol@7:str? leader:str skip@9:i8
+         member:str members:[ member:str instance@5:str? metadata:bytes ]"),
     ("Heartbeat", 12, 0, 4, 4, "group:str generation:i32 member:str instance@3:str?", "throttle@1:i32 error:i16"),
     ("LeaveGroup", 13, 0, 4, 4,
         "group:str member@0-2:str members@3:[ member:str instance:str? ]",

@@ -35,7 +35,7 @@ async fn find<T>(x: &Exchange, topics: ByPartition<T>) -> ByPartition<Outcome<(P
 pub(super) async fn offset_commit(x: &mut Exchange) -> Option<()> {
     let (version, r) = (x.version, &mut x.request);
     let (group, who) = (r.string()?, who(r, version >= 7)?);
-    // For how long to keep it. It stays until it is deleted.
+    // For how long to keep it. The broker's setting decides that.
     r.skip(if version <= 4 { 8 } else { 0 })?;
     let topics =
         r.partitions(|r| Some((r.i64()?, if version >= 6 { r.i32()?.try_into().ok() } else { None }, r.string()?)))?;
@@ -53,20 +53,41 @@ pub(super) async fn offset_commit(x: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-/// The commits of a group, by the names that clients use.
-async fn committed(x: &Exchange, group: &str) -> Outcome<BTreeMap<String, BTreeMap<i32, Commit>>> {
+/// The commits of a group.
+struct Committed {
+    /// By the names that clients use. `None`: there is a commit, but its partition is not served.
+    topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>>,
+    /// The folders of the logs that are set aside.
+    set_aside: BTreeSet<String>,
+}
+
+impl Committed {
+    /// Fails for a partition that is not served. A consumer that is told of no commit begins at the start or the end,
+    /// and may skip messages (P6).
+    fn get(&self, topic: &str, index: i32) -> Outcome<Option<&Commit>> {
+        let is_set_aside = |name: &str| self.set_aside.contains(&*names::folder(name));
+        let escaped = names::escape(topic);
+        match self.topics.get(topic).and_then(|commits| commits.get(&index)) {
+            Some(Some(commit)) => Ok(Some(commit)),
+            None if self.set_aside.is_empty() => Ok(None),
+            None if !is_set_aside(&escaped) && !is_set_aside(&names::partition(&escaped, index as u32)) => Ok(None),
+            // Some clients take UNKNOWN_TOPIC_OR_PARTITION for no commit.
+            _ => Err(Failure::new(UNKNOWN_SERVER_ERROR, "")),
+        }
+    }
+}
+
+async fn committed(x: &Exchange, group: &str) -> Outcome<Committed> {
     ask(x, group, GroupAsk::Settle).await?;
-    let Told::Committed(commits) = ask(x, group, GroupAsk::Committed).await? else {
+    let Told::Committed { commits, unreadable, set_aside } = ask(x, group, GroupAsk::Committed).await? else {
         unreachable!("they were asked for")
     };
-    let mut topics: BTreeMap<String, BTreeMap<i32, Commit>> = BTreeMap::new();
-    for commit in commits {
-        topics
-            .entry(names::unescape(&commit.place.topic).into())
-            .or_default()
-            .insert(commit.place.index as i32, commit);
+    let readable = commits.into_iter().map(|commit| (commit.place.clone(), Some(commit)));
+    let mut topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>> = BTreeMap::new();
+    for (place, commit) in readable.chain(unreadable.into_iter().map(|place| (place, None))) {
+        topics.entry(names::unescape(&place.topic).into()).or_default().insert(place.index as i32, commit);
     }
-    Ok(topics)
+    Ok(Committed { topics, set_aside: set_aside.into_iter().collect() })
 }
 
 /// No leader epoch is returned. A commit is never safer than the messages before it, so a takeover can't leave one behind the log.
@@ -80,7 +101,8 @@ pub(super) async fn offset_fetch(x: &mut Exchange) -> Option<()> {
     for (group, wanted) in groups {
         let known = committed(x, &group).await;
         let mut topics: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
-        let all = known.iter().flatten().map(|(name, commits)| (name.clone(), commits.keys().copied().collect()));
+        let all = known.iter().flat_map(|known| &known.topics);
+        let all = all.map(|(name, commits)| (name.clone(), commits.keys().copied().collect()));
         for (name, indexes) in
             wanted.unwrap_or_else(|| all.collect()).into_iter().filter(|_| version < 2 || known.is_ok())
         {
@@ -88,9 +110,10 @@ pub(super) async fn offset_fetch(x: &mut Exchange) -> Option<()> {
         }
         let w = x.response.when(version >= 8, |w| w.string(&group)).structs(topics, |w, (name, indexes)| {
             w.string(&name).structs(indexes, |w, index| {
-                let commit = known.as_ref().ok().and_then(|known| known.get(&name)?.get(&index));
+                let found = known.as_ref().map_err(Failure::clone).and_then(|known| known.get(&name, index));
+                let commit = found.clone().unwrap_or_default();
                 w.i32(index).i64(commit.map_or(-1, |it| it.offset)).when(version >= 5, |w| w.i32(-1));
-                w.string(&String::from_utf8_lossy(commit.map_or(&[], |it| &it.metadata))).code(&known)
+                w.string(&String::from_utf8_lossy(commit.map_or(&[], |it| &it.metadata))).code(&found)
             })
         });
         w.when(version >= 2, |w| w.code(&known)).when(version >= 8, |w| w.tags());
@@ -105,8 +128,10 @@ async fn forget(x: &Exchange, group: &str, places: Option<Vec<Place>>) -> Outcom
     let places = places.map(BTreeSet::from_iter);
     let left = committed(x, group)
         .await?
+        .topics
         .into_values()
         .flat_map(BTreeMap::into_values)
+        .flatten()
         .any(|it| places.as_ref().is_none_or(|all| all.contains(&it.place)));
     if left { Err(Failure::new(COORDINATOR_LOAD_IN_PROGRESS, "")) } else { Ok(()) }
 }

@@ -62,6 +62,7 @@ pub(super) async fn join_group(x: &mut Exchange) -> Option<()> {
             kind,
             protocols,
             takes_id_first: version >= 4,
+            can_skip_assignment: version >= 9,
         };
         ask(x, &group, GroupAsk::Join(join)).await
     };
@@ -72,6 +73,7 @@ pub(super) async fn join_group(x: &mut Exchange) -> Option<()> {
     w.when(version >= 7, |w| w.nullable_string(joined.is_ok().then_some(&view.kind[..])));
     w.nullable_string((joined.is_ok() || version < 7).then_some(&view.protocol[..]))
         .string(&view.leader)
+        .when(version >= 9, |w| w.bool(view.skips_assignment))
         .string(&view.member);
     w.structs(view.members, |w, member| {
         w.string(&member.id)

@@ -17,7 +17,7 @@ use super::originals::{Originals, READ_BYTES};
 use super::plan::{Change, Content, Hurt, NewSegment, Plan};
 use crate::effect::IoError;
 use crate::format::frame::{self, Frame, Invalid, Salt};
-use crate::format::layout;
+use crate::format::layout::{self, LogName};
 use crate::recovery::salvage::{Piece, Salvage};
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -26,6 +26,8 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 const BELOW_COMMIT_LOG: &str = "below-commit-log";
+const LOST_COMMITS: &str = "commits of Kafka's groups are lost; retain-consumed waits for the groups that plimsoll status \
+                            names after the start; set their offsets, or delete them";
 
 /// What a segment holds.
 #[derive(Clone, Default)]
@@ -243,7 +245,11 @@ impl Segments<'_> {
         let (position, bytes) = (bytes.start, bytes.end - bytes.start);
         for lost in parts {
             let durable = lost.end.min(self.durable_end).saturating_sub(lost.start);
-            let (file, note) = (file.clone(), core::mem::take(&mut note));
+            let (file, mut note) = (file.clone(), core::mem::take(&mut note));
+            if self.log.name == LogName::topic(layout::KAFKA_COMMITS) && !lost.is_empty() {
+                note += if note.is_empty() { "" } else { "; " };
+                note += LOST_COMMITS;
+            }
             self.plan
                 .hurt(&self.log.name, Hurt { file, reason, position, bytes, lost, durable, note, ..Hurt::default() });
         }

@@ -22,6 +22,13 @@ function offsets(of) {
   ]);
 }
 
+/** Names those that `retain-consumed` waits for. @param {Consumer[]} consumers */
+function retentionNote(consumers) {
+  const NAMED = 3, holders = consumers.filter((one) => one.metrics.holds_retention).map((one) => one.name);
+  const more = holders.length > NAMED ? " and others" : "";
+  return holders.length ? note(`Retention waits for ${holders.slice(0, NAMED).join(", ")}${more}.`) : null;
+}
+
 /** @type {Column[]} */
 const LAST_COLUMNS = [
   { head: "Oldest", kind: "number", cell: age },
@@ -70,7 +77,7 @@ export function topicView(name) {
     const topic = broker.topics.get(name);
     const or = broker.status.broker.quarantined_topics ? ", or it is damaged and not served: plimsoll status tells" : "";
     if (!topic) return show(marks, [el("p", { class: "error" }, `There is no topic of this name${or}.`)]);
-    show(marks, [offsets(topic.metrics)]);
+    show(marks, [offsets(topic.metrics), retentionNote(topic.consumers)]);
     problems.update([...problemsOf(topic)]);
     const queues = topic.consumers.filter((one) => one.isQueue), groups = topic.consumers.filter((one) => !one.isQueue);
     show(consumers, [

@@ -1,0 +1,164 @@
+//! What the coordinator writes though no client has asked: the deletion of commits whose topic is gone or whose group
+//! has expired, and what a start has corrected. It writes one small batch at a time (P13).
+//!
+//! A group expires when it has had neither a member nor a commit for `--kafka-group-expiry`. The time of its last
+//! message survives a restart, but its members don't. So a message is written again now and then for a group that has
+//! members and commits nothing.
+
+use super::store::{CommitBatch, Store, place_of};
+use crate::context::Context;
+use crate::format::group_commit::{CommitKey, CommitValue, push_loss};
+use crate::format::layout::KAFKA_COMMITS;
+use crate::meter;
+use crate::partition::Partitions;
+use crate::timers::Timer;
+use crate::units::{Instant, Offset};
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+/// The most messages in one batch.
+const BATCH_MAX: u32 = 256;
+/// The time until the next batch, and until the next attempt if the disk is full.
+const PAUSE_MS: u64 = 10;
+const RETRY_MS: u64 = 1_000;
+/// Idle groups are looked for at least this often.
+const LOOK_MS_MAX: u64 = 60_000;
+/// After a start, members have up to this time to join again before their group expires.
+const REJOIN_MS: u64 = 300_000;
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Upkeep {
+    timer: Option<Instant>,
+    loaded: Instant,
+    /// When the groups with members were last looked at.
+    refreshed: Instant,
+    /// The offset after its last batch.
+    end: Offset,
+    /// The lost runs that are not recorded as losses yet.
+    losses: Vec<Range<u64>>,
+}
+
+impl Upkeep {
+    pub(super) fn loaded(&mut self, cx: &mut Context, store: &Store, losses: Vec<Range<u64>>) {
+        (self.loaded, self.losses) = (cx.now(), losses);
+        self.arm(cx, store);
+    }
+
+    /// Sets the timer, if there is work or groups can expire.
+    pub(super) fn arm(&mut self, cx: &mut Context, store: &Store) {
+        if !store.outdated.is_empty() || !self.losses.is_empty() {
+            self.arm_in(cx, PAUSE_MS);
+        } else if cx.config.kafka_group_expiry_ms > 0 && store.index.groups().next().is_some() {
+            let look_ms = look_ms(cx);
+            self.arm_in(cx, look_ms);
+        }
+    }
+
+    fn arm_in(&mut self, cx: &mut Context, ms: u64) {
+        if cx.is_serving() && cx.are_commits_known {
+            cx.timers.advance(&mut self.timer, cx.now().after_ms(ms), Timer::Commits);
+        }
+    }
+
+    /// `with_members`: the groups that have some. `is_deleting`: a topic is being deleted.
+    pub(super) fn timer_fired<T>(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        store: &mut Store,
+        with_members: &BTreeMap<Arc<str>, T>,
+        is_deleting: bool,
+    ) {
+        self.timer = None;
+        let Some(log) = partitions.named(KAFKA_COMMITS).filter(|_| cx.is_serving()).map(|it| it.log().clone()) else {
+            return;
+        };
+        // Crash story: the commits of a topic were deleted, and the power failed before its directory was renamed. The
+        // topic was back without them (P5).
+        if is_deleting || log.durable() < self.end {
+            return self.arm_in(cx, PAUSE_MS);
+        }
+        self.refresh(cx, store, with_members);
+        let mut batch = outdated(partitions, store);
+        // A loss comes after what was done about it, so that no crash leaves it alone.
+        let losses = if store.outdated.is_empty() { self.losses.len().min(BATCH_MAX as usize) } else { 0 };
+        self.losses[..losses].iter().for_each(|run| push_loss(&mut batch.batch, run));
+        if batch.batch.count() == 0 {
+            batch = self.expired(cx, store, with_members);
+        }
+        if batch.batch.count() == 0 {
+            return self.arm(cx, store);
+        }
+        let appended = store.append_unawaited(cx, partitions, batch);
+        if appended == Ok(true) {
+            self.end = log.next();
+            self.losses.drain(..losses);
+        }
+        self.arm_in(cx, if appended.is_ok() { PAUSE_MS } else { RETRY_MS });
+    }
+
+    /// Has a message written again for each group with members whose last one is a quarter of the expiry old.
+    fn refresh<T>(&mut self, cx: &Context, store: &mut Store, with_members: &BTreeMap<Arc<str>, T>) {
+        let (expiry_ms, now_ms) = (cx.config.kafka_group_expiry_ms, cx.io.now().wall_ms);
+        if expiry_ms == 0 || cx.now().ms_since(self.refreshed) < look_ms(cx) {
+            return;
+        }
+        self.refreshed = cx.now();
+        cx.io.spend(with_members.len() as u64 * meter::PENDING);
+        let old_ms = now_ms.saturating_sub_unsigned(expiry_ms / 4);
+        for group in with_members.keys() {
+            if store.index.active_ms(group).is_some_and(|active_ms| active_ms <= old_ms) {
+                store.outdated.extend(store.index.of_group(group).next().cloned());
+            }
+        }
+    }
+
+    /// The deletion of the groups that have been idle longest, as far as their time is over.
+    fn expired<T>(&self, cx: &Context, store: &Store, with_members: &BTreeMap<Arc<str>, T>) -> CommitBatch {
+        let (expiry_ms, mut batch) = (cx.config.kafka_group_expiry_ms, CommitBatch::default());
+        if expiry_ms == 0 || cx.now().ms_since(self.loaded) < expiry_ms.min(REJOIN_MS) {
+            return batch;
+        }
+        let idle = store.index.idle_since(cx.io.now().wall_ms.saturating_sub_unsigned(expiry_ms));
+        let expired = idle.filter(|group| !with_members.contains_key(*group) && !store.is_committing(group));
+        for key in expired.flat_map(|group| store.index.of_group(group)).take(BATCH_MAX as usize) {
+            batch.push(key.clone(), None);
+        }
+        batch
+    }
+}
+
+fn look_ms(cx: &Context) -> u64 {
+    (cx.config.kafka_group_expiry_ms / 8).clamp(PAUSE_MS, LOOK_MS_MAX)
+}
+
+/// The messages for the next keys that are outdated. These stay outdated until they are appended.
+fn outdated(partitions: &mut Partitions, store: &mut Store) -> CommitBatch {
+    let mut batch = CommitBatch::default();
+    let keys: Vec<CommitKey> = store.outdated.iter().take(BATCH_MAX as usize).cloned().collect();
+    for key in keys {
+        if store.is_in_flight(&key) {
+            // That message is newer than what the broker goes by.
+            store.outdated.remove(&key);
+        } else if !store.index.contains(&key) {
+            batch.push(key, None);
+        } else if let Some(value) = current_value(partitions, &key) {
+            batch.push(key, Some(value));
+        } else {
+            store.outdated.remove(&key);
+        }
+    }
+    batch
+}
+
+/// `None`: its partition is set aside.
+fn current_value(partitions: &mut Partitions, key: &CommitKey) -> Option<CommitValue> {
+    let partition = partitions.at(&place_of(key)).ok()?;
+    match key.partition {
+        Some(_) => partition.commit_of(&key.group).cloned(),
+        None => Some(CommitValue { log: partition.log_number(), ..CommitValue::default() }),
+    }
+}
