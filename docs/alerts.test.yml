@@ -24,6 +24,10 @@ tests:
         values: 1x3 0x16
       - series: plimsoll_refused_total{instance="a", code="TOO_MANY_CONNECTIONS"}
         values: 5x9 6x9
+      - series: plimsoll_limit_reached{instance="a", limit="memory"}
+        values: 0x4 1x14
+      - series: plimsoll_forgotten_producers_total{instance="a"}
+        values: 0x9 7x9
       - series: process_open_fds{job="plimsoll", instance="a"}
         values: 95x20
       - series: process_max_fds{job="plimsoll", instance="a"}
@@ -45,6 +49,10 @@ tests:
       - { expr: 'count(ALERTS{alertname="PlimsollDamage", alertstate="firing"})', eval_time: 11m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollTooManyConnections", alertstate="firing"})', eval_time: 9m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertname="PlimsollTooManyConnections", alertstate="firing"})', eval_time: 12m, exp_samples: [{ labels: "{}", value: 1 }] }
+      - { expr: 'count(ALERTS{alertname="PlimsollLimitReached", alertstate="firing"})', eval_time: 6m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="PlimsollLimitReached", alertstate="firing"})', eval_time: 8m, exp_samples: [{ labels: "{}", value: 1 }] }
+      - { expr: 'count(ALERTS{alertname="PlimsollProducersForgotten", alertstate="firing"})', eval_time: 9m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="PlimsollProducersForgotten", alertstate="firing"})', eval_time: 12m, exp_samples: [{ labels: "{}", value: 1 }] }
       - { expr: 'count(ALERTS{alertname="PlimsollDescriptors", alertstate="firing"})', eval_time: 6m, exp_samples: [{ labels: "{}", value: 1 }] }
 
   # Forces: 100 a minute, of which 2 take longer than half a second.

@@ -85,6 +85,19 @@ groups:
           summary: Clients can't connect to {{ $labels.instance }}, because too many are connected.
           action: See whether a client leaves connections open, or raise --max-connections.
 
+      - alert: PlimsollLimitReached
+        expr: plimsoll_limit_reached{limit!="connections"} == 1
+        for: 2m
+        annotations:
+          summary: The broker {{ $labels.instance }} refuses requests for the limit "{{ $labels.limit }}".
+          action: Its line LIMIT_REACHED names the setting, and says what helps.
+
+      - alert: PlimsollProducersForgotten
+        expr: increase(plimsoll_forgotten_producers_total[10m]) > 0
+        annotations:
+          summary: The broker {{ $labels.instance }} forgets producers for lack of memory, so a repeated publish can be stored twice.
+          action: Lower dedup-sequences, dedup-texts or dedup-age, or raise --memory (docs/memory.md).
+
       - alert: PlimsollDescriptors
         expr: process_open_fds{job="plimsoll"} / process_max_fds > 0.9
         for: 5m

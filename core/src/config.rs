@@ -277,7 +277,7 @@ settings! {
         /// Maximum size of the messages of a topic that wait to be written.
         queue_bytes: u64 = 64 << 20, "queue-bytes", Bytes, 1..=1 << 40, Applied;
         /// Maximum number of producers of a topic whose publishes are remembered. The one that was silent for the longest time
-        /// is forgotten first. Each takes about 110 bytes of memory for each of its --dedup-sequences.
+        /// is forgotten first, also when memory is short. Each takes about 110 bytes for each publish that is remembered.
         producers_max: u32 = 1000, "max-producers", Count, 1..=1 << 20, Applied;
     }
     "Clients" {

@@ -8,8 +8,10 @@ use crate::account::{Account, InUse};
 use crate::config::ConfigV2;
 use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
 use crate::error::{Code, RequestError};
+use crate::format::names;
 use crate::history::Recorder;
 use crate::io::{Io, LogKey, PartitionId, Progress};
+use crate::limits::{Limit, Limits};
 use crate::log::Trouble;
 use crate::log::sidecar::Indexes;
 use crate::memory::{Memory, Use};
@@ -60,6 +62,7 @@ pub(crate) struct Context {
     pub(crate) disk: Disk,
     pub(crate) sharing: Sharing,
     pub(crate) statistics: Statistics,
+    pub(crate) limits: Limits,
     pub(crate) timers: Timers,
     pub(crate) outbox: Outbox,
     /// The notices of the owner that runs now, in order.
@@ -114,6 +117,7 @@ impl Context {
             disk: Disk::default(),
             sharing: Sharing::default(),
             statistics: Statistics::default(),
+            limits: Limits::default(),
             timers: Timers::default(),
             outbox: Outbox::default(),
             new_notices: Vec::new(),
@@ -141,6 +145,12 @@ impl Context {
     /// Prints a line for the operator.
     pub(crate) fn report(&self, name: &'static str, fields: impl Into<Vec<(&'static str, FieldValue)>>) {
         self.io.report(Report { name, fields: fields.into() });
+    }
+
+    /// The error for a topic or a group beyond its quota. The operator is told too.
+    pub(crate) fn over_quota(&self, limit: Limit, message: String) -> RequestError {
+        self.limits.refused(&self.io, limit, &names::unescape_in_sentence(&message));
+        RequestError::new(Code::BadRequest, message)
     }
 
     // ---- notices, and work for later in this event ----

@@ -105,6 +105,8 @@ pub enum EventV2 {
     Reconfigure {
         /// The complete new configuration.
         config: Box<ConfigV2>,
+        /// Names of the backend's own settings that it has changed.
+        changed_elsewhere: Vec<&'static str>,
         /// Names of the backend's own settings that differ too, but need a restart.
         kept_elsewhere: Vec<&'static str>,
     },

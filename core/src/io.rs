@@ -337,8 +337,10 @@ impl Io {
     /// Prints a line for the operator. Names in it are as users write them, because whoever prints a field escapes it.
     pub(crate) fn report(&self, mut report: Report) {
         for field in &mut report.fields {
-            if let ("topic" | "group", FieldValue::Text(text)) = field {
-                *text = names::unescape(text).into_owned();
+            match field {
+                ("topic" | "group" | "queue", FieldValue::Text(text)) => *text = names::unescape(text).into_owned(),
+                ("reason", FieldValue::Text(text)) => *text = names::unescape_in_sentence(text),
+                _ => {}
             }
         }
         self.tell(Effect::Report(report));

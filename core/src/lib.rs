@@ -30,6 +30,7 @@ pub mod group;
 mod heal;
 mod history;
 mod io;
+mod limits;
 pub mod log;
 mod maintenance;
 mod memory;

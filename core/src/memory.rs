@@ -5,7 +5,7 @@
 //!
 //! | account | what it covers | limit | at the limit |
 //! |---|---|---|---|
-//! | [`Use::State`] | topics, segments, groups, delivered messages of work queues, remembered publishes | half | what would add to it is refused |
+//! | [`Use::State`] | topics, segments, groups, delivered messages of work queues, remembered publishes | half | silent producers are forgotten; what would add to it is refused |
 //! | [`Use::Clients`] | requests that have not arrived completely, replies that were not taken | a quarter | the client that uses the most is disconnected |
 //! | [`Use::Messages`] | messages that wait to be written | a quarter | publishes are refused |
 //! | [`Use::Caches`] | the newest messages, indexes | what the others leave | they are emptied |
@@ -68,7 +68,8 @@ impl Memory {
         &self.0.accounts[of as usize]
     }
 
-    fn limit(&self, of: Use) -> u64 {
+    /// How many bytes this use may take.
+    pub(crate) fn limit(&self, of: Use) -> u64 {
         match self.0.budget.get() {
             0 => u64::MAX,
             budget => budget / 4 * USES[of as usize].0,

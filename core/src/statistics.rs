@@ -3,13 +3,15 @@
 use crate::metric::Histogram;
 use crate::protocol::{ByLevel, Level};
 
-/// The times of publishes and forces.
+/// The times of publishes and forces, and other counts.
 pub(crate) struct Statistics {
     /// The time from a publish to its reply.
     pub(crate) acknowledged: ByLevel<Histogram>,
     pub(crate) forces: Histogram,
     /// How many messages each force has made durable.
     pub(crate) forced_messages: Histogram,
+    /// How many producers were forgotten because memory was short (P16).
+    pub(crate) forgotten_producers: u64,
 }
 
 impl Default for Statistics {
@@ -18,6 +20,7 @@ impl Default for Statistics {
             acknowledged: ByLevel::from_fn(|_| Histogram::of_times()),
             forces: Histogram::of_times(),
             forced_messages: Histogram::of_counts(),
+            forgotten_producers: 0,
         }
     }
 }

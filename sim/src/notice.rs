@@ -13,6 +13,8 @@ pub(crate) enum Notice {
     TopicCorrupt,
     /// A reader met a damaged record.
     RecordCorrupt,
+    /// Memory was short, so repeated publishes may not be recognised.
+    ProducersForgotten,
     /// The simulator does not decide anything by this line.
     Other,
 }
@@ -27,6 +29,7 @@ impl Notice {
             "READY" => Notice::Ready,
             "REFUSE_START" => Notice::StartRefused,
             "CORRUPT_RECORD" => Notice::RecordCorrupt,
+            "PRODUCERS_FORGOTTEN" => Notice::ProducersForgotten,
             _ if report.fields.iter().any(is_corrupt) => Notice::TopicCorrupt,
             _ => Notice::Other,
         }

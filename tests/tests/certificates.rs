@@ -157,6 +157,7 @@ fn a_connection_ends_when_its_ca_is_removed() {
     setup.join_as_on_windows(&["kept-ca.pem"], "clients.pem");
     broker.reload();
     broker.wait_for_line("AUDIT action=CERTIFICATE_REFUSED user=removed");
+    assert_eq!(broker.wait_for_line("CONFIG_"), "CONFIG_RELOADED changed=tls-client-ca");
     while unfinished.is_handshaking() {
         unfinished.send().and_then(|()| unfinished.take_in()).unwrap();
     }

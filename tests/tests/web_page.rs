@@ -400,6 +400,22 @@ fn the_page_shows_a_full_disk_until_there_is_room() {
 }
 
 #[test]
+fn the_page_shows_a_limit_that_refuses_requests() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &["--max-topics", "1"]);
+    let mut browser = Browser::open(&format!("http://{page}/"), 1400);
+    browser.wait_for_text("Nothing is wrong");
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    assert!(client.create("orders").is_err());
+    broker.wait_for_line("LIMIT_REACHED limit=topics error=there are 1 topics already");
+    browser.wait_for(&problems_are("bad Limit"));
+    browser.wait_for_text("New topics are refused. Delete some, or raise --max-topics");
+    browser.picture("limit");
+    fits(&mut browser);
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+#[test]
 fn the_page_shows_damage_and_the_messages_beside_it() {
     let data = tempfile::tempdir().unwrap();
     let flags = ["--serve-healthy", "--segment-bytes", "4KiB"];

@@ -1,10 +1,11 @@
 //! What the broker does when an account of the memory reaches its limit (P13). `crate::memory` has the accounts.
 //!
-//! Requests for which there is no memory are refused where they are run. This file has the rest: caches are emptied before
-//! anybody is refused, and the client that uses the most is disconnected.
+//! Requests for which there is no memory are refused where they are run. This file has the rest: caches are emptied and
+//! silent producers are forgotten before anybody is refused, and the client that uses the most is disconnected.
 
 use crate::context::Context;
 use crate::effect::FieldValue;
+use crate::log::forget;
 use crate::memory::Use;
 use crate::partition::Partitions;
 use crate::session::Sessions;
@@ -12,6 +13,10 @@ use crate::units::Instant;
 
 /// While the memory for state is used up, publishes that are too old are looked for as often as this.
 const FORGET_EVERY_MS: u64 = 1_000;
+/// While it is only short, they are looked for as often as this. Forgotten producers are reported as often too.
+const SHORT_EVERY_MS: u64 = 60_000;
+/// Producers are forgotten in steps of at most this size, so that one step delays no client for long.
+const FORGET_STEP_BYTES: u64 = 1 << 20;
 /// Disconnected clients are reported no more often than this. Otherwise an attacker could fill the disk with these lines.
 const REPORT_EVERY_MS: u64 = 1_000;
 
@@ -25,6 +30,10 @@ pub(super) struct Budget {
     caches_max: Option<u64>,
     /// When publishes that are too old were looked for.
     forgot: Instant,
+    /// No producer is forgotten before this time, because the last attempt has found none.
+    next_attempt: Instant,
+    /// When forgotten producers were reported last, and how many there were in all by then.
+    forgotten_reported: Option<(Instant, u64)>,
     /// When a disconnected client was reported last.
     reported: Option<Instant>,
 }
@@ -43,11 +52,39 @@ impl Budget {
             self.caches_max = Some(left / 2).filter(|max| *max < wanted);
             self.bound_caches(cx, partitions);
         }
-        if cx.memory.is_full(Use::State) && cx.now() >= self.forgot.after_ms(FORGET_EVERY_MS) {
+        if state_bytes_missing(cx) > 0 {
+            self.forget_old_publishes(cx, partitions);
+            self.forget_silent_producers(cx, partitions);
+        }
+        false
+    }
+
+    fn forget_old_publishes(&mut self, cx: &Context, partitions: &Partitions) {
+        let every_ms = if cx.memory.is_full(Use::State) { FORGET_EVERY_MS } else { SHORT_EVERY_MS };
+        if cx.now() >= self.forgot.after_ms(every_ms) {
             self.forgot = cx.now();
             partitions.iter().for_each(|partition| partition.log().borrow_mut().forget_publishes());
         }
-        false
+    }
+
+    fn forget_silent_producers(&mut self, cx: &mut Context, partitions: &Partitions) {
+        let (missing, limit) = (state_bytes_missing(cx), cx.memory.limit(Use::State));
+        if missing == 0 || cx.now() < self.next_attempt {
+            return;
+        }
+        let logs = partitions.iter().map(|partition| partition.log());
+        // Topics, groups and jobs must not be able to turn deduplication off, so it keeps a quarter.
+        let forgotten = forget::forget_in_logs(logs, missing + FORGET_STEP_BYTES.min(limit / 16), limit / 4);
+        if forgotten == 0 {
+            self.next_attempt = cx.now().after_ms(FORGET_EVERY_MS);
+            return;
+        }
+        cx.statistics.forgotten_producers += forgotten;
+        let total = cx.statistics.forgotten_producers;
+        if self.forgotten_reported.is_none_or(|(time, _)| cx.now() >= time.after_ms(SHORT_EVERY_MS)) {
+            let reported = self.forgotten_reported.replace((cx.now(), total)).map_or(0, |(_, reported)| reported);
+            cx.io.report(forget::report(total - reported));
+        }
     }
 
     /// Limits the indexes, and divides the memory for the newest messages equally among the partitions.
@@ -70,4 +107,10 @@ impl Budget {
         sessions.evict(cx, caller.connection());
         true
     }
+}
+
+/// How much state must go to leave a sixteenth of its share free. That is room for the requests of the next event.
+fn state_bytes_missing(cx: &Context) -> u64 {
+    let limit = cx.memory.limit(Use::State);
+    cx.memory.account(Use::State).bytes().saturating_sub(limit - limit / 16)
 }

@@ -8,6 +8,7 @@ use crate::format::layout::{self, LogName};
 use crate::format::names;
 use crate::format::topic_file::TopicToml;
 use crate::io::{Home, PartitionId, TaskId};
+use crate::limits::Limit;
 use crate::log::admit::only_for_commits;
 use crate::log::create::{self, new_log_id};
 use crate::log::{Log, Parts, Trouble};
@@ -279,8 +280,9 @@ impl Catalogue {
     fn check_quotas(&self, cx: &Context, topics: usize, maker: &str) -> Result<(), RequestError> {
         let max = cx.config.topics_max as usize;
         if topics >= max {
-            let message = format!("there are {max} topics already, the most that --max-topics allows");
-            return Err(RequestError::new(Code::BadRequest, message));
+            let message =
+                format!("there are {max} topics already, the most that --max-topics allows; DELETE some, or raise it");
+            return Err(cx.over_quota(Limit::Topics, message));
         }
         let max = cx.config.topics_per_client_max as usize;
         if maker.is_empty() || topics < max {
@@ -294,7 +296,7 @@ impl Catalogue {
         let message = format!(
             "clients at {maker} have created {max} topics, the most that --max-topics-per-client allows; DELETE some"
         );
-        Err(RequestError::new(Code::BadRequest, message))
+        Err(cx.over_quota(Limit::Topics, message))
     }
 
     // ---- deletion ----

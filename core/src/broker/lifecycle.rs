@@ -31,6 +31,13 @@ const START_REPORT_MS: u64 = 1_000;
 /// The result of recovery.
 pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>), Halt>;
 
+/// A new configuration. See [`EventV2::Reconfigure`](crate::event::EventV2::Reconfigure).
+pub(super) struct Wanted {
+    pub(super) config: ConfigV2,
+    pub(super) changed_elsewhere: Vec<&'static str>,
+    pub(super) kept_elsewhere: Vec<&'static str>,
+}
+
 /// The state of the start and of a stop.
 #[derive(Default)]
 pub(super) struct Lifecycle {
@@ -40,7 +47,7 @@ pub(super) struct Lifecycle {
     start_timer: Option<Instant>,
     start_result: StartResult,
     /// A configuration that arrived during the start. It is applied when the start has ended.
-    wanted_config: Option<(ConfigV2, Vec<&'static str>)>,
+    wanted_config: Option<Wanted>,
     /// A stop was requested, perhaps before the start had ended.
     wants_stop: bool,
     /// A log was anchored since the stop's timer was set.
@@ -125,8 +132,8 @@ impl Broker {
         if let Some(replication) = replication {
             replication.started(cx, partitions, maintenance.reserve_bytes(cx));
         }
-        if let Some((config, kept_elsewhere)) = lifecycle.wanted_config.take() {
-            self.reconfigure(&config, kept_elsewhere);
+        if let Some(wanted) = lifecycle.wanted_config.take() {
+            self.reconfigure(wanted);
         }
         self.sessions.serve_all();
         if self.lifecycle.wants_stop {
@@ -136,16 +143,16 @@ impl Broker {
 
     /// Applies a new configuration, as far as that is possible without a restart. Work that has already started is
     /// finished with the old one. A broker that stops ignores it.
-    pub(super) fn reconfigure(&mut self, wanted: &ConfigV2, kept_elsewhere: Vec<&'static str>) {
+    pub(super) fn reconfigure(&mut self, wanted: Wanted) {
         let Broker { cx, sessions, partitions, maintenance, .. } = self;
         if cx.phase() < Phase::Serving {
-            self.lifecycle.wanted_config = Some((wanted.clone(), kept_elsewhere));
+            self.lifecycle.wanted_config = Some(wanted);
             return;
         }
         if !cx.is_serving() {
             return;
         }
-        let ReloadV2 { config, changed, kept } = cx.config.reload(wanted);
+        let ReloadV2 { config, changed, kept } = cx.config.reload(&wanted.config);
         let before = core::mem::replace(&mut cx.config, Rc::new(config));
         cx.memory.set_budget(cx.config.memory_bytes);
         cx.io.set_memory(cx.config.memory_bytes);
@@ -155,7 +162,8 @@ impl Broker {
         self.coordinator.reconfigure(cx);
         cx.notify(Notice::TopicsChanged);
         cx.notify(Notice::SpaceFreed);
-        let (names, kept) = (|names: &[&str]| FieldValue::Text(names.join(",")), [kept, kept_elsewhere].concat());
+        let names = |names: &[&str]| FieldValue::Text(names.join(","));
+        let (changed, kept) = ([changed, wanted.changed_elsewhere].concat(), [kept, wanted.kept_elsewhere].concat());
         match changed[..] {
             [] => cx.report("CONFIG_UNCHANGED", []),
             _ => cx.report("CONFIG_RELOADED", [("changed", names(&changed))]),

@@ -1,12 +1,13 @@
 //! METRICS: everything that the broker measures about itself. To add a metric, add a row to one of the tables.
 //!
 //! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from the
-//! same rows ([`SCOPES`]).
+//! same rows ([`scopes_v2`]).
 
 use crate::context::Context;
 use crate::copies::CopyStatus;
 use crate::error::Code;
 use crate::format::names::unescape;
+use crate::limits::Limit;
 use crate::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
 use crate::partition::Partition;
@@ -55,6 +56,13 @@ pub struct Scope {
 }
 
 /// All kinds of things that are measured.
+pub fn scopes_v2() -> impl Iterator<Item = &'static Scope> {
+    SCOPES.iter().chain([&LIMIT_SCOPE])
+}
+
+static LIMIT_SCOPE: Scope = Scope { name: "limit", labels: &["limit"], metrics: || metrics_of(&LIMIT) };
+
+/// Kinds of things that are measured. The array is closed (decision 21): see [`scopes_v2`].
 pub static SCOPES: [Scope; 9] = [
     Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) },
     Scope { name: "scrub", labels: &[], metrics: || metrics_of(&SCRUB) },
@@ -86,7 +94,7 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 19] {
+fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 20] {
     [
         row("connections", Gauge, "Clients that are connected", |of| number(of.connections)),
         row("connections_total", Counter, "Clients that have connected", |of| number(of.connections_total)),
@@ -115,6 +123,12 @@ fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 19] {
         row("disk_full", Gauge, "1 while publishing is refused because the disk is full, else 0", |of| {
             number(of.cx.disk.is_full)
         }),
+        row(
+            "forgotten_producers_total",
+            Counter,
+            "Producers and text ids that a partition has forgotten because memory was short",
+            |of| number(of.cx.statistics.forgotten_producers),
+        ),
         row("start_seconds", Gauge, "How long the last start took", |of| Value::Number(Decimal::ns(of.start.took_ns))),
         row("start_topics", Gauge, "Topics that the last start has found", |of| number(of.start.topics)),
         row("start_read_bytes", Gauge, "Bytes that the last start has read", |of| number(of.start.bytes_read)),
@@ -154,6 +168,18 @@ static LEVEL: [Row<Histogram>; 1] =
 
 static CODE: [Row<u64>; 1] =
     [row("total", Counter, "Requests that were refused, by the code of the error", |count| number(*count))];
+
+struct OfLimit {
+    refusals: u64,
+    is_reached: bool,
+}
+
+static LIMIT: [Row<OfLimit>; 2] = [
+    row("reached", Gauge, "1 if a request was refused for this limit in the last minute, else 0", |of| {
+        number(of.is_reached)
+    }),
+    row("refusals_total", Counter, "Requests that were refused for this limit", |of| number(of.refusals)),
+];
 
 static COPY: [Row<CopyStatus>; 3] = [
     row("complete", Gauge, "1 if the copy has everything and REPLICATED waits for it, else 0", |of| {
@@ -297,6 +323,11 @@ impl List {
         for (word, count) in by_word(broker.refused) {
             list.add(of_code, &[word], &CODE, &count);
         }
+        for (limit, name) in Limit::ALL {
+            let refusals = broker.cx.limits.refusals(limit);
+            let of_limit = OfLimit { refusals: refusals.count, is_reached: refusals.are_recent(broker.cx.now()) };
+            list.add(&LIMIT_SCOPE, &[name], &LIMIT, &of_limit);
+        }
         for (directory, status) in &broker.copies {
             list.add(of_copy, &[directory], &COPY, status);
         }
@@ -371,7 +402,7 @@ mod tests {
     #[test]
     fn names_say_what_a_metric_is() {
         let mut names = BTreeSet::new();
-        for scope in &SCOPES {
+        for scope in scopes_v2() {
             for Metric { name, kind, help } in (scope.metrics)() {
                 assert!(names.insert(format!("{}_{name}", scope.name)), "{name} is there twice");
                 assert_eq!(name == "total" || name.ends_with("_total"), kind == Counter, "{name}");

@@ -39,7 +39,7 @@ use alloc::vec::Vec;
 use budget::Budget;
 use catalogue::Catalogue;
 use dead_letters::DeadLetters;
-use lifecycle::{Lifecycle, Recovery};
+use lifecycle::{Lifecycle, Recovery, Wanted};
 use listing::Listing;
 use waits::Waits;
 
@@ -145,7 +145,9 @@ impl Broker {
         self.cx.io.set_now(now);
         match event {
             EventV2::V1(event) => self.apply(event),
-            EventV2::Reconfigure { config, kept_elsewhere } => self.reconfigure(&config, kept_elsewhere),
+            EventV2::Reconfigure { config, changed_elsewhere, kept_elsewhere } => {
+                self.reconfigure(Wanted { config: *config, changed_elsewhere, kept_elsewhere });
+            }
         }
         self.dispatch();
         if self.replication.is_some() {
@@ -190,7 +192,7 @@ impl Broker {
             Event::Reconfigure { config, kept_elsewhere } => {
                 let mut wanted = ConfigV2::clone(&cx.config);
                 wanted.v1 = *config;
-                self.reconfigure(&wanted, kept_elsewhere);
+                self.reconfigure(Wanted { config: wanted, changed_elsewhere: Vec::new(), kept_elsewhere });
             }
             Event::Wake => {}
             Event::Completed { id, result } => self.completed(id, result),
@@ -365,7 +367,11 @@ mod tests {
         let config = Box::new(Config { topics_max: 3, ..Config::default() });
         rig.handle(Event::Reconfigure { config, kept_elsewhere: Vec::new() });
         assert_eq!((rig.broker.cx.config.topics_max, rig.broker.cx.config.test_ms), (3, 5));
-        rig.handle(EventV2::Reconfigure { config: Box::default(), kept_elsewhere: Vec::new() });
+        rig.handle(EventV2::Reconfigure {
+            config: Box::default(),
+            changed_elsewhere: Vec::new(),
+            kept_elsewhere: Vec::new(),
+        });
         assert_eq!(*rig.broker.cx.config, ConfigV2::default());
     }
 

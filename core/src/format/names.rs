@@ -86,6 +86,26 @@ pub fn unescape(escaped: &str) -> Cow<'_, str> {
     percent_decode_str(escaped).decode_utf8_lossy()
 }
 
+/// Shows the escaped names in a sentence as users write them.
+///
+/// Only a name that stands as a word of its own is changed. So paths, quoted input and requests such as `CREATE @a%3Ab`
+/// stay right. A name with a control character stays escaped, because it could break the line.
+pub(crate) fn unescape_in_sentence(sentence: &str) -> String {
+    if !sentence.contains('%') {
+        return sentence.into();
+    }
+    let mut shown = String::with_capacity(sentence.len());
+    for word in sentence.split_inclusive(' ') {
+        // After a name may come punctuation, or the number of a partition.
+        let (name, after) = word.split_at(word.find([' ', ',', ';', ':', ')', '#']).unwrap_or(word.len()));
+        let unescaped = unescape(name);
+        let is_shown = is_escaped(name) && !unescaped.contains(char::is_control);
+        shown.push_str(if is_shown { &unescaped } else { name });
+        shown.push_str(after);
+    }
+    shown
+}
+
 /// Whether this is what [`escape`] makes of a name.
 pub(crate) fn is_escaped(text: &str) -> bool {
     check(unescape(text).as_bytes()).is_ok_and(|name| escape(name) == text)
@@ -109,6 +129,20 @@ mod tests {
             ("a.tmp", "a.tmp~244cc69f7292b67c6af764b9a11412b2"),
         ] {
             assert_eq!(folder(&escape(name)), expected);
+        }
+    }
+
+    #[test]
+    fn a_sentence_shows_names_as_users_write_them() {
+        for (sentence, shown) in [
+            ("topic orders%231 has no group kafka%3Abilling; see", "topic orders#1 has no group kafka:billing; see"),
+            ("name a%3Ab#0 to a%3Ab#3", "name a:b#0 to a:b#3"),
+            ("topic a%2520b: damaged", "topic a%20b: damaged"),
+        ] {
+            assert_eq!(unescape_in_sentence(sentence), shown);
+        }
+        for kept in ["CREATE @a%3Ab", "topics/a%3Ab/log: full", "`a%3Ab` is no number", "topic a%0Ab", "90 % of 100%"] {
+            assert_eq!(unescape_in_sentence(kept), kept);
         }
     }
 

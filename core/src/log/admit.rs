@@ -264,7 +264,7 @@ impl Log {
         Some(Admission::Refused(RequestError::new(
             Code::QueueFull,
             format!(
-                "topic {} has {messages} messages waiting to be written ({bytes} bytes are not written yet); the limits are {messages_max} and {bytes_max}; try again",
+                "topic {} has {messages} messages waiting to be written ({bytes} bytes are not written yet); the limits are {messages_max} and {bytes_max}; try again, or raise --queue-messages and --queue-bytes",
                 self.name
             ),
         )))

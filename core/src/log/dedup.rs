@@ -5,8 +5,9 @@
 //!   are remembered, up to a limit, in the order of their offsets and whatever their sequences are. This depends only
 //!   on the content of the log. So after a restart the same publishes are remembered, except for messages that were
 //!   lost in a crash.
-//! - The number of producers is limited too (P13). If there are too many, the one whose last publish is the oldest is
-//!   forgotten.
+//! - A Kafka producer repeats only the batches that it has in flight, so only five of its publishes are remembered.
+//! - The number of producers is limited too (P13). If there are too many, or memory is short (`forget.rs`), the one whose
+//!   last publish is the oldest is forgotten.
 //! - Ids that were made from a text belong to no producer. The last of them are remembered, up to a limit of their own.
 //! - The age of a publish is checked when it is looked up. The times are those of the broker's wall clock, as in the
 //!   frames.
@@ -19,7 +20,7 @@
 
 use crate::account::Part;
 use crate::config::Config;
-use crate::format::frame::{Frame, LogId};
+use crate::format::frame::{Frame, Kind, LogId};
 use crate::format::layout;
 use crate::format::producers::{self, Closed, Producers};
 pub(crate) use crate::format::producers::{First, Id};
@@ -34,6 +35,8 @@ use core::ops::RangeInclusive;
 
 /// A file takes whole blocks of the file system.
 const BLOCK_BYTES: u64 = 4096;
+/// The most batches that a Kafka producer has in flight for one partition.
+const KAFKA_IN_FLIGHT: u64 = 5;
 
 /// How much is remembered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -92,18 +95,25 @@ impl Log {
     /// For a Kafka producer, whose batches are stored in the order of their sequences or not at all (P16). The lowest 16 bits of its
     /// number are its epoch. One that is not remembered can begin anywhere: it may have been idle for longer than the window.
     pub(crate) fn out_of_order(&self, publish: &Publish) -> Option<Refusal> {
-        /// So many batches of a partition can be in flight.
-        const IN_FLIGHT: u64 = 5;
-        let (producer, sequence) = publish.id.filter(|_| self.known(publish).is_none())?;
-        if self.rules.dedup.sequences < IN_FLIGHT {
+        let (producer, sequence) = publish.id?;
+        if let Some(first) = self.known(publish) {
+            // A repeated batch has the same first and last sequence. Any other has records that were never stored.
+            return (first.count != publish.count()).then_some(Refusal::OutOfOrder);
+        }
+        if self.rules.dedup.sequences < KAFKA_IN_FLIGHT {
             return Some(Refusal::NoDedup);
         }
         let ((latest, last), first) = self.dedup.last_of(producer & !0xffff..=producer | 0xffff)?;
         if latest > producer {
             return Some(Refusal::OldProducerEpoch);
         }
-        let expected = if latest == producer { last.wrapping_add(first.count) & i32::MAX as u32 } else { 0 };
+        let expected = if latest == producer { next_kafka_sequence(last, first) } else { 0 };
         (sequence != expected).then_some(Refusal::OutOfOrder)
+    }
+
+    /// This producer has sent a batch in Kafka's protocol.
+    pub(crate) fn note_kafka_producer(&mut self, producer: u64) {
+        self.dedup.note_kafka_producer(producer);
     }
 
     /// If the log start moves to `start`, the segments below this offset are removed. The segment that contains the
@@ -136,9 +146,23 @@ struct Producer<S> {
     firsts: BTreeMap<S, First>,
     /// Sequences and offsets, in the order of the offsets. If a sequence was stored again, it is in here twice.
     order: VecDeque<(S, u64)>,
+    /// Its last publish came in Kafka's protocol.
+    is_kafka: bool,
 }
 
 impl<S: Ord + Copy> Producer<S> {
+    /// How many of its publishes are remembered.
+    fn sequences_max(&self, window: Window) -> u64 {
+        if self.is_kafka { window.sequences.min(KAFKA_IN_FLIGHT) } else { window.sequences }
+    }
+
+    /// When the publish of this entry of the order was accepted. `None`: there is no entry.
+    fn time_ms_of(&self, entry: Option<&(S, u64)>) -> Option<i64> {
+        let (sequence, offset) = entry?;
+        // An entry whose sequence was stored again says nothing any more, so it counts as the oldest.
+        Some(self.firsts.get(sequence).filter(|first| first.offset == *offset).map_or(i64::MIN, |first| first.time_ms))
+    }
+
     /// Adds a publish. Returns how many are known more.
     fn add(&mut self, sequence: S, first: First) -> u64 {
         self.order.push_back((sequence, first.offset));
@@ -211,9 +235,54 @@ impl Dedup {
         }
         self.by_last.insert(first.offset, producer);
         self.count += entry.add(sequence, first);
+        entry.is_kafka = false;
         entry.keep(window.sequences, None, (&mut self.entries, &mut self.count));
         self.keep_producers(window.producers);
         self.update_room();
+    }
+
+    /// Call this after [`Dedup::note`]: forgets all batches but those that this producer can have in flight.
+    fn note_kafka_producer(&mut self, producer: u64) {
+        let Some(entry) = self.producers.get_mut(&producer) else { return };
+        entry.is_kafka = true;
+        entry.keep(KAFKA_IN_FLIGHT, None, (&mut self.entries, &mut self.count));
+        entry.order.shrink_to(2 * KAFKA_IN_FLIGHT as usize);
+        self.update_room();
+    }
+
+    /// When the producer that was silent longest has published last, or the oldest publish with a text id was accepted,
+    /// whichever is earlier. `None`: nothing is remembered.
+    pub(super) fn silent_since_ms(&self) -> Option<i64> {
+        [self.producer_silent_since_ms(), self.oldest_text_ms()].into_iter().flatten().min()
+    }
+
+    fn producer_silent_since_ms(&self) -> Option<i64> {
+        let (_, producer) = self.by_last.first_key_value()?;
+        let entry = &self.producers[producer];
+        entry.time_ms_of(entry.order.back())
+    }
+
+    fn oldest_text_ms(&self) -> Option<i64> {
+        self.texts.time_ms_of(self.texts.order.front())
+    }
+
+    /// Forgets the producer or the text id of [`Dedup::silent_since_ms`].
+    pub(super) fn forget_longest_silent(&mut self) {
+        if self.silent_since_ms() == self.oldest_text_ms() {
+            let texts = self.texts.order.len();
+            self.texts.keep(texts.saturating_sub(1) as u64, None, (&mut self.entries, &mut self.count));
+            if texts < self.texts.order.capacity() / 4 {
+                self.texts.order.shrink_to_fit();
+            }
+        } else {
+            self.keep_producers(self.producers.len() as u64 - 1);
+        }
+        self.update_room();
+    }
+
+    /// Whether all that is remembered is of a single producer.
+    pub(super) fn has_one_producer(&self) -> bool {
+        self.producers.len() == 1 && self.texts.order.is_empty()
     }
 
     /// Forgets the producers that were silent for the longest time, until there are no more than this.
@@ -237,7 +306,7 @@ impl Dedup {
     pub(crate) fn grows(&self, id: Id, window: Window) -> bool {
         match self.producers.get(&id.0) {
             _ if producers::is_of_text(id) => window.sequences > 0 && (self.texts.order.len() as u64) < window.texts,
-            Some(producer) => (producer.order.len() as u64) < window.sequences,
+            Some(producer) => (producer.order.len() as u64) < producer.sequences_max(window),
             None => window.sequences > 0 && (self.producers.len() as u64) < window.producers,
         }
     }
@@ -276,8 +345,27 @@ impl Dedup {
         if let Some(id) = frame.producer()
             && let Some(time_ms) = frame.time_ms()
         {
+            let is_from_kafka = self.is_from_kafka(frame, id);
             self.note(id, First { offset: frame.offset, count: frame.count as u32, time_ms }, window);
+            if is_from_kafka {
+                self.note_kafka_producer(id.0);
+            }
         }
+    }
+
+    /// Whether the next frame has all marks of a batch of a Kafka producer. A frame does not name its protocol, and a
+    /// start that remembered the whole window of each such producer would fill the memory.
+    ///
+    /// The test is narrow, because to remember too much is the harmless mistake: the producer's next batch corrects it.
+    fn is_from_kafka(&self, frame: &Frame<'_>, (producer, sequence): Id) -> bool {
+        /// An epoch begins at 0, and grows only after rare errors.
+        const USUAL_EPOCHS: u64 = 256;
+        if producer >> 63 == 0 || producer & 0xffff >= USUAL_EPOCHS || frame.kind != Kind::Batch {
+            return false;
+        }
+        let Some(((_, last), batch)) = self.last_of(producer..=producer) else { return false };
+        let first_message = frame.messages().and_then(|mut messages| messages.next());
+        sequence == next_kafka_sequence(last, batch) && first_message.is_some_and(|(_, first)| first.sent_ms.is_some())
     }
 
     /// The publishes below `end` that are remembered, in the order of their offsets.
@@ -314,6 +402,11 @@ impl Dedup {
     pub(crate) fn len(&self) -> u64 {
         self.count
     }
+}
+
+/// Kafka numbers the records, not the batches, and begins again at 0 after 31 bits.
+fn next_kafka_sequence(sequence: u32, batch: First) -> u32 {
+    sequence.wrapping_add(batch.count) & i32::MAX as u32
 }
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ pub(crate) mod dedup;
 pub(crate) mod defaults;
 mod driver;
 pub(crate) mod files;
+pub(crate) mod forget;
 pub(crate) mod gather;
 mod handle;
 pub mod index;

@@ -1,6 +1,7 @@
 //! The one way from an operation to its session.
 
 use crate::error::{Code, RequestErrorV2};
+use crate::format::names;
 use crate::protocol::{Level, Reply, Ticket};
 use crate::units::Offset;
 use alloc::vec::Vec;
@@ -32,12 +33,12 @@ pub(crate) enum Output {
 }
 
 impl Output {
-    /// The code, if the result is an error.
+    /// The code and the sentence, if the result is an error.
     #[inline]
-    pub(crate) fn error_code(&self) -> Option<Code> {
+    pub(crate) fn error(&self) -> Option<(Code, &str)> {
         match self {
-            Output::Refused(error) => Some(error.code.to_v1()),
-            Output::Reply(Reply::Error(error)) => Some(error.code),
+            Output::Refused(error) => Some((error.code.to_v1(), &error.sentence)),
+            Output::Reply(Reply::Error(error)) => Some((error.code, &error.sentence)),
             _ => None,
         }
     }
@@ -55,7 +56,10 @@ impl Outbox {
     }
 
     pub(crate) fn refuse(&mut self, operation: Ticket, error: impl Into<RequestErrorV2>) {
-        self.push(operation, Output::Refused(error.into()));
+        let mut error = error.into();
+        // The broker works with escaped names, and people read the sentence.
+        error.sentence = names::unescape_in_sentence(&error.sentence);
+        self.push(operation, Output::Refused(error));
     }
 
     #[inline]

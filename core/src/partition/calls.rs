@@ -25,10 +25,14 @@ impl Partition {
         batch: &Publish,
     ) -> Result<Outcome, NotPublished> {
         let refusal = self.log().borrow().out_of_order(batch);
-        match refusal {
-            Some(refusal) => Ok(Outcome::told(Told::Refused(refusal))),
-            None => publish::publish(cx, self.log(), op, batch, Sender::Patient(op.id.connection)),
+        if let Some(refusal) = refusal {
+            return Ok(Outcome::told(Told::Refused(refusal)));
         }
+        let outcome = publish::publish(cx, self.log(), op, batch, Sender::Patient(op.id.connection));
+        if let Some((producer, _)) = batch.id {
+            self.log().borrow_mut().note_kafka_producer(producer);
+        }
+        outcome
     }
 
     /// Stores messages of the broker's own, whose result is that of the operation.

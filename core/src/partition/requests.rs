@@ -9,6 +9,7 @@ use super::topic::Topic;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::names;
+use crate::limits::Limit;
 use crate::memory::Use;
 use crate::meter;
 use crate::notice::Notice;
@@ -174,8 +175,10 @@ impl Partition {
         let (max, own_max) = (cx.config.groups_max as usize, cx.config.groups_per_client_max as usize);
         let (topic, count) = (&self.topic.name, self.groups.by_name().len() + self.queues.len());
         if count >= max {
-            let message = format!("topic {topic} has {max} groups already, the most that --max-groups allows");
-            return Err(RequestError::new(Code::BadRequest, message));
+            let message = format!(
+                "topic {topic} has {max} groups already, the most that --max-groups allows; DELETE some, or raise it"
+            );
+            return Err(cx.over_quota(Limit::Groups, message));
         }
         cx.io.spend(count as u64 * meter::TOPIC);
         let makers = self.groups.by_name().values().map(|group| group.maker());
@@ -183,7 +186,7 @@ impl Partition {
             let message = format!(
                 "clients at {maker} have made {own_max} groups of topic {topic}, the most that --max-groups-per-client allows; DELETE some"
             );
-            return Err(RequestError::new(Code::BadRequest, message));
+            return Err(cx.over_quota(Limit::Groups, message));
         }
         Ok(())
     }

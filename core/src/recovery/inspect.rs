@@ -48,6 +48,7 @@ use crate::io::{Io, side_by_side};
 use crate::log::dedup::{Dedup, Window};
 use crate::log::defaults;
 use crate::log::index::Index;
+use crate::recovery::read_topics::ReadTopics;
 use crate::recovery::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
 use crate::recovery::redo::{Pending, Redo};
 use crate::recovery::search::{Found, Search};
@@ -521,12 +522,15 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
     if let Some(at) = topics.iter().position(|topic| topic.log.name == layout::COMMIT_LOG) {
         commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
     }
-    let read = side_by_side(io, at_once, topics, |io, topic| async move {
+    let read = &RefCell::new(ReadTopics::new(config));
+    let reading = side_by_side(io, at_once, topics.into_iter().enumerate(), |io, (index, topic)| async move {
         let findings = read_segments(&io, config, topic, redo).await?;
         io.has_read_topic();
-        Ok(findings)
+        read.borrow_mut().add(index, findings);
+        Ok(())
     });
-    findings.topics = read.await?;
+    reading.await?;
+    findings.topics = read.borrow_mut().finish(io);
     commit_log.into_iter().for_each(|(at, log)| findings.topics.insert(at, log));
     findings.redo = redo.take();
     Ok(findings)

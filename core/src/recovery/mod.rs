@@ -7,6 +7,7 @@ pub(crate) mod data_format;
 mod in_place;
 pub mod inspect;
 mod inspector;
+mod read_topics;
 pub(crate) mod reading;
 pub(crate) mod redo;
 pub mod repair;

@@ -28,6 +28,7 @@ use crate::context::Context;
 use crate::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::error::{Code, RequestError};
 use crate::io::TaskId;
+use crate::limits::Limit;
 use crate::memory::Use;
 use crate::notice::Notice;
 use crate::operation::{Block, Caller, CallerControl, Operation, Outcome, Principal};
@@ -133,6 +134,7 @@ impl Sessions {
     /// A client that had no place has sent its first byte, so it can be refused in its own protocol.
     fn admit_or_refuse(&mut self, cx: &mut Context, newcomer: Newcomer, first: u8) {
         let Err(refusal) = self.check_place(cx, &newcomer) else { return self.admit(cx, newcomer) };
+        report_refused_connection(cx, &refusal);
         let (connection, mut bytes) = (newcomer.connection, Vec::new());
         (self.codec_for)(first, connection::limits(cx), connection).encode(&mut bytes, &Reply::Error(refusal));
         if !bytes.is_empty() {
@@ -143,9 +145,11 @@ impl Sessions {
 
     /// Closes the connection of a client that has no place and has sent nothing. No words are right for every protocol.
     fn close_if_newcomer(&mut self, cx: &mut Context, id: ConnectionId) {
-        if self.newcomers.remove(cx, id).is_some() {
-            self.turn_away(cx, id);
+        let Some(newcomer) = self.newcomers.remove(cx, id) else { return };
+        if let Err(refusal) = self.check_place(cx, &newcomer) {
+            report_refused_connection(cx, &refusal);
         }
+        self.turn_away(cx, id);
     }
 
     fn turn_away(&mut self, cx: &Context, connection: ConnectionId) {
@@ -161,7 +165,7 @@ impl Sessions {
         let max = cx.config.connections_max as usize;
         if self.by_id.len() >= max + if is_operator { OPERATORS } else { 0 } {
             return too_many(format!(
-                "{max} clients are connected, the most that --max-connections allows; try again later"
+                "{max} clients are connected, the most that --max-connections allows; try again later, or raise it"
             ));
         }
         let (max, host) = (cx.config.connections_per_address_max as usize, access::host(peer));
@@ -363,10 +367,13 @@ impl Sessions {
         cx.outbox.drain(|operation, output| {
             let session = self.by_id.get_mut(&operation.connection);
             // To a script a missing topic is an answer.
-            if let Some(code) = output.error_code()
+            if let Some((code, sentence)) = output.error()
                 && !(code == Code::NoTopic && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
             {
                 self.refused[code as usize] += 1;
+                if let Some(limit) = Limit::of(code) {
+                    cx.limits.refused(&cx.io, limit, sentence);
+                }
             }
             if let Some(session) = session
                 && session.deliver(operation.request, output)
@@ -473,4 +480,8 @@ impl Sessions {
         self.by_id.values_mut().for_each(|session| session.answer_all(&reply));
         self.serve_all();
     }
+}
+
+fn report_refused_connection(cx: &Context, refusal: &RequestError) {
+    cx.limits.refused(&cx.io, Limit::of(refusal.code).unwrap_or(Limit::Connections), &refusal.sentence);
 }

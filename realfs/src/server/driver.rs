@@ -562,10 +562,11 @@ impl Driver {
         match wanted.and_then(|wanted| Ok((wanted, secure::read(&self.options)?))) {
             Ok((ReloadedV2 { mut config, kept }, secured)) => {
                 secured.warnings.into_iter().for_each(|warning| self.backend.log.warn(warning));
+                let changed_elsewhere = secure::changed(self.tls.as_ref(), secured.tls.as_ref());
                 self.replace_tls(secured.tls);
                 config.users = secured.users;
                 config.memory_bytes = memory::budget(config.memory_bytes);
-                self.tell(EventV2::Reconfigure { config: Box::new(config), kept_elsewhere: kept });
+                self.tell(EventV2::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
             }
             Err(sentence) => {
                 let fields = vec![("reason", FieldValue::Text(sentence))];

@@ -33,6 +33,8 @@ pub(super) struct Secured {
 pub(super) struct ServerTls {
     pub(super) config: Arc<ServerConfig>,
     verifier: Option<Arc<dyn ClientCertVerifier>>,
+    chain: Vec<CertificateDer<'static>>,
+    client_authorities: Vec<CertificateDer<'static>>,
 }
 
 impl ServerTls {
@@ -61,6 +63,18 @@ pub(super) fn read(options: &ProcessOptions) -> Result<Secured, String> {
         .collect();
     let tls = tls.map(|files| server_tls(&files, &mut warnings)).transpose()?;
     Ok(Secured { users, tls, warnings })
+}
+
+/// The settings whose certificates differ. A key can't change without its certificate.
+pub(super) fn changed(before: Option<&ServerTls>, after: Option<&ServerTls>) -> Vec<&'static str> {
+    let mut changed = Vec::new();
+    if before.map(|tls| &tls.chain) != after.map(|tls| &tls.chain) {
+        changed.push("tls-cert");
+    }
+    if before.map(|tls| &tls.client_authorities) != after.map(|tls| &tls.client_authorities) {
+        changed.push("tls-client-ca");
+    }
+    changed
 }
 
 /// As [`Tls::new`], but the files are read like all other text files of the program.
@@ -94,7 +108,14 @@ fn read_pem(what: &str, path: &Path) -> Result<Pem, String> {
 fn server_tls(files: &TlsFiles, warnings: &mut Vec<String>) -> Result<ServerTls, String> {
     let shown = files.certificate.display();
     let unusable = |error: rustls::Error| format!("the certificate {shown} can't be used: {error}");
-    let verifier = files.client_authorities.as_deref().map(client_verifier).transpose()?;
+    let (client_authorities, verifier) = match files.client_authorities.as_deref() {
+        Some(path) => {
+            let authorities = read_pem("certificate", path)?.certificates()?;
+            let verifier = client_verifier(path, &authorities)?;
+            (authorities, Some(verifier))
+        }
+        None => (Vec::new(), None),
+    };
     let chain = read_pem("certificate", &files.certificate)?.certificates()?;
     // Only a warning, because clients that use OpenSSL accept it.
     if chain.first().is_some_and(is_authority) {
@@ -106,7 +127,7 @@ fn server_tls(files: &TlsFiles, warnings: &mut Vec<String>) -> Result<ServerTls,
         .with_protocol_versions(&[&rustls::version::TLS13])
         .map_err(unusable)?
         .with_client_cert_verifier(verifier.clone().unwrap_or_else(WebPkiClientVerifier::no_client_auth))
-        .with_single_cert(chain, read_pem("key", &files.key)?.private_key()?)
+        .with_single_cert(chain.clone(), read_pem("key", &files.key)?.private_key()?)
         .map_err(|error| match error {
             rustls::Error::InconsistentKeys(_) => format!(
                 "the key {} does not belong to the certificate {shown}; use the key that it was made with",
@@ -114,14 +135,17 @@ fn server_tls(files: &TlsFiles, warnings: &mut Vec<String>) -> Result<ServerTls,
             ),
             error => unusable(error),
         })?;
-    Ok(ServerTls { config: Arc::new(config), verifier })
+    Ok(ServerTls { config: Arc::new(config), verifier, chain, client_authorities })
 }
 
-fn client_verifier(path: &Path) -> Result<Arc<dyn ClientCertVerifier>, String> {
+fn client_verifier(
+    path: &Path,
+    authorities: &[CertificateDer<'static>],
+) -> Result<Arc<dyn ClientCertVerifier>, String> {
     let shown = path.display();
     let mut roots = RootCertStore::empty();
-    for certificate in read_pem("certificate", path)?.certificates()? {
-        roots.add(certificate).map_err(|error| format!("a certificate in {shown} can't be used: {error}"))?;
+    for certificate in authorities {
+        roots.add(certificate.clone()).map_err(|error| format!("a certificate in {shown} can't be used: {error}"))?;
     }
     WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider())
         .build()

@@ -114,6 +114,12 @@ impl Checker {
             self.deletions_are_done(disk)?;
             self.transactions_are_whole(disk)?;
         }
+        if notice == Notice::ProducersForgotten {
+            if self.limits.memory_bytes == 0 {
+                return broken("P16", "producers were forgotten for lack of memory, and there is no limit for it");
+            }
+            self.producers.some_were_forgotten();
+        }
         if notice.is_refusal() && !self.damaged && !self.life.any_failed {
             return broken("P8", format!("the start was refused, though there were only crashes before it: {report}"));
         }

@@ -15,6 +15,8 @@ pub(super) struct Producers {
     first_sent: BTreeMap<usize, Clock>,
     /// The topics for which a RETRY was sent.
     retried: BTreeSet<String>,
+    /// The broker has said that it forgets producers. It does not say which, nor every time.
+    are_forgotten: bool,
 }
 
 impl Producers {
@@ -27,6 +29,10 @@ impl Producers {
     /// A retry has the id of its dead letter, so each work queue may be one more producer.
     pub(super) fn retry_sent(&mut self, topic: &str) {
         self.retried.insert(topic.to_owned());
+    }
+
+    pub(super) fn some_were_forgotten(&mut self) {
+        self.are_forgotten = true;
     }
 
     /// Whether the broker must still recognise this publish: since then its producer has not sent too many others, there are not too many
@@ -43,7 +49,8 @@ impl Producers {
         let is_young = |max: u64| clock.times_set == first.times_set && age_ms <= max;
         // No world has so many work queues, even with those that are deleted.
         let queues = if self.retried.contains(&attempt.topic) { 500 } else { 0 };
-        sent <= policy.get(Setting::DedupSequences)
+        !self.are_forgotten
+            && sent <= policy.get(Setting::DedupSequences)
             && of_topic.len() as u64 + queues <= u64::from(limits.producers_max)
             && policy.bound(Setting::DedupMs).is_none_or(is_young)
     }

@@ -14,15 +14,31 @@ const OLD_SECONDS = 300;
 const GRACE_SECONDS = 10;
 const SHOWN = 6;
 
+/** What is refused for each of the broker's limits, and what helps. @type {Record<string, string>} */
+const LIMITS = {
+  memory: "Requests are refused for lack of memory. Remove topics, groups or pending jobs, or raise --memory.",
+  capacity: "Messages are refused. Purge a topic, or raise its capacity-bytes or --total-capacity.",
+  "write-queue": "Messages are refused, because they come faster than the disk takes them. For bursts, raise --queue-messages and --queue-bytes.",
+  connections: "Clients can't connect. Close idle ones, or raise --max-connections or --max-per-address.",
+  topics: "New topics are refused. Delete some, or raise --max-topics or --max-topics-per-client.",
+  groups: "New groups are refused. Delete some, or raise the limit.",
+  pending: "A work queue hands out no new jobs, because too many are unconfirmed. Confirm some, or raise --max-pending.",
+  reserved: "A consumer gets no more jobs, because it holds too many. Confirm some, or raise --max-reserved.",
+};
+
 /** @returns {Generator<Problem>} */
 function* ofBroker() {
-  const { broker: all, disk, copy, list } = broker.status, where = "The broker", size = Infinity;
+  const { broker: all, disk, copy, limit, list } = broker.status, where = "The broker", size = Infinity;
   const free = disk?.free_bytes === undefined ? "" : ` ${bytes(disk.free_bytes)} are free.`;
   // A full disk has free bytes too: the ballast that the broker has given back, so that consumers can go on.
   if (all.disk_full) yield { level: "bad", what: "Disk full", where, size, text: "Publishing is refused. Make room, and it resumes by itself." };
   else if (disk?.alert_level) yield { level: "warn", what: "Disk", where, size, text: `More than 90 % of the disk is used.${free}` };
   if (all.total_capacity_bytes && all.disk_bytes > 0.9 * all.total_capacity_bytes) {
     yield { level: "warn", what: "Capacity", where, size, text: `The topics take ${bytes(all.disk_bytes)} of the ${bytes(all.total_capacity_bytes)} that --total-capacity allows. What does not fit is refused.` };
+  }
+  for (const one of limit) {
+    const text = `${LIMITS[one.limit]} The line LIMIT_REACHED in the broker's output has the details.`;
+    if (one.reached) yield { level: "bad", what: "Limit", where, size, text };
   }
   if (all.quarantined_topics) {
     yield { level: "bad", what: "Damaged", where, size, text: `${many(all.quarantined_topics, "topic is", "topics are")} not served: plimsoll status says which; then see plimsoll repair.` };
