@@ -9,7 +9,10 @@
 export RUNNER_RUSTC_WRAPPER=${RUSTC_WRAPPER:-} RUSTC_WRAPPER=$PWD/tests/runner/rustc
 
 # Their dependencies take minutes to compile, or their tests need root.
-complete_packages=(plimsoll-store plimsoll-power-loss)
+complete_folders=(realfs/store tests/power_loss)
+mapfile -t complete_packages < <(sed -sn '2s/^name = "\(.*\)"$/\1/p' "${complete_folders[@]/%//Cargo.toml}")
+# These programs of sim/tests run brokers with planted bugs, and the simulator must find each.
+planted_programs=(negative_controls stories)
 
 build_quick_programs() {
     cargo test --locked --workspace "${complete_packages[@]/#/--exclude=}" --tests --no-run \
@@ -20,10 +23,16 @@ build_quick_programs() {
 build_other_programs() {
     cargo test --locked --workspace --tests --no-run --message-format json-render-diagnostics >"$scratch/all.json"
     grep -F "${complete_packages[@]/#/--regexp=#}" "$scratch/all.json" | list_tests ""
-    # Brokers with planted bugs: the simulator must find each.
-    tests/planted/run cargo test --locked --workspace --features plimsoll-sim/planted --test negative_controls \
-        --test stories --no-run --message-format json-render-diagnostics >"$scratch/planted.json"
+    tests/planted/run cargo test --locked --workspace --features plimsoll-sim/planted \
+        "${planted_programs[@]/#/--test=}" --no-run --message-format json-render-diagnostics >"$scratch/planted.json"
     list_tests planted/ <"$scratch/planted.json"
+}
+
+# Whether the sources of those other programs have this word.
+is_in_other_programs() {
+    local sources=("${complete_folders[@]}") program
+    for program in "${planted_programs[@]}"; do sources+=(sim/tests/"$program"*); done
+    grep -rqF -- "$1" "${sources[@]}"
 }
 
 build_injecting_broker() {

@@ -29,9 +29,7 @@ is_a_name_elsewhere() {
     local name word
     while read -r name; do
         word=${name%%::*}
-        if grep -rqF -- "${word:-$name}" realfs/store tests/power_loss sim/tests/{negative_controls*,stories}; then
-            return 0
-        fi
+        if is_in_other_programs "${word:-$name}"; then return 0; fi
     done < <(names_without_test)
     return 1
 }

@@ -18,10 +18,7 @@ pub const PATIENCE: Duration = Duration::from_secs(60);
 /// The `plimsoll` binary: what `PLIMSOLL_BIN` names (`tests/run` sets it), or else built once by cargo.
 pub fn binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
-    BINARY.get_or_init(|| match std::env::var_os("PLIMSOLL_BIN") {
-        Some(named) => PathBuf::from(named),
-        None => build(&["--bin", "plimsoll"]),
-    })
+    BINARY.get_or_init(|| named_or_built("PLIMSOLL_BIN", &["--bin", "plimsoll"]))
 }
 
 /// The program with injected failures (`realfs/src/server/inject.rs`) and with object stores: what
@@ -30,10 +27,8 @@ pub fn binary() -> &'static Path {
 pub fn injecting_binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     crate::assert_declared(&["inject"]);
-    BINARY.get_or_init(|| match std::env::var_os("PLIMSOLL_INJECTING_BIN") {
-        Some(named) => PathBuf::from(named),
-        None => build(&["--features", "plimsoll/inject,plimsoll/store", "--bin", "plimsoll-inject"]),
-    })
+    let target = ["--features", "plimsoll/inject,plimsoll/store", "--bin", "plimsoll-inject"];
+    BINARY.get_or_init(|| named_or_built("PLIMSOLL_INJECTING_BIN", &target))
 }
 
 /// An example of the client library, built by cargo.
@@ -46,6 +41,10 @@ pub fn example(name: &str) -> PathBuf {
 pub fn tool(name: &str) -> PathBuf {
     crate::assert_declared(&["tools"]);
     build(&["--bin", name])
+}
+
+fn named_or_built(variable: &str, what: &[&str]) -> PathBuf {
+    std::env::var_os(variable).map_or_else(|| build(what), PathBuf::from)
 }
 
 fn build(what: &[&str]) -> PathBuf {

@@ -64,18 +64,13 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let only = parse_mutant(args.mutant.as_deref())?;
     let threads = args.threads.map_or_else(cores, usize::from);
     let started = Instant::now();
-    let hunt_until = |row: &mut Row, rounds: u64| {
-        for round in row.rounds.len() as u64..rounds {
-            row.rounds.push(hunt(row.mutant, round, args.seeds_max, threads));
-        }
-        if !args.json {
-            println!("{}", row.text());
-        }
-    };
     let mut rows = Vec::new();
     for mutant in Mutant::all().filter(|mutant| only.is_none_or(|only| only == *mutant)) {
         let mut row = Row { mutant, rounds: Vec::new() };
-        hunt_until(&mut row, if args.once { 1 } else { args.rounds });
+        row.hunt_until(if args.once { 1 } else { args.rounds }, args.seeds_max, threads);
+        if !args.json {
+            println!("{}", row.text());
+        }
         rows.push(row);
     }
     // Which promise catches nothing can only be said after all mutants have run.
@@ -86,7 +81,10 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
             if promises().all(|promise| !caught_by(&rows, promise).is_empty()) {
                 break;
             }
-            hunt_until(&mut rows[index], args.rounds);
+            rows[index].hunt_until(args.rounds, args.seeds_max, threads);
+            if !args.json {
+                println!("after {} rounds: {}", args.rounds, rows[index].text());
+            }
         }
     }
     let survivors = rows.iter().filter(|row| row.survived() || row.seeds().0 > args.seeds_max).count();
@@ -160,6 +158,13 @@ fn hunt(mutant: Mutant, round: u64, seeds_max: u64, threads: usize) -> Option<(&
 }
 
 impl Row {
+    /// Adds rounds until there are this many.
+    fn hunt_until(&mut self, rounds: u64, seeds_max: u64, threads: usize) {
+        for round in self.rounds.len() as u64..rounds {
+            self.rounds.push(hunt(self.mutant, round, seeds_max, threads));
+        }
+    }
+
     fn survived(&self) -> bool {
         self.rounds.iter().any(Option::is_none)
     }
