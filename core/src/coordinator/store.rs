@@ -21,6 +21,7 @@ use crate::format::layout::KAFKA_COMMITS;
 use crate::format::message::Batch;
 use crate::format::names;
 use crate::io::LogKey;
+use crate::limits::Limit;
 use crate::log::LogHandle;
 use crate::log::commit::Answer;
 use crate::memory::Use;
@@ -33,7 +34,6 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-
 
 /// See the module.
 pub(super) struct Store {
@@ -385,7 +385,7 @@ fn check_room(cx: &Context, partition: &Partition, group: &str, metadata: &[u8])
                  --kafka-group-expiry",
                 partition.topic_name()
             );
-            Err(RequestError::new(Code::BadRequest, message))
+            Err(cx.over_quota(Limit::Groups, message))
         }
         _ => cx.memory.check(Use::State),
     }

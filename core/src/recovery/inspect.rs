@@ -47,6 +47,7 @@ use crate::format::watermark::{self, Slot, Watermark};
 use crate::io::{Io, side_by_side};
 use crate::log::dedup::{Dedup, Window};
 use crate::log::defaults;
+use crate::log::forget;
 use crate::log::index::Index;
 use crate::recovery::read_topics::ReadTopics;
 use crate::recovery::reading::{ReadAhead, list_or_nothing, read_small, read_whole};
@@ -522,7 +523,9 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
     if let Some(at) = topics.iter().position(|topic| topic.log.name == layout::COMMIT_LOG) {
         commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
     }
-    let read = &RefCell::new(ReadTopics::new(config));
+    let read = &RefCell::new(ReadTopics::new(config, |topic: &mut TopicFindings| {
+        forget::may_forget(&topic.name).then_some(&mut topic.dedup)
+    }));
     let reading = side_by_side(io, at_once, topics.into_iter().enumerate(), |io, (index, topic)| async move {
         let findings = read_segments(&io, config, topic, redo).await?;
         io.has_read_topic();
