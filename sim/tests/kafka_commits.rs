@@ -7,7 +7,7 @@ use plimsoll_core::effect::Effect;
 use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
 use plimsoll_core::recovery::repair::Repairer;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
-use plimsoll_sim::kafka::wire::Parts;
+use plimsoll_sim::kafka::wire::{Parts, from_bytes};
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -124,6 +124,27 @@ fn p12_a_group_holds_retention_in_the_partitions_in_which_it_has_no_commit() {
     assert_eq!([0, 1, 2].map(|index| start(&mut k, index)), [9; 3]);
     assert_eq!(holders(&mut k, "t#2"), NOBODY);
     assert_eq!(groups(&mut k), ["billing"]);
+}
+
+#[test]
+fn p12_a_group_without_a_commit_holds_retention_while_its_members_have_partitions() {
+    // Version 0, partition 0 of `t`, and no user data.
+    const ASSIGNMENT: &[u8] = b"\0\0\0\0\0\x01\0\x01t\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
+    for (kind, held_start) in [("consumer", 0), ("connect", 9)] {
+        let mut k = filled(1);
+        let join = json!({"group": "audit", "session": 9000, "rebalance": 300, "instance": "a", "kind": kind,
+            "protocols": [{"name": "range"}]});
+        let member = k.call("JoinGroup", join)["member"].clone();
+        let sync = json!({"group": "audit", "generation": 1, "member": member, "instance": "a",
+            "assignments": [{"member": member, "assignment": from_bytes(ASSIGNMENT)}]});
+        assert_eq!(k.call("SyncGroup", sync).int("error"), 0);
+        commit(&mut k, "billing", 0, 12);
+        assert_eq!(start(&mut k, 0), held_start);
+        assert_eq!(holders(&mut k, "t").contains(&"kafka:audit".into()), kind == "consumer");
+        // The member's session ends.
+        k.h.advance_ms(9000);
+        assert_eq!((start(&mut k, 0), holders(&mut k, "t").len()), (9, 0));
+    }
 }
 
 #[test]

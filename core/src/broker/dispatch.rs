@@ -177,7 +177,7 @@ impl Broker {
             Timer::SignIn => sessions.check_next_password(cx),
             Timer::Refusals => sessions.report_refusals(cx),
 
-            Timer::Members => self.coordinator.timer_fired(cx),
+            Timer::Members => self.coordinator.timer_fired(cx, partitions),
             Timer::Commits => self.coordinator.commits_timer(cx, partitions, !catalogue.is_settled()),
 
             Timer::Compact => maintenance.compact_timer(cx, partitions),

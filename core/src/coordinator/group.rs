@@ -313,6 +313,11 @@ impl Group {
         Ok(None)
     }
 
+    /// Whether it is a group of consumers that waits for the assignments of this member.
+    pub(super) fn awaits_partitions_from(&self, who: &Who) -> bool {
+        self.state == GroupState::Completing && who.member == self.leader && self.kind() == "consumer"
+    }
+
     pub(super) fn heartbeat(&mut self, cx: &Context, who: &Who) -> Answer {
         self.current(cx, who)?;
         if self.state == GroupState::Preparing { Err(Refusal::Rebalancing) } else { Ok(Some(Told::Done)) }

@@ -33,6 +33,7 @@ use crate::timers::Timer;
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use group::Group;
 use load::Load;
 use store::Store;
@@ -104,10 +105,10 @@ impl Coordinator {
         self.groups.values_mut().for_each(|(group, ..)| group.refuse_waiting(cx, &refusal));
     }
 
-    pub(crate) fn timer_fired(&mut self, cx: &mut Context) {
+    pub(crate) fn timer_fired(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         self.timer = None;
         while let Some((_, name)) = self.deadlines.first().filter(|(at, _)| *at <= cx.now()).cloned() {
-            self.change(cx, &name, |group, cx| group.expire(cx));
+            self.change(cx, partitions, &name, |group, cx| group.expire(cx));
         }
         cx.timers.reset(&mut self.timer, self.deadlines.first().map(|(at, _)| *at), Timer::Members);
     }
@@ -131,23 +132,34 @@ impl Coordinator {
                 }
                 let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
                 let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
-                self.change(cx, name, |group, cx| group.join(cx, op, join, newest_ms))
+                self.change(cx, partitions, name, |group, cx| group.join(cx, op, join, newest_ms))
             }
-            GroupAsk::Sync { who, kind, protocol, assignments } => self.change(cx, name, |group, cx| {
-                group.check_protocol(who, kind.as_deref(), protocol.as_deref())?;
-                group.sync(cx, op.id, who, assignments)
-            }),
-            GroupAsk::Heartbeat(who) => self.change(cx, name, |group, cx| group.heartbeat(cx, who)),
-            GroupAsk::Leave(who) => self.change(cx, name, |group, cx| group.leave(cx, who)),
+            GroupAsk::Sync { who, kind, protocol, assignments, topics } => {
+                let assigns = self.groups.get(name).is_some_and(|(group, ..)| group.awaits_partitions_from(who));
+                let synced = self.change(cx, partitions, name, |group, cx| {
+                    group.check_protocol(who, kind.as_deref(), protocol.as_deref())?;
+                    group.sync(cx, op.id, who, assignments)
+                });
+                if assigns && synced.is_ok() {
+                    let mut topics = topics.clone();
+                    topics.retain(|topic| cx.allows(&op.caller, Right::Consume, topic));
+                    self.store.set_assigned(cx, partitions, name, topics);
+                }
+                synced
+            }
+            GroupAsk::Heartbeat(who) => self.change(cx, partitions, name, |group, cx| group.heartbeat(cx, who)),
+            GroupAsk::Leave(who) => self.change(cx, partitions, name, |group, cx| group.leave(cx, who)),
             GroupAsk::Describe => Ok(Some(Told::Group(match self.groups.get(name) {
                 Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
                 None if self.store.index.active_ms(name).is_some() => without_members(name),
                 None => GroupView { name: name.clone(), ..GroupView::default() },
             }))),
-            GroupAsk::Commit(who, commits) => match self.change(cx, name, |group, cx| group.check_commit(cx, who)) {
-                Ok(()) => return self.store.commit(cx, partitions, op, name, commits),
-                Err(refusal) => Err(refusal),
-            },
+            GroupAsk::Commit(who, commits) => {
+                match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who)) {
+                    Ok(()) => return self.store.commit(cx, partitions, op, name, commits),
+                    Err(refusal) => Err(refusal),
+                }
+            }
             GroupAsk::Settle => return Ok(self.store.settle(cx, op)),
             GroupAsk::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
             GroupAsk::Forget(_) if self.groups.contains_key(name) => Err(Refusal::HasMembers),
@@ -176,6 +188,7 @@ impl Coordinator {
     fn change<T>(
         &mut self,
         cx: &mut Context,
+        partitions: &mut Partitions,
         name: &Arc<str>,
         change: impl FnOnce(&mut Group, &mut Context) -> T,
     ) -> T {
@@ -197,6 +210,7 @@ impl Coordinator {
                 self.groups.remove(name);
                 if had_members {
                     self.store.index.touch(name, cx.io.now().wall_ms);
+                    self.store.set_assigned(cx, partitions, name, Vec::new());
                 }
             }
         }

@@ -44,6 +44,9 @@ pub(super) struct Store {
     in_flight: BTreeMap<CommitKey, (Offset, Option<CommitValue>)>,
     /// The keys whose last message differs from what the broker goes by. `upkeep.rs` writes them again.
     pub(super) outdated: BTreeSet<CommitKey>,
+    /// The topics of which the members of each group have partitions. The group holds retention there before its first commit.
+    assigned: BTreeMap<Arc<str>, BTreeSet<Arc<str>>>,
+    assigned_bytes: usize,
     /// The topics that have got or lost a group, until all their partitions are told.
     changed_topics: BTreeSet<Arc<str>>,
     memory: Part,
@@ -71,6 +74,8 @@ impl Store {
             pending: VecDeque::new(),
             in_flight: BTreeMap::new(),
             outdated: BTreeSet::new(),
+            assigned: BTreeMap::new(),
+            assigned_bytes: 0,
             changed_topics: BTreeSet::new(),
             memory: cx.memory.part(Use::State),
         }
@@ -216,6 +221,7 @@ impl Store {
         group: &Arc<str>,
     ) -> Option<i64> {
         let mut topics: Vec<&Arc<str>> = self.index.of_group(group).map(|key| &key.topic).collect();
+        topics.extend(self.assigned.get(group).into_iter().flatten());
         cx.io.spend(topics.len() as u64 * meter::TOPIC);
         topics.dedup();
         let created_ms = |topic: &Arc<str>| {
@@ -323,14 +329,7 @@ impl Store {
         } else {
             self.index.remove(&key);
         }
-        if let Ok(first) = partitions.topic(&key.topic) {
-            let mut groups = first.topic_groups().borrow_mut();
-            let is_of_topic = self.index.of_topic(&key.group, &key.topic).next().is_some();
-            let has_changed = if is_of_topic { groups.insert(key.group.clone()) } else { groups.remove(&key.group) };
-            if has_changed {
-                self.changed_topics.insert(key.topic.clone());
-            }
-        }
+        self.update_topic_groups(partitions, &key.group, &key.topic);
         if key.partition.is_some()
             && let Ok(partition) = partitions.at(&place_of(&key))
         {
@@ -338,9 +337,44 @@ impl Store {
         }
     }
 
+    /// The members of a group now have partitions of these topics, and of no others.
+    pub(super) fn set_assigned(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        group: &Arc<str>,
+        mut topics: Vec<Arc<str>>,
+    ) {
+        let before = self.assigned.remove(group).unwrap_or_default();
+        cx.io.spend((before.len() + topics.len()) as u64 * meter::TOPIC);
+        topics.retain(|topic| partitions.topic(topic).is_ok_and(|first| has_place(cx, first, group)));
+        let bytes = |topic: &Arc<str>| 2 * KEY_BYTES + topic.len();
+        self.assigned_bytes += topics.iter().map(bytes).sum::<usize>();
+        self.assigned_bytes -= before.iter().map(bytes).sum::<usize>();
+        if !topics.is_empty() {
+            self.assigned.insert(group.clone(), topics.iter().cloned().collect());
+        }
+        for topic in before.iter().chain(&topics) {
+            self.update_topic_groups(partitions, group, topic);
+        }
+        self.recount(cx, partitions);
+    }
+
+    /// Adds a group to those of a topic, or removes it.
+    fn update_topic_groups(&mut self, partitions: &mut Partitions, group: &Arc<str>, topic: &Arc<str>) {
+        let Ok(first) = partitions.topic(topic) else { return };
+        let is_assigned = self.assigned.get(group).is_some_and(|topics| topics.contains(topic));
+        let is_of_topic = is_assigned || self.index.of_topic(group, topic).next().is_some();
+        let mut groups = first.topic_groups().borrow_mut();
+        let has_changed = if is_of_topic { groups.insert(group.clone()) } else { groups.remove(group) };
+        if has_changed {
+            self.changed_topics.insert(topic.clone());
+        }
+    }
+
     /// Counts the memory, and lets retention look again in all partitions of the topics whose groups have changed.
     pub(super) fn recount(&mut self, cx: &mut Context, partitions: &mut Partitions) {
-        self.memory.set((self.index.memory() + self.outdated.len() * KEY_BYTES) as u64);
+        self.memory.set((self.index.memory() + self.outdated.len() * KEY_BYTES + self.assigned_bytes) as u64);
         for topic in core::mem::take(&mut self.changed_topics) {
             let count = partitions.topic(&topic).map_or(0, Partition::count);
             cx.io.spend(u64::from(count) * meter::TOPIC);
@@ -374,12 +408,18 @@ fn own_partition(partitions: &mut Partitions) -> &mut Partition {
     partitions.named_mut(KAFKA_COMMITS).expect("it was created for the first commit")
 }
 
+/// Whether a group is one of this partition's topic, or may become one.
+fn has_place(cx: &Context, partition: &Partition, group: &str) -> bool {
+    let groups = partition.topic_groups().borrow();
+    groups.len() < cx.config.kafka_groups_max as usize || groups.contains(group)
+}
+
 /// Fails if a commit would exceed a limit (P13).
 fn check_room(cx: &Context, partition: &Partition, group: &str, metadata: &[u8]) -> Result<(), RequestError> {
-    let (groups, max) = (partition.topic_groups().borrow(), cx.config.kafka_groups_max as usize);
+    let max = cx.config.kafka_groups_max;
     match partition.commit_of(group) {
         Some(before) if before.metadata.len() + 64 >= metadata.len() => Ok(()),
-        None if groups.len() >= max && !groups.contains(group) => {
+        None if !has_place(cx, partition, group) => {
             let message = format!(
                 "topic {} has {max} Kafka groups already, the most that --max-kafka-groups allows; delete some, or set \
                  --kafka-group-expiry",

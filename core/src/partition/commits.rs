@@ -26,7 +26,8 @@ const COMMIT_BYTES: usize = 192;
 /// Stands for all groups in the metrics, while their commits are not loaded.
 const UNKNOWN_GROUPS: &str = "(commits not loaded)";
 
-/// The groups that have a commit in any partition of a topic, or are registered for it. Its partitions share the set.
+/// The groups that have a commit in any partition of a topic, are registered for it, or whose members have partitions
+/// of it. Its partitions share the set.
 pub(crate) type TopicGroups = Rc<RefCell<BTreeSet<Arc<str>>>>;
 
 /// See the module.

@@ -129,6 +129,8 @@ pub(crate) enum GroupAsk {
         kind: Option<String>,
         protocol: Option<String>,
         assignments: Vec<(String, Bytes)>,
+        /// The escaped names of the topics in the assignments, if these are for consumers.
+        topics: Vec<Arc<str>>,
     },
     Heartbeat(Who),
     Leave(Who),

@@ -1,13 +1,15 @@
 //! The members of groups: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, DescribeGroups and ListGroups. `coordinator/` decides.
 
 use super::cluster::NOT_TOLD;
-use super::exchange::{Exchange, told};
+use super::exchange::{Exchange, told, topic};
 use super::failure::*;
 use super::wire::Reader;
 use crate::protocol::{Ask, Call, GroupAsk, GroupState, GroupView, JoinGroup, Reply, Request, Told, Who};
 use alloc::collections::BTreeSet;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
+use bytes::Bytes;
 use core::ops::RangeInclusive;
 
 const NAME_BYTES: RangeInclusive<usize> = 1..=1024;
@@ -88,7 +90,8 @@ pub(super) async fn sync_group(x: &mut Exchange) -> Option<()> {
     let (group, who) = (r.string()?, who(r, version >= 3)?);
     let (kind, protocol) = if version >= 5 { (r.nullable_string()?, r.nullable_string()?) } else { (None, None) };
     let assignments = r.structs(|r| Some((r.string()?, r.bytes()?)))?;
-    let synced = ask(x, &group, GroupAsk::Sync { who, kind, protocol, assignments }).await;
+    let topics = assigned_topics(x, &assignments).await;
+    let synced = ask(x, &group, GroupAsk::Sync { who, kind, protocol, assignments, topics }).await;
     let (kind, protocol, assignment) = match &synced {
         Ok(Told::Assignment { kind, protocol, assignment }) => (Some(&kind[..]), Some(&protocol[..]), &assignment[..]),
         _ => (None, None, &[][..]),
@@ -96,6 +99,26 @@ pub(super) async fn sync_group(x: &mut Exchange) -> Option<()> {
     let w = x.response.when(version >= 1, |w| w.throttle()).code(&synced);
     w.when(version >= 5, |w| w.nullable_string(kind).nullable_string(protocol)).bytes(assignment);
     Some(())
+}
+
+/// The topics in these assignments, as far as they have the form that consumers use.
+async fn assigned_topics(x: &mut Exchange, assignments: &[(String, Bytes)]) -> Vec<Arc<str>> {
+    let mut topics = BTreeSet::new();
+    for (_, assignment) in assignments {
+        let mut reader = Reader::new(assignment.clone());
+        let _version = reader.i16();
+        let names = reader.structs(|reader| {
+            let (name, partitions) = (reader.string()?, usize::try_from(reader.i32()?).ok()?);
+            reader.skip(partitions * size_of::<i32>())?;
+            Some(name)
+        });
+        x.bytes += reader.memory();
+        for name in names.unwrap_or_default() {
+            x.next_entry().await;
+            topics.extend(topic(&name));
+        }
+    }
+    topics.into_iter().collect()
 }
 
 pub(super) async fn heartbeat(x: &mut Exchange) -> Option<()> {
