@@ -259,6 +259,20 @@ fn p6_a_partition_that_is_set_aside_has_an_error_in_place_of_its_commit() {
     }
 }
 
+#[test]
+fn the_lag_of_a_group_has_only_messages_that_it_will_get() {
+    let mut k = Kafka::new(small());
+    k.expect("CREATE @t compact=yes", "CREATED t");
+    commit(&mut k, "g", 0, 0);
+    for _ in 0..30 {
+        k.expect(&format!("PUBN @t DURABLE 100 key=a\n{HUNDRED}"), "OK …");
+    }
+    k.h.advance_ms(5000);
+    let left = k.offsets(("t", 0)).len();
+    assert!(left < 10, "{left}");
+    k.expect("GROUPS @t", &format!("GROUP name=kafka%3Ag committed=0 lag={left} …END 1"));
+}
+
 // ---- room for commits ----
 
 /// Publishes until that is refused with this code. Returns the number of messages.

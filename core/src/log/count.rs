@@ -2,23 +2,82 @@
 
 use super::LogHandle;
 use crate::units::Offset;
+use alloc::vec::Vec;
 use core::ops::Range;
 
+/// What packing and compaction have removed from a log. It answers for many consumers without a walk over the
+/// segments for each (P13).
+pub(crate) struct MessageCounts {
+    start: u64,
+    /// The closed segments that have lost messages, in order.
+    packed: Vec<Packed>,
+}
+
+struct Packed {
+    offsets: Range<u64>,
+    removed: u64,
+    /// The sum for all segments before it.
+    removed_before: u64,
+}
+
 impl LogHandle {
+    pub(crate) fn message_counts(&self) -> MessageCounts {
+        let log = self.borrow();
+        let (mut packed, mut removed_before) = (Vec::new(), 0);
+        for (segment, next) in log.segments.iter().zip(log.segments.iter().skip(1)) {
+            let removed = segment.removed.min(next.base - segment.base);
+            if removed > 0 {
+                packed.push(Packed { offsets: segment.base..next.base, removed, removed_before });
+                removed_before += removed;
+            }
+        }
+        MessageCounts { start: log.start, packed }
+    }
+}
+
+impl MessageCounts {
     /// The offsets in the range, less those that retention, packing and compaction have removed. It is never too low.
     ///
     /// A segment knows how many messages it has lost, but not which, and only once this process has read it. So it can be too
     /// high for a segment that the range cuts, and for one that the scrub has not reached.
-    pub(crate) fn messages_in(&self, range: Range<Offset>) -> u64 {
-        let log = self.borrow();
-        let (from, end) = (range.start.0.max(log.start), range.end.0);
-        let mut count = end.saturating_sub(from);
-        let first = log.segments.partition_point(|segment| segment.base <= from).saturating_sub(1);
-        for (segment, next) in log.segments.range(first..).zip(log.segments.range(first..).skip(1)) {
-            let inside = next.base.min(end).saturating_sub(segment.base.max(from));
-            let left = (next.base - segment.base).saturating_sub(segment.removed);
-            count -= inside.saturating_sub(left);
+    pub(crate) fn between(&self, range: Range<Offset>) -> u64 {
+        let range = range.start.0.max(self.start)..range.end.0;
+        if range.is_empty() {
+            return 0;
         }
-        count
+        let first = self.packed.partition_point(|segment| segment.offsets.end <= range.start);
+        let end = self.packed.partition_point(|segment| segment.offsets.start < range.end);
+        let removed = match &self.packed[first..end] {
+            [] => 0,
+            [only] => only.removed_in(&range),
+            [first, .., last] => {
+                let in_the_middle = last.removed_before - first.removed_before - first.removed;
+                first.removed_in(&range) + in_the_middle + last.removed_in(&range)
+            }
+        };
+        range.end - range.start - removed
+    }
+}
+
+impl Packed {
+    /// How many of its removed messages are certainly in this range, which overlaps it.
+    fn removed_in(&self, range: &Range<u64>) -> u64 {
+        let outside = range.start.saturating_sub(self.offsets.start) + self.offsets.end.saturating_sub(range.end);
+        self.removed.saturating_sub(outside)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn whole_segments_count_exactly_and_cut_ones_never_too_low() {
+        let packed = [(10..20, 8, 0), (30..40, 10, 8), (40..50, 3, 18)];
+        let packed = packed.map(|(offsets, removed, removed_before)| Packed { offsets, removed, removed_before });
+        let counts = MessageCounts { start: 5, packed: packed.into() };
+        for (start, end, expected) in [(0, 60, 34), (10, 20, 2), (15, 20, 2), (19, 45, 16), (20, 30, 10), (50, 9, 0)] {
+            assert_eq!(counts.between(Offset(start)..Offset(end)), expected, "{start}..{end}");
+        }
     }
 }

@@ -74,21 +74,21 @@ impl Commits {
     /// At most `max` of the listed groups, those with the lowest position first.
     fn furthest_behind(&self, log: &LogHandle, max: usize) -> Vec<GroupStatus> {
         let without_commit = self.listed(log).saturating_sub(self.by_group.len()).min(max);
-        let (of_topic, mut groups) = (self.of_topic.borrow(), Vec::new());
+        let (of_topic, counts, mut groups) = (self.of_topic.borrow(), log.message_counts(), Vec::new());
         // Both are sorted by name.
         let mut with_commit = self.by_group.keys().peekable();
         for group in of_topic.iter().filter(|group| with_commit.next_if_eq(group).is_none()).take(without_commit) {
-            groups.push(status(log, group, log.start()));
+            groups.push(status(group, log.start(), counts.between(log.start()..log.durable())));
         }
         for (position, group) in self.by_position.iter().take(max - groups.len()) {
-            groups.push(status(log, group, Offset(*position)));
+            let position = Offset(*position);
+            groups.push(status(group, position, counts.between(position..log.durable())));
         }
         groups
     }
 }
 
-fn status(log: &LogHandle, group: &str, position: Offset) -> GroupStatus {
-    let lag = log.durable().above(position);
+fn status(group: &str, position: Offset, lag: u64) -> GroupStatus {
     GroupStatus { group: shown_name(group), committed: position.0, lag, held: false, paused: false }
 }
 
@@ -159,7 +159,8 @@ impl Partition {
         let mut groups = self.groups.status(&self.topic);
         groups.extend(of_kafka);
         if !cx.are_commits_known && log.borrow().retains_consumed() {
-            groups.push(status(log, UNKNOWN_GROUPS, log.start()));
+            let lag = log.message_counts().between(log.start()..log.durable());
+            groups.push(status(UNKNOWN_GROUPS, log.start(), lag));
         }
         (groups, left_out as u64)
     }

@@ -103,10 +103,11 @@ impl Groups {
     }
 
     pub(super) fn status(&self, topic: &Topic) -> Vec<GroupStatus> {
+        let counts = topic.log.message_counts();
         let status = |(name, group): (&String, &Group)| GroupStatus {
             group: name.clone(),
             committed: group.committed().0,
-            lag: topic.log.messages_in(group.first_awaited()..topic.log.durable()),
+            lag: counts.between(group.first_awaited()..topic.log.durable()),
             held: group.holder().is_some_and(|holder| !holder.caller.has_left()),
             paused: topic.is_paused(name),
         };

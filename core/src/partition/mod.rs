@@ -430,7 +430,7 @@ impl Partition {
     pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> Contents {
         let queues = with_queues.then(|| self.queues.by_name()).into_iter().flatten();
         Contents {
-            messages: self.log().messages_in(self.log().start()..self.log().durable()),
+            messages: self.log().message_counts().between(self.log().start()..self.log().durable()),
             created_ms: self.toml().created_ms,
             queues: queues.map(|queue| queue.contents(cx, &self.topic)).collect(),
         }

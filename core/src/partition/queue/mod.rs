@@ -326,8 +326,9 @@ impl Queue {
     /// Adds the messages that it has not looked at to a number of those that it has. These can have been removed since.
     fn with_unseen(&self, topic: &Topic, seen: u64) -> u64 {
         let (log, next) = (&topic.log, self.share.next());
-        let all = seen + log.messages_in(next..log.visible());
-        all.min(log.messages_in(self.share.floor()..log.visible().max(next)))
+        let counts = log.message_counts();
+        let all = seen + counts.between(next..log.visible());
+        all.min(counts.between(self.share.floor()..log.visible().max(next)))
     }
 
     pub(super) fn contents(&self, cx: &Context, topic: &Topic) -> QueueContents {
