@@ -126,7 +126,13 @@ impl LogHandle {
         let is_due = |waiter: &mut Waiter| {
             waiter.offset < mark.0 && !matches!(waiter.answer, Answer::Published { since, .. } if since > latest)
         };
-        self.borrow_mut().commit.waiting[level].pop_front_if(is_due)
+        let waiting = &mut self.borrow_mut().commit.waiting[level];
+        if waiting.is_empty() {
+            // Otherwise each log would keep the memory for its largest burst, which nobody counts (P13).
+            const WAITERS_KEPT: usize = 64;
+            waiting.shrink_to(WAITERS_KEPT);
+        }
+        waiting.pop_front_if(is_due)
     }
 
     /// Asks for a force of all messages up to and including this offset, though no client waits for it.
