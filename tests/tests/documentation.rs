@@ -324,6 +324,8 @@ impl Shell {
                         .iter()
                         .any(|start| came.starts_with(start))
                         || of_repository => {}
+                // A command shows its progress if the machine is slow.
+                Ok(came) if came.starts_with("plimsoll ") && came.contains(" of ") && came.contains(" left") => {}
                 Ok(came) => panic!("{at}: printed {came:?}, expected {missing:?}"),
                 Err(RecvTimeoutError::Timeout) => {
                     panic!("{at}: has not printed {missing:?} {reports:?}, ended: {ended}")
