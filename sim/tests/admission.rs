@@ -21,7 +21,7 @@ fn full() -> (Harness, ConnectionId) {
 #[test]
 fn p13_a_client_without_a_place_is_refused_in_its_own_protocol() {
     let (mut h, _) = full();
-    let sentence = "1 clients are connected, the most that --max-connections allows; try again later";
+    let sentence = "1 clients are connected, the most that --max-connections allows; try again later, or raise it";
     // Redis's clients know these words, and try again. Kafka's do that when the connection is closed.
     let of_redis = format!("-ERR max number of clients reached: {sentence}\r\n");
     for (first, refusal) in [

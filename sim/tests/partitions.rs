@@ -1,14 +1,13 @@
 //! Topics with several partitions, as the clients of the other protocols see them.
 
 use crate::common::{plain, small_with};
-use crate::kafka_client::{Kafka, record};
+use crate::kafka_client::Kafka;
 use plimsoll_core::access::{Right, Rights, User, Users};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::settings::Setting;
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{Options, POSIX, Seeded};
-use plimsoll_sim::kafka::records;
 use plimsoll_sim::passwords;
 
 fn with_three(config: Config, settings: &str) -> Kafka {
@@ -126,8 +125,7 @@ fn p16_settings_are_those_of_the_topic_also_while_a_start_reads_the_partitions()
     let mut k = with_three(small_with(&defaults), "dedup-sequences=50 retain-ms=0");
     for _ in 0..2 {
         for (index, sequence) in (0..3).flat_map(|index| (0..20).map(move |sequence| (index, sequence))) {
-            let batch = records::batch((7, 0, sequence), &[record("k", Some("v"))]);
-            assert_eq!(k.produce(("t", index), &batch), Ok(sequence.into()), "{index}");
+            k.expect(&format!("PUBN @t#{index} DURABLE 1 id=7:{sequence}\nv"), &format!("OK {sequence} DURABLE"));
         }
         k.h.advance_ms(5000);
         k.restart();

@@ -27,6 +27,7 @@ fn what_may_change_changes_and_the_rest_is_named() {
     let mut client = Connection::open(broker.address());
     assert_eq!(client.ask("CREATE @one"), "CREATED one");
     assert!(client.ask("CREATE @two").starts_with("ERR BAD_REQUEST there are 2 topics already"));
+    broker.wait_for_line("LIMIT_REACHED limit=topics ");
     assert_eq!(reload(&broker, "CONFIG_"), ["CONFIG_UNCHANGED"]);
 
     // The command line still has precedence over the file.

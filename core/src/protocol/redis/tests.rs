@@ -131,7 +131,7 @@ fn errors_say_what_to_do() {
         (words("xadd s 5-1 a b"), "BAD_REQUEST an id of your own is not supported: the broker gives each message"),
         (words("XADD s * a"), "BAD_REQUEST ERR wrong number of arguments for 'xadd' command"),
         (words("XADD s * redis-field b"), "BAD_REQUEST a field 'redis-field' is not supported"),
-        (words("XREAD STREAMS a b 0"), "BAD_REQUEST ERR Unbalanced list of streams: name 1 to 100 streams"),
+        (words("XREAD STREAMS a b 0"), "BAD_REQUEST ERR Unbalanced list of streams: name 1 to 10000 streams"),
         (words("XREAD STREAMS a x"), "BAD_REQUEST ERR Invalid stream ID specified as stream command argument: 'x'"),
         (words("XCLAIM s g c 5 7-1 IDLE 5"), "BAD_REQUEST IDLE in XCLAIM is not supported"),
         (words("EVAL x 0"), "BAD_REQUEST EVAL is not supported: there is no Lua"),
