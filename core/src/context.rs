@@ -7,7 +7,7 @@ use crate::access::RightV2;
 use crate::account::{Account, InUse};
 use crate::config::ConfigV2;
 use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::names;
 use crate::history::Recorder;
 use crate::io::{Io, LogKey, PartitionId, Progress};
@@ -316,13 +316,19 @@ impl Context {
 
     /// The error for a request that arrives while the broker starts or stops, or after it has halted.
     pub(crate) fn refusal(&self) -> RequestError {
+        self.refusal_v2().to_v1()
+    }
+
+    /// The same with its cause.
+    pub(crate) fn refusal_v2(&self) -> RequestErrorV2 {
         match self.phase {
-            // P19. The code is that of any halt: a client that knows no better must not take the request for refused.
-            Phase::Halted if self.is_fenced => RequestError::new(
-                Code::Halted,
+            // P19. A client that knows no better sees any halt, and so does not take the request for refused. Released
+            // clients look for the first word of the sentence.
+            Phase::Halted if self.is_fenced => RequestErrorV2::new(
+                CodeV2::Fenced,
                 "fenced: another broker has taken over, so connect to that one; what was not answered REPLICATED may or may not be there",
             ),
-            Phase::Halted => RequestError::new(
+            Phase::Halted => RequestErrorV2::new(
                 Code::Halted,
                 "the broker has halted on an I/O failure; what was not answered before may or may not be stored",
             ),
@@ -332,9 +338,9 @@ impl Context {
                     "the broker is starting: {topics_read} of {topics} topics and {} MiB are read; nothing of this request was done; try again",
                     bytes_read >> 20
                 );
-                RequestError::new(Code::Starting, message)
+                RequestErrorV2::new(Code::Starting, message)
             }
-            _ => RequestError::new(
+            _ => RequestErrorV2::new(
                 Code::Stopping,
                 "the broker is stopping; nothing of this request was done; try again after its restart",
             ),

@@ -130,6 +130,28 @@ impl RequestError {
 pub enum CodeV2 {
     /// One of the closed set.
     V1(Code),
+    /// [`Code::Halted`], because another broker has taken over (P19).
+    Fenced,
+    /// [`Code::Denied`], because the client has not signed in.
+    SignInRequired,
+    /// [`Code::BadRequest`]: the broker has no such verb.
+    UnknownVerb,
+    /// [`Code::BadRequest`]: the topic to create exists, with other settings.
+    OtherSettings,
+    /// [`Code::BadRequest`]: a message can't be given back for so long.
+    DelayTooLong,
+    /// [`Code::BadRequest`]: the work queue can't have this value of the named setting.
+    BadQueueSetting(&'static str),
+    /// [`Code::BadRequest`]: a message has too many headers, or a wrong value in one that the broker reads.
+    BadHeader,
+    /// [`Code::BadName`] for the name of a header.
+    BadHeaderName,
+    /// [`Code::BadRequest`]: a part of a message is null, and is not empty.
+    BadNulls,
+    /// [`Code::BadRequest`] for a command of Redis, whose clients expect the word `ERR`.
+    RedisErr,
+    /// The same with the word `NOGROUP`.
+    RedisNoGroup,
     /// Only for the tests of this crate.
     #[cfg(test)]
     Test,
@@ -141,6 +163,17 @@ impl CodeV2 {
     pub fn to_v1(self) -> Code {
         match self {
             CodeV2::V1(code) => code,
+            CodeV2::Fenced => Code::Halted,
+            CodeV2::SignInRequired => Code::Denied,
+            CodeV2::BadHeaderName => Code::BadName,
+            CodeV2::UnknownVerb
+            | CodeV2::OtherSettings
+            | CodeV2::DelayTooLong
+            | CodeV2::BadQueueSetting(_)
+            | CodeV2::BadHeader
+            | CodeV2::BadNulls
+            | CodeV2::RedisErr
+            | CodeV2::RedisNoGroup => Code::BadRequest,
             #[cfg(test)]
             CodeV2::Test => Code::NoCopies,
         }
@@ -159,6 +192,8 @@ impl From<Code> for CodeV2 {
 pub struct RequestErrorV2 {
     /// For programs.
     pub code: CodeV2,
+    /// The part of a transaction that was refused, counted from 1.
+    pub part: Option<u32>,
     /// For people; one line.
     pub sentence: String,
 }
@@ -166,7 +201,12 @@ pub struct RequestErrorV2 {
 impl RequestErrorV2 {
     /// Creates an error.
     pub fn new(code: impl Into<CodeV2>, sentence: impl Into<String>) -> RequestErrorV2 {
-        RequestErrorV2 { code: code.into(), sentence: sentence.into() }
+        RequestErrorV2 { code: code.into(), part: None, sentence: sentence.into() }
+    }
+
+    /// Whether it has this code, or a special case of it.
+    pub(crate) fn is(&self, code: Code) -> bool {
+        self.code.to_v1() == code
     }
 
     /// The same sentence with [`CodeV2::to_v1`].

@@ -777,6 +777,7 @@ fn without_room(lease: Duration, full_for: Duration) -> (String, thread::JoinHan
             let verb = line.split(' ').next().unwrap();
             let reply = match verb {
                 "RESERVE" => "MSGX 0 3 time=1 deliveries=1\njob\nEND 1\n",
+                "ENABLE" => "ENABLED causes\n",
                 "CONFIGURE" => "CONFIGURED lease-ms=30000\n",
                 _ if now > until => "ERR NOT_RESERVED its lease has run out\n",
                 "EXTEND" => "EXTENDED 0\n",

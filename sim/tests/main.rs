@@ -5,6 +5,7 @@ mod admission;
 mod batches;
 mod broker;
 mod capacity;
+mod causes;
 mod checks;
 mod claims;
 mod cli;

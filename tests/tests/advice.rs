@@ -89,10 +89,29 @@ fn an_http_port_is_recognised() {
 
 #[test]
 fn duplicates_from_a_retry_are_explained() {
-    let address = scripted(&["", "ENABLED duplicates\nOK 0 DURABLE duplicate=yes\n"]);
+    let address = scripted(&["", "ENABLED causes\nENABLED duplicates\nOK 0 DURABLE duplicate=yes\n"]);
     Shell::empty(&[]).ends(
         &format!("plimsoll pub a --producer 1 --retry --address {address}"),
         0,
         "keeps the first copy",
     );
+}
+
+#[test]
+fn advice_follows_the_cause_and_only_with_an_older_broker_the_sentence() {
+    let shell = Shell::empty(&[]);
+    let cases: [(&str, &'static [&str], &str); 7] = [
+        ("topics", &["ENABLED causes\nERR DENIED;cause=sign-in-required who?\n"], "DENIED who?; on the command line"),
+        ("topics", &["ENABLED causes\nERR DENIED;cause=other sign in first\n"], "DENIED sign in first\n"),
+        ("topics", &["ENABLED\nERR DENIED sign in first\n"], "use --user"),
+        ("topics", &["ENABLED causes\nERR BAD_REQUEST;cause=unknown-verb what?\n"], "so upgrade it"),
+        ("topics", &["ERR BAD_REQUEST no\nERR BAD_REQUEST 'TOPICS' is not a verb\n"], "so upgrade it"),
+        ("queue pending q", &["ENABLED causes\nERR NO_GROUP;cause=other none\n"], "`plimsoll queue create`"),
+        ("queue retry q --all", &["ENABLED causes\nERR NO_GROUP;cause=other none\n"], "name no queue"),
+    ];
+    for (verb, replies, advice) in cases {
+        shell.ends(&format!("plimsoll {verb} --address {}", scripted(replies)), 1, advice);
+    }
+    let address = scripted(&["ENABLED causes\nEND 0\nERR BAD_REQUEST;cause=other-settings taken\n"]);
+    shell.ends(&format!("plimsoll topic create t --address {address}"), 1, "BAD_REQUEST topic t already exists");
 }

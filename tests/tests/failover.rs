@@ -229,6 +229,7 @@ fn p19_a_fenced_broker_says_so_in_every_protocol_and_a_publisher_goes_on() {
         }
         let (status, _, body) = http.join().unwrap();
         assert!(status == 502 && body.contains("HALTED") && body.contains("fenced: another broker"), "{status} {body}");
+        assert!(body.contains(r#""cause":"fenced""#), "{body}");
         assert!(matches!(library.join().unwrap(), Err(Error::Broker(error)) if error.is_fenced()));
         new.join().unwrap()
     });

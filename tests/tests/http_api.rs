@@ -320,6 +320,8 @@ fn a_400_names_the_field_and_stores_nothing() {
         (create, r#"{"settings": {"order": "random"}}"#, "settings.order"),
         (create, r#"{"settings": {"lease-ms": 0}}"#, "settings.lease-ms"),
         (create, r#"{"settings": {"retry-ms": -5}}"#, "settings.retry-ms"),
+        // The broker's sentence names both.
+        (create, r#"{"settings": {"retry-ms": 5, "retry-max-ms": 99999999999}}"#, "settings.retry-max-ms"),
         (create, r#"{"from": "middle"}"#, "from"),
         (create, "[]", ""),
         (discard, "{}", "all"),

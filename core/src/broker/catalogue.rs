@@ -3,7 +3,7 @@
 
 use super::capacity;
 use crate::context::{Context, Phase};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::layout::{self, LogName};
 use crate::format::names;
 use crate::format::topic_file::TopicToml;
@@ -129,10 +129,10 @@ impl Catalogue {
             Some(partition) if are_its(partition) || settings == Settings::NONE => {
                 Ok(Outcome::Done(Reply::Created { topic: name.into() }))
             }
-            Some(_) => Err(RequestError::new(
-                Code::BadRequest,
+            Some(_) => Ok(Outcome::Refused(RequestErrorV2::new(
+                CodeV2::OtherSettings,
                 format!("topic {name} is there already, with other settings; see SETTINGS @{name}, and use ALTER"),
-            )),
+            ))),
         }
     }
 

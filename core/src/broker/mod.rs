@@ -387,6 +387,17 @@ mod tests {
     }
 
     #[test]
+    fn p19_a_fenced_broker_names_that_cause() {
+        use crate::effect::{Halt, HaltKind};
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        assert_eq!(rig.ask("ENABLE causes\nFETCH group 1 1000\n"), "ENABLED causes\n");
+        rig.broker.cx.halt_with(Halt { kind: HaltKind::Superseded, reason: "a takeover".into() });
+        for reply in [rig.handle(Event::Wake), rig.ask("PING\n"), rig.ask("FAILED * 0 1\n")] {
+            assert!(reply.starts_with("ERR HALTED;cause=fenced fenced: "), "{reply}");
+        }
+    }
+
+    #[test]
     fn a_backend_that_has_not_opted_in_gets_no_added_effect_and_the_task_goes_on() {
         let mut rig = Rig::start(ConfigV2::default(), Files::default());
         let io = rig.io();

@@ -9,7 +9,7 @@ use super::{Broker, Ended, capacity};
 use crate::commit_log::NotBegun;
 use crate::context::Context;
 use crate::effect::ConnectionId;
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::{layout, names};
 use crate::log::admit::only_for_commits;
 use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
@@ -25,20 +25,21 @@ impl Broker {
     #[inline]
     pub(super) fn run(&mut self, op: &Operation, request: &Request) {
         let outcome = match (self.sessions.authorize(&mut self.cx, &op.caller, request), request) {
-            (Err(denial), _) => Err(denial),
+            (Err(denial), _) => Ok(Outcome::Refused(denial)),
             (Ok(()), Request::Publish(publish)) => self.publish(op, publish),
             (Ok(()), Request::As { consumer, request }) => {
                 self.sessions.consume_as(op.id.connection, consumer);
                 return self.run(op, request);
             }
             (Ok(()), _) => self.route(op, request).inspect(|outcome| {
-                if !matches!(outcome, Outcome::Wait(_)) {
+                if !matches!(outcome, Outcome::Wait(_) | Outcome::Refused(_)) {
                     audit_request(&self.cx, &op.caller, request);
                 }
             }),
         };
         match outcome {
             Ok(Outcome::Done(reply)) => self.cx.outbox.answer(op.id, reply),
+            Ok(Outcome::Refused(error)) => self.cx.outbox.refuse(op.id, error),
             Ok(Outcome::Pending) => {}
             Ok(Outcome::Blocking { reply_bytes }) => self.sessions.block(op.id, Block::Running, reply_bytes),
             Ok(Outcome::Wait(mut wait)) => {
@@ -51,7 +52,9 @@ impl Broker {
 
     fn route(&mut self, op: &Operation, request: &Request) -> HandlerResult {
         let Broker { cx, sessions, partitions, catalogue, maintenance, .. } = self;
-        check_limits(cx, request)?;
+        if let Err(error) = check_limits(cx, request) {
+            return Ok(Outcome::Refused(error));
+        }
         match request {
             Request::Auth { .. } | Request::Consumer { .. } | Request::Reset | Request::Ping | Request::Quit => {
                 Ok(sessions.execute(cx, op, request))
@@ -163,7 +166,10 @@ impl Broker {
 
     fn create_if_allowed(&mut self, op: &Operation, name: &str) -> HandlerResult {
         let Broker { cx, sessions, partitions, catalogue, .. } = self;
-        sessions.authorize(cx, &op.caller, &Request::Create { topic: name.into(), settings: Box::default() })?;
+        let create = Request::Create { topic: name.into(), settings: Box::default() };
+        if let Err(denial) = sessions.authorize(cx, &op.caller, &create) {
+            return Ok(Outcome::Refused(denial));
+        }
         catalogue.begin_topic(cx, partitions, name, Settings::NONE, op.caller.address())
     }
 
@@ -178,7 +184,7 @@ impl Broker {
         }
         let Broker { cx, partitions, commit_log, .. } = self;
         commit_log.transact(cx, partitions, op, transaction).or_else(|not_begun| match not_begun {
-            NotBegun::Refused(error) => Err(error),
+            NotBegun::Refused(error) => Ok(Outcome::Refused(error)),
             NotBegun::Wait(cause) => Ok(Outcome::wait([cause])),
             NotBegun::OverTotal(log, over) => capacity::make_room_for_publish(cx, partitions, &log, &over),
         })
@@ -298,18 +304,19 @@ impl Broker {
 }
 
 /// Fails if a request asks for more than this broker gives, whatever its topic.
-fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestError> {
-    let lease = |ms, consequence| within("a lease", ms, "--max-lease", cx.config.lease_ms_max, consequence);
+fn check_limits(cx: &Context, request: &Request) -> Result<(), RequestErrorV2> {
+    let lease = |ms, consequence| Ok(within("a lease", ms, "--max-lease", cx.config.lease_ms_max, consequence)?);
     match *request {
         Request::Ack { level: Some(level), .. }
         | Request::Confirm { level: Some(level), .. }
-        | Request::Force { level } => cx.can_reach(level),
+        | Request::Force { level } => Ok(cx.can_reach(level)?),
         Request::Reserve { lease_ms, .. } | Request::Claim { lease_ms, .. } | Request::Reassign { lease_ms, .. } => {
             lease(lease_ms, "nothing was reserved")
         }
         Request::Extend { lease_ms, .. } => lease(lease_ms, "the lease was not extended"),
         Request::Abort { delay_ms, .. } | Request::Fail { delay_ms, .. } => {
             within("a delay", delay_ms, "--max-delay", cx.config.delay_ms_max, "nothing was given back")
+                .map_err(|error| RequestErrorV2::new(CodeV2::DelayTooLong, error.sentence))
         }
         _ => Ok(()),
     }

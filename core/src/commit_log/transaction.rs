@@ -7,7 +7,7 @@
 
 use super::{CommitLog, Record, make_room};
 use crate::context::Context;
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::format::commit_record::{self, FRAMES_HEAD_BYTES};
 use crate::format::frame::{self, LENGTH_MAX};
 use crate::io::LogKey;
@@ -28,7 +28,7 @@ const CARRIED_BYTES_MAX: u64 = 1 << 20;
 
 /// Why a transaction has not begun. Nothing of it was done.
 pub(crate) enum NotBegun {
-    Refused(RequestError),
+    Refused(RequestErrorV2),
     Wait(Cause),
     /// There is room only if messages are removed.
     OverTotal(LogHandle, OverTotal),
@@ -76,7 +76,7 @@ impl CommitLog {
         }
         let full = || {
             let sentence = "no room on the disk; nothing of the transaction was done; try again when there is room";
-            NotBegun::Refused(RequestError::new(Code::DiskFull, sentence))
+            NotBegun::Refused(RequestErrorV2::new(Code::DiskFull, sentence))
         };
         if cx.disk.is_full {
             return Err(full());
@@ -242,7 +242,7 @@ impl<'a> Plan<'a> {
         if self.bytes + frame::PREFIX_BYTES as u64 > u64::from(LENGTH_MAX) {
             let sentence =
                 "the transaction takes more than 16 MiB on the disk; nothing of it was done; send fewer parts";
-            return Err(NotBegun::Refused(RequestError::new(Code::TooLarge, sentence)));
+            return Err(NotBegun::Refused(RequestErrorV2::new(Code::TooLarge, sentence)));
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ pub(crate) use outbox::{Outbox, Output, ReplyAt};
 pub(crate) use waiters::{Cause, Waiters};
 
 use crate::config::Config;
-use crate::error::RequestError;
+use crate::error::{RequestError, RequestErrorV2};
 use crate::protocol::{Reply, Request, Ticket, Told};
 use crate::units::Instant;
 use alloc::boxed::Box;
@@ -40,6 +40,8 @@ pub(crate) struct Operation {
 pub(crate) enum Outcome {
     /// This is its result.
     Done(Reply),
+    /// It is refused with an error that says more than that of a [`HandlerResult`] can.
+    Refused(RequestErrorV2),
     /// The result goes to the outbox. The next request of the session can run meanwhile.
     Pending,
     /// The result goes to the outbox, and the session runs no further request before. Until then `reply_bytes` count as

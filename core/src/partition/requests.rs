@@ -53,7 +53,9 @@ impl Partition {
 
             Request::Open { at, .. } => self.open(cx, op, full_name, at, QueueSettings::default()),
             Request::OpenWith { at, ref settings, .. } => {
-                queue::check_settings(cx, &self.topic, settings)?;
+                if let Err(error) = queue::check_settings(cx, &self.topic, settings) {
+                    return Ok(Outcome::Refused(error));
+                }
                 self.open(cx, op, full_name, at, **settings)
             }
             Request::Configure { ref change, .. } => {

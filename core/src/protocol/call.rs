@@ -4,7 +4,7 @@
 use super::script::Client;
 use super::{Messages, Publish, Reply, Request, TopicRef, name_of};
 use crate::access::Right;
-use crate::error::RequestError;
+use crate::error::{RequestError, RequestErrorV2};
 use crate::settings::{DefinitionV2, Origin};
 use alloc::boxed::Box;
 use alloc::rc::Rc;
@@ -235,7 +235,7 @@ pub(crate) struct QueueContents {
 
 impl Contents {
     /// Asks for them in a script.
-    pub(super) async fn of(client: &Client, topic: &TopicRef, with_queues: bool) -> Result<Contents, RequestError> {
+    pub(super) async fn of(client: &Client, topic: &TopicRef, with_queues: bool) -> Result<Contents, RequestErrorV2> {
         let ask = Ask::Contents { topic: name_of(topic).into(), with_queues };
         if let Reply::Called(called) = client.call(Request::Call(Call::new(ask))).await?
             && let Told::Contents(contents) = *called.0

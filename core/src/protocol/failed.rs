@@ -9,7 +9,7 @@
 use super::script::{Client, Order, Script};
 use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
 use super::{Contents, WaitingKind, name_of};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::format::message::Message;
 use crate::format::{job, layout, names};
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -74,15 +74,15 @@ fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
 
 impl Failed {
     /// `encode` appends the reply in the form of the protocol.
-    pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, &Reply) + 'static) -> Script {
+    pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Reply, RequestErrorV2>) + 'static) -> Script {
         Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
-            encode(&mut out, &self.run(&client).await.unwrap_or_else(Reply::Error));
+            encode(&mut out, self.run(&client).await);
             out
         })
     }
 
-    async fn run(mut self, client: &Client) -> Result<Reply, RequestError> {
+    async fn run(mut self, client: &Client) -> Result<Reply, RequestErrorV2> {
         let queues = self.queues(client).await?;
         let dead: TopicRef = Some(layout::dead_letters(name_of(&self.topic)).into());
         match client.call(Request::Status { topic: dead.clone() }).await {
@@ -90,7 +90,7 @@ impl Failed {
             Ok(Reply::Status(status)) => {
                 self.range = self.range.start.max(status.start)..self.range.end.min(status.marks[Level::Durable]);
             }
-            Err(error) if error.code != Code::NoTopic => return Err(error),
+            Err(error) if !error.is(Code::NoTopic) => return Err(error),
             _ => self.range = 0..0,
         }
         let (mut list, mut count) = (Messages::default(), 0);
@@ -119,7 +119,7 @@ impl Failed {
             } else if !chosen.is_empty() {
                 drop(letters);
                 settle(client, &dead, chosen, publishes, &mut count).await.map_err(|error| {
-                    RequestError::new(error.code, format!("after {count} letters: {}", error.sentence))
+                    RequestErrorV2::new(error.code, format!("after {count} letters: {}", error.sentence))
                 })?;
             }
         }
@@ -130,12 +130,12 @@ impl Failed {
         })
     }
 
-    async fn queues(&self, client: &Client) -> Result<Queues, RequestError> {
+    async fn queues(&self, client: &Client) -> Result<Queues, RequestErrorV2> {
         let Contents { queues: all, created_ms, .. } = Contents::of(client, &self.topic, true).await?;
         if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.name != **group)) {
             let topic = name_of(&self.topic);
             let message = format!("topic {topic} has no work queue {group}; * stands for all, also for deleted ones");
-            return Err(RequestError::new(Code::NoGroup, message));
+            return Err(RequestErrorV2::new(Code::NoGroup, message));
         }
         let producers =
             all.iter().map(|queue| (names::unescape(&queue.name).as_bytes().into(), queue.letters_producer));
@@ -147,7 +147,7 @@ impl Failed {
         &mut self,
         client: &Client,
         dead: &TopicRef,
-    ) -> Result<Option<(Messages, BTreeSet<u64>)>, RequestError> {
+    ) -> Result<Option<(Messages, BTreeSet<u64>)>, RequestErrorV2> {
         let from = self.only.range(self.range.start..).next().copied().unwrap_or(self.range.start);
         if from >= self.range.end {
             return Ok(None);
@@ -195,7 +195,7 @@ impl Failed {
 }
 
 /// The first offsets from `from` on that were not dealt with.
-async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestError> {
+async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestErrorV2> {
     let (topic, group, max) = (dead.clone(), String::from(GROUP), AT_ONCE);
     let mut open = BTreeSet::new();
     match client
@@ -203,7 +203,7 @@ async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTr
         .await
     {
         Ok(Reply::Waiting(waiting)) => open.extend(waiting.iter().map(|(offset, _)| offset)),
-        Err(error) if error.code != Code::NoGroup => return Err(error),
+        Err(error) if !error.is(Code::NoGroup) => return Err(error),
         _ => return Ok((from..from + max).collect()),
     }
     if let Reply::Pending(pending) =
@@ -221,7 +221,7 @@ async fn settle(
     mut offsets: Vec<u64>,
     publishes: Vec<Request>,
     count: &mut u64,
-) -> Result<(), RequestError> {
+) -> Result<(), RequestErrorV2> {
     let (topic, group) = (dead.clone(), String::from(GROUP));
     client
         .call(Request::Open { topic: topic.clone(), group: group.clone(), at: SeekTo::Start, makes_topic: false })
@@ -229,7 +229,7 @@ async fn settle(
     let mut result = Ok(());
     for (index, publish) in publishes.into_iter().enumerate() {
         if let Err(error) = client.call(publish).await {
-            result = Err(RequestError::new(error.code, format!("letter {}: {}", offsets[index], error.sentence)));
+            result = Err(RequestErrorV2::new(error.code, format!("letter {}: {}", offsets[index], error.sentence)));
             offsets.truncate(index);
             break;
         }

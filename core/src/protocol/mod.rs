@@ -12,6 +12,7 @@ mod failed;
 mod features;
 mod input;
 mod kafka;
+mod last_error;
 mod level;
 pub mod line;
 mod messages;
@@ -59,6 +60,11 @@ pub trait Codec {
     /// What carries out the command for which [`Codec::next`] has just returned [`Next::Answered`] without bytes.
     fn script(&mut self) -> Option<Script> {
         None
+    }
+
+    /// The error that [`Codec::next`] has just returned, with its added code if it has one.
+    fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
+        error.into()
     }
 
     /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`]. `None`:

@@ -2,7 +2,7 @@
 //! connection, and `broker/routing.rs` runs them.
 
 use crate::effect::ConnectionId;
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestError, RequestErrorV2};
 use crate::event::RECEIVED_BYTES_MAX;
 use crate::format::layout;
 use crate::protocol::{Ask, Call, Content, Level, Publish, TopicRef};
@@ -43,7 +43,12 @@ impl Transaction {
     /// # Errors
     /// It has no parts or too many, a part is of another kind, two have an id, or `level` needs no force.
     pub fn new(level: Level, parts: Vec<Request>) -> Result<Transaction, RequestError> {
-        let wrong = |code, what: &str| Err(RequestError::new(code, format!("{what}; {}", Transaction::UNDONE)));
+        Transaction::new_v2(level, parts).map_err(|error| error.to_v1())
+    }
+
+    /// The same with an error that names the part.
+    pub(crate) fn new_v2(level: Level, parts: Vec<Request>) -> Result<Transaction, RequestErrorV2> {
+        let wrong = |code: Code, what: &str| Err(RequestErrorV2::new(code, format!("{what}; {}", Transaction::UNDONE)));
         if !level.definition().needs_force {
             return wrong(
                 Code::BadRequest,
@@ -102,16 +107,18 @@ impl Transaction {
     }
 
     /// The error of a part that is no request, as that of the transaction.
-    pub(crate) fn unreadable(index: usize, error: &RequestError) -> RequestError {
-        RequestError::new(error.code, format!("part {}: {}; {}", index + 1, error.sentence, Transaction::UNDONE))
+    pub(crate) fn unreadable(index: usize, error: &RequestErrorV2) -> RequestErrorV2 {
+        let sentence = format!("part {}: {}; {}", index + 1, error.sentence, Transaction::UNDONE);
+        RequestErrorV2 { code: error.code, part: Some(index as u32 + 1), sentence }
     }
 
     /// The error of one part as that of the transaction.
-    pub(crate) fn refusal(&self, index: usize, error: RequestError) -> RequestError {
+    pub(crate) fn refusal(&self, index: usize, error: impl Into<RequestErrorV2>) -> RequestErrorV2 {
+        let error = error.into();
         let (verb, topic) = self.parts[index].verb_and_topic();
         let topic = topic.map_or_else(String::new, |topic| format!(" @{topic}"));
         let sentence = format!("part {} ({verb}{topic}): {}; {}", index + 1, error.sentence, Transaction::UNDONE);
-        RequestError::new(error.code, sentence)
+        RequestErrorV2 { code: error.code, part: Some(index as u32 + 1), sentence }
     }
 }
 

@@ -4,7 +4,7 @@
 //! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
 
 use super::{Reply, Request};
-use crate::error::{RequestError, RequestErrorV2};
+use crate::error::RequestErrorV2;
 use crate::event::Now;
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -57,12 +57,7 @@ struct Exchange {
 
 impl Client {
     /// Runs a request. A list that the broker writes in parts comes as one reply.
-    pub(crate) async fn call(&self, request: Request) -> Result<Reply, RequestError> {
-        self.call_v2(request).await.map_err(|error| error.to_v1())
-    }
-
-    /// The same for a script that tells added codes apart.
-    pub(crate) async fn call_v2(&self, request: Request) -> Result<Reply, RequestErrorV2> {
+    pub(crate) async fn call(&self, request: Request) -> Result<Reply, RequestErrorV2> {
         self.step(Step::Run(0, request)).await;
         // The replies to requests that it has begun stay.
         let take = || {

@@ -7,7 +7,7 @@ use crate::account::Part;
 use crate::config::Config;
 use crate::context::Context;
 use crate::effect::{Effect, FileId};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::memory::Use;
 use crate::operation::{CallerControl, Operation, Output, Principal};
 use crate::protocol::{Codec, CodecFor, Compound, Form, Input, Limits, Next, Reply, Request, Step, Ticket, Traits};
@@ -158,6 +158,15 @@ impl Session {
         }
     }
 
+    /// The error that [`Session::decode`] has just found, with its cause.
+    pub(super) fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
+        // A codec knows nothing of users, so this is `too_large_before_sign_in`.
+        if error.code == Code::Denied {
+            return RequestErrorV2::new(CodeV2::SignInRequired, error.sentence);
+        }
+        self.codec.as_mut().expect("it has just decoded").widen(error)
+    }
+
     /// Does nothing if it has one, or the client has sent nothing.
     #[inline]
     fn choose_codec(&mut self, cx: &Context, codec_for: CodecFor) {
@@ -277,11 +286,11 @@ impl Session {
     }
 
     /// Answers every open operation with this reply, because the broker halts (P10).
-    pub(super) fn answer_all(&mut self, reply: &Reply) {
+    pub(super) fn refuse_all(&mut self, error: &RequestErrorV2) {
         self.caller.unblock_all();
         self.scripts = Scripts::default();
         if let Some(codec) = &self.codec {
-            self.replies.answer_rest(&**codec, reply);
+            self.replies.refuse_rest(&**codec, error);
         }
     }
 
@@ -347,7 +356,7 @@ impl Session {
     }
 
     /// The same, with an error as the last reply.
-    pub(super) fn close_with(&mut self, cx: &mut Context, error: RequestError) {
+    pub(super) fn close_with(&mut self, cx: &mut Context, error: impl Into<RequestErrorV2>) {
         self.close();
         cx.outbox.refuse(self.open(None), error);
     }

@@ -26,7 +26,7 @@ pub(crate) use audit::audit_request;
 use crate::access::{self, Identity, Users};
 use crate::context::Context;
 use crate::effect::{ConnectionId, Effect, FileId, ReplyPart};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::io::TaskId;
 use crate::limits::Limit;
 use crate::memory::Use;
@@ -302,13 +302,23 @@ impl Sessions {
         cx: &mut Context,
         caller: &Caller,
         request: &Request,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), RequestErrorV2> {
+        if cx.config.users.is_none() {
+            return Ok(());
+        }
+        let mut authorize = |request| {
+            self.refusals.authorize(cx, caller, request).map_err(|denial| match *caller.principal() {
+                Principal::Unknown => RequestErrorV2::new(CodeV2::SignInRequired, denial.sentence),
+                _ => denial.into(),
+            })
+        };
         match request {
-            _ if cx.config.users.is_none() => Ok(()),
-            Request::Transaction(transaction) => transaction.parts.iter().enumerate().try_for_each(|(index, part)| {
-                self.refusals.authorize(cx, caller, part).map_err(|denial| transaction.refusal(index, denial))
-            }),
-            _ => self.refusals.authorize(cx, caller, request),
+            Request::Transaction(transaction) => transaction
+                .parts
+                .iter()
+                .enumerate()
+                .try_for_each(|(index, part)| authorize(part).map_err(|denial| transaction.refusal(index, denial))),
+            _ => authorize(request),
         }
     }
 
@@ -476,8 +486,8 @@ impl Sessions {
 
     /// The broker has halted: every reply that was not sent yet becomes its error (P10).
     pub(crate) fn halted(&mut self, cx: &Context) {
-        let reply = Reply::Error(cx.refusal());
-        self.by_id.values_mut().for_each(|session| session.answer_all(&reply));
+        let error = cx.refusal_v2();
+        self.by_id.values_mut().for_each(|session| session.refuse_all(&error));
         self.serve_all();
     }
 }

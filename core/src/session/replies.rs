@@ -270,13 +270,19 @@ impl Replies {
         }
     }
 
-    /// Replaces every reply that was not emitted yet by this one, because the broker halts. That includes replies that
-    /// are ready and wait for an earlier request: from now on nothing is acknowledged (P10).
-    pub(super) fn answer_rest(&mut self, codec: &dyn Codec, reply: &Reply) {
+    /// Replaces every reply that was not emitted yet by this error, because the broker halts. That includes replies
+    /// that are ready and wait for an earlier request: from now on nothing is acknowledged (P10).
+    pub(super) fn refuse_rest(&mut self, codec: &dyn Codec, error: &RequestErrorV2) {
+        let reply = Reply::Error(error.to_v1());
         for (number, place) in (self.first..).zip(&mut self.slots) {
-            *place = match Joined::of(&self.joined, number) {
-                Some(joined) => ReplySlot::part(joined, number, reply),
-                None => ReplySlot::new(codec, reply, place.take_form()),
+            *place = match (Joined::of(&self.joined, number), place.take_form()) {
+                (Some(joined), _) => ReplySlot::part(joined, number, &reply),
+                (None, None) => {
+                    let mut bytes = Vec::new();
+                    codec.encode_error(&mut bytes, error);
+                    ReplySlot::Bytes(bytes)
+                }
+                (None, form) => ReplySlot::new(codec, &reply, form),
             };
         }
         self.owed = self.slots.iter().map(ReplySlot::bytes).sum();

@@ -61,7 +61,7 @@ impl SignIns {
         self.is_busy = false;
         while let Some((sign_in, password)) = self.next() {
             if cx.phase() > Phase::Serving {
-                cx.outbox.refuse(sign_in.op.id, cx.refusal());
+                cx.outbox.refuse(sign_in.op.id, cx.refusal_v2());
             } else if sign_in.op.caller.is_connected() {
                 self.is_busy = true;
                 let hash =

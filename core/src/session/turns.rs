@@ -3,7 +3,7 @@
 use super::connection::Session;
 use crate::context::{Context, Phase};
 use crate::effect::ConnectionId;
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::meter;
 use crate::operation::Operation;
 use crate::protocol::{CodecFor, Form, Next, Request, Ticket};
@@ -159,11 +159,13 @@ impl Turn {
                 return Step::Answered;
             }
             Next::Refused(error) => {
-                cx.outbox.refuse(session.open(None), error.clone());
+                let error = session.widen(error.clone());
+                cx.outbox.refuse(session.open(None), error);
                 return Step::Answered;
             }
             Next::Broken(error) => {
-                session.close_with(cx, error.clone());
+                let error = session.widen(error.clone());
+                session.close_with(cx, error);
                 return Step::Answered;
             }
         };
@@ -196,9 +198,12 @@ impl Turn {
             || (matches!(request, Request::Quit) && session.has_scripts())
             || (cx.phase() == Phase::Starting && is_sign_in()))
         {
-            cx.refusal()
+            cx.refusal_v2()
         } else if self.rest.as_mut().is_some_and(|rest| !rest.is_independent(request)) {
-            RequestError::new(Code::BadRequest, "each part of a request needs a topic of its own; send this part alone")
+            RequestErrorV2::new(
+                Code::BadRequest,
+                "each part of a request needs a topic of its own; send this part alone",
+            )
         } else {
             return Step::Run(session.operation(id, is_for_streams));
         };

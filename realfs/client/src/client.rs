@@ -96,6 +96,15 @@ macro_rules! client {
                 self
             }
 
+            /// Asks the broker to name the [`Cause`](crate::Cause) of each error. That costs no round trip. The fields
+            /// follow the code in [`BrokerError::code`](crate::BrokerError::code), so compare codes with [`Error::is`].
+            /// Call it before the first request.
+            #[must_use]
+            pub fn with_causes(mut self) -> $client {
+                self.0.ask_for_causes();
+                self
+            }
+
             /// Why the last lost connection was lost.
             pub fn loss(&self) -> Option<&Error> {
                 self.0.loss.as_ref()

@@ -1,9 +1,9 @@
 //! One connection with its buffers.
 
-use crate::error::Error;
+use crate::error::{Code, Error};
 use crate::socket::LINE_BYTES_MAX;
 use crate::transport::{Moved, Transport};
-use crate::wire::Inbox;
+use crate::wire::{Inbox, expect_reply};
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
@@ -29,6 +29,8 @@ pub(crate) struct Connection<T> {
     pub(crate) abandoned: Option<Error>,
     /// The broker has said that it knows `TX`.
     pub(crate) has_transactions: bool,
+    /// The first reply is that to [`Connection::ask_for_causes`].
+    awaits_enabled: bool,
 }
 
 impl<T: Transport> Connection<T> {
@@ -44,6 +46,29 @@ impl<T: Transport> Connection<T> {
             send_failure: None,
             abandoned: None,
             has_transactions: false,
+            awaits_enabled: false,
+        }
+    }
+
+    /// The request is sent with the next one, and no caller sees its reply. No other reply may be outstanding.
+    pub(crate) fn ask_for_causes(&mut self) {
+        self.outbox.extend_from_slice(b"ENABLE causes\n");
+        self.awaits_enabled = true;
+    }
+
+    /// Call this when `bytes` were received into the room of the inbox.
+    fn received(&mut self, bytes: usize) {
+        self.inbox.received(bytes);
+        if self.awaits_enabled
+            && let Some(end) = self.inbox.line()
+        {
+            self.awaits_enabled = false;
+            // An older broker does not know the verb. Any other error concerns the whole connection, and so is the
+            // reply to the caller's request too.
+            let reply = expect_reply(&self.inbox.unused()[..end], "ENABLED", |_| Some(()));
+            if reply.err().is_none_or(|error| error.is(Code::BadRequest)) {
+                self.inbox.consume(end + 1);
+            }
         }
     }
 
@@ -66,7 +91,7 @@ impl<T: Transport> Connection<T> {
                 Ok(Moved::Received(0)) => {
                     self.send_failure = failure(ErrorKind::UnexpectedEof, "the broker closed it");
                 }
-                Ok(Moved::Received(n)) => self.inbox.received(n),
+                Ok(Moved::Received(n)) => self.received(n),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == ErrorKind::TimedOut => {
                     self.send_failure = failure(ErrorKind::TimedOut, "the broker takes nothing");
@@ -111,7 +136,7 @@ impl<T: Transport> Connection<T> {
                     return Err(self.disconnected(&reason));
                 }
                 Ok(n) => {
-                    self.inbox.received(n);
+                    self.received(n);
                     return Ok(());
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}

@@ -1,6 +1,10 @@
 //! What can go wrong with a request.
 
+use crate::cause::Cause;
 use crate::level::Level;
+
+/// Marks the `detail` of a failed handshake. [`Error::Connect`] is released, and can't get a field for that.
+pub(crate) const TLS_TAG: &str = "TLS: ";
 
 /// Why there is no reply to a request, or why the broker refused it.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -90,13 +94,27 @@ impl Error {
     pub fn is(&self, code: Code) -> bool {
         matches!(self, Error::Broker(error) if error.known() == Some(code))
     }
+
+    /// [`BrokerError::known_cause`], if the broker refused the request.
+    pub fn known_cause(&self) -> Option<Cause> {
+        match self {
+            Error::Broker(error) => error.known_cause(),
+            _ => None,
+        }
+    }
+
+    /// Whether something listens at the address, and the TLS handshake with it has failed.
+    pub fn is_tls_failure(&self) -> bool {
+        matches!(self, Error::Connect { detail, .. } if detail.starts_with(TLS_TAG))
+    }
 }
 
 /// An `ERR` reply: the broker refused the request.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{code} {sentence}")]
+#[error("{} {sentence}", self.bare_code())]
 pub struct BrokerError {
-    /// The code as the broker sent it. A newer broker may send codes that this client doesn't know.
+    /// The code as the broker sent it. A newer broker may send codes that this client doesn't know. After
+    /// [`Client::with_causes`](crate::Client::with_causes), fields such as `;cause=fenced` follow it.
     pub code: String,
     /// A sentence for people that says what to do.
     pub sentence: String,
@@ -105,12 +123,41 @@ pub struct BrokerError {
 impl BrokerError {
     /// Whether the broker has halted because another one has taken over (P19).
     pub fn is_fenced(&self) -> bool {
-        self.known() == Some(Code::Halted) && self.sentence.starts_with("fenced:")
+        self.known_cause() == Some(Cause::Fenced)
     }
 
     /// The code, if this client knows it.
     pub fn known(&self) -> Option<Code> {
-        Code::ALL.iter().copied().find(|code| code.as_str() == self.code)
+        Code::ALL.iter().copied().find(|code| code.as_str() == self.bare_code())
+    }
+
+    /// The code without the fields that may follow it.
+    pub fn bare_code(&self) -> &str {
+        self.code.split_once(';').map_or(&self.code, |(code, _)| code)
+    }
+
+    /// The cause, if there is one that this client knows. Without [`Client::with_causes`](crate::Client::with_causes),
+    /// and with an older broker, only some are recognised.
+    pub fn known_cause(&self) -> Option<Cause> {
+        match self.field("cause") {
+            Some(word) => Cause::ALL.iter().copied().find(|cause| cause.as_str() == word),
+            None => Cause::from_legacy_sentence(&self.code, &self.sentence),
+        }
+    }
+
+    /// The index of the part of a transaction that was refused. It needs
+    /// [`Client::with_causes`](crate::Client::with_causes).
+    pub fn part_index(&self) -> Option<usize> {
+        self.field("part")?.parse::<usize>().ok()?.checked_sub(1)
+    }
+
+    /// The name of the setting, for [`Cause::BadQueueSetting`].
+    pub fn setting(&self) -> Option<&str> {
+        self.field("setting")
+    }
+
+    fn field(&self, name: &str) -> Option<&str> {
+        self.code.split(';').skip(1).find_map(|field| field.strip_prefix(name)?.strip_prefix('='))
     }
 }
 

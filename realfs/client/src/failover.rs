@@ -4,7 +4,7 @@
 
 use crate::error::{Code, Error};
 use crate::options::Options;
-use crate::socket::{Socket, not_connected};
+use crate::socket::{OpenError, Socket, not_connected};
 use crate::wire::{Fields, expect_reply};
 use std::time::Duration;
 
@@ -40,17 +40,24 @@ pub(crate) fn is_healthy(reply: &[u8]) -> Result<bool, Error> {
 }
 
 /// Connects to the first healthy broker, or else to the first one that answers. Returns its index.
-pub(crate) fn find(addresses: &[String], options: &Options) -> Result<(usize, Socket), Error> {
-    let mut fallback = None;
+pub(crate) fn find(addresses: &[String], options: &Options) -> Result<(usize, Socket), OpenError> {
+    let (mut fallback, mut is_untrusted) = (None, false);
     let mut reasons = vec![String::new(); addresses.len()];
     for timeout in [FIRST_TIMEOUT.min(options.connect_timeout), options.connect_timeout] {
         for (index, address) in addresses.iter().enumerate() {
             match probe(address, options, timeout) {
                 Ok((socket, true)) => return Ok((index, socket)),
                 Ok((socket, false)) => fallback = fallback.or(Some((index, socket))),
-                Err(error) if error.is(Code::Denied) || matches!(error, Error::Request(_)) => return Err(error),
-                Err(Error::Connect { detail, .. }) => reasons[index] = detail,
-                Err(error) => reasons[index] = error.to_string(),
+                Err(failure) => {
+                    is_untrusted |= failure.is_untrusted;
+                    reasons[index] = match failure.error {
+                        error if error.is(Code::Denied) || matches!(error, Error::Request(_)) => {
+                            return Err(error.into());
+                        }
+                        Error::Connect { detail, .. } => detail,
+                        error => error.to_string(),
+                    };
+                }
             }
         }
     }
@@ -58,7 +65,8 @@ pub(crate) fn find(addresses: &[String], options: &Options) -> Result<(usize, So
         if addresses.len() > 1 {
             reasons.iter_mut().zip(addresses).for_each(|(reason, address)| *reason = format!("{address}: {reason}"));
         }
-        Error::Connect { address: addresses.join(","), detail: reasons.join("; ") }
+        let error = Error::Connect { address: addresses.join(","), detail: reasons.join("; ") };
+        OpenError { error, is_untrusted }
     })
 }
 
@@ -67,7 +75,7 @@ pub(crate) fn first_healthy(addresses: Vec<String>, options: &Options) -> Option
     addresses.into_iter().find(|address| matches!(probe(address, options, FIRST_TIMEOUT), Ok((_, true))))
 }
 
-fn probe(address: &str, options: &Options, timeout: Duration) -> Result<(Socket, bool), Error> {
+fn probe(address: &str, options: &Options, timeout: Duration) -> Result<(Socket, bool), OpenError> {
     let options = Options { connect_timeout: timeout, reply_timeout: timeout, ..options.clone() };
     let mut socket = Socket::open_one(address, &options)?;
     let failed = |error| not_connected(address, &error);
@@ -82,10 +90,11 @@ impl Socket {
     /// # Errors
     /// [`Error::Connect`], [`Error::Request`], and [`Error::Broker`] if the broker refuses the user.
     pub fn open(address: &str, options: &Options) -> Result<Socket, Error> {
-        match &addresses(address)[..] {
+        let opened = match &addresses(address)[..] {
             [only] => Socket::open_one(only, options),
             several => find(several, options).map(|(_, socket)| socket),
-        }
+        };
+        opened.map_err(|failure| failure.error)
     }
 }
 

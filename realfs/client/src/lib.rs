@@ -134,6 +134,11 @@
 //! [`Options::reply_timeout`], halts, is fenced or stops counts as a lost connection, and the next request looks for another. Set
 //! [`Options::reconnect_for`] to more than a takeover takes. A program that reads by offset must handle [`Error::Diverged`].
 //!
+//! # Why a request was refused
+//!
+//! Decide by [`Error::is`] and [`Error::known_cause`], and never by a sentence. [`Client::with_causes`] makes the
+//! broker name each [`Cause`].
+//!
 //! # When the broker is newer than the client
 //!
 //! - It may refuse a request with a code that this client doesn't know. [`BrokerError::known`] is then `None`, and
@@ -152,6 +157,7 @@
 
 mod admin;
 mod backoff;
+mod cause;
 mod client;
 mod commit;
 mod connection;
@@ -185,6 +191,7 @@ pub mod wire;
 mod worker;
 
 pub use admin::{GroupStatus, Hello, Measured, ScrubStatus, TopicStatus, TopicSummary};
+pub use cause::Cause;
 #[cfg(feature = "tokio")]
 pub use client::AsyncClient;
 pub use client::Client;

@@ -7,7 +7,7 @@ use crate::failover;
 use crate::history::History;
 use crate::in_flight::InFlight;
 use crate::options::Options;
-use crate::socket::Socket;
+use crate::socket::{OpenError, Socket};
 use crate::transport::Transport;
 use crate::wire::{Batch, BatchParser, Progress, Word, encode_request, expect_reply, parse_number, unexpected};
 use std::collections::BTreeMap;
@@ -34,6 +34,8 @@ pub(crate) struct Session<T> {
     pub(crate) fails_over: bool,
     /// A broker that halts or stops accepts connections until its process ends. So from now on even a single address is probed.
     has_met_an_ending_broker: bool,
+    /// Each connection asks the broker to name the causes of errors.
+    wants_causes: bool,
     /// How many connections were made.
     pub(crate) connections: u64,
     /// How many of them went to another address than the one before.
@@ -72,6 +74,7 @@ impl<T: Transport> Session<T> {
             fails_over: addresses.len() > 1,
             addresses,
             has_met_an_ending_broker: false,
+            wants_causes: false,
             connections: 0,
             failovers: 0,
             checked: Instant::now(),
@@ -108,7 +111,21 @@ impl<T: Transport> Session<T> {
     fn connection_over(&self, socket: Socket) -> Result<Connection<T>, Error> {
         let transport = T::over(socket)
             .map_err(|error| Error::Connect { address: self.address.clone(), detail: error.to_string() })?;
-        Ok(Connection::new(self.current_address(), transport))
+        let mut connection = Connection::new(self.current_address(), transport);
+        if self.wants_causes {
+            connection.ask_for_causes();
+        }
+        Ok(connection)
+    }
+
+    /// If a reply is outstanding, this holds from the next connection on.
+    pub(crate) fn ask_for_causes(&mut self) {
+        let is_idle = !self.is_asking && self.in_flight() == 0;
+        if !std::mem::replace(&mut self.wants_causes, true)
+            && let Some(connection) = self.connection.as_mut().filter(|_| is_idle)
+        {
+            connection.ask_for_causes();
+        }
     }
 
     pub(crate) fn current_address(&self) -> &str {
@@ -197,7 +214,7 @@ impl<T: Transport> Session<T> {
     }
 
     /// One attempt to connect. The broker of the lost connection is tried last.
-    async fn open(&mut self) -> Result<Socket, Error> {
+    async fn open(&mut self) -> Result<Socket, OpenError> {
         let (mut addresses, options) = (self.addresses.clone(), self.options.clone());
         let probes = addresses.len() > 1 || self.has_met_an_ending_broker;
         let first = usize::from(self.connections > 0);
@@ -218,10 +235,8 @@ impl<T: Transport> Session<T> {
     }
 
     /// Another attempt would not correct a password or a certificate. But a broker that was trusted before may be renewing its certificate.
-    fn is_permanent(&self, error: &Error) -> bool {
-        let is_untrusted = matches!(error, Error::Connect { detail, .. }
-            if detail.starts_with("TLS: invalid peer certificate") || detail.contains("client certificate"));
-        error.is(Code::Denied) || (is_untrusted && self.connections == 0)
+    fn is_permanent(&self, failure: &OpenError) -> bool {
+        failure.error.is(Code::Denied) || (failure.is_untrusted && self.connections == 0)
     }
 
     async fn connect_patiently(&mut self) -> Result<Connection<T>, Error> {
@@ -234,13 +249,13 @@ impl<T: Transport> Session<T> {
         loop {
             let pause = attempts.next_pause();
             match self.open().await {
-                Err(error) if !self.is_permanent(&error) && Instant::now() + pause <= deadline => {
+                Err(failure) if !self.is_permanent(&failure) && Instant::now() + pause <= deadline => {
                     if let Some(tell) = on_wait.take() {
-                        tell(&error);
+                        tell(&failure.error);
                     }
                     T::sleep(pause).await;
                 }
-                opened => return self.connection_over(opened?),
+                opened => return self.connection_over(opened.map_err(|failure| failure.error)?),
             }
         }
     }

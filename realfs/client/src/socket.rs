@@ -1,9 +1,9 @@
 //! The socket of a client: TCP or a Unix socket, with or without TLS.
 
-use crate::error::{Code, Error};
+use crate::error::{Code, Error, TLS_TAG};
 use crate::options::Options;
 #[cfg(feature = "tls")]
-use crate::tls::{Encrypted, Tls, explain};
+use crate::tls::{Encrypted, Tls, explain, is_untrusted};
 use crate::wire::{Word, encode_request, expect_reply};
 use rustix::event::{PollFd, PollFlags, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -86,7 +86,7 @@ impl AsFd for Socket {
 
 impl Socket {
     /// Connects to one address. Encrypts the connection and signs in, if the options say so.
-    pub(crate) fn open_one(address: &str, options: &Options) -> Result<Socket, Error> {
+    pub(crate) fn open_one(address: &str, options: &Options) -> Result<Socket, OpenError> {
         let failed = |error: io::Error| Error::Connect { address: address.to_owned(), detail: error.to_string() };
         let socket = Raw(connect(address, options.connect_timeout).map_err(failed)?);
         #[cfg(feature = "tls")]
@@ -103,12 +103,12 @@ impl Socket {
     /// Uses a connection that exists already. Signs in, if the options say so.
     pub(crate) fn over(socket: OwnedFd, address: &str, options: &Options) -> Result<Socket, Error> {
         let mut opened = Socket(Kind::Plain { socket: Raw(socket), read_timeout: None });
-        opened.introduce(address, options)?;
+        opened.introduce(address, options).map_err(|failure| failure.error)?;
         Ok(opened)
     }
 
     /// Signs in, and gives the consumer's name.
-    fn introduce(&mut self, address: &str, options: &Options) -> Result<(), Error> {
+    fn introduce(&mut self, address: &str, options: &Options) -> Result<(), OpenError> {
         let failed = |error| not_connected(address, &error);
         if let Some(login) = &options.login {
             let reply = self.exchange(&login.request()?, options.reply_timeout).map_err(failed)?;
@@ -125,7 +125,7 @@ impl Socket {
 
     /// In TLS 1.3 a client's handshake ends before the broker has judged its certificate. Without a first reply, a refusal would look like a
     /// connection that was lost during the caller's request.
-    pub(crate) fn confirm_handshake(mut self, address: &str, options: &Options) -> Result<Socket, Error> {
+    pub(crate) fn confirm_handshake(mut self, address: &str, options: &Options) -> Result<Socket, OpenError> {
         let has_replied = options.login.is_some() || options.consumer.is_some();
         if matches!(self.0, Kind::Plain { .. }) || has_replied {
             return Ok(self);
@@ -133,7 +133,7 @@ impl Socket {
         let reply = self.exchange(b"PING\n", options.reply_timeout).map_err(|error| not_connected(address, &error))?;
         match expect_reply(&reply, "PONG", |_| Some(())) {
             // The broker closes the connection after this one. Other refusals come again for the caller's request.
-            Err(error) if error.is(Code::TooManyConnections) => Err(error),
+            Err(error) if error.is(Code::TooManyConnections) => Err(error.into()),
             _ => Ok(self),
         }
     }
@@ -229,11 +229,16 @@ impl Socket {
 #[cfg(feature = "tls")]
 impl Kind {
     /// Encrypts a connection, and waits for the end of the handshake.
-    fn encrypted(socket: Raw, tls: &Tls, address: &str, options: &Options) -> Result<Kind, Error> {
+    fn encrypted(socket: Raw, tls: &Tls, address: &str, options: &Options) -> Result<Kind, OpenError> {
         let failed = |error: io::Error| {
             let is_unanswered = matches!(error.kind(), ErrorKind::TimedOut | ErrorKind::UnexpectedEof);
             let hint = if is_unanswered { "; does this port speak TLS?" } else { "" };
-            Error::Connect { address: address.to_owned(), detail: format!("TLS: {}{hint}", explain(error)) }
+            let error = explain(error);
+            let detail = format!("{TLS_TAG}{error}{hint}");
+            OpenError {
+                error: Error::Connect { address: address.to_owned(), detail },
+                is_untrusted: is_untrusted(&error),
+            }
         };
         let mut encrypted = tls.encrypt(address, socket)?;
         while encrypted.is_handshaking() {
@@ -249,10 +254,29 @@ impl Kind {
     }
 }
 
+/// Why no connection was made.
+pub(crate) struct OpenError {
+    pub(crate) error: Error,
+    /// One side has refused the certificate of the other.
+    pub(crate) is_untrusted: bool,
+}
+
+impl From<Error> for OpenError {
+    fn from(error: Error) -> OpenError {
+        OpenError { error, is_untrusted: false }
+    }
+}
+
 /// The error of an exchange before the caller's first request.
-pub(crate) fn not_connected(address: &str, error: &io::Error) -> Error {
-    let layer = if error.kind() == ErrorKind::InvalidData { "TLS: " } else { "" };
-    Error::Connect { address: address.to_owned(), detail: format!("{layer}{error}") }
+pub(crate) fn not_connected(address: &str, error: &io::Error) -> OpenError {
+    let layer = if error.kind() == ErrorKind::InvalidData { TLS_TAG } else { "" };
+    let detail = format!("{layer}{error}");
+    OpenError { error: Error::Connect { address: address.to_owned(), detail }, is_untrusted: is_untrusted(error) }
+}
+
+#[cfg(not(feature = "tls"))]
+fn is_untrusted(_: &io::Error) -> bool {
+    false
 }
 
 /// Waits until a socket is ready for one of these. Returns for what.

@@ -1,6 +1,7 @@
 //! The client against a scripted broker, which compares what it receives and sends prepared replies. The package
 //! `plimsoll-tests` runs the client against the real broker.
 
+mod causes;
 mod publishing;
 mod transactions;
 

@@ -6,7 +6,7 @@
 mod advice;
 mod pem;
 
-pub(crate) use advice::explain;
+pub(crate) use advice::{explain, is_untrusted};
 pub use pem::Pem;
 
 use crate::error::Error;

@@ -19,7 +19,8 @@ pub struct Transaction {
     has_publish: bool,
     /// It relies on what was delivered to a consumer.
     pub(crate) settles: bool,
-    mistake: Option<Error>,
+    /// The first part that could not be encoded: its index, and why.
+    mistake: Option<(usize, Error)>,
 }
 
 impl Transaction {
@@ -86,6 +87,11 @@ impl Transaction {
         self.settle("ACK", topic, group, &[offset])
     }
 
+    /// The index of the first part that can't be sent. [`Client::commit`](crate::Client::commit) says why.
+    pub fn wrong_part_index(&self) -> Option<usize> {
+        self.mistake.as_ref().map(|(index, _)| *index)
+    }
+
     pub(crate) fn has_id(&self) -> bool {
         self.id.is_some() || self.text_id.is_some()
     }
@@ -95,7 +101,7 @@ impl Transaction {
     }
 
     pub(crate) fn encode(&self, level: Level) -> Result<Vec<u8>, Error> {
-        if let Some(mistake) = &self.mistake {
+        if let Some((_, mistake)) = &self.mistake {
             return Err(mistake.clone());
         }
         if self.has_id() && !self.has_publish {
@@ -117,7 +123,7 @@ impl Transaction {
     fn count(&mut self, added: Result<(), Error>) -> &mut Transaction {
         self.parts += 1;
         if let Err(error) = added {
-            self.mistake.get_or_insert(Error::Request(format!("part {}: {error}", self.parts)));
+            self.mistake.get_or_insert((self.parts - 1, Error::Request(format!("part {}: {error}", self.parts))));
         }
         self
     }

@@ -37,7 +37,7 @@ impl Connection {
 
     /// Connects. The arguments go before these options.
     pub(crate) fn connect_with(&self, options: Options) -> Result<Client, Failure> {
-        Ok(Client::connect(&self.address, self.options(options)?)?)
+        Ok(Client::connect(&self.address, self.options(options)?)?.with_causes())
     }
 
     /// The options together with what the arguments say.

@@ -2,7 +2,7 @@
 
 use crate::server::one_line;
 use crate::{escape, exit};
-use plimsoll_client::{Code, Error};
+use plimsoll_client::{Cause, Code, Error};
 use std::fmt::Display;
 use std::io::{self, BufWriter, StdoutLock, Write};
 
@@ -62,14 +62,12 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Bench(sentence) | Failure::Refused(sentence) => (exit::REFUSED, sentence),
         Failure::Interrupted(sentence) => (exit::INTERRUPTED, sentence),
         Failure::Client(error @ (Error::Broker(_) | Error::Diverged { .. })) => {
-            (exit::REFUSED, format!("{error}{}", advice(&error)))
+            (exit::REFUSED, format!("{error}{}", advice(verb, &error)))
         }
         Failure::Usage(sentence) | Failure::Client(Error::Request(sentence)) => (exit::USAGE, sentence),
         Failure::Start(sentence) => (exit::NO_CONNECTION, format!("cannot start a broker: {sentence}")),
         // A broker is there, and the error has its own advice.
-        Failure::Client(ref error @ Error::Connect { ref detail, .. }) if detail.starts_with("TLS:") => {
-            (exit::NO_CONNECTION, error.to_string())
-        }
+        Failure::Client(error) if error.is_tls_failure() => (exit::NO_CONNECTION, error.to_string()),
         Failure::Client(error @ Error::Connect { .. }) => (
             exit::NO_CONNECTION,
             format!("{error}; start a broker with `plimsoll serve`, or name another with --address"),
@@ -81,19 +79,23 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
 }
 
 /// The broker's errors name requests of the protocol. This names the commands and flags for them.
-fn advice(error: &Error) -> &'static str {
-    if error.is(Code::WrongKind) {
-        "; `plimsoll queue work` takes a work queue, and `plimsoll consume` any other group"
-    } else if error.to_string().contains("sign in first") {
-        "; on the command line, use --user"
-    } else if error.to_string().contains("* stands for all") {
-        "; on the command line, name no queue for that, and choose with --key, --text or --all"
-    } else if error.to_string().contains("RESERVE makes it") {
-        "; `plimsoll queue list` shows those that there are, and `plimsoll queue create` makes one"
-    } else if error.to_string().contains("is not a verb") {
-        "; the broker is older than this command, so upgrade it"
-    } else {
-        ""
+fn advice(verb: &str, error: &Error) -> &'static str {
+    let Error::Broker(refusal) = error else { return "" };
+    match (refusal.known(), refusal.known_cause(), verb.strip_prefix("queue ")) {
+        (_, Some(Cause::SignInRequired), _) => "; on the command line, use --user",
+        (_, Some(Cause::UnknownVerb), _) => "; the broker is older than this command, so upgrade it",
+        (Some(Code::WrongKind), ..) => {
+            "; `plimsoll queue work` takes a work queue, and `plimsoll consume` any other group"
+        }
+        (Some(Code::NoGroup), _, Some("failed" | "retry" | "discard")) => {
+            "; on the command line, name no queue for that, and choose with --key, --text or --all"
+        }
+        // These take any group.
+        (Some(Code::NoGroup), _, Some("pause" | "resume")) => "",
+        (Some(Code::NoGroup), _, Some(_)) => {
+            "; `plimsoll queue list` shows those that there are, and `plimsoll queue create` makes one"
+        }
+        _ => "",
     }
 }
 

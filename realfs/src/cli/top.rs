@@ -65,7 +65,7 @@ pub(crate) fn run(args: Args) -> i32 {
 fn top(args: Args) -> Result<(), Failure> {
     let options = Options { reply_timeout: PATIENCE, start_timeout: Duration::ZERO, ..Options::default() };
     let options = args.connection.options(options)?;
-    let mut client = Client::connect(&args.connection.address, options.clone())?;
+    let mut client = Client::connect(&args.connection.address, options.clone())?.with_causes();
     let mut ages = Ages::default();
     let first = Sample::take(&mut client, &mut ages)?;
     let address = client.current_address().to_owned();

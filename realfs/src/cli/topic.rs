@@ -9,7 +9,7 @@ use super::topic_names;
 use super::topic_settings::{Flag, flags};
 use super::topics;
 use clap::{Arg, ArgMatches, Command, Subcommand};
-use plimsoll_client::{Client, Error};
+use plimsoll_client::{Cause, Client, Error};
 use plimsoll_core::settings::{DefinitionV2, SETTINGS, Setting, SettingV2, Settings};
 use std::io::Write;
 
@@ -194,9 +194,9 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
     let existed = client.settings(Some(&args.topic)).is_ok();
     client.create_with(&args.topic, &args.words.0).map_err(|error| match error {
         // The broker's advice names requests of the protocol.
-        Error::Broker(refusal) if refusal.sentence.contains("with other settings") => Failure::Refused(format!(
+        Error::Broker(refusal) if refusal.known_cause() == Some(Cause::OtherSettings) => Failure::Refused(format!(
             "{code} topic {name} already exists, with other settings; see `plimsoll topic show {name}`, and use `plimsoll topic alter {name}`",
-            code = refusal.code,
+            code = refusal.bare_code(),
             name = args.topic
         )),
         error => error.into(),

@@ -36,7 +36,8 @@ impl Access {
     /// As [`Access::connect`], for a client that does not block.
     pub(super) async fn connect_async(&self, caller: &Caller) -> Result<AsyncClient, Refusal> {
         let (stream, options) = self.stream(format!("{}/http", caller.peer), caller.login.clone())?;
-        AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))
+        let client = AsyncClient::over(stream, BROKER, options).await.map_err(|error| Refusal::at_sign_in(&error))?;
+        Ok(client.with_causes())
     }
 
     /// As [`Access::connect`], with the error of the client.
@@ -65,7 +66,7 @@ impl Access {
 
     fn open_as(&self, peer: String, login: Option<Login>) -> Result<Client, Error> {
         let (stream, options) = self.stream(peer, login)?;
-        Client::over(stream, BROKER, options)
+        Ok(Client::over(stream, BROKER, options)?.with_causes())
     }
 
     fn stream(&self, peer: String, login: Option<Login>) -> Result<(UnixStream, Options), Error> {

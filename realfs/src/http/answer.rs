@@ -5,7 +5,7 @@ use axum::body::{Body, Bytes};
 use axum::response::{IntoResponse, Response};
 use hyper::header::{self, HeaderValue};
 use hyper::{Method, StatusCode};
-use plimsoll_client::{Code, Error};
+use plimsoll_client::{Cause, Code, Error};
 use plimsoll_core::effect::FieldValue;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -73,6 +73,7 @@ pub(super) struct Refusal {
     pub(super) status: StatusCode,
     /// The code of the broker, or of the gateway.
     pub(super) code: String,
+    pub(super) cause: Option<Cause>,
     /// The part of the request that is wrong, such as `messages[2].key`.
     pub(super) field: Option<String>,
     pub(super) sentence: String,
@@ -80,7 +81,7 @@ pub(super) struct Refusal {
 
 impl Refusal {
     pub(super) fn new(status: StatusCode, sentence: &str) -> Refusal {
-        Refusal { status, code: code_of(status).to_owned(), field: None, sentence: sentence.to_owned() }
+        Refusal { status, code: code_of(status).to_owned(), cause: None, field: None, sentence: sentence.to_owned() }
     }
 
     /// A field is wrong. An empty name stands for the whole body.
@@ -117,7 +118,8 @@ impl Refusal {
             Error::Request(_) => Refusal::new(StatusCode::BAD_REQUEST, &error.to_string()),
             Error::Broker(refused) => Refusal {
                 status: status_of(refused.known()),
-                code: refused.code.clone(),
+                code: refused.bare_code().to_owned(),
+                cause: refused.known_cause(),
                 field: None,
                 sentence: refused.sentence.clone(),
             },
@@ -136,6 +138,10 @@ pub(super) struct Problem<'a> {
     status: u16,
     /// Programs decide by it. docs/http.md lists the codes
     code: &'a str,
+    /// A special case of the code, such as `fenced`. docs/protocol.md lists the causes, and more may come
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    cause: Option<&'a str>,
     /// Says what to do
     detail: &'a str,
     /// The field or parameter that is wrong, such as `messages[2].key`
@@ -152,6 +158,7 @@ impl IntoResponse for Refusal {
             title: self.status.canonical_reason(),
             status: self.status.as_u16(),
             code: &self.code,
+            cause: self.cause.map(Cause::as_str),
             detail: &self.sentence,
             field: self.field.as_deref(),
         };

@@ -20,6 +20,7 @@ pub(super) fn refuse(mut stream: &TcpStream) -> io::Result<bool> {
         start if is_http(start) => {
             "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\n\r\nthis port requires TLS and does not serve HTTP; use the address of --http\n"
         }
+        // The client had no chance to ask for causes, so libraries know this refusal by its first words.
         _ => "ERR DENIED this port requires TLS; connect with TLS (plimsoll: --tls or --ca FILE)\n",
     };
     // The send buffer is empty, so this fails only if the client is gone.

@@ -3,7 +3,7 @@
 use super::Queue;
 use super::share::Backoff;
 use crate::context::Context;
-use crate::error::{Code, RequestError};
+use crate::error::{CodeV2, RequestErrorV2};
 use crate::format::topic_file::TopicToml;
 use crate::format::{layout, names};
 use crate::io::TaskId;
@@ -73,7 +73,9 @@ impl Queue {
         if toml == self.toml {
             return Ok(Outcome::Done(self.configured(cx, topic)));
         }
-        check_settings(cx, topic, &change.apply(QueueSettings::default()))?;
+        if let Err(error) = check_settings(cx, topic, &change.apply(QueueSettings::default())) {
+            return Ok(Outcome::Refused(error));
+        }
         let (log, id) = (self.log().shared(), op.id);
         self.alterations.spawn(cx, None, |io| async move { (id, store(io, log, toml).await) });
         Ok(Outcome::BLOCKING)
@@ -102,19 +104,23 @@ pub(in crate::partition) fn check_settings(
     cx: &Context,
     topic: &Topic,
     settings: &QueueSettings,
-) -> Result<(), RequestError> {
+) -> Result<(), RequestErrorV2> {
     let (lease_ms_max, delay_ms_max) = (cx.config.lease_ms_max, cx.config.delay_ms_max);
     let is_over = |setting, max| settings.own(setting).is_some_and(|value| value > max);
-    let what = if settings.own(QueueSetting::LeaseMs) == Some(0) || is_over(QueueSetting::LeaseMs, lease_ms_max) {
-        format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)")
-    } else if is_over(QueueSetting::RetryMs, delay_ms_max) || is_over(QueueSetting::RetryMaxMs, delay_ms_max) {
-        format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)")
-    } else if layout::is_of_dead_letters(&topic.name)
-        && (is_over(QueueSetting::MaxDeliveries, 0) || is_over(QueueSetting::ExpireMs, 0))
-    {
-        format!("topic {} has dead letters, so its queues can't have max-deliveries or expire-ms", topic.name)
-    } else {
-        return Ok(());
-    };
-    Err(RequestError::new(Code::BadRequest, format!("{what}; nothing was changed")))
+    let first_over = |these: [QueueSetting; 2], max| these.into_iter().find(|setting| is_over(*setting, max));
+    let (setting, what) =
+        if settings.own(QueueSetting::LeaseMs) == Some(0) || is_over(QueueSetting::LeaseMs, lease_ms_max) {
+            (QueueSetting::LeaseMs, format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)"))
+        } else if let Some(setting) = first_over([QueueSetting::RetryMs, QueueSetting::RetryMaxMs], delay_ms_max) {
+            (setting, format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)"))
+        } else if layout::is_of_dead_letters(&topic.name)
+            && let Some(setting) = first_over([QueueSetting::MaxDeliveries, QueueSetting::ExpireMs], 0)
+        {
+            let name = &topic.name;
+            (setting, format!("topic {name} has dead letters, so its queues can't have max-deliveries or expire-ms"))
+        } else {
+            return Ok(());
+        };
+    let code = CodeV2::BadQueueSetting(QUEUE_SETTINGS[setting as usize].name);
+    Err(RequestErrorV2::new(code, format!("{what}; nothing was changed")))
 }

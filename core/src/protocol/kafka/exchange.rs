@@ -107,7 +107,7 @@ impl Exchange {
 
     pub(super) async fn run(&self, request: Request, of_error: fn(RequestErrorV2) -> Failure) -> Outcome<Reply> {
         self.next_entry().await;
-        checked(self.client.call_v2(request).await, of_error)
+        checked(self.client.call(request).await, of_error)
     }
 
     /// Runs a request about a topic.

@@ -2,7 +2,7 @@
 
 use super::quote::quoted;
 use super::words::{Words, parse_number, parse_time};
-use crate::error::{Code, RequestError};
+use crate::error::{CodeV2, RequestErrorV2};
 use crate::format::job::{self, Due};
 use crate::format::message::Nulls;
 use crate::protocol::Attributes;
@@ -23,7 +23,7 @@ pub(super) struct Described {
 
 impl Described {
     /// Reads all remaining words.
-    pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<Described, RequestError> {
+    pub(super) fn read(words: &mut Words<'_>, takes_id: bool) -> Result<Described, RequestErrorV2> {
         let Described { mut attributes, mut nulls, mut id } = Described::default();
         let mut time = None;
         while let Some(word) = words.next() {
@@ -41,7 +41,7 @@ impl Described {
                     let header = if name == b"at" { job::AT } else { job::DELAY };
                     Due::default().add(header.as_bytes(), value).map_err(wrong)?;
                     if time.replace((header, value)).is_some() {
-                        return Err(words.wrong(format_args!("a message has one time: delay= or at=")));
+                        return Err(words.wrong(format_args!("a message has one time: delay= or at=")).into());
                     }
                     true
                 }
@@ -54,12 +54,12 @@ impl Described {
                     add_header(&mut attributes, decoded(header)?, decoded(value)?)?;
                     true
                 }
-                _ if takes_id => return Err(wrong("key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
-                _ => return Err(wrong("key=…, delay=…, at=…, sent=…, null=… or h.<name>=…")),
+                _ if takes_id => return Err(wrong("key=…, id=…, delay=…, at=…, sent=…, null=… or h.<name>=…").into()),
+                _ => return Err(wrong("key=…, delay=…, at=…, sent=…, null=… or h.<name>=…").into()),
             };
             if !is_first {
                 let name = str::from_utf8(name).unwrap_or_default();
-                return Err(words.wrong(format_args!("{name}= stands there twice")));
+                return Err(words.wrong(format_args!("{name}= stands there twice")).into());
             }
         }
         // Last, because `null=` counts the headers.
@@ -70,13 +70,13 @@ impl Described {
     }
 
     /// Fails if a part is null and has bytes, which would be lost.
-    pub(super) fn check_nulls(&self, value_bytes: usize) -> Result<(), RequestError> {
+    pub(super) fn check_nulls(&self, value_bytes: usize) -> Result<(), RequestErrorV2> {
         let is_empty = |index: &u16| self.attributes.headers.get(usize::from(*index)).is_some_and(|it| it.1.is_empty());
         if (value_bytes == 0 || !self.nulls.value) && self.nulls.headers.iter().all(is_empty) {
             return Ok(());
         }
         let sentence = "only an empty value, and headers with an empty value, can be null; headers count from 0; nothing was stored";
-        Err(RequestError::new(Code::BadRequest, sentence))
+        Err(RequestErrorV2::new(CodeV2::BadNulls, sentence))
     }
 }
 
@@ -94,19 +94,23 @@ fn parse_nulls(list: &[u8]) -> Option<Nulls> {
 }
 
 /// Fails if a frame can't hold the header.
-pub(in crate::protocol) fn add_header(to: &mut Attributes, name: Vec<u8>, value: Vec<u8>) -> Result<(), RequestError> {
+pub(in crate::protocol) fn add_header(
+    to: &mut Attributes,
+    name: Vec<u8>,
+    value: Vec<u8>,
+) -> Result<(), RequestErrorV2> {
     if name.len() > usize::from(u16::MAX) {
         let sentence = format!("a header's name has at most {} bytes, not {}", u16::MAX, name.len());
-        return Err(RequestError::new(Code::BadName, sentence));
+        return Err(RequestErrorV2::new(CodeV2::BadHeaderName, sentence));
     }
     if to.headers.len() == HEADERS_MAX {
         let sentence = format!("a message may have at most {HEADERS_MAX} headers; nothing was stored");
-        return Err(RequestError::new(Code::BadRequest, sentence));
+        return Err(RequestErrorV2::new(CodeV2::BadHeader, sentence));
     }
     if let Err(expected) = Due::default().add(&name, &value) {
         let sentence =
             format!("{} in the header {} is not {expected}; nothing was stored", quoted(&value), quoted(&name));
-        return Err(RequestError::new(Code::BadRequest, sentence));
+        return Err(RequestErrorV2::new(CodeV2::BadHeader, sentence));
     }
     to.headers.push((name, value));
     Ok(())

@@ -1,6 +1,7 @@
 //! Writes the bytes of replies. Messages are the hot path: everything is appended to one buffer, and numbers are
 //! formatted on the stack.
 
+use crate::error::{CodeV2, RequestErrorV2};
 use crate::format::layout;
 use crate::format::message::{Message, Nulls};
 use crate::metric::{Decimal, Histogram, Value};
@@ -265,6 +266,41 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
         Reply::Bye => text(out, "BYE", ""),
     }
     out.push(b'\n');
+}
+
+/// Appends an error. `with_cause`: the connection has asked for the fields that follow the code.
+pub(super) fn error(out: &mut Vec<u8>, error: &RequestErrorV2, with_cause: bool) {
+    if !with_cause {
+        return encode_reply(out, &Reply::Error(error.to_v1()));
+    }
+    text(out, "ERR ", error.code.to_v1().as_str());
+    text(out, ";cause=", cause(error.code));
+    if let CodeV2::BadQueueSetting(name) = error.code {
+        text(out, ";setting=", name);
+    }
+    if let Some(part) = error.part {
+        number(out, ";part=", part);
+    }
+    out.push(b' ');
+    out.extend(one_line(&error.sentence));
+    out.push(b'\n');
+}
+
+/// Clients compare these words, so they never change.
+fn cause(code: CodeV2) -> &'static str {
+    match code {
+        CodeV2::Fenced => "fenced",
+        CodeV2::SignInRequired => "sign-in-required",
+        CodeV2::UnknownVerb => "unknown-verb",
+        CodeV2::OtherSettings => "other-settings",
+        CodeV2::DelayTooLong => "delay-too-long",
+        CodeV2::BadQueueSetting(_) => "bad-queue-setting",
+        CodeV2::BadHeader | CodeV2::BadHeaderName => "bad-header",
+        CodeV2::BadNulls => "bad-nulls",
+        CodeV2::V1(_) | CodeV2::RedisErr | CodeV2::RedisNoGroup => "other",
+        #[cfg(test)]
+        CodeV2::Test => "other",
+    }
 }
 
 /// The reply to `ENABLE`.

@@ -36,8 +36,9 @@ pub(super) use verbs::request;
 pub use words::SKIPPED_BYTES_MAX;
 pub(super) use words::{Verb, parse_number};
 
-use crate::error::{Code, RequestError};
-use crate::protocol::features::{ENABLE, Features};
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::protocol::features::{CAUSES, DUPLICATES, ENABLE, Features, TRANSACTIONS};
+use crate::protocol::last_error::LastError;
 use crate::protocol::{
     Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request, Script, Transaction,
 };
@@ -76,7 +77,7 @@ pub(super) fn publish(
     body: Body,
     limits: &Limits,
     last_topic: &mut LastTopic,
-) -> Result<Request, RequestError> {
+) -> Result<Request, RequestErrorV2> {
     let awaited = Awaited::read(Words { verb, rest: words }, body.len(), limits, last_topic)?;
     Ok(Request::Publish(awaited.with(body, limits)?))
 }
@@ -92,6 +93,7 @@ pub struct LineCodec {
     is_inner: bool,
     last_topic: LastTopic,
     features: Features,
+    last_error: LastError,
     /// For the last request, until the session takes it.
     script: Option<Script>,
 }
@@ -139,8 +141,19 @@ impl Codec for LineCodec {
         self.script.take()
     }
 
+    fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
+        self.last_error.widen(error)
+    }
+
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
-        encode_reply(out, reply);
+        match reply {
+            Reply::Error(error) => self.encode_error(out, &error.clone().into()),
+            _ => encode_reply(out, reply),
+        }
+    }
+
+    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestErrorV2) {
+        encode::error(out, error, self.features.causes);
     }
 
     fn encode_duplicate(&self, out: &mut Vec<u8>, reply: &Reply) {
@@ -166,6 +179,7 @@ impl LineCodec {
             is_inner: false,
             last_topic: LastTopic::default(),
             features: Features::default(),
+            last_error: LastError::default(),
             script: None,
         }
     }
@@ -221,7 +235,7 @@ impl LineCodec {
                         self.state = State::Broken;
                         return Next::Broken(transaction::cut_off());
                     }
-                    return self.parts(level, &body).map_or_else(Next::Refused, Next::Request);
+                    return self.parts(level, &body).map_or_else(|error| self.refuse(error), Next::Request);
                 }
                 State::Body { .. } => {
                     let State::Body { awaited, length } = mem::replace(&mut self.state, LINE_BEGINS) else {
@@ -233,7 +247,7 @@ impl LineCodec {
                     }
                     return match awaited.with(body, &self.limits) {
                         Ok(publish) => Next::Request(Request::Publish(publish)),
-                        Err(error) => Next::Refused(error),
+                        Err(error) => self.refuse(error),
                     };
                 }
                 State::RefusedBody { verb, left } => {
@@ -312,19 +326,28 @@ impl LineCodec {
             return Some(Next::Refused(no_quiet()));
         }
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
-            let enabled = self.features.enable(rest.split(|byte| *byte == b' '));
+            let enabled = self.features.enable(&[DUPLICATES, TRANSACTIONS, CAUSES], rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
         }
         if let Some(failed) = failed::read(verb, rest) {
             return Some(failed.map_or_else(Next::Refused, |failed| {
-                self.script = Some(failed.script(encode_reply));
+                let with_cause = self.features.causes;
+                self.script = Some(failed.script(move |out, result| match result {
+                    Ok(reply) => encode_reply(out, &reply),
+                    Err(error) => encode::error(out, &error, with_cause),
+                }));
                 Next::Answered(Vec::new())
             }));
         }
         Some(match verbs::request(verb, rest) {
             Ok(request) => Next::Request(request),
-            Err(error) => Next::Refused(error),
+            Err(error) if verb.is_empty() || has_verb(verb) => Next::Refused(error),
+            Err(error) => self.refuse(RequestErrorV2::new(CodeV2::UnknownVerb, error.sentence)),
         })
+    }
+
+    fn refuse(&mut self, error: RequestErrorV2) -> Next {
+        Next::Refused(self.last_error.narrow(error))
     }
 
     /// Handles a line that has a body. If the line has an error, but says how long the body is, the codec can skip the
@@ -339,11 +362,13 @@ impl LineCodec {
             let awaited = Awaited::read(words, length, &self.limits, &mut self.last_topic);
             awaited.map(|awaited| State::Body { awaited: Box::new(awaited), length })
         } else if mem::take(&mut self.quiet) {
-            Err(no_quiet())
+            Err(no_quiet().into())
         } else if self.is_inner {
-            Err(RequestError::new(Code::BadRequest, Transaction::VERBS))
+            Err(RequestErrorV2::new(Code::BadRequest, Transaction::VERBS))
         } else {
-            transaction::line(words, length, &self.limits).map(|level| State::Parts { level, length })
+            transaction::line(words, length, &self.limits)
+                .map(|level| State::Parts { level, length })
+                .map_err(Into::into)
         };
         match awaited {
             Ok(state) => {
@@ -352,22 +377,22 @@ impl LineCodec {
             }
             Err(error) => {
                 self.state = State::RefusedBody { verb, left: length };
-                Some(Next::Refused(error))
+                Some(self.refuse(error))
             }
         }
     }
 
     /// Reads the body of a transaction.
-    fn parts(&self, level: Level, body: &Body) -> Result<Request, RequestError> {
+    fn parts(&self, level: Level, body: &Body) -> Result<Request, RequestErrorV2> {
         let (mut inner, mut input) = (LineCodec { is_inner: true, ..LineCodec::new(self.limits) }, Input::default());
         body.pieces().iter().for_each(|piece| input.push(piece.clone()));
         transaction::body(level, || {
             let next = (!input.is_empty()).then(|| inner.next_with_reply(&mut input));
-            if inner.quiet {
-                Some(Next::Refused(RequestError::new(Code::BadRequest, "a part can't be QUIET")))
-            } else {
-                next
-            }
+            Some(match next? {
+                _ if inner.quiet => Err(RequestErrorV2::new(Code::BadRequest, "a part can't be QUIET")),
+                Next::Refused(error) => Err(inner.widen(error)),
+                next => Ok(next),
+            })
         })
     }
 

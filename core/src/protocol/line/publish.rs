@@ -4,7 +4,7 @@ use super::attributes::Described;
 use super::names::{Form, LastTopic};
 use super::transaction;
 use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, parse_number, split_word};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestError, RequestErrorV2};
 use crate::format::message::Batch;
 use crate::protocol::{Attributes, Body, Content, Level, Limits, Publish, TopicRef};
 use alloc::format;
@@ -93,7 +93,7 @@ impl Awaited {
         bytes: usize,
         limits: &Limits,
         last: &mut LastTopic,
-    ) -> Result<Awaited, RequestError> {
+    ) -> Result<Awaited, RequestErrorV2> {
         let verb = words.verb;
         let topic = words.next_if_topic().map_or(Ok(None), |name| last.or_new(name, Form::Escaped))?;
         let level = words.level()?;
@@ -116,7 +116,7 @@ impl Awaited {
     }
 
     /// Completes the publish with its body.
-    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestError> {
+    pub(super) fn with(self, body: Body, limits: &Limits) -> Result<Publish, RequestErrorV2> {
         let Awaited { verb, topic, level, id, messages } = self;
         let content = match messages {
             Expected::One(Described { attributes, nulls, .. }) => Content::message(attributes, &nulls, body, id),
@@ -166,7 +166,7 @@ fn batch(
     has_attributes: bool,
     id: Option<(u64, u32)>,
     limits: &Limits,
-) -> Result<Batch, RequestError> {
+) -> Result<Batch, RequestErrorV2> {
     let mut rest = body.reader();
     let mut batch = Batch::with_capacity(body.len() + count as usize + 12);
     for at in 1..=count {
@@ -178,8 +178,9 @@ fn batch(
             described = Described::read(&mut Words { verb, rest: &text }, false)?;
         }
         let bytes = rest.sized().ok_or_else(cut_off)?;
-        (described.check_nulls(bytes).and_then(|()| check_size(&described.attributes, bytes, limits)))
-            .map_err(|error| RequestError::new(error.code, format!("message {at} of the batch: {}", error.sentence)))?;
+        (described.check_nulls(bytes).and_then(|()| Ok(check_size(&described.attributes, bytes, limits)?))).map_err(
+            |error| RequestErrorV2::new(error.code, format!("message {at} of the batch: {}", error.sentence)),
+        )?;
         // The id belongs to the whole batch. It is stored with the first message.
         let head = described.attributes.head(id.filter(|_| at == 1));
         batch.push_with_nulls(&head, &described.nulls, bytes, |out| {
@@ -188,7 +189,7 @@ fn batch(
     }
     match rest.left() {
         0 => Ok(batch),
-        left => Err(verb.wrong(format_args!("{left} bytes are left behind message {count}, the last"))),
+        left => Err(verb.wrong(format_args!("{left} bytes are left behind message {count}, the last")).into()),
     }
 }
 

@@ -5,8 +5,9 @@ use super::encode::{Dialect, Write};
 use super::fields::LastField;
 use super::multi::{self, Multi, Part, Step};
 use super::streams::{self, Add, Setup};
-use crate::error::{Code, RequestError};
-use crate::protocol::features::{ENABLE, Features};
+use crate::error::{Code, RequestError, RequestErrorV2};
+use crate::protocol::features::{DUPLICATES, ENABLE, Features, TRANSACTIONS};
+use crate::protocol::last_error::LastError;
 use crate::protocol::line::names;
 use crate::protocol::line::{self, LastTopic, Verb, parse_number, quoted};
 use crate::protocol::{
@@ -24,7 +25,7 @@ const LINE_BYTES_KEPT: usize = 512;
 /// The most bytes of a client's name.
 const NAME_BYTES_MAX: usize = 100;
 
-type Read = fn(&mut Commands, Strings<'_>) -> Result<Meaning, RequestError>;
+type Read = fn(&mut Commands, Strings<'_>) -> Result<Meaning, RequestErrorV2>;
 
 /// The commands that concern the connection, as the clients of Redis expect them.
 static COMMANDS: [(&str, Read); 10] = [
@@ -33,7 +34,7 @@ static COMMANDS: [(&str, Read); 10] = [
         let (user, password) = match strings.collect::<Vec<_>>()[..] {
             [password] => (&b"default"[..], password),
             [user, password] => (user, password),
-            _ => return Err(RequestError::new(Code::BadRequest, "expected AUTH [<user>] <password>")),
+            _ => return Err(RequestErrorV2::new(Code::BadRequest, "expected AUTH [<user>] <password>")),
         };
         sign_in(user, password).map(Meaning::Request)
     }),
@@ -42,7 +43,7 @@ static COMMANDS: [(&str, Read); 10] = [
     ("COMMAND", |_, _| Ok(answer(|out| out.array(0)))),
     ("ECHO", |_, mut strings| Ok(answer(|out| out.bulk(strings.next().unwrap_or_default())))),
     (ENABLE, |commands, strings| {
-        let names = commands.features.enable(strings)?;
+        let names = commands.features.enable(&[DUPLICATES, TRANSACTIONS], strings)?;
         Ok(answer(|out| {
             out.array(names.len() as u64);
             names.iter().for_each(|name| out.simple(name));
@@ -106,7 +107,7 @@ static REFUSED: [(&[&str], &str); 8] = [
 const XADD: &str = "XADD";
 
 /// Appends the words of a publish to a line, as the line protocol has them behind the verb, and returns the body.
-type ReadPublish = fn(&mut Vec<u8>, &Bytes, Strings<'_>) -> Result<Body, RequestError>;
+type ReadPublish = fn(&mut Vec<u8>, &Bytes, Strings<'_>) -> Result<Body, RequestErrorV2>;
 
 /// The verbs that publish. Here they have another usage than in the line protocol, because an argument can hold any bytes.
 static PUBLISHES: [(Verb, ReadPublish); 2] = [
@@ -142,6 +143,7 @@ pub(super) struct Commands {
     pub(super) dialect: Dialect,
     pub(super) features: Features,
     pub(super) multi: Multi,
+    pub(super) last_error: LastError,
     /// For the last command, until the session takes it.
     pub(super) script: Option<Script>,
     /// What the client calls itself.
@@ -160,6 +162,7 @@ impl Commands {
             dialect,
             features: Features::default(),
             multi: Multi::default(),
+            last_error: LastError::default(),
             script: None,
             name: Vec::new(),
             last_topic: LastTopic::default(),
@@ -194,7 +197,7 @@ impl Commands {
                 Next::Answered(Vec::new())
             }
             Ok(Meaning::Reply(reply)) => Next::Answered(reply),
-            Err(error) => Next::Refused(error),
+            Err(error) => Next::Refused(self.last_error.narrow(error)),
         })
     }
 
@@ -219,7 +222,7 @@ impl Commands {
 
     /// What a command means on its own. `strings` are those behind its name.
     #[inline]
-    fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestError> {
+    fn meaning(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Result<Meaning, RequestErrorV2> {
         let is_name = |other: &str| name.eq_ignore_ascii_case(other.as_bytes());
         if is_name(XADD) {
             Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))
@@ -232,7 +235,7 @@ impl Commands {
             meaning
         } else if let Some((_, reason)) = REFUSED.iter().find(|(names, _)| names.iter().any(|name| is_name(name))) {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
-            Err(RequestError::new(Code::BadRequest, format!("{name} is not supported: {reason}")))
+            Err(RequestErrorV2::new(Code::BadRequest, format!("{name} is not supported: {reason}")))
         } else if line::has_verb(name) {
             request(name, strings, self.dialect)
         } else {
@@ -245,7 +248,7 @@ impl Commands {
     }
 
     /// What an XADD or XACK means in a transaction.
-    fn part(&mut self, command: &Bytes) -> Result<Part, RequestError> {
+    fn part(&mut self, command: &Bytes) -> Result<Part, RequestErrorV2> {
         let mut strings = Strings::of(command);
         let name = strings.next().unwrap_or_default();
         if !name.eq_ignore_ascii_case(XADD.as_bytes()) {
@@ -256,7 +259,9 @@ impl Commands {
         }
         match Add::parse(command, strings, &self.limits, (&mut self.last_topic, &mut self.last_field))? {
             Add { publish, trim, creates: true } => Ok(Part::Request(Request::Publish(publish), trim)),
-            _ => Err(RequestError::new(Code::BadRequest, "NOMKSTREAM is not supported after MULTI: ask EXISTS before")),
+            _ => {
+                Err(RequestErrorV2::new(Code::BadRequest, "NOMKSTREAM is not supported after MULTI: ask EXISTS before"))
+            }
         }
     }
 
@@ -280,13 +285,18 @@ impl Commands {
     }
 
     /// `None`: the command is no publish.
-    fn publish(&mut self, command: &Bytes, name: &[u8], strings: Strings<'_>) -> Option<Result<Request, RequestError>> {
+    fn publish(
+        &mut self,
+        command: &Bytes,
+        name: &[u8],
+        strings: Strings<'_>,
+    ) -> Option<Result<Request, RequestErrorV2>> {
         let (verb, read) = PUBLISHES.iter().find(|(verb, _)| name.eq_ignore_ascii_case(verb.name.as_bytes()))?;
         if name.len() == PUBLISHES[0].0.name.len()
             && let Some(ValueAlone { topic, level, value }) = value_alone(strings.clone())
         {
             let topic = topic.map_or(Ok(None), |name| self.last_topic.or_new(name, names::Form::Raw));
-            return Some(topic.and_then(|topic| {
+            return Some(topic.map_err(RequestErrorV2::from).and_then(|topic| {
                 let (attributes, value) = (Attributes::default(), Body::from(command.slice_ref(value)));
                 line::check_size(&attributes, value.len(), &self.limits)?;
                 Ok(Request::Publish(Publish {
@@ -307,7 +317,7 @@ impl Commands {
     }
 
     /// `HELLO [<version> [AUTH <user> <password>] [SETNAME <name>]]`
-    fn hello(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestError> {
+    fn hello(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestErrorV2> {
         let version = match strings.next() {
             None => self.dialect.version,
             Some(b"2") => 2,
@@ -323,7 +333,7 @@ impl Commands {
                 self.set_name(strings.next().unwrap_or_default())?;
             } else {
                 let sentence = format!("{} is not AUTH or SETNAME", quoted(option));
-                return Err(RequestError::new(Code::BadRequest, sentence));
+                return Err(RequestErrorV2::new(Code::BadRequest, sentence));
             }
         }
         (self.dialect.version, self.dialect.greets) = (version, request.is_some());
@@ -333,7 +343,7 @@ impl Commands {
         })
     }
 
-    fn client(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestError> {
+    fn client(&mut self, mut strings: Strings<'_>) -> Result<Meaning, RequestErrorV2> {
         let subcommand = strings.next().unwrap_or_default();
         Ok(match &subcommand.to_ascii_uppercase()[..] {
             b"ID" => answer(|out| out.integer(self.dialect.connection)),
@@ -351,10 +361,10 @@ impl Commands {
         })
     }
 
-    fn set_name(&mut self, name: &[u8]) -> Result<(), RequestError> {
+    fn set_name(&mut self, name: &[u8]) -> Result<(), RequestErrorV2> {
         if name.len() > NAME_BYTES_MAX {
             let sentence = format!("the name of a client has at most {NAME_BYTES_MAX} bytes");
-            return Err(RequestError::new(Code::BadName, sentence));
+            return Err(RequestErrorV2::new(Code::BadName, sentence));
         }
         self.name = name.into();
         Ok(())
@@ -362,21 +372,24 @@ impl Commands {
 }
 
 /// Reads a request that has the same words as in the line protocol.
-fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect) -> Result<Meaning, RequestError> {
+fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect) -> Result<Meaning, RequestErrorV2> {
     let mut line = Vec::new();
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
     match line::read_failed(name, &line) {
-        Some(failed) => Ok(Meaning::Script(failed?.script(move |out, reply| dialect.encode(out, reply)))),
-        None => line::request(name, &line).map(Meaning::Request),
+        Some(failed) => Ok(Meaning::Script(failed?.script(move |out, result| match result {
+            Ok(reply) => dialect.encode(out, &reply),
+            Err(error) => out.refusal(&error),
+        }))),
+        None => Ok(Meaning::Request(line::request(name, &line)?)),
     }
 }
 
-fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestError> {
+fn sign_in(user: &[u8], password: &[u8]) -> Result<Request, RequestErrorV2> {
     let mut line = Vec::new();
     // An error must not show the word: it can be a part of a password.
-    word(&mut line, user).map_err(|error| RequestError::new(error.code, "this can't be the name of a user"))?;
+    word(&mut line, user).map_err(|error| RequestErrorV2::new(error.code, "this can't be the name of a user"))?;
     line.extend_from_slice(password);
-    line::request(b"AUTH", &line)
+    Ok(line::request(b"AUTH", &line)?)
 }
 
 fn number(line: &mut Vec<u8>, number: usize) {
@@ -385,7 +398,7 @@ fn number(line: &mut Vec<u8>, number: usize) {
 }
 
 /// Appends the topic, if there is one, and the level. A topic can have an `@` before it.
-fn topic_and_level(line: &mut Vec<u8>, strings: &mut Strings<'_>) -> Result<(), RequestError> {
+fn topic_and_level(line: &mut Vec<u8>, strings: &mut Strings<'_>) -> Result<(), RequestErrorV2> {
     let mut next = strings.next().unwrap_or_default();
     if Level::parse(next).is_none() {
         line.push(b'@');
@@ -413,7 +426,7 @@ fn value_alone(mut strings: Strings<'_>) -> Option<ValueAlone<'_>> {
 }
 
 /// The words are those of a PUBN, and the value is its body.
-fn message(line: &mut Vec<u8>, command: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestError> {
+fn message(line: &mut Vec<u8>, command: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestErrorV2> {
     topic_and_level(line, &mut strings)?;
     let value = strings.next().unwrap_or_default();
     number(line, value.len());
@@ -431,7 +444,7 @@ fn message(line: &mut Vec<u8>, command: &Bytes, mut strings: Strings<'_>) -> Res
 }
 
 /// With `META` at the end there are two strings for each message: its attributes, as in the line protocol, and its value.
-fn batch(line: &mut Vec<u8>, _: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestError> {
+fn batch(line: &mut Vec<u8>, _: &Bytes, mut strings: Strings<'_>) -> Result<Body, RequestErrorV2> {
     topic_and_level(line, &mut strings)?;
     let count = strings.next().unwrap_or_default();
     word(line, count)?;
@@ -442,7 +455,7 @@ fn batch(line: &mut Vec<u8>, _: &Bytes, mut strings: Strings<'_>) -> Result<Body
     let of_messages = if strings.len() > with_attributes { with_attributes } else { count };
     let Some((messages, options)) = strings.split_at_checked(of_messages) else {
         let sentence = format!("{count} messages are announced, and there are {}", strings.len());
-        return Err(RequestError::new(Code::BadRequest, sentence));
+        return Err(RequestErrorV2::new(Code::BadRequest, sentence));
     };
     let mut body = Vec::with_capacity(messages.iter().map(|string| 4 + string.len()).sum());
     for string in messages {

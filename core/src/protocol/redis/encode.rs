@@ -1,6 +1,6 @@
 //! Writes replies in the form of Redis. Where the line protocol has lines of `name=value`, there are maps with the same names.
 
-use crate::error::RequestError;
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::message::Message;
 use crate::format::{layout, names};
 use crate::protocol::line;
@@ -30,6 +30,19 @@ pub(super) trait Write {
         id[..digits.len()].copy_from_slice(digits);
         id[digits.len()..][..2].copy_from_slice(b"-1");
         self.bulk(&id[..digits.len() + 2]);
+    }
+
+    /// The reply to a command that was refused.
+    fn refusal(&mut self, error: &RequestErrorV2) {
+        match error.code {
+            CodeV2::RedisErr => self.error("ERR", &error.sentence),
+            CodeV2::RedisNoGroup => self.error("NOGROUP", &error.sentence),
+            // Clients know these words of Redis, and connect again later.
+            CodeV2::V1(Code::TooManyConnections) => {
+                self.error("ERR", &alloc::format!("max number of clients reached: {}", error.sentence));
+            }
+            code => self.error(code.to_v1().as_str(), &error.sentence),
+        }
     }
 
     /// The reply to an EXEC of which nothing was done.
@@ -67,9 +80,6 @@ impl Write for Vec<u8> {
     }
 }
 
-/// An error whose sentence begins with one of these is in the words of Redis, and is written without its code.
-pub(super) const WORDS: [&str; 2] = ["ERR", "NOGROUP"];
-
 /// The names of the words in a line that have none there.
 static UNNAMED: [(&[u8], &[&str]); 4] = [
     (b"METRIC", &["kind"]),
@@ -94,14 +104,7 @@ impl Dialect {
     pub(super) fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
         match reply {
             Reply::Published { offset, level, batch } => published(out, *offset, *level, *batch, false),
-            // Clients know these words of Redis, and connect again later.
-            Reply::Error(error) if error.code == crate::error::Code::TooManyConnections => {
-                out.error("ERR", &alloc::format!("max number of clients reached: {}", error.sentence));
-            }
-            Reply::Error(error) => match error.sentence.split_once(' ').filter(|(word, _)| WORDS.contains(word)) {
-                Some((word, rest)) => out.error(word, rest),
-                None => out.error(error.code.as_str(), &error.sentence),
-            },
+            Reply::Error(error) => out.refusal(&error.clone().into()),
             Reply::Acked { committed: number, level: Some(level) }
             | Reply::Confirmed { count: number, level: Some(level) } => {
                 out.array(2);

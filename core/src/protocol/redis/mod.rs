@@ -19,7 +19,7 @@ mod streams;
 #[cfg(test)]
 mod tests;
 
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::journal::PENDING_CEILING;
 use crate::protocol::line::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX, parse_number, quoted};
 use crate::protocol::{Codec, Content, Form, Input, Level, Limits, Next, Publish, Reply, Request, Script};
@@ -27,6 +27,7 @@ use alloc::format;
 use alloc::vec::Vec;
 use arguments::{Strings, checked_string, short_head};
 use commands::{Commands, QUIET};
+use encode::Write;
 pub use form::{Reader, StreamForm};
 
 /// Longer than any valid `*<number>` or `$<number>` with its line break.
@@ -83,7 +84,7 @@ impl Codec for RedisCodec {
                 Ok(None) => {}
                 Err(error) => {
                     self.state = State::Broken;
-                    return Next::Broken(error);
+                    return Next::Broken(self.commands.last_error.narrow(error));
                 }
             }
         }
@@ -102,7 +103,21 @@ impl Codec for RedisCodec {
     }
 
     fn encode(&self, out: &mut Vec<u8>, reply: &Reply) {
+        // A program that drives the codec itself may not know `widen`.
+        if let Reply::Error(error) = reply
+            && let Some(whole) = self.commands.last_error.get(error)
+        {
+            return out.refusal(whole);
+        }
         self.commands.dialect.encode(out, reply);
+    }
+
+    fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
+        self.commands.last_error.widen(error)
+    }
+
+    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestErrorV2) {
+        out.refusal(error);
     }
 
     fn encode_as(&self, out: &mut Vec<u8>, reply: &Reply, form: &Form) {
@@ -134,8 +149,8 @@ impl RedisCodec {
     }
 
     /// Reads the next part of the input. `None`: there is more to read.
-    fn step(&mut self, input: &mut Input) -> Result<Option<Next>, RequestError> {
-        const NEED_MORE: Result<Option<Next>, RequestError> = Ok(Some(Next::NeedMore));
+    fn step(&mut self, input: &mut Input) -> Result<Option<Next>, RequestErrorV2> {
+        const NEED_MORE: Result<Option<Next>, RequestErrorV2> = Ok(Some(Next::NeedMore));
         match self.state {
             State::Array => {
                 if let Some(end) = self.whole_command(input.first_piece()) {
@@ -166,7 +181,7 @@ impl RedisCodec {
                     self.state = State::Inline { scanned: input.len() };
                     NEED_MORE
                 }
-                _ => Err(RequestError::new(Code::BadRequest, "ERR Protocol error: too big inline request")),
+                _ => Err(RequestErrorV2::new(CodeV2::RedisErr, "Protocol error: too big inline request")),
             },
             State::Strings { left: 0, end, .. } => {
                 self.state = State::Array;
@@ -192,7 +207,7 @@ impl RedisCodec {
                 let mut line_break = [0; 2];
                 input.peek_at(end - 2, &mut line_break);
                 if line_break != *b"\r\n" {
-                    return Err(unexpected("a line break after the string", &line_break));
+                    return Err(unexpected("a line break after the string", &line_break).into());
                 }
                 self.state = State::Strings { count, left: left - 1, end };
                 Ok(None)

@@ -23,9 +23,9 @@ mod words;
 pub(super) use add::{Add, Trim};
 
 use super::arguments::{Meaning, Strings};
-use super::encode::Dialect;
+use super::encode::{Dialect, Write};
 use super::form::StreamForm;
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestErrorV2};
 use crate::protocol::script::{Client, Order};
 use crate::protocol::{Form, Level, Reply, Request, Script, TopicStatus};
 use alloc::boxed::Box;
@@ -41,7 +41,7 @@ pub(super) struct Setup {
     pub(super) lease_ms: u64,
 }
 
-type Parsed = Result<Meaning, RequestError>;
+type Parsed = Result<Meaning, RequestErrorV2>;
 type Parse = fn(Setup, &mut Words<'_>) -> Parsed;
 
 /// All commands but XADD, with the fewest arguments that each takes.
@@ -89,13 +89,13 @@ pub(super) fn in_form(request: Request, form: StreamForm) -> Meaning {
     Meaning::InForm(request, Form::Stream(Box::new(form)))
 }
 
-fn refuse<T>(what: &str, why: &str) -> Result<T, RequestError> {
-    Err(RequestError::new(Code::BadRequest, format!("{what} is not supported: {why}")))
+fn refuse<T>(what: &str, why: &str) -> Result<T, RequestErrorV2> {
+    Err(RequestErrorV2::new(Code::BadRequest, format!("{what} is not supported: {why}")))
 }
 
-/// An error in the words of Redis, because programs test for them. It begins with one of [`WORDS`](super::encode::WORDS).
-fn error_of_redis(text: impl Into<alloc::string::String>) -> RequestError {
-    RequestError::new(Code::BadRequest, text)
+/// An error in the words of Redis, because programs test for them.
+fn error_of_redis(text: impl Into<alloc::string::String>) -> RequestErrorV2 {
+    RequestErrorV2::new(CodeV2::RedisErr, text)
 }
 
 /// A running command.
@@ -106,7 +106,7 @@ pub(super) struct Run {
 }
 
 /// A command that sees what all earlier ones have done. `body` appends its reply.
-fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static) -> Parsed {
+fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestErrorV2> + 'static) -> Parsed {
     Ok(script_in(Order::Alone, setup, body))
 }
 
@@ -114,7 +114,7 @@ fn script(setup: Setup, body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(),
 fn script_keeping(
     bytes: usize,
     setup: Setup,
-    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestErrorV2> + 'static,
 ) -> Parsed {
     Ok(match script_in(Order::Alone, setup, body) {
         Meaning::Script(script) => Meaning::Script(script.keeping(bytes)),
@@ -125,13 +125,13 @@ fn script_keeping(
 pub(super) fn script_in(
     order: Order,
     Setup { dialect, lease_ms }: Setup,
-    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestError> + 'static,
+    body: impl AsyncFnOnce(&Run, &mut Vec<u8>) -> Result<(), RequestErrorV2> + 'static,
 ) -> Meaning {
     Meaning::Script(Script::new(order, async move |client| {
         let mut out = Vec::new();
         if let Err(error) = body(&Run { client, dialect, lease_ms }, &mut out).await {
             out.clear();
-            dialect.encode(&mut out, &Reply::Error(error));
+            out.refusal(&error);
         }
         out
     }))
@@ -152,7 +152,7 @@ impl Extent {
 
 impl Run {
     /// `None`: there is no such stream.
-    async fn extent(&self, key: &Key) -> Result<Option<Extent>, RequestError> {
+    async fn extent(&self, key: &Key) -> Result<Option<Extent>, RequestErrorV2> {
         match unless(Code::NoTopic, self.client.call(Request::Status { topic: key.topic.clone() }).await)? {
             Some(Reply::Status(status)) => Ok(Some(Extent::of(&status))),
             _ => Ok(None),
@@ -161,9 +161,9 @@ impl Run {
 }
 
 /// Turns the error with this code into `None`.
-fn unless<T>(code: Code, result: Result<T, RequestError>) -> Result<Option<T>, RequestError> {
+fn unless<T>(code: Code, result: Result<T, RequestErrorV2>) -> Result<Option<T>, RequestErrorV2> {
     match result {
-        Err(error) if error.code == code => Ok(None),
+        Err(error) if error.is(code) => Ok(None),
         result => result.map(Some),
     }
 }

@@ -129,10 +129,10 @@ fn errors_say_what_to_do() {
         (words("WATCH k"), "BAD_REQUEST WATCH is not supported: an XACK after MULTI"),
         (words("TX DURABLE 5"), "BAD_REQUEST TX is not supported: it needs the line protocol; use MULTI"),
         (words("xadd s 5-1 a b"), "BAD_REQUEST an id of your own is not supported: the broker gives each message"),
-        (words("XADD s * a"), "BAD_REQUEST ERR wrong number of arguments for 'xadd' command"),
+        (words("XADD s * a"), "BAD_REQUEST wrong number of arguments for 'xadd' command"),
         (words("XADD s * redis-field b"), "BAD_REQUEST a field 'redis-field' is not supported"),
-        (words("XREAD STREAMS a b 0"), "BAD_REQUEST ERR Unbalanced list of streams: name 1 to 10000 streams"),
-        (words("XREAD STREAMS a x"), "BAD_REQUEST ERR Invalid stream ID specified as stream command argument: 'x'"),
+        (words("XREAD STREAMS a b 0"), "BAD_REQUEST Unbalanced list of streams: name 1 to 10000 streams"),
+        (words("XREAD STREAMS a x"), "BAD_REQUEST Invalid stream ID specified as stream command argument: 'x'"),
         (words("XCLAIM s g c 5 7-1 IDLE 5"), "BAD_REQUEST IDLE in XCLAIM is not supported"),
         (words("EVAL x 0"), "BAD_REQUEST EVAL is not supported: there is no Lua"),
         (words("WAITAOF 1 1 0"), "BAD_REQUEST WAITAOF with replicas is not supported: use FORCE REPLICATED"),
@@ -333,4 +333,17 @@ proptest! {
         let bytes = commands.concat();
         prop_assert_eq!(decode(&bytes), decode_with(&mut RedisCodec::new(LIMITS, 7), bytes.chunks(1)));
     }
+}
+
+#[test]
+fn an_error_of_redis_keeps_its_word_with_and_without_widen() {
+    let (mut codec, mut input) = (RedisCodec::new(LIMITS, 1), Input::default());
+    input.push(words("XLEN").into());
+    let Next::Refused(error) = codec.next(&mut input) else { panic!("it lacks an argument") };
+    let (mut released, mut widened) = (Vec::new(), Vec::new());
+    codec.encode(&mut released, &Reply::Error(error.clone()));
+    let error = codec.widen(error);
+    codec.encode_error(&mut widened, &error);
+    assert_eq!(released, b"-ERR wrong number of arguments for 'xlen' command\r\n");
+    assert_eq!(widened, released);
 }

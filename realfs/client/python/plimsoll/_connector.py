@@ -55,7 +55,7 @@ class Connector:
             trust = 'pass tls=ssl.create_default_context(cafile="cert.pem") with that certificate or its CA'
             advice = trust if error.verify_code in UNTRUSTED else "it must be valid now and have this host in subjectAltName"
             return f"the broker's certificate was rejected ({error.verify_message}); {advice}"
-        if "CERTIFICATE_REQUIRED" in str(error):
+        if _lacks_certificate(error):
             return "the broker requires a client certificate; call load_cert_chain on the TLS context"
         if _is_unknown_client(error):
             return "the broker refuses the client certificate; it must be signed by a CA in --tls-client-ca"
@@ -116,16 +116,25 @@ def reply(call: Call[T], timeout: float) -> Steps[T]:
 
 def is_permanent(error: Exception) -> bool:
     """Another attempt would not correct a password or the settings for TLS."""
-    is_misconfigured = isinstance(error, (ssl.SSLCertVerificationError, TlsRequired)) or "CERTIFICATE_REQUIRED" in str(error)
+    is_misconfigured = isinstance(error, (ssl.SSLCertVerificationError, TlsRequired)) or _lacks_certificate(error)
     return is_misconfigured or _is_unknown_client(error) or _is_not_tls(error) or _is_denied(error)
 
 
+def _tls_reason(error: BaseException) -> object:
+    """OpenSSL's name for the error, or None."""
+    return getattr(error, "reason", None) if isinstance(error, ssl.SSLError) else None
+
+
+def _lacks_certificate(error: Exception) -> bool:
+    return _tls_reason(error) == "TLSV13_ALERT_CERTIFICATE_REQUIRED"
+
+
 def _is_unknown_client(error: Exception) -> bool:
-    return isinstance(error, ssl.SSLError) and "ALERT_UNKNOWN_CA" in str(error)
+    return _tls_reason(error) == "TLSV1_ALERT_UNKNOWN_CA"
 
 
 def _is_not_tls(error: Exception) -> bool:
-    return isinstance(error, ssl.SSLError) and "WRONG_VERSION_NUMBER" in str(error)
+    return _tls_reason(error) == "WRONG_VERSION_NUMBER"
 
 
 def _is_denied(error: Exception) -> bool:

@@ -1,6 +1,10 @@
 """What can go wrong with a request."""
 
+from __future__ import annotations
+
 from typing import Any
+
+from . import _legacy_sentences
 
 
 class PlimsollError(Exception):
@@ -27,17 +31,24 @@ class Refused(PlimsollError):
     """The broker has refused the request, and done nothing of it. Programs decide by the code; docs/protocol.md lists all codes.
 
     `HALTED` is the exception: the request was carried out, or not.
+
+    `cause` is a special case of the code, such as "fenced", or None. `part_index` is the index of the refused part of a transaction.
     """
 
     def __init__(self, code: str, sentence: str) -> None:
+        code, *words = code.split(";")
+        fields = dict(word.partition("=")[::2] for word in words)
         super().__init__(f"{code} {sentence}")
         self.code = code
         self.sentence = sentence
+        cause = fields.get("cause") or _legacy_sentences.cause(code, sentence)
+        self.cause = None if cause == "other" else cause
+        self.part_index = int(fields["part"]) - 1 if "part" in fields else None
 
     @property
     def is_fenced(self) -> bool:
         """Whether the broker has halted because another one has taken over."""
-        return self.code == "HALTED" and self.sentence.startswith("fenced:")
+        return self.cause == "fenced"
 
 
 class LevelNotReached(PlimsollError):

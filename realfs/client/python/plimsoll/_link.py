@@ -10,11 +10,10 @@ from typing import Any, Callable, Generic, TypeVar
 
 from ._connection import Address
 from ._errors import PlimsollError, Refused
+from ._legacy_sentences import requires_tls
 from ._protocol import Buffer, Group, Level, Published, Request
 
 T = TypeVar("T")
-TLS_REQUIRED = (b"ERR DENIED this port requires TLS", b"\x15\x03")
-"""How a TLS port answers a plain request. An older broker sends a TLS alert."""
 
 
 class TlsRequired(ConnectionError):
@@ -91,7 +90,7 @@ class Link(ABC):
         return call
 
     def feed(self, data: bytes) -> None:
-        if not self.received_at and data.startswith(TLS_REQUIRED):
+        if not self.received_at and requires_tls(data):
             self.fail(TlsRequired("this port requires TLS; pass tls=ssl.create_default_context()"))
             return
         self.received_at = time.monotonic()

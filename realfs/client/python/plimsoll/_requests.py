@@ -210,7 +210,7 @@ def is_healthy() -> Request[bool]:
 
 
 def enable_features() -> Request[None]:
-    enable = ask("ENABLE", None, ["duplicates", "transactions"], "ENABLED", lambda text: text.split(" "))
+    enable = ask("ENABLE", None, ["duplicates", "transactions", "causes"], "ENABLED", lambda text: text.split(" "))
 
     def reply(buffer: Buffer) -> Generator[None, None, None]:
         try:

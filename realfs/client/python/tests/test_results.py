@@ -9,7 +9,19 @@ import subprocess
 import tempfile
 from urllib.parse import quote
 
-from plimsoll import CannotConnect, Client, ConnectionLost, Diverged, Level, LevelNotReached, Publication, Published, Refused, Unpublished
+from plimsoll import (
+    CannotConnect,
+    Client,
+    ConnectionLost,
+    Diverged,
+    Level,
+    LevelNotReached,
+    Publication,
+    Published,
+    Refused,
+    Transaction,
+    Unpublished,
+)
 
 from .support import Case, WithAsyncio, values
 
@@ -205,6 +217,25 @@ class PublishAll(Case):
 
 
 class Errors(Case):
+    def test_the_cause_is_a_field_and_only_an_older_broker_is_understood_by_its_words(self):
+        for reply, cause in [
+            ("HALTED;cause=fenced in other words", "fenced"),
+            ("HALTED;cause=other fenced: not really", None),
+            ("HALTED fenced: another broker has taken over", "fenced"),
+        ]:
+            self.script(f"ERR {reply}")
+            with self.assertRaises(Refused) as raised:
+                self.connect().ping()
+            refused = raised.exception
+            self.assertEqual((refused.code, refused.cause, refused.is_fenced), ("HALTED", cause, cause is not None))
+            self.assertEqual(str(refused), f"HALTED {reply.partition(' ')[2]}")
+
+    def test_the_broker_names_the_refused_part(self):
+        self.start()
+        with self.assertRaises(Refused) as raised:
+            self.connect().commit(Transaction().publish("a").publish("b", topic="nowhere"))
+        self.assertEqual((raised.exception.code, raised.exception.part_index), ("NO_TOPIC", 1))
+
     def test_they_survive_a_process_pool(self):
         for error in (Refused("EMPTY", "no value"), Diverged("a:1", 2), LevelNotReached("low", Level.DURABLE), ConnectionLost("cut")):
             copy = pickle.loads(pickle.dumps(error))

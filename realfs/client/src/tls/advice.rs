@@ -3,12 +3,38 @@
 use rustls::{AlertDescription as Alert, CertificateError, Error, InvalidMessage};
 use std::io;
 
+/// The alerts with which a broker refuses a client's certificate.
+const REFUSALS: [Alert; 4] = [Alert::UnknownCA, Alert::CertificateUnknown, Alert::BadCertificate, Alert::DecryptError];
+
+/// A TLS error that is shown with advice.
+#[derive(Debug, thiserror::Error)]
+#[error("{advice}")]
+struct Explained {
+    original: Error,
+    advice: String,
+}
+
 /// Adds the cause to the errors that a mistake in the set-up leads to.
 pub(crate) fn explain(error: io::Error) -> io::Error {
-    match error.get_ref().and_then(|inner| inner.downcast_ref()).and_then(advice) {
-        Some(advice) => io::Error::new(error.kind(), advice),
+    let explained = |original: &Error| Some(Explained { advice: advice(original)?, original: original.clone() });
+    match tls_error(&error).and_then(explained) {
+        Some(explained) => io::Error::new(error.kind(), explained),
         None => error,
     }
+}
+
+/// Whether one side has refused the certificate of the other.
+pub(crate) fn is_untrusted(error: &io::Error) -> bool {
+    match tls_error(error) {
+        Some(Error::InvalidCertificate(_)) => true,
+        Some(Error::AlertReceived(alert)) => *alert == Alert::CertificateRequired || REFUSALS.contains(alert),
+        _ => false,
+    }
+}
+
+fn tls_error(error: &io::Error) -> Option<&Error> {
+    let inner = error.get_ref()?;
+    inner.downcast_ref::<Explained>().map(|explained| &explained.original).or(inner.downcast_ref())
 }
 
 fn advice(error: &Error) -> Option<String> {
@@ -20,9 +46,7 @@ fn advice(error: &Error) -> Option<String> {
         Error::AlertReceived(Alert::CertificateRequired) => {
             "the broker requires a client certificate (plimsoll: --client-cert and --client-key)"
         }
-        Error::AlertReceived(
-            Alert::UnknownCA | Alert::CertificateUnknown | Alert::BadCertificate | Alert::DecryptError,
-        ) => {
+        Error::AlertReceived(alert) if REFUSALS.contains(alert) => {
             "the broker refuses the client certificate; it must be X.509 v3 with CA:FALSE, and signed by a CA in --tls-client-ca"
         }
         _ => return None,

@@ -117,7 +117,7 @@ impl Broker {
 
     /// A new connection.
     pub(crate) fn client(&self) -> Result<Client, Failure> {
-        Ok(Client::connect(&self.address, self.options.clone())?)
+        Ok(Client::connect(&self.address, self.options.clone())?.with_causes())
     }
 
     /// A new connection that doesn't block.

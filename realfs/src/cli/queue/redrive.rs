@@ -119,7 +119,7 @@ fn redrive(args: &Args, client: Client, tally: &mut Tally) -> Result<(), Failure
     let mut first = Some(client);
     let mut connect = || match first.take() {
         Some(client) => Ok(client),
-        None => Client::connect(&address, options.clone()),
+        None => Client::connect(&address, options.clone()).map(Client::with_causes),
     };
     let tell = |letter: &Letter, fate: Fate<'_>| match fate {
         Fate::CameBack(offset) if args.json => {

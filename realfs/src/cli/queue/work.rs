@@ -108,7 +108,7 @@ fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
                 }
                 thread::sleep(LOOK);
             }
-            connected => return Ok(connected?),
+            connected => return Ok(connected?.with_causes()),
         }
     }
 }

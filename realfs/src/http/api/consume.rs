@@ -7,7 +7,7 @@ use super::form::Messages;
 use super::level::{Level, Strict, Warning};
 use super::openapi::Json;
 use crate::http::answer::Refusal;
-use plimsoll_client::{AsyncClient, Error, PendingState};
+use plimsoll_client::{AsyncClient, Cause, Error, PendingState};
 use plimsoll_core::queue_settings::QUEUE_SETTINGS;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -236,9 +236,9 @@ pub(super) async fn abort(call: Call) -> Result<Json<Aborted>, Refusal> {
         Some(reason) => client.fail(call.topic(), call.group(), offset, delay_ms, &reason).await,
         None => client.abort(call.topic(), call.group(), offset, delay_ms).await,
     }
-    .map_err(|error| match error.to_string().contains("--max-delay") {
-        true => Refusal::of(&error).in_field("delay_ms"),
-        false => Refusal::of(&error),
+    .map_err(|error| match error.known_cause() {
+        Some(Cause::DelayTooLong) => Refusal::of(&error).in_field("delay_ms"),
+        _ => Refusal::of(&error),
     })?;
     Ok(Json::new(&Aborted { aborted: offset }))
 }

@@ -9,7 +9,7 @@ use crate::http::answer::Refusal;
 use crate::http::body::{self, Object, optional_integer};
 use crate::json::{Headers, Nulls, Payload};
 use plimsoll_client::wire::{Id, encode_job_batch, encode_job_with_nulls, encode_publish_with_nulls};
-use plimsoll_client::{Code, Due, Error, Job, Outcome, Publication};
+use plimsoll_client::{Cause, Code, Due, Error, Job, Outcome, Publication};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, PartialSchema, ToSchema};
@@ -235,11 +235,11 @@ pub(super) async fn publish(call: Call) -> Result<Json<Published>, Refusal> {
 /// Finds the field that the broker has refused.
 fn refusal(error: &Error, is_batch: bool) -> Refusal {
     let refusal = Refusal::of(error);
-    // A bad topic has the same code as a bad header.
-    let field = [("a header's name", "headers"), ("in the header", "headers"), ("can be null", "nulls")];
-    match field.into_iter().find(|(words, _)| refusal.sentence.contains(words)) {
-        Some((_, field)) if !is_batch => refusal.in_field(field),
-        None if !error.is(Code::Empty) => refusal,
-        _ => refusal.in_field("messages"),
+    match refusal.cause {
+        Some(Cause::BadHeader | Cause::BadNulls) if is_batch => refusal.in_field("messages"),
+        Some(Cause::BadHeader) => refusal.in_field("headers"),
+        Some(Cause::BadNulls) => refusal.in_field("nulls"),
+        _ if error.is(Code::Empty) => refusal.in_field("messages"),
+        _ => refusal,
     }
 }

@@ -7,7 +7,7 @@ use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
-use plimsoll_client::{Code, Error, QueueStatus, SeekTo};
+use plimsoll_client::{Error, QueueStatus, SeekTo};
 use plimsoll_core::config::Config;
 use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use plimsoll_core::settings::Unit;
@@ -81,18 +81,16 @@ impl QueueSettings {
         }
         Ok(pairs)
     }
+}
 
-    /// Finds the setting that is beyond the limits of this broker or topic.
-    fn refusal(&self, error: &Error) -> Refusal {
-        let refusal = Refusal::of(error);
-        let named: Vec<&String> = self.0.keys().filter(|name| refusal.sentence.contains(*name)).collect();
-        match named[..] {
-            _ if !error.is(Code::BadRequest) => refusal,
-            [] => refusal,
-            [name] => refusal.in_field(&format!("settings.{name}")),
-            _ => refusal.in_field("settings"),
-        }
+/// Names the setting that is beyond the limits of this broker or topic.
+fn refusal(error: Error) -> Refusal {
+    if let Error::Broker(refused) = &error
+        && let Some(name) = refused.setting()
+    {
+        return Refusal::of(&error).in_field(&format!("settings.{name}"));
     }
+    error.into()
 }
 
 fn borrowed<'a>(pairs: &'a [(&str, String)]) -> Vec<(&'a str, &'a str)> {
@@ -149,7 +147,7 @@ pub(super) async fn create(call: Call) -> Result<Json<CreatedQueue>, Refusal> {
     crate::replay::check_start(from)
         .map_err(|what| Refusal::new(StatusCode::BAD_REQUEST, &format!("from.time_ms {what}")))?;
     let created = client.create_queue(call.topic(), call.group(), from, &borrowed(&pairs)).await;
-    let existed = !created.map_err(|error| settings.refusal(&error))?;
+    let existed = !created.map_err(refusal)?;
     if existed {
         // A queue that was there keeps its settings. To answer 200 would say that it has those of the request.
         let all = client.configure(call.topic(), call.group(), &[]).await?;
@@ -175,6 +173,6 @@ pub(super) async fn alter(call: Call) -> Result<Json<ShownQueue>, Refusal> {
     let Object(AlterQueue { settings }) = call.body()?;
     let pairs = settings.checked()?;
     let all = call.client().await?.configure(call.topic(), call.group(), &borrowed(&pairs)).await;
-    let all = all.map_err(|error| settings.refusal(&error))?;
+    let all = all.map_err(refusal)?;
     Ok(Json::new(&ShownQueue { name: call.group().to_owned(), settings: QueueSettings::of(all) }))
 }

@@ -170,7 +170,7 @@ pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     let (reached, results, duplicate) = match call.consumer(&consumer).await?.commit(level.0, &transaction).await {
         Ok(client::Committed { level, results, duplicate, .. })
         | Err(Error::CommittedBelowLevel { level, results, duplicate, .. }) => (level, results, duplicate),
-        Err(error) => return Err(refusal(&error)),
+        Err(error) => return Err(refusal(&error, &transaction)),
     };
     Ok(Json::new(&Transacted {
         results: parts.iter().zip(results).map(|(part, number)| part.result(number)).collect(),
@@ -180,10 +180,11 @@ pub(super) async fn commit(call: Call) -> Result<Json<Transacted>, Refusal> {
     }))
 }
 
-/// Finds the part that the broker or the client library has refused. Their sentences count from 1.
-fn refusal(error: &Error) -> Refusal {
-    let refusal = Refusal::of(error);
-    let number = refusal.sentence.strip_prefix("part ").and_then(|rest| rest.split([' ', ':']).next());
-    let index = number.and_then(|number| number.parse::<usize>().ok()?.checked_sub(1));
-    Refusal { field: index.map(|index| format!("parts[{index}]")), ..refusal }
+/// Finds the part that the broker or the client library has refused.
+fn refusal(error: &Error, transaction: &client::Transaction) -> Refusal {
+    let index = match error {
+        Error::Broker(refused) => refused.part_index(),
+        _ => transaction.wrong_part_index(),
+    };
+    Refusal { field: index.map(|index| format!("parts[{index}]")), ..Refusal::of(error) }
 }

@@ -3,7 +3,7 @@
 use super::ids::Place;
 use super::words::{Key, Words, without_at};
 use super::{Parsed, Run, Setup, StreamForm, error_of_redis, refuse, script, script_in, unless};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::format::message::Nulls;
 use crate::protocol::line::names::Form;
 use crate::protocol::line::{LastTopic, check_size};
@@ -34,7 +34,7 @@ impl Add {
         strings: Strings<'_>,
         limits: &Limits,
         (last_topic, last_field): (&mut LastTopic, &mut LastField),
-    ) -> Result<Add, RequestError> {
+    ) -> Result<Add, RequestErrorV2> {
         let mut words = Words::new("XADD", strings);
         let topic = last_topic.or_new(without_at(words.next()?), Form::Raw)?;
         let (mut trim, mut creates) = (None, true);
@@ -110,7 +110,7 @@ enum Keep {
 }
 
 impl Trim {
-    fn parse(words: &mut Words<'_>) -> Result<Trim, RequestError> {
+    fn parse(words: &mut Words<'_>) -> Result<Trim, RequestErrorV2> {
         let by_length = words.takes("MAXLEN");
         if !by_length && !words.takes("MINID") {
             words.end()?;
@@ -119,13 +119,13 @@ impl Trim {
         let keep = if by_length { Keep::Last(words.number()?) } else { Keep::From(Place::before(words.next()?)?) };
         let limit = if words.takes("LIMIT") { Some(words.number()?) } else { None };
         if limit.is_some() && is_exact {
-            return Err(error_of_redis("ERR syntax error, LIMIT cannot be used without the special ~ option"));
+            return Err(error_of_redis("syntax error, LIMIT cannot be used without the special ~ option"));
         }
         Ok(Trim { keep, is_exact, limit: limit.filter(|limit| *limit > 0).unwrap_or(u64::MAX) })
     }
 
     /// The log start that there is, and the one that it wants. It leaves out what was published from `end` on.
-    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(u64, u64), RequestError> {
+    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(u64, u64), RequestErrorV2> {
         let extent = run.extent(key).await?.unwrap_or_default();
         let end = end.min(extent.end);
         let wanted = match self.keep {
@@ -137,12 +137,12 @@ impl Trim {
         Ok((extent.start, wanted.max(extent.start)))
     }
 
-    pub(super) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+    pub(super) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestErrorV2> {
         unless(Code::NoTopic, run.client.call(Request::Trim { topic: topic.clone(), before: 0 }).await).map(drop)
     }
 
     /// Fails if the user may not remove messages, or can't have meant it. Then the XADD must not store one either.
-    pub(in crate::protocol::redis) async fn check(self, run: &Run, topic: &TopicRef) -> Result<(), RequestError> {
+    pub(in crate::protocol::redis) async fn check(self, run: &Run, topic: &TopicRef) -> Result<(), RequestErrorV2> {
         Trim::check_right(run, topic).await?;
         let Keep::From(place) = self.keep else { return Ok(()) };
         // A time in seconds removes nothing in Redis, and here it would remove everything. A transaction can name its own messages.
@@ -152,7 +152,7 @@ impl Trim {
         if offset > end + Transaction::PARTS_MAX as u64 {
             let sentence =
                 format!("MINID is far behind the last of {end} messages; give an id, or a time in milliseconds");
-            return Err(RequestError::new(Code::OutOfRange, sentence));
+            return Err(RequestErrorV2::new(Code::OutOfRange, sentence));
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 use super::ids::Place;
 use super::words::{Group, Words};
 use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, CodeV2, RequestErrorV2};
 use crate::format::names::unescape;
 use crate::protocol::line::quoted;
 use crate::protocol::redis::encode::Write;
@@ -21,45 +21,45 @@ pub(super) fn xgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
         b"DELCONSUMER" => delete_consumer,
         _ => {
             let known = "CREATE, SETID, DESTROY, CREATECONSUMER and DELCONSUMER";
-            return Err(error_of_redis(format!("ERR unknown subcommand {}; XGROUP has {known}", quoted(subcommand))));
+            return Err(error_of_redis(format!("unknown subcommand {}; XGROUP has {known}", quoted(subcommand))));
         }
     };
     parse(setup, words.group()?, words)
 }
 
 impl Run {
-    async fn existing(&self, group: &Group) -> Result<Extent, RequestError> {
+    async fn existing(&self, group: &Group) -> Result<Extent, RequestErrorV2> {
         self.extent(&group.key).await?.ok_or_else(|| {
             error_of_redis(
-                "ERR The XGROUP subcommand requires the key to exist. CREATE with MKSTREAM creates an empty stream.",
+                "The XGROUP subcommand requires the key to exist. CREATE with MKSTREAM creates an empty stream.",
             )
         })
     }
 
     /// Where a group is to go on. `None`: at the end.
-    async fn next_of(&self, group: &Group, place: Option<Place>, end: u64) -> Result<u64, RequestError> {
+    async fn next_of(&self, group: &Group, place: Option<Place>, end: u64) -> Result<u64, RequestErrorV2> {
         let Some(place) = place else { return Ok(end) };
         let next = self.offset(&group.key, place).await?;
         if next > end {
             let sentence =
                 format!("an id behind the last message is not supported: the stream has had {end} messages; use $");
-            return Err(RequestError::new(Code::OutOfRange, sentence));
+            return Err(RequestErrorV2::new(Code::OutOfRange, sentence));
         }
         Ok(next)
     }
 }
 
 /// For an error of a request to a group whose stream exists.
-pub(super) fn without_group(group: &Group, error: RequestError) -> RequestError {
-    if error.code != Code::NoGroup && error != group.missing() {
+pub(super) fn without_group(group: &Group, error: RequestErrorV2) -> RequestErrorV2 {
+    if !error.is(Code::NoGroup) && error != group.missing() {
         return error;
     }
     let (key, group) = (String::from_utf8_lossy(&group.key.name), unescape(&group.name));
-    error_of_redis(format!("NOGROUP No such consumer group '{group}' for key name '{key}'"))
+    RequestErrorV2::new(CodeV2::RedisNoGroup, format!("No such consumer group '{group}' for key name '{key}'"))
 }
 
 /// `<id>|$ [MKSTREAM] [ENTRIESREAD <count>]`. The last is ignored: offsets say how many were read.
-fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<Place>, bool), RequestError> {
+fn place(words: &mut Words<'_>, takes_mkstream: bool) -> Result<(Option<Place>, bool), RequestErrorV2> {
     let place = if words.takes("$") { None } else { Some(Place::behind(words.next()?)?) };
     let mut makes_topic = takes_mkstream && words.takes("MKSTREAM");
     if words.takes("ENTRIESREAD") {
@@ -104,7 +104,7 @@ fn destroy(setup: Setup, of: Group, _: &mut Words<'_>) -> Parsed {
 
 impl Run {
     /// Returns whether it was listed before.
-    async fn list_consumer(&self, of: &Group, consumer: &str, is_listed: bool) -> Result<bool, RequestError> {
+    async fn list_consumer(&self, of: &Group, consumer: &str, is_listed: bool) -> Result<bool, RequestErrorV2> {
         self.existing(of).await?;
         let (topic, group) = of.parts();
         let reply = self.client.call(Request::Member { topic, group, consumer: consumer.into(), is_listed }).await;

@@ -4,7 +4,7 @@ use super::groups::without_group;
 use super::pending::holder;
 use super::words::{Group, Key, Words};
 use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::format::names::unescape;
 use crate::protocol::line::quoted;
 use crate::protocol::redis::encode::Write;
@@ -56,7 +56,7 @@ pub(super) fn xinfo(setup: Setup, words: &mut Words<'_>) -> Parsed {
         }
         _ => {
             let subcommand = quoted(subcommand);
-            Err(error_of_redis(format!("ERR unknown subcommand {subcommand}; XINFO has STREAM, GROUPS and CONSUMERS")))
+            Err(error_of_redis(format!("unknown subcommand {subcommand}; XINFO has STREAM, GROUPS and CONSUMERS")))
         }
     }
 }
@@ -105,28 +105,28 @@ trait Fields: Write {
 
 impl Fields for Vec<u8> {}
 
-fn no_such_key(error: RequestError) -> RequestError {
-    if error.code == Code::NoTopic { error_of_redis("ERR no such key") } else { error }
+fn no_such_key(error: RequestErrorV2) -> RequestErrorV2 {
+    if error.is(Code::NoTopic) { error_of_redis("no such key") } else { error }
 }
 
 impl Run {
     /// Runs a request about a stream that has to exist.
-    async fn about(&self, request: Request) -> Result<Reply, RequestError> {
+    async fn about(&self, request: Request) -> Result<Reply, RequestErrorV2> {
         self.client.call(request).await.map_err(no_such_key)
     }
 
-    async fn contents(&self, key: &Key) -> Result<Contents, RequestError> {
+    async fn contents(&self, key: &Key) -> Result<Contents, RequestErrorV2> {
         Contents::of(&self.client, &key.topic, true).await.map_err(no_such_key)
     }
 
-    async fn status(&self, key: &Key) -> Result<TopicStatus, RequestError> {
+    async fn status(&self, key: &Key) -> Result<TopicStatus, RequestErrorV2> {
         let Reply::Status(status) = self.about(Request::Status { topic: key.topic.clone() }).await? else {
             unreachable!("its reply")
         };
         Ok(*status)
     }
 
-    async fn queues(&self, key: &Key) -> Result<Vec<QueueStatus>, RequestError> {
+    async fn queues(&self, key: &Key) -> Result<Vec<QueueStatus>, RequestErrorV2> {
         let Reply::Queues(mut queues) = self.about(Request::Queues { topic: key.topic.clone() }).await? else {
             unreachable!("its reply")
         };
@@ -134,13 +134,13 @@ impl Run {
         Ok(queues)
     }
 
-    async fn named_consumers(&self, group: &Group) -> Result<Vec<ConsumerStatus>, RequestError> {
+    async fn named_consumers(&self, group: &Group) -> Result<Vec<ConsumerStatus>, RequestErrorV2> {
         let mut consumers = self.consumers(group).await.map_err(|error| without_group(group, error))?;
         consumers.retain(|consumer| !consumer.name.is_empty());
         Ok(consumers)
     }
 
-    async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
+    async fn stream(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestErrorV2> {
         let contents = self.contents(key).await?;
         let request = Request::Describe { topic: key.topic.clone() };
         let Reply::Description { status, first, last } = self.about(request).await? else { unreachable!("its reply") };
@@ -156,7 +156,7 @@ impl Run {
         Ok(())
     }
 
-    async fn groups(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestError> {
+    async fn groups(&self, out: &mut Vec<u8>, key: &Key) -> Result<(), RequestErrorV2> {
         let (contents, queues) = (self.contents(key).await?, self.queues(key).await?);
         out.array(queues.len() as u64);
         for queue in queues {
@@ -171,7 +171,7 @@ impl Run {
     }
 
     /// Each of its lists of messages has at most `max`.
-    async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestError> {
+    async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestErrorV2> {
         let (status, queues, mut entries) = (self.status(key).await?, self.queues(key).await?, Entries::default());
         let (extent, contents) = (Extent::of(&status), self.contents(key).await?);
         self.range(key, extent.start..extent.end, max, &mut entries).await?;
@@ -208,7 +208,7 @@ impl Run {
         group: &Group,
         (count, max): (u64, u64),
         consumer: Option<&str>,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), RequestErrorV2> {
         let pending = self.pending(group, (0, max), (0, consumer)).await?;
         out.number("pel-count", count);
         out.bulk(b"pending");

@@ -2,7 +2,7 @@
 
 use super::words::{Key, Words, without_at};
 use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::format::layout::DEFAULT_TOPIC;
 use crate::format::names::unescape;
 use crate::protocol::redis::arguments::Strings;
@@ -42,7 +42,7 @@ pub(super) fn kind(setup: Setup, words: &mut Words<'_>) -> Parsed {
 
 pub(super) fn del(setup: Setup, words: &mut Words<'_>) -> Parsed {
     if words.rest.clone().any(|name| without_at(name) == DEFAULT_TOPIC.as_bytes()) {
-        return Err(error_of_redis("ERR the stream 'default' can't be deleted; XTRIM default MAXLEN 0 empties it"));
+        return Err(error_of_redis("the stream 'default' can't be deleted; XTRIM default MAXLEN 0 empties it"));
     }
     let names = words.rest.take_all();
     script_keeping(names.len(), setup, async move |run, out| {
@@ -87,15 +87,17 @@ pub(super) fn scan(setup: Setup, words: &mut Words<'_>) -> Parsed {
     })
 }
 
-fn pattern(words: &mut Words<'_>) -> Result<Vec<u8>, RequestError> {
+fn pattern(words: &mut Words<'_>) -> Result<Vec<u8>, RequestErrorV2> {
     match words.next()? {
         pattern if pattern.len() <= PATTERN_BYTES_MAX => Ok(pattern.into()),
-        _ => Err(RequestError::new(Code::TooLarge, alloc::format!("a pattern has at most {PATTERN_BYTES_MAX} bytes"))),
+        _ => {
+            Err(RequestErrorV2::new(Code::TooLarge, alloc::format!("a pattern has at most {PATTERN_BYTES_MAX} bytes")))
+        }
     }
 }
 
 impl Run {
-    async fn write_names(&self, out: &mut Vec<u8>, pattern: &[u8]) -> Result<(), RequestError> {
+    async fn write_names(&self, out: &mut Vec<u8>, pattern: &[u8]) -> Result<(), RequestErrorV2> {
         /// So many names are matched in one turn.
         const AT_ONCE: usize = 32;
         let Reply::Topics(topics) = self.client.call(Request::Topics).await? else { unreachable!("its reply") };

@@ -3,7 +3,7 @@
 use super::ids::{Id, Place};
 use super::words::{Group, Words};
 use super::{Parsed, Run, Setup, StreamForm, error_of_redis, in_form, refuse, script, script_keeping};
-use crate::error::RequestError;
+use crate::error::RequestErrorV2;
 use crate::protocol::redis::arguments::answer;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
@@ -21,7 +21,7 @@ impl Run {
         of: &Group,
         (from, max): (u64, u64),
         (idle_ms, consumer): (u64, Option<&str>),
-    ) -> Result<Vec<PendingStatus>, RequestError> {
+    ) -> Result<Vec<PendingStatus>, RequestErrorV2> {
         let ((topic, group), consumer) = (of.parts(), consumer.map(String::from));
         match self.client.call(Request::Pending { topic, group, from, max, idle_ms, consumer }).await {
             Ok(Reply::Pending(pending)) => {
@@ -33,7 +33,7 @@ impl Run {
     }
 
     /// The first one has no name if there are messages that nobody has.
-    pub(super) async fn consumers(&self, of: &Group) -> Result<Vec<ConsumerStatus>, RequestError> {
+    pub(super) async fn consumers(&self, of: &Group) -> Result<Vec<ConsumerStatus>, RequestErrorV2> {
         let (topic, group) = of.parts();
         match self.client.call(Request::Consumers { topic, group }).await {
             Ok(Reply::Consumers(consumers)) => Ok(consumers),
@@ -41,7 +41,7 @@ impl Run {
         }
     }
 
-    pub(super) async fn confirm(&self, of: &Group, offsets: Vec<u64>) -> Result<(), RequestError> {
+    pub(super) async fn confirm(&self, of: &Group, offsets: Vec<u64>) -> Result<(), RequestErrorV2> {
         if !offsets.is_empty() {
             let (topic, group) = of.parts();
             let request = Request::Confirm { topic, group, offsets, any: true, level: None };
@@ -51,7 +51,7 @@ impl Run {
     }
 
     /// The first offset that was not removed.
-    async fn start(&self, of: &Group) -> Result<u64, RequestError> {
+    async fn start(&self, of: &Group) -> Result<u64, RequestErrorV2> {
         self.extent(&of.key).await?.map(|extent| extent.start).ok_or_else(|| of.missing())
     }
 
@@ -62,7 +62,7 @@ impl Run {
         consumer: &str,
         place: Place,
         max: u64,
-    ) -> Result<Entries, RequestError> {
+    ) -> Result<Entries, RequestErrorV2> {
         let (start, from) = (self.start(of).await?, self.offset(&of.key, place).await?);
         let (mut entries, mut only) = (Entries::default(), Vec::new());
         for PendingStatus { offset, .. } in self.pending(of, (from, max), (0, Some(consumer))).await? {
@@ -77,7 +77,13 @@ impl Run {
     }
 
     /// Delivers about `--max-fetch-bytes` of these messages.
-    async fn claim(&self, of: &Group, consumer: &str, claim: Claim, entries: &mut Entries) -> Result<(), RequestError> {
+    async fn claim(
+        &self,
+        of: &Group,
+        consumer: &str,
+        claim: Claim,
+        entries: &mut Entries,
+    ) -> Result<(), RequestErrorV2> {
         if !claim.only.is_empty() {
             let (topic, group) = of.parts();
             let request = Box::new(Request::Claim { topic, group, claim, lease_ms: self.lease_ms, meta: true });
@@ -94,7 +100,7 @@ impl Run {
         consumer: &str,
         mut claim: Claim,
         entries: &mut Entries,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), RequestErrorV2> {
         let before = entries.count();
         loop {
             let count = entries.count();
@@ -188,7 +194,7 @@ struct Claimer {
 }
 
 impl Claimer {
-    fn parse(words: &mut Words<'_>) -> Result<Claimer, RequestError> {
+    fn parse(words: &mut Words<'_>) -> Result<Claimer, RequestErrorV2> {
         Ok(Claimer {
             group: words.group()?,
             consumer: words.consumer()?,
@@ -199,7 +205,7 @@ impl Claimer {
     }
 
     /// Writes the messages or their ids. Returns the last offset.
-    async fn claim(&self, run: &Run, out: &mut Vec<u8>, only: Vec<u64>) -> Result<Option<u64>, RequestError> {
+    async fn claim(&self, run: &Run, out: &mut Vec<u8>, only: Vec<u64>) -> Result<Option<u64>, RequestErrorV2> {
         let claim = Claim { own: false, idle_ms: self.idle_ms, from: 0, max: u64::MAX, only };
         if !self.delivers_nothing || claim.only.is_empty() {
             let mut entries = Entries::default();
@@ -260,7 +266,7 @@ pub(super) fn xautoclaim(setup: Setup, words: &mut Words<'_>) -> Parsed {
         }
     }
     if max == 0 {
-        return Err(error_of_redis("ERR COUNT must be > 0"));
+        return Err(error_of_redis("COUNT must be > 0"));
     }
     script(setup, async move |run, out| {
         let (group, attempts) = (&claimer.group, max.saturating_mul(ATTEMPTS));

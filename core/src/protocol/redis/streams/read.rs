@@ -3,7 +3,7 @@
 use super::ids::Place;
 use super::words::{Group, Key, Words};
 use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
-use crate::error::{Code, RequestError};
+use crate::error::{Code, RequestErrorV2};
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
 use crate::protocol::{Awaited, Messages, ReadFrom, Reply, Request};
@@ -28,7 +28,7 @@ impl Run {
         request: Request,
         entries: &mut Entries,
         end: u64,
-    ) -> Result<Option<u64>, RequestError> {
+    ) -> Result<Option<u64>, RequestErrorV2> {
         let messages = match self.client.call(request).await? {
             Reply::Messages { messages, .. } => messages,
             _ => Messages::default(),
@@ -50,12 +50,12 @@ impl Run {
         mut offsets: Range<u64>,
         max: u64,
         entries: &mut Entries,
-    ) -> Result<(), RequestError> {
+    ) -> Result<(), RequestErrorV2> {
         while !offsets.is_empty() && entries.count() < max {
             if self.is_full() {
                 let sentence =
                     format!("only {} of these messages fit into one reply; ask for fewer with COUNT", entries.count());
-                return Err(RequestError::new(Code::TooLarge, sentence));
+                return Err(RequestErrorV2::new(Code::TooLarge, sentence));
             }
             let request = read(key, offsets.start, (max - entries.count()).min(offsets.end - offsets.start));
             offsets.start = self.collect(request, entries, offsets.end).await?.unwrap_or(offsets.end);
@@ -108,7 +108,7 @@ struct Options<'a> {
 }
 
 impl<'a> Options<'a> {
-    fn parse(words: &mut Words<'a>, is_of_group: bool) -> Result<Options<'a>, RequestError> {
+    fn parse(words: &mut Words<'a>, is_of_group: bool) -> Result<Options<'a>, RequestErrorV2> {
         let unlimited = |number| if number == 0 { u64::MAX } else { number };
         let (mut max, mut wait_ms, mut confirms) = (u64::MAX, 0, false);
         while !words.takes("STREAMS") {
@@ -119,21 +119,17 @@ impl<'a> Options<'a> {
             } else if is_of_group && words.takes("NOACK") {
                 confirms = true;
             } else {
-                return Err(words
-                    .end()
-                    .err()
-                    .unwrap_or_else(|| error_of_redis("ERR syntax error: STREAMS is missing")));
+                return Err(words.end().err().unwrap_or_else(|| error_of_redis("syntax error: STREAMS is missing")));
             }
         }
         let all: Vec<&[u8]> = words.rest.by_ref().take(2 * STREAMS_MAX + 1).collect();
         let (names, ids) = all.split_at(all.len() / 2);
         if names.is_empty() || names.len() != ids.len() {
-            let sentence =
-                format!("ERR Unbalanced list of streams: name 1 to {STREAMS_MAX} streams, and then as many ids");
+            let sentence = format!("Unbalanced list of streams: name 1 to {STREAMS_MAX} streams, and then as many ids");
             return Err(error_of_redis(sentence));
         }
         let streams = names.iter().zip(ids).map(|(name, id)| Ok((Key::of(name)?, *id)));
-        Ok(Options { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestError>>()? })
+        Ok(Options { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestErrorV2>>()? })
     }
 }
 
@@ -225,7 +221,7 @@ struct GroupRead {
 
 pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     if !words.takes("GROUP") {
-        return Err(error_of_redis("ERR Missing GROUP option for XREADGROUP"));
+        return Err(error_of_redis("Missing GROUP option for XREADGROUP"));
     }
     let (name, consumer) = (words.group_name()?, words.consumer()?);
     let Options { max, wait_ms, confirms, streams } = Options::parse(words, true)?;
@@ -233,7 +229,7 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
         let place = if id == b">" { None } else { Some(Place::behind(id)?) };
         Ok((Group { key, name: name.clone() }, place))
     };
-    let streams = streams.into_iter().map(stream).collect::<Result<_, RequestError>>()?;
+    let streams = streams.into_iter().map(stream).collect::<Result<_, RequestErrorV2>>()?;
     let read = GroupRead { consumer, max, confirms, streams };
     script_keeping(read.streams.len() * STREAM_BYTES, setup, async move |run, out| {
         let patience = Patience::new(run, wait_ms);
@@ -256,7 +252,11 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
 
 impl Run {
     /// Whether one of the groups has a message within this time.
-    async fn await_groups(&self, groups: impl IntoIterator<Item = &Group>, wait_ms: u64) -> Result<bool, RequestError> {
+    async fn await_groups(
+        &self,
+        groups: impl IntoIterator<Item = &Group>,
+        wait_ms: u64,
+    ) -> Result<bool, RequestErrorV2> {
         let groups: Vec<&Group> = groups.into_iter().collect();
         let awaited =
             groups.iter().map(|group| (group.key.topic.clone(), Awaited::Queue(group.name.clone()))).collect();
@@ -266,7 +266,7 @@ impl Run {
 }
 
 impl GroupRead {
-    async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestError> {
+    async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestErrorV2> {
         let mut found = Vec::new();
         for (group, place) in &self.streams {
             if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
@@ -288,7 +288,7 @@ impl GroupRead {
         Ok(found)
     }
 
-    async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestError> {
+    async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestErrorV2> {
         let ((topic, group), mut entries) = (of.parts(), Entries::default());
         let reserve = Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: run.lease_ms, meta: true };
         run.collect(

@@ -1,0 +1,63 @@
+//! Why the broker has refused a request, where its code does not say enough.
+
+/// A special case of a [`Code`](crate::Code). Programs decide by it, and never by the sentence of an error.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Cause {
+    /// The broker has halted because another one has taken over (P19).
+    Fenced,
+    /// The client has not signed in.
+    SignInRequired,
+    /// The broker has no such verb, so it is older than the client.
+    UnknownVerb,
+    /// The topic to create exists, with other settings.
+    OtherSettings,
+    /// A message can't be given back for so long.
+    DelayTooLong,
+    /// A work queue can't have this value of a setting. [`BrokerError::setting`](crate::BrokerError::setting) names it.
+    BadQueueSetting,
+    /// A message has too many headers, or a wrong one.
+    BadHeader,
+    /// A part of a message is null, and is not empty.
+    BadNulls,
+}
+
+impl Cause {
+    /// All causes that this client knows.
+    pub const ALL: &[Cause] = &[
+        Cause::Fenced,
+        Cause::SignInRequired,
+        Cause::UnknownVerb,
+        Cause::OtherSettings,
+        Cause::DelayTooLong,
+        Cause::BadQueueSetting,
+        Cause::BadHeader,
+        Cause::BadNulls,
+    ];
+
+    /// The word in the reply.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Cause::Fenced => "fenced",
+            Cause::SignInRequired => "sign-in-required",
+            Cause::UnknownVerb => "unknown-verb",
+            Cause::OtherSettings => "other-settings",
+            Cause::DelayTooLong => "delay-too-long",
+            Cause::BadQueueSetting => "bad-queue-setting",
+            Cause::BadHeader => "bad-header",
+            Cause::BadNulls => "bad-nulls",
+        }
+    }
+
+    /// For a reply without the field `cause`: brokers up to version 0.3.0 tell these four only in words. Nothing else
+    /// in this library reads a sentence.
+    pub(crate) fn from_legacy_sentence(code: &str, sentence: &str) -> Option<Cause> {
+        match code {
+            "HALTED" if sentence.starts_with("fenced:") => Some(Cause::Fenced),
+            "DENIED" if sentence.contains("sign in first") => Some(Cause::SignInRequired),
+            "BAD_REQUEST" if sentence.contains("is not a verb") => Some(Cause::UnknownVerb),
+            "BAD_REQUEST" if sentence.contains("with other settings") => Some(Cause::OtherSettings),
+            _ => None,
+        }
+    }
+}
