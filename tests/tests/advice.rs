@@ -1,6 +1,7 @@
 //! Common mistakes on the command line get a warning or an error that says what to do.
 
 use crate::consuming::Shell;
+use plimsoll_tests::web::broker_with_page;
 use std::io::{Read, Write};
 use std::net::TcpListener;
 
@@ -83,8 +84,13 @@ fn scripted(replies: &'static [&str]) -> String {
 
 #[test]
 fn an_http_port_is_recognised() {
-    let address = scripted(&["HTTP/1.1 400 Bad Request\r\n\r\n"]);
-    Shell::empty(&[]).ends(&format!("plimsoll pub a --address {address}"), 7, "this is an HTTP port");
+    let data = tempfile::tempdir().unwrap();
+    let (_broker, page) = broker_with_page(&data.path().join("data"), &[]);
+    let shell = Shell::empty(&[]);
+    for verb in ["status", "status --user u", "pub a", "pub @t a --id 7", "consume", "queue work q --exec true"] {
+        let out = shell.ends(&format!("PLIMSOLL_PASSWORD=p plimsoll {verb} --address {page}"), 6, "is an HTTP port");
+        assert_eq!(out, "");
+    }
 }
 
 #[test]

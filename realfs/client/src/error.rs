@@ -40,6 +40,9 @@ pub enum Error {
     /// The reply doesn't fit the request. The request may have been carried out or not.
     #[error("not understood: {0}; is this a Plimsoll broker?")]
     Protocol(String),
+    /// A web server has answered, such as that of the broker's page. No broker has seen the request.
+    #[error("this is an HTTP port; use the address in the broker's READY line")]
+    HttpPort,
     /// The request can't be sent as it is. Nothing was sent.
     #[error("{0}")]
     Request(String),

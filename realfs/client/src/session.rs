@@ -493,7 +493,7 @@ impl<T: Transport> Session<T> {
             result => result,
         };
         if let Err(error) = &result
-            && error.is_indeterminate()
+            && (error.is_indeterminate() || matches!(error, Error::HttpPort))
         {
             self.disconnect();
             self.reconnect_at += self.backoff.next_pause();

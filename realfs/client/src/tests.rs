@@ -225,7 +225,11 @@ fn a_silent_broker_and_another_server_are_different_errors() {
     assert!(matches!(client.ping(), Err(Error::Timeout { .. })));
     thread.join().unwrap();
 
-    let (address, thread) = broker(vec![expect("PUB DURABLE a\n"), reply("HTTP/1.1 400 Bad Request\r\n"), Silence]);
+    let (address, thread) = broker(vec![expect("PING\n"), reply("HTTP/1.1 400 Bad Request\r\n"), Silence]);
+    assert_eq!(connect(&address).ping(), Err(Error::HttpPort));
+    thread.join().unwrap();
+
+    let (address, thread) = broker(vec![expect("PUB DURABLE a\n"), reply("220 a mail server\r\n"), Silence]);
     let mut client = connect(&address);
     let outcome = client.publish(None, Level::Durable, &Publication::new(b"a")).unwrap();
     assert_eq!(outcome, Outcome::Unknown);

@@ -68,6 +68,7 @@ pub(crate) fn exit_code(verb: &str, result: Result<(), Failure>) -> i32 {
         Failure::Start(sentence) => (exit::NO_CONNECTION, format!("cannot start a broker: {sentence}")),
         // A broker is there, and the error has its own advice.
         Failure::Client(error) if error.is_tls_failure() => (exit::NO_CONNECTION, error.to_string()),
+        Failure::Client(error @ Error::HttpPort) => (exit::NO_CONNECTION, error.to_string()),
         Failure::Client(error @ Error::Connect { .. }) => (
             exit::NO_CONNECTION,
             format!("{error}; start a broker with `plimsoll serve`, or name another with --address"),

@@ -223,6 +223,10 @@ fn publish(args: &Args, mut client: Client, mut source: Source) -> Result<i32, F
     let (summary, rest) = publisher.finish();
     progress.finish_and_clear();
     let failure = sent.err().or(rest.map(Failure::Client));
+    // The requests have no replies, but their outcome is known.
+    if matches!(failure, Some(Failure::Client(Error::HttpPort))) && summary.stored + summary.repeated == 0 {
+        return Err(Error::HttpPort.into());
+    }
     let failure = failure.map(|failure| if is_of_lines { lines.locate(failure, &summary) } else { failure });
     let mut report =
         Report { summary, asked: level, empty_lines: lines.empty, at_ms: args.later.at, elapsed: begun.elapsed() };

@@ -70,6 +70,7 @@ impl From<new::Error> for Error {
             new::Error::Disconnected { address, detail } => Error::Disconnected { address, detail },
             new::Error::Timeout { address, after } => Error::Timeout { address, after },
             new::Error::Protocol(text) => Error::Protocol(text),
+            new::Error::HttpPort => Error::Protocol(error.to_string()),
             other => Error::Request(other.to_string()),
         }
     }

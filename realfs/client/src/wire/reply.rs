@@ -47,7 +47,8 @@ pub(crate) fn parse_level(word: &[u8], asked: Level) -> Option<Level> {
 /// Reads a reply that begins with `start` from a line without its end. `parse` is given what follows `start`.
 ///
 /// # Errors
-/// [`Error::Broker`] where the broker answered `ERR <CODE> <sentence>`. [`Error::Protocol`] where the line is anything else.
+/// [`Error::Broker`] where the broker answered `ERR <CODE> <sentence>`. [`Error::Protocol`] where the line is
+/// anything else, except [`Error::HttpPort`].
 pub fn expect_reply<T>(line: &[u8], start: &str, parse: impl FnOnce(&[u8]) -> Option<T>) -> Result<T, Error> {
     if let Some(value) = line.strip_prefix(start.as_bytes()).and_then(parse) {
         return Ok(value);
@@ -67,10 +68,11 @@ pub(super) fn broker_error(text: &[u8]) -> BrokerError {
 
 /// The error for a line that is no reply to the request. It shows how the line begins.
 pub(crate) fn unexpected(expected: &str, line: &[u8]) -> Error {
+    if line.starts_with(b"HTTP/") {
+        return Error::HttpPort;
+    }
     let shown = String::from_utf8_lossy(&line[..line.len().min(80)]);
-    let hint =
-        if line.starts_with(b"HTTP/") { "; this is an HTTP port, use the address in the READY line" } else { "" };
-    Error::Protocol(format!("expected {expected}, got {shown:?}{hint}"))
+    Error::Protocol(format!("expected {expected}, got {shown:?}"))
 }
 
 /// `name=value` words of a line.
