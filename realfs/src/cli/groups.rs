@@ -11,7 +11,9 @@ use plimsoll_client::{Client, GroupStatus};
 Examples:
   plimsoll groups
   plimsoll groups --topic orders --json
-  plimsoll groups --all --watch")]
+  plimsoll groups --all --watch
+
+Work queues, which include the consumer groups of Redis's clients, are listed by `plimsoll queue list`.")]
 pub(crate) struct Args {
     #[command(flatten)]
     listing: Listing,

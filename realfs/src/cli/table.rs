@@ -1,7 +1,10 @@
-//! Tables for people. Each column is as wide as its widest cell. Numbers are aligned to the right.
+//! Tables for people. Each column is as wide as its widest cell, within a limit. Numbers are aligned to the right.
 
 use super::escape;
 use std::io::{self, Write};
+
+/// A longer cell, such as a long name, is printed whole, but widens only its own row.
+const WIDTH_MAX: usize = 64;
 
 /// A column: its name, when it is shown, and its cell for a row.
 pub(crate) type Column<T> = (&'static str, When, fn(&T) -> String);
@@ -51,9 +54,12 @@ impl Table {
     }
 
     /// Prints it.
-    pub(crate) fn print(&self, out: &mut impl Write) -> io::Result<()> {
+    pub(crate) fn print(&self, out: &mut dyn Write) -> io::Result<()> {
         let columns = self.rows[0].len();
-        let widest = |column: usize| self.rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
+        let widest = |column: usize| {
+            let widths = self.rows.iter().map(|row| row[column].chars().count());
+            widths.filter(|width| *width <= WIDTH_MAX).max().unwrap_or(0)
+        };
         let widths: Vec<usize> = (0..columns).map(widest).collect();
         // An address begins with a digit, but is not a number.
         let is_number =
@@ -98,6 +104,15 @@ mod tests {
         let mut table = Table::new(&["path"]);
         table.row(["a b\n\u{202e}".to_owned()]);
         assert_eq!(table.rows[1], [r"a b\n\u{202e}"]);
+    }
+
+    #[test]
+    fn a_long_name_widens_only_its_own_row() {
+        let (mut table, long, mut out) = (Table::new(&["topic", "next"]), "x".repeat(249), Vec::new());
+        table.row([long.clone(), "1".to_owned()]);
+        table.row(["a", "2"].map(str::to_owned));
+        table.print(&mut out).unwrap();
+        assert_eq!(String::from_utf8(out).unwrap(), format!("topic  next\n{long}     1\na         2\n"));
     }
 
     #[test]
