@@ -121,3 +121,18 @@ fn advice_follows_the_cause_and_only_with_an_older_broker_the_sentence() {
     let address = scripted(&["ENABLED causes\nEND 0\nERR BAD_REQUEST;cause=other-settings taken\n"]);
     shell.ends(&format!("plimsoll topic create t --address {address}"), 1, "BAD_REQUEST topic t already exists");
 }
+
+#[test]
+fn a_json_list_is_printed_as_its_parts_arrive() {
+    let shell = Shell::empty(&[]);
+    let cases: [(&str, &'static [&str], &str); 3] = [
+        ("failed", &["ENABLED\nMSGX 4 1 time=1\nx\nEND 1\nERR STOPPING now\n"], r#""letter":4"#),
+        ("pending", &["ENABLED\nPENDING 4 deliveries=1 state=ready\nEND 1\nERR STOPPING now\n"], r#""offset":4"#),
+        ("scheduled", &["ENABLED\nWAITING 4 state=scheduled at=9\nEND 1\nERR STOPPING now\n"], r#""offset":4"#),
+    ];
+    for (verb, replies, first) in cases {
+        let out = shell.ends(&format!("plimsoll queue {verb} q --json --address {}", scripted(replies)), 1, "STOPPING");
+        // Without its end, nobody takes it for the whole list.
+        assert!(out.starts_with("[{") && out.contains(first) && out.ends_with('}'), "{verb}: {out}");
+    }
+}

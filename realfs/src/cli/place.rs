@@ -9,7 +9,6 @@ use super::topic_names;
 use plimsoll_client::{Client, Code, Error};
 use plimsoll_core::format::layout;
 use serde_json::Value;
-use std::io::Write;
 
 /// A topic and its broker.
 #[derive(clap::Args, Debug)]

@@ -105,8 +105,24 @@ impl Part {
         &self,
         ask: impl FnMut(u64, u64) -> Result<Vec<T>, Error>,
         offset: impl Fn(&T) -> u64,
-    ) -> Result<Vec<T>, Error> {
+    ) -> Result<Vec<T>, Failure> {
         collect(self.from, self.max.unwrap_or(u64::MAX), ask, offset)
+    }
+
+    /// Prints a JSON array as the replies arrive, because the whole list may not fit into memory.
+    fn print_json<T>(
+        &self,
+        out: &mut dyn Write,
+        ask: impl FnMut(u64, u64) -> Result<Vec<T>, Error>,
+        offset: impl Fn(&T) -> u64,
+        object: impl Fn(&T) -> Value,
+    ) -> Result<(), Failure> {
+        let mut is_empty = true;
+        for_each(self.from, self.max.unwrap_or(u64::MAX), ask, offset, |entry| {
+            let before = if std::mem::take(&mut is_empty) { '[' } else { ',' };
+            Ok(write!(out, "{before}{}", escape::json(&object(&entry)))?)
+        })?;
+        Ok(writeln!(out, "{}", if is_empty { "[]" } else { "]" })?)
     }
 }
 
@@ -242,10 +258,10 @@ fn pending(PendingArgs { group, part }: &PendingArgs) -> Result<(), Failure> {
     let Part { shown, at, .. } = part;
     shown.print("queue pending", &at.connection, |client, out| {
         let ask = |from, max| client.pending(Some(&at.topic), group, from, max);
-        let mut found = part.collect(ask, |message| message.offset)?;
         if shown.json {
-            return Ok(writeln!(out, "{}", escape::json(&found.iter().map(pending_json).collect::<Value>()))?);
+            return part.print_json(out, ask, |message| message.offset, pending_json);
         }
+        let mut found = part.collect(ask, |message| message.offset)?;
         if !shown.wide {
             found.iter_mut().for_each(|message| message.error = message.error.as_deref().map(brief));
         }
@@ -253,22 +269,39 @@ fn pending(PendingArgs { group, part }: &PendingArgs) -> Result<(), Failure> {
     })
 }
 
-/// At most `max` messages from the offset `from` on. The broker limits the length of a reply, so this asks until nothing more comes.
+/// At most `max` messages from the offset `from` on.
 fn collect<T>(
+    from: u64,
+    max: u64,
+    ask: impl FnMut(u64, u64) -> Result<Vec<T>, Error>,
+    offset: impl Fn(&T) -> u64,
+) -> Result<Vec<T>, Failure> {
+    let mut found = Vec::new();
+    for_each(from, max, ask, offset, |entry| {
+        found.push(entry);
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+/// Passes the same messages to `take`. The broker limits the length of a reply, so this asks until nothing more comes.
+fn for_each<T>(
     from: u64,
     max: u64,
     mut ask: impl FnMut(u64, u64) -> Result<Vec<T>, Error>,
     offset: impl Fn(&T) -> u64,
-) -> Result<Vec<T>, Error> {
-    let (mut found, mut from) = (Vec::new(), Some(from));
+    mut take: impl FnMut(T) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let (mut left, mut from) = (max, Some(from));
     while let Some(first) = from
-        && (found.len() as u64) < max
+        && left > 0
     {
-        let more = ask(first, max - found.len() as u64)?;
+        let more = ask(first, left)?;
         from = more.last().and_then(|last| offset(last).checked_add(1));
-        found.extend(more);
+        left = left.saturating_sub(more.len() as u64);
+        more.into_iter().try_for_each(&mut take)?;
     }
-    Ok(found)
+    Ok(())
 }
 
 /// The name of a state, the consumer as (connection, peer), and in how many milliseconds the state ends.

@@ -29,30 +29,27 @@ impl Shown {
         &self,
         verb: &str,
         connection: &Connection,
-        write: impl Fn(&mut Client, &mut Vec<u8>) -> Result<(), Failure>,
+        write: impl Fn(&mut Client, &mut dyn Write) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let mut client = connection.connect()?;
+        let Some(interval) = self.watch else {
+            let mut out = output();
+            write(&mut client, &mut out)?;
+            return Ok(out.flush()?);
+        };
         loop {
             let mut text = Vec::new();
-            match (write(&mut client, &mut text), self.watch) {
+            match write(&mut client, &mut text) {
                 // The client connects again at the next request.
-                (Err(Failure::Client(error)), Some(_))
-                    if error.is_indeterminate() || matches!(error, Error::Connect { .. }) =>
-                {
+                Err(Failure::Client(error)) if error.is_indeterminate() || matches!(error, Error::Connect { .. }) => {
                     complain(verb, format_args!("{error}; trying again"));
                 }
-                (written, None) => {
-                    written?;
-                    let mut out = output();
-                    out.write_all(&text)?;
-                    return Ok(out.flush()?);
-                }
-                (written, Some(_)) => {
+                written => {
                     written?;
                     replace_screen(&text)?;
                 }
             }
-            thread::sleep(self.watch.unwrap_or_default());
+            thread::sleep(interval);
         }
     }
 }

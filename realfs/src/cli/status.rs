@@ -10,7 +10,6 @@ use super::topic_names;
 use crate::ages::value;
 use plimsoll_client::{Client, Code, Error, TopicStatus};
 use std::collections::BTreeMap;
-use std::io::Write;
 
 /// Show the offsets of each topic, and its Plimsoll line
 #[derive(clap::Args, Debug)]

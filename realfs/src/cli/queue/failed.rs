@@ -1,6 +1,5 @@
 //! `plimsoll queue failed`, `retry` and `discard`: the dead letters that nobody has dealt with.
 
-use super::super::escape;
 use super::super::failure::{Failure, say};
 use super::super::place::Place;
 use super::super::table::{Column, Table, When};
@@ -10,7 +9,6 @@ use clap::ArgGroup;
 use plimsoll_client::Failed;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use std::io::Write;
 
 /// Which dead letters are meant.
 #[derive(clap::Args, Debug)]
@@ -109,10 +107,10 @@ pub(super) fn list(ListArgs { filter, part }: &ListArgs) -> Result<(), Failure> 
             }
             Ok(letters)
         };
-        let found = part.collect(ask, |letter| letter.offset)?;
         if part.shown.json {
-            return Ok(writeln!(out, "{}", escape::json(&found.iter().map(object).collect::<Value>()))?);
+            return part.print_json(out, ask, |letter| letter.offset, object);
         }
+        let found = part.collect(ask, |letter| letter.offset)?;
         let mut columns = COLUMNS;
         if !part.shown.wide {
             columns[COLUMNS.len() - 1].2 = |letter| text(letter.noted("error").as_deref().map(brief));

@@ -3,11 +3,10 @@
 use super::super::failure::{Failure, complain, say};
 use super::super::place::Place;
 use super::super::table::{Column, Table, When};
-use super::super::{escape, time};
+use super::super::time;
 use super::{Part, text};
 use plimsoll_client::{Client, Code, PendingState, Waiting};
-use serde_json::{Value, json};
-use std::io::Write;
+use serde_json::json;
 
 /// List the messages that were published for later and are not due
 #[derive(clap::Args, Debug)]
@@ -50,13 +49,12 @@ const COLUMNS: [Column<Waiting>; 2] = [
 pub(super) fn list(ListArgs { group, part }: &ListArgs) -> Result<(), Failure> {
     part.shown.print("queue scheduled", &part.at.connection, |client, out| {
         let ask = |from, max| client.scheduled(Some(&part.at.topic), group, from, max);
-        let found = part.collect(ask, |message| message.offset)?;
-        let object = |message: &Waiting| json!({ "offset": message.offset, "at_ms": message.at_ms });
-        match part.shown.json {
-            true => writeln!(out, "{}", escape::json(&found.iter().map(object).collect::<Value>()))?,
-            false => Table::of(&COLUMNS, &found, part.shown.wide).print(out)?,
+        if part.shown.json {
+            let object = |message: &Waiting| json!({ "offset": message.offset, "at_ms": message.at_ms });
+            return part.print_json(out, ask, |message| message.offset, object);
         }
-        Ok(())
+        let found = part.collect(ask, |message| message.offset)?;
+        Ok(Table::of(&COLUMNS, &found, part.shown.wide).print(out)?)
     })
 }
 
