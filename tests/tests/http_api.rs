@@ -94,6 +94,22 @@ fn a_refusal_has_the_code_of_the_broker_and_its_sentence() {
     assert_eq!(status, 403);
 }
 
+#[test]
+fn a_topic_with_other_settings_is_told_from_a_wrong_setting() {
+    let (_data, _broker, address) = started(&[]);
+    let (status, answer) = ask(&address, "PUT /v1/topics/default", &json!({"settings": {"max-deliveries": 3}}));
+    assert_eq!((status, &answer["code"], &answer["cause"]), (409, &json!("BAD_REQUEST"), &json!("other-settings")));
+    let (status, answer) = ask(&address, "PUT /v1/topics/default", &json!({"settings": {"fast": 1}}));
+    assert_eq!((status, answer.get("cause")), (400, None));
+}
+
+#[test]
+fn a_level_can_be_in_lower_case_as_in_the_other_protocols() {
+    let (_data, _broker, address) = started(&[]);
+    let answer = done(&address, "POST /v1/topics/default/messages", &json!({"value": "x", "level": "written"}));
+    assert_eq!(answer["level"], "WRITTEN");
+}
+
 /// Routers differ in these cases, and clients may depend on the answers.
 #[test]
 fn odd_addresses_and_methods_keep_their_answers() {

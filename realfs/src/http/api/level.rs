@@ -31,7 +31,7 @@ impl Serialize for Level {
 impl<'de> Deserialize<'de> for Level {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Level, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let level = client::Level::ALL.into_iter().find(|level| level.as_str() == text).map(Level);
+        let level = client::Level::ALL.into_iter().find(|level| level.as_str().eq_ignore_ascii_case(&text)).map(Level);
         level.ok_or_else(|| {
             de::Error::custom(format!("a level is ACCEPTED, WRITTEN, DURABLE or REPLICATED, not {text:?}"))
         })

@@ -29,13 +29,14 @@ pub(super) use pool::Pool;
 
 use super::Gateway;
 use super::answer::{Asked, Problem, Refusal};
+use axum::body::Bytes;
 use axum::response::IntoResponse;
 use axum::routing::{MethodRouter, any};
 use axum::{Extension, Router};
 use hyper::{StatusCode, header};
 use openapi::Json;
 use serde::Serialize;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use utoipa::OpenApi;
 use utoipa::openapi::PathItem;
 use utoipa_axum::router::OpenApiRouter;
@@ -106,7 +107,11 @@ openapi::schema!(Description as "OpenAPI", {"type": "object", "description": "Op
 /// This description
 #[utoipa::path(get, path = "/v1/openapi.json")]
 async fn describe() -> Result<Json<Description>, Refusal> {
-    Ok(Json::new(&Description(openapi::complete(operations().into_openapi()))))
+    static BODY: LazyLock<Bytes> = LazyLock::new(|| {
+        let description = Description(openapi::complete(operations().into_openapi()));
+        format!("{}\n", serde_json::json!(description)).into()
+    });
+    Ok(Json::serialized(BODY.clone()))
 }
 
 /// Answers 405 to the methods that a path lacks. HEAD is one of them: axum would run the GET handler, which may wait or follow a topic.

@@ -6,7 +6,7 @@ use super::queues::Queue;
 use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use hyper::StatusCode;
-use plimsoll_client::{Code, Error, GroupStatus, TopicStatus, TopicSummary};
+use plimsoll_client::{Cause, Code, Error, GroupStatus, TopicStatus, TopicSummary};
 use plimsoll_core::settings::{DefinitionV2, SETTINGS_V2, Setting};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -107,8 +107,7 @@ pub(super) async fn create(call: Call) -> Result<Json<Created>, Refusal> {
     let mut client = call.client().await?;
     let existed = client.settings(call.topic()).await.is_ok();
     if let Err(error) = client.create_with(&call.names[0], &pairs(&settings.0)?).await {
-        // If the topic is there, it is there with other settings.
-        let is_there = error.is(Code::BadRequest) && client.settings(call.topic()).await.is_ok();
+        let is_there = error.known_cause() == Some(Cause::OtherSettings);
         let refusal = settings_refusal(&error);
         return Err(if is_there { Refusal { status: StatusCode::CONFLICT, ..refusal } } else { refusal });
     }
