@@ -6,6 +6,7 @@ use crate::level::Level;
 use crate::publish::Outcome;
 use crate::wire::{Nulls, Publication, append_to_batch, encode_batch, encode_publish_with_nulls};
 use std::collections::VecDeque;
+use std::num::NonZeroU32;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -177,6 +178,18 @@ impl Publisher {
     /// [`Error::is_indeterminate`] if its reply was lost. Then call [`Publisher::finish`], which reports on all messages.
     pub fn push(&mut self, message: &Publication<'_>) -> Result<(), Error> {
         self.push_with_nulls(message, Nulls::NONE)
+    }
+
+    /// As [`Publisher::push`], for a request of `count` messages that was made with [`wire`](crate::wire), with the
+    /// publisher's level. It is sent as it is: it joins no batch, and gets no id.
+    ///
+    /// # Errors
+    /// As [`Publisher::push`].
+    pub fn push_encoded(&mut self, request: &[u8], count: NonZeroU32) -> Result<(), Error> {
+        self.send_batch()?;
+        let mut bytes = self.next_request()?;
+        bytes.extend_from_slice(request);
+        self.send(Request { bytes, count: count.get().into(), label: self.label, is_repeated: false })
     }
 
     /// As [`Publisher::push`], for a message with null parts.
