@@ -70,7 +70,8 @@ def serving(command, parent):
             command(str(port), directory), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
         )
         try:
-            await_port(port, server)
+            if not await_port(port, server):
+                sys.exit(f"{server.args[0]} did not start")
             yield port
         finally:
             server.terminate()
@@ -146,15 +147,16 @@ def free_port():
         return listener.getsockname()[1]
 
 
-def await_port(port, server):
-    deadline = time.monotonic() + 10
+def await_port(port, server, seconds=10):
+    """Whether the server listens before it ends, and before the time is over."""
+    deadline = time.monotonic() + seconds
     while time.monotonic() < deadline and server.poll() is None:
         try:
             socket.create_connection(("127.0.0.1", port), timeout=1).close()
-            return
+            return True
         except OSError:
             time.sleep(0.02)
-    sys.exit(f"{server.args[0]} did not start")
+    return False
 
 
 def bench(plimsoll, arguments, messages, size, parent):

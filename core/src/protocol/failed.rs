@@ -19,7 +19,8 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
 
-const GROUP: &str = "redrive";
+/// The work queue of a dead-letter topic that records which letters are dealt with.
+pub const REDRIVE_QUEUE: &str = "redrive";
 /// So many letters are read at once. The dedup window of the topic has to cover them.
 const AT_ONCE: u64 = 100;
 /// A list ends when it has so many bytes.
@@ -196,7 +197,7 @@ impl Failed {
 
 /// The first offsets from `from` on that were not dealt with.
 async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestErrorV2> {
-    let (topic, group, max) = (dead.clone(), String::from(GROUP), AT_ONCE);
+    let (topic, group, max) = (dead.clone(), String::from(REDRIVE_QUEUE), AT_ONCE);
     let mut open = BTreeSet::new();
     match client
         .call(Request::Waiting { topic: topic.clone(), group: group.clone(), kind: WaitingKind::All, from, max })
@@ -222,7 +223,7 @@ async fn settle(
     publishes: Vec<Request>,
     count: &mut u64,
 ) -> Result<(), RequestErrorV2> {
-    let (topic, group) = (dead.clone(), String::from(GROUP));
+    let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
     client
         .call(Request::Open { topic: topic.clone(), group: group.clone(), at: SeekTo::Start, makes_topic: false })
         .await?;

@@ -29,6 +29,7 @@ pub(crate) use call::{
 };
 pub use call::{Call, Called};
 pub use compound::{Compound, Join};
+pub use failed::REDRIVE_QUEUE;
 pub use input::{Body, BodyReader, Input};
 pub use level::{ByLevel, LEVELS, Level};
 pub use messages::{Item, Messages};

@@ -14,7 +14,7 @@ use rustix::io::Errno;
 use std::collections::{BTreeMap, VecDeque};
 use std::io::Read;
 use std::path::Path;
-use std::time::{Instant, SystemTime};
+use std::time::Instant;
 
 /// What may happen to the data directory.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl Offline {
         let begun = Instant::now();
         let now = || Now {
             monotonic_ns: u64::try_from(begun.elapsed().as_nanos()).unwrap_or(u64::MAX),
-            wall_ms: SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis() as i64),
+            wall_ms: crate::clock::now_ms(),
         };
         let mut emitted: Vec<(EffectId, Effect)> = Vec::new();
         let mut waiting = VecDeque::new();
