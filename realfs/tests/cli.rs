@@ -679,6 +679,8 @@ fn status_tells_what_was_packed() {
     let bytes = status[0]["packed_bytes"].to_string();
     assert_eq!(told, [["packed", "packed bytes", "pack failures"], ["3", &bytes, "0"], ["0", "0", "0"]]);
     assert!(rows.iter().all(|row| row.len() == rows[0].len()), "{rows:?}");
+    assert_eq!(rows.iter().map(|row| row.last().unwrap()).collect::<Vec<_>>(), ["retention waits for", "q", "-"]);
+    assert_eq!(status[0]["retention_waits_for"], serde_json::json!(["q"]));
 }
 
 /// Whoever has not begun has no counts to tell: not that nothing was confirmed, where nobody was asked.

@@ -23,7 +23,7 @@ Examples:
 All offsets are exclusive ends: durable 15 means that messages 0 to 14 survive a power loss. If damage was found in closed segments, \
 the column `damaged` counts them (plimsoll scrub). --wide adds: segments; groups; how often the log was forced since the broker started, \
 and how long a force takes; how many segments were packed, how many bytes that has freed, and how often it failed; bytes that were not \
-checked since the start. Below the table are the groups and work queues that --retain-consumed waits for.")]
+checked since the start. A last column names the groups and work queues that --retain-consumed waits for.")]
 pub(crate) struct Args {
     /// Show only this topic
     #[arg(long, value_name = "TOPIC", value_parser = topic_name, add = topic_names::completer())]
@@ -65,13 +65,11 @@ fn status(args: &Args) -> Result<(), Failure> {
             let objects: serde_json::Value = served.chain(damaged).collect();
             return Ok(writeln!(out, "{}", escape::json(&objects))?);
         }
-        Table::of(&COLUMNS, &topics, args.shown.wide).print(out)?;
-        for topic in topics.iter().filter(|topic| !holders_of(topic).is_empty()) {
-            let (named, others) = holders_of(topic).split_at(holders_of(topic).len().min(HOLDERS_NAMED));
-            let more = if others.is_empty() { "" } else { " and others" };
-            let line = format!("{}: retention waits for {}{more}", topic.topic, named.join(", "));
-            writeln!(out, "{}", escape::text(&line))?;
+        let mut table = Table::of(&COLUMNS, &topics, args.shown.wide);
+        if topics.iter().any(|topic| !holders_of(topic).is_empty()) {
+            table.column("retention waits for", topics.iter().map(|topic| holders_cell(holders_of(topic))));
         }
+        table.print(out)?;
         for (topic, reason) in &quarantined {
             writeln!(
                 out,
@@ -83,8 +81,14 @@ fn status(args: &Args) -> Result<(), Failure> {
     })
 }
 
-/// How many of those that hold the retention of a topic are named below the table.
-const HOLDERS_NAMED: usize = 3;
+fn holders_cell(holders: &[String]) -> String {
+    const NAMED: usize = 3;
+    match holders.len() {
+        0 => "-".to_owned(),
+        1..=NAMED => holders.join(", "),
+        _ => format!("{} and others", holders[..NAMED].join(", ")),
+    }
+}
 
 /// The groups and work queues that `retain-consumed` waits for, by topic. They are among the metrics, which not every
 /// user may see. So these are asked for only if a topic has that setting.

@@ -46,6 +46,14 @@ impl Table {
         table
     }
 
+    /// Adds a last column. It must have a cell for each row.
+    pub(crate) fn column(&mut self, head: &str, cells: impl IntoIterator<Item = String>) {
+        let cells = [head.to_owned()].into_iter().chain(cells);
+        for (row, cell) in self.rows.iter_mut().zip(cells) {
+            row.push(escape::text(&cell));
+        }
+    }
+
     /// Adds a row. It must have a cell for each column. Control characters are escaped.
     pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
         let cells: Vec<String> = cells.into_iter().map(escape::text).collect();
