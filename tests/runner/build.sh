@@ -28,11 +28,19 @@ build_other_programs() {
     list_tests planted/ <"$scratch/planted.json"
 }
 
-# Whether the sources of those other programs have this word.
+# Whether any of these names, one on each line, may be that of a test in those other programs. They take minutes to
+# build, which a misspelt name must not cost. So each part of the name must be in their sources.
 is_in_other_programs() {
-    local sources=("${complete_folders[@]}") program
+    local sources=("${complete_folders[@]}") program name parts part
     for program in "${planted_programs[@]}"; do sources+=(sim/tests/"$program"*); done
-    grep -rqF -- "$1" "${sources[@]}"
+    while read -r name; do
+        read -ra parts <<<"${name//::/ }"
+        for part in "${parts[@]}"; do
+            grep -rqF -- "$part" "${sources[@]}" || continue 2
+        done
+        if [ ${#parts[@]} != 0 ]; then return 0; fi
+    done <<<"$1"
+    return 1
 }
 
 build_injecting_broker() {

@@ -5,12 +5,12 @@
 # two lanes run side by side, and the computing one gets the processor only when the other does not want it.
 # Before both come the few tests that need a processor of their own.
 
-: "${scratch?}" "${target?}"
+: "${scratch?}"
 
 execute_tests() {
     local cores waiting_lane
     cores=$(nproc)
-    export RUNNER_SCRATCH=$scratch RUNNER_TOTAL RUNNER_SHOWS_ALL=no
+    export RUNNER_SCRATCH=$scratch RUNNER_PROCESS=$$ RUNNER_TOTAL RUNNER_SHOWS_ALL=no
     RUNNER_TOTAL=$(wc -l <"$scratch/selected")
     if [ "$RUNNER_TOTAL" -le 50 ]; then RUNNER_SHOWS_ALL=yes; fi
     mkdir "$scratch/output" "$scratch/tmp"
@@ -18,8 +18,9 @@ execute_tests() {
     # What a killed test leaves behind lies in here. Some tests run programs as other users.
     chmod 711 "$scratch"
     chmod 1777 "$scratch/tmp"
-    echo "running $RUNNER_TOTAL tests"
-    # In the background a lane ignores Ctrl-C. So clean_up still finds every process below this one.
+    echo "tests to run: $RUNNER_TOTAL"
+    if [ "$RUNNER_SHOWS_ALL" = no ]; then echo "a line is printed for each that fails or takes two seconds"; fi
+    # In the background, so that a signal ends the wait at once.
     execute_lane alone "$cores" 0 &
     wait $!
     execute_lane waiting $((cores < 8 ? 2 * cores : 16)) 0 &
@@ -27,10 +28,11 @@ execute_tests() {
     execute_lane computing "$cores" 10 &
     wait $!
     wait "$waiting_lane"
-    {
-        echo "seconds processor-seconds program test"
-        cut -d' ' -f3- "$scratch/results" | sort -rn
-    } >"$target/test-times"
+}
+
+write_times() {
+    echo "seconds processor-seconds program test"
+    cut -d' ' -f3- "$scratch/results" | sort -rn
 }
 
 execute_lane() {
@@ -50,8 +52,9 @@ report_failures() {
 report_count() {
     awk -v total="$RUNNER_TOTAL" '
         { passed += $1; failed += $2 }
-        $2 > 0 { print "FAILED " $6 " in " $5 }
+        $2 > 0 { print "FAILED " $6 " in " $5; again = again " " $6 }
         END {
+            if (again != "") print "to run them again: ./tests/run" again
             if (NR != total) { print total - NR " tests did not run"; failed += total - NR }
             print passed + 0 " passed, " failed + 0 " failed"
             exit failed > 0 || passed == 0
@@ -69,9 +72,23 @@ end_children() {
     done
 }
 
+# Ends the tests whose lane a signal has ended. They are no longer below this process, but have its variable.
+end_orphans() {
+    local file process
+    for file in $(env -u RUNNER_SCRATCH grep -lszxF "RUNNER_SCRATCH=$scratch" /proc/[0-9]*/environ); do
+        process=${file//[^0-9]/}
+        kill -STOP "$process" 2>/dev/null || continue
+        end_children "$process"
+        kill -KILL "$process" 2>/dev/null || true
+    done
+}
+
 # After an interrupt or an error, builds and tests may still run, and file systems may be mounted.
 clean_up() {
-    end_children $$
+    # Neither a second Ctrl-C nor a closed pipe may end this.
+    trap '' INT PIPE
+    # The shell would report each job that is killed.
+    { end_children $$; end_orphans; wait; } 2>/dev/null
     awk -v dir="$scratch/" 'index($2, dir) == 1 { print $2 }' /proc/mounts | tac | xargs -r umount --lazy
     rm -rf --one-file-system "$scratch"
 }

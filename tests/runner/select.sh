@@ -23,17 +23,6 @@ names_without_test() {
     done
 }
 
-# Whether a name that no listed test has may be in the programs that are not built yet. They take minutes to build,
-# which a misspelt name must not cost.
-is_a_name_elsewhere() {
-    local name word
-    while read -r name; do
-        word=${name%%::*}
-        if is_in_other_programs "${word:-$name}"; then return 0; fi
-    done < <(names_without_test)
-    return 1
-}
-
 # A row that names no test would hide that the test, under its new name, has lost its need.
 check_table() {
     local prefix
@@ -106,8 +95,8 @@ report_left_out() {
         $0 != reason { reason = $0; print "left out, because" reason ":" }
         { sub(/::$/, " (all of it)", name); print "    " name }
         END { if (NR) print NR " left out; as root, ./tests/run --strict installs what they need and runs them" }'
-    if [ "${has_all_programs?}" = no ]; then
-        echo "left out: tests of object stores, power loss and planted bugs;" \
-            "./tests/run --all ${names[*]} looks there too"
+    if [ "${has_all_programs?}" = no ] && is_in_other_programs "$(printf '%s\n' "${names[@]}")"; then
+        echo "not searched: the tests of object stores, power loss and planted bugs;" \
+            "./tests/run --all ${names[*]} builds and searches them too"
     fi
 }
