@@ -536,3 +536,50 @@ fn p11_an_ack_is_not_refused_because_the_broker_tries_for_room() {
     h.run();
     assert_eq!(h.replies(c), "ACKED 1\n");
 }
+
+/// The disk is full, and a consumer has the message 0. A probe for free space has begun, and ends at `release`.
+fn probing_with_a_reserved_message() -> (Harness, ConnectionId) {
+    // Each record of the journal needs a chunk of its own.
+    let mut h = started(Config { space_ahead: 1, ballast_bytes: 1000, ..plain() });
+    let c = h.connect();
+    h.ask(c, b"PUB DURABLE x\n");
+    h.ask(c, b"RESERVE q 1 0 60000\n");
+    h.disk.set_capacity(Some(h.disk.used()));
+    assert!(ask(&mut h, "CREATE @t\n").starts_with("ERR DISK_FULL "));
+    h.hold(|effect, path| matches!(effect, Effect::Reserve { .. }) && path == "ballast");
+    h.advance_ms(500);
+    assert_eq!(h.held(), 1);
+    (h, c)
+}
+
+fn is_journal_chunk(effect: &Effect, path: &str) -> bool {
+    matches!(effect, Effect::Reserve { .. }) && path.contains("/queues/")
+}
+
+#[test]
+fn p11_a_confirm_is_not_refused_because_the_broker_tries_for_room() {
+    let (mut h, c) = probing_with_a_reserved_message();
+    h.fail_next(is_journal_chunk, IoErrorKind::NoSpace);
+    assert_eq!(h.ask(c, b"CONFIRM q 0\n"), "");
+    h.release();
+    h.run();
+    assert_eq!((h.replies(c).as_str(), h.unfired_failures()), ("CONFIRMED 1\n", 0));
+}
+
+/// The disk is so slow that the second attempt meets the next probe.
+#[test]
+fn p14_a_confirm_without_room_waits_for_only_one_probe() {
+    let (mut h, c) = probing_with_a_reserved_message();
+    let _full = fail_while(&mut h, IoErrorKind::NoSpace, is_journal_chunk);
+    assert_eq!(h.ask(c, b"CONFIRM q 0\n"), "");
+    h.release();
+    h.hold(is_journal_chunk);
+    h.run();
+    h.hold(|effect, _| matches!(effect, Effect::Reserve { .. }));
+    h.advance_ms(500);
+    assert_eq!((h.replies(c).as_str(), h.held()), ("", 2));
+    h.release();
+    h.hold(is_journal_chunk);
+    h.run();
+    assert!(h.replies(c).starts_with("ERR DISK_FULL "));
+}

@@ -3,7 +3,7 @@
 use crate::common::{HUNDRED, in_place, plain, publish, run_tool, small};
 use crate::kafka_client::{Kafka, at, only_partition, request, result};
 use plimsoll_core::config::{Config, ConfigV2};
-use plimsoll_core::effect::Effect;
+use plimsoll_core::effect::{Effect, IoErrorKind};
 use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
 use plimsoll_core::recovery::repair::Repairer;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
@@ -311,6 +311,28 @@ fn p11_groups_commit_at_the_total_capacity_and_on_a_full_disk_and_so_make_room()
         k.h.advance_ms(5000);
         k.expect("PUB @t DURABLE x", "OK …");
     }
+}
+
+#[test]
+fn p11_a_commit_is_not_refused_because_the_broker_tries_for_room() {
+    // Each commit needs a chunk of its own.
+    let mut k = Kafka::new(Config { space_ahead: 1, ballast_bytes: 1000, ..plain() });
+    k.expect("CREATE @t", "CREATED t");
+    commit(&mut k, "g", 0, 0);
+    k.h.disk.set_capacity(Some(k.h.disk.used()));
+    k.expect("CREATE @u", "ERR DISK_FULL …");
+    k.h.hold(|effect, path| matches!(effect, Effect::Reserve { .. }) && path == "ballast");
+    k.h.advance_ms(500);
+    let is_chunk =
+        |effect: &Effect, path: &str| matches!(effect, Effect::Reserve { .. }) && path.contains(KAFKA_COMMITS);
+    k.h.fail_next(is_chunk, IoErrorKind::NoSpace);
+    let mut body = at(("t", 0), json!({"offset": 0, "metadata": "another"}));
+    body["group"] = "g".into();
+    k.h.send(k.client, &request("OffsetCommit", &body));
+    assert_eq!((k.h.held(), k.h.unfired_failures()), (1, 0));
+    k.h.release();
+    k.h.run();
+    assert_eq!(only_partition(&k.responses(k.client)[0]).int("error"), 0);
 }
 
 // ---- many groups, and their end ----

@@ -331,7 +331,21 @@ impl Log {
 
     /// For a publish that finds the disk full.
     fn no_space(&self) -> Admission {
-        if self.space.freeing { Admission::Wait } else { Admission::Refused(disk_full(&self.name)) }
+        if self.expects_space() { Admission::Wait } else { Admission::Refused(disk_full(&self.name)) }
+    }
+
+    /// Whether space that is missing now may be there soon.
+    pub(super) fn expects_space(&self) -> bool {
+        self.space.freeing || self.space.awaits_probe
+    }
+
+    /// Space was missing during a probe, which for a moment takes what the ballast has left for consumers (P11).
+    ///
+    /// A record waits for only one probe. On a slow disk that is really full, each attempt could meet the next one.
+    pub(super) fn met_probe(&mut self) {
+        let next = self.next();
+        let is_first = self.space.probed_at.replace(next) != Some(next);
+        self.space.awaits_probe |= is_first && self.stores_progress();
     }
 
     /// Reserves the next chunk when less than half a chunk is free, so that no publish has to wait for it.

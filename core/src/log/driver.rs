@@ -147,8 +147,13 @@ impl Driver {
         let has_room = result.is_ok();
         match result {
             Ok(()) => {}
-            // Whether the waiters are refused depends on what maintenance can free, so they are retried after that.
-            Err(Trouble::Full(error)) => cx.notify(Notice::DiskFull(error, Some(self.log.key()))),
+            Err(Trouble::Full(error)) => {
+                if cx.disk.is_probing {
+                    self.log.borrow_mut().met_probe();
+                }
+                // Whether the waiters are refused depends on what maintenance can free, so they are retried after that.
+                cx.notify(Notice::DiskFull(error, Some(self.log.key())));
+            }
             Err(Trouble::Halt(error)) => cx.halt(&format!("{doing} topic {}", self.log.borrow().name), &error),
         }
         cx.pump_soon(self.log.key());

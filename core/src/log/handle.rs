@@ -247,10 +247,15 @@ impl LogHandle {
         self.borrow_mut().space.freeing = is_freeing;
     }
 
+    /// A probe for free space has ended. Returns whether the log has waited for that.
+    pub(crate) fn probe_ended(&self) -> bool {
+        core::mem::take(&mut self.borrow_mut().space.awaits_probe)
+    }
+
     /// Whether it can take more, now or soon.
     pub(crate) fn has_space(&self) -> bool {
         let log = self.borrow();
-        log.space.freeing || (!log.space.full && !log.commit.write_blocked())
+        log.expects_space() || (!log.space.full && !log.commit.write_blocked())
     }
 
     /// Tries everything again that a full disk has stopped. A message that has an offset is never dropped.

@@ -181,6 +181,10 @@ pub(crate) struct Space {
     pub(crate) full: bool,
     /// Space is being freed. Whoever finds the disk full waits for that.
     pub(crate) freeing: bool,
+    /// A probe for free space may have taken the space that was missing. Whoever finds the disk full waits for its end.
+    pub(crate) awaits_probe: bool,
+    /// The next offset of the log when it last lacked space during a probe.
+    pub(crate) probed_at: Option<u64>,
 }
 
 /// A log that is shared with the tasks that work on it.

@@ -28,6 +28,10 @@ impl Partition {
     /// A probe for free space has ended.
     pub(crate) fn probe_ended(&mut self, cx: &mut Context) {
         self.groups.retry_commits(cx, &self.topic);
+        let waited: Vec<LogKey> = self.logs().filter(|log| log.probe_ended()).map(LogHandle::key).collect();
+        for key in waited {
+            self.progress(cx, key, Progress::ROOM);
+        }
     }
 
     /// Tries again whatever waits for space in one of its logs.
