@@ -86,6 +86,27 @@ fn p14_every_request_needs_its_right_and_a_refusal_does_not_say_whether_the_topi
     }
 }
 
+/// A command of Redis is carried out by other requests, so the verb alone does not tell which right is missing.
+#[test]
+fn a_refusal_names_the_missing_right_and_its_topic() {
+    let mut h = started(with([user("anna", "secret", &[(Right::Publish, "mine"), (Right::Consume, "mine")])]));
+    let anna = signed_in(&mut h, "anna", "secret");
+    for (request, refused, right) in [
+        ("PUB @other DURABLE x\n", "PUB for the topic other", "publish"),
+        ("READ @mine 0 @other 0 1\n", "READ for the topic other", "consume"),
+        ("STATUS @other\n", "STATUS for the topic other", "observe"),
+        ("CREATE @mine\n", "CREATE for the topic mine", "manage"),
+        ("METRICS\n", "METRICS", "observe for all topics"),
+    ] {
+        let cure = format!("the broker's operator can allow it with the right {right}");
+        assert_eq!(h.ask(anna, request.as_bytes()), format!("ERR DENIED anna may not send {refused}; {cure}\n"));
+    }
+    let redis = h.connect();
+    assert_eq!(h.ask(redis, b"*3\r\n$4\r\nAUTH\r\n$4\r\nanna\r\n$6\r\nsecret\r\n"), "+OK\r\n");
+    let reply = h.ask(redis, b"XADD mine MAXLEN 5 * a 1\r\n");
+    assert!(reply.starts_with("-DENIED ") && reply.ends_with(" with the right manage\r\n"), "{reply}");
+}
+
 #[test]
 fn p14_who_has_not_signed_in_can_do_nothing() {
     let mut h = started(with([user("anna", "secret", &[(Right::Publish, "*")])]));

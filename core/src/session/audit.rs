@@ -2,12 +2,12 @@
 //!
 //! A refusal is the same whether the topic exists or not (P14), because it comes before the topic is looked for.
 
-use super::rights::is_allowed;
-use crate::access::{Users, host};
+use super::rights::{self, Missing};
+use crate::access::{Right, Users, host};
 use crate::context::{Context, Phase};
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
-use crate::format::layout;
+use crate::format::{group_commit, layout};
 use crate::operation::{Caller, Principal};
 use crate::protocol::{Request, SeekTo, name_of};
 use crate::timers::Timer;
@@ -39,24 +39,15 @@ impl Refusals {
         request: &Request,
     ) -> Result<(), RequestError> {
         let principal = caller.principal();
-        let allowed = match &*principal {
-            Principal::Operator => true,
-            Principal::User(user) => is_allowed(cx, request, Some(&user.rights)),
-            Principal::Unknown => is_allowed(cx, request, None),
+        let checked = match &*principal {
+            Principal::Operator => Ok(()),
+            Principal::User(user) => rights::check(cx, request, &user.rights),
+            Principal::Unknown => rights::check_unknown(request),
         };
-        if allowed {
-            return Ok(());
-        }
-        let (verb, topic) = request.verb_and_topic();
-        let message = match &*principal {
-            Principal::User(user) => {
-                let on = topic.map_or_else(String::new, |topic| format!(" for the topic {topic}"));
-                format!("{} may not send {verb}{on}; the broker's operator can allow it", user.name)
-            }
-            _ => String::from("sign in first, with AUTH <user> <password>"),
-        };
+        let Err(missing) = checked else { return Ok(()) };
+        let verb = request.verb_and_topic().0;
         self.count(cx, caller, principal.name(), verb);
-        Err(RequestError::new(Code::Denied, message))
+        Err(denial(principal.name(), verb, missing))
     }
 
     /// Reports a refusal, or counts it if the same was reported lately. `user` is who the client is or wants to be.
@@ -86,6 +77,22 @@ impl Refusals {
             self.0.clear();
         }
     }
+}
+
+/// It names the right, because the verb may be one that the broker runs for a command of Redis or Kafka.
+fn denial(user: &str, verb: &str, missing: Missing<'_>) -> RequestError {
+    let (right, object, scope) = match missing {
+        Missing::SignIn => return RequestError::new(Code::Denied, "sign in first, with AUTH <user> <password>"),
+        Missing::Topic(right, topic) => (right, format!(" for the topic {topic}"), String::new()),
+        Missing::AllTopics(right) => (right, String::new(), " for all topics".into()),
+        Missing::KafkaGroup(right, group) => {
+            (right, String::new(), format!(" for {}", group_commit::shown_name(group)))
+        }
+    };
+    let right = Right::ALL[right as usize].1;
+    let message =
+        format!("{user} may not send {verb}{object}; the broker's operator can allow it with the right {right}{scope}");
+    RequestError::new(Code::Denied, message)
 }
 
 fn text(text: &str) -> FieldValue {

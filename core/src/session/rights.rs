@@ -5,18 +5,34 @@ use crate::context::Context;
 use crate::format::group_commit;
 use crate::protocol::{Ask, GroupAsk, Request, Sought, TopicRef, name_of};
 
-/// Whether a client with these rights may send this request. `None`: the client has not signed in.
-pub(super) fn is_allowed(cx: &Context, request: &Request, rights: Option<&Rights>) -> bool {
-    let Some(rights) = rights else {
-        return matches!(request, Request::Auth { .. } | Request::Ping | Request::Quit | Request::Reset);
-    };
-    let may = |right, topic: &TopicRef| rights.allow(right, cx.topic_of(name_of(topic)));
+/// What a client lacks for a request. A topic has the name that the request gives it: to show that it is a partition
+/// would tell that the topic exists (P14).
+pub(super) enum Missing<'a> {
+    SignIn,
+    Topic(Right, &'a str),
+    AllTopics(Right),
+    KafkaGroup(Right, &'a str),
+}
+
+/// Fails if a client that has not signed in may not send this request.
+pub(super) fn check_unknown(request: &Request) -> Result<(), Missing<'_>> {
+    match request {
+        Request::Auth { .. } | Request::Ping | Request::Quit | Request::Reset => Ok(()),
+        _ => Err(Missing::SignIn),
+    }
+}
+
+/// Fails if a user with these rights may not send this request.
+pub(super) fn check<'a>(cx: &Context, request: &'a Request, rights: &Rights) -> Result<(), Missing<'a>> {
+    let may_for_name = |right, name: &'a str| need(rights.allow(right, cx.topic_of(name)), Missing::Topic(right, name));
+    let may = |right, topic: &'a TopicRef| may_for_name(right, name_of(topic));
+    let may_everywhere = |right| need(rights.allow_everywhere(right), Missing::AllTopics(right));
     match request {
         // `TOPICS` lists only what the client may see.
-        Request::Auth { .. } | Request::Ping | Request::Hello | Request::Quit | Request::Reset => true,
-        Request::Topics | Request::Consumer { .. } | Request::Force { .. } => true,
-        Request::As { request, .. } => is_allowed(cx, request, Some(rights)),
-        Request::Transaction(transaction) => transaction.parts.iter().all(|part| is_allowed(cx, part, Some(rights))),
+        Request::Auth { .. } | Request::Ping | Request::Hello | Request::Quit | Request::Reset => Ok(()),
+        Request::Topics | Request::Consumer { .. } | Request::Force { .. } => Ok(()),
+        Request::As { request, .. } => check(cx, request, rights),
+        Request::Transaction(transaction) => transaction.parts.iter().try_for_each(|part| check(cx, part, rights)),
         Request::Publish(publish) => may(Right::Publish, &publish.topic),
         Request::Fetch { topic, .. }
         | Request::Ack { topic, .. }
@@ -37,8 +53,8 @@ pub(super) fn is_allowed(cx: &Context, request: &Request, rights: Option<&Rights
         | Request::Member { topic, .. }
         | Request::Describe { topic }
         | Request::Find { topic, .. } => may(Right::Consume, topic),
-        Request::Read { from, .. } => from.iter().all(|(topic, _)| may(Right::Consume, topic)),
-        Request::Await { awaited, .. } => awaited.iter().all(|(topic, _)| may(Right::Consume, topic)),
+        Request::Read { from, .. } => from.iter().try_for_each(|(topic, _)| may(Right::Consume, topic)),
+        Request::Await { awaited, .. } => awaited.iter().try_for_each(|(topic, _)| may(Right::Consume, topic)),
         Request::Status { topic }
         | Request::Groups { topic }
         | Request::Queues { topic }
@@ -54,42 +70,51 @@ pub(super) fn is_allowed(cx: &Context, request: &Request, rights: Option<&Rights
         | Request::Trim { topic, .. }
         | Request::Pause { topic, .. } => may(Right::Manage, topic),
         Request::Create { topic, .. } | Request::Alter { topic, .. } | Request::Delete { topic, .. } => {
-            rights.allow(Right::Manage, cx.topic_of(topic))
+            may_for_name(Right::Manage, topic)
         }
-        Request::Call(call) => may_ask(cx, call.ask(), rights),
-        Request::Scrub { now: false } | Request::Metrics => rights.allow_everywhere(Right::Observe),
-        Request::Scrub { now: true } | Request::Snapshot { .. } => rights.allow_everywhere(Right::Manage),
+        Request::Call(call) => check_call(cx, call.ask(), rights),
+        Request::Scrub { now: false } | Request::Metrics => may_everywhere(Right::Observe),
+        Request::Scrub { now: true } | Request::Snapshot { .. } => may_everywhere(Right::Manage),
     }
 }
 
 /// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
-fn may_ask(cx: &Context, ask: &Ask, rights: &Rights) -> bool {
+fn check_call<'a>(cx: &Context, ask: &'a Ask, rights: &Rights) -> Result<(), Missing<'a>> {
+    let may = |right, topic: &'a str| need(rights.allow(right, topic), Missing::Topic(right, topic));
     match ask {
         // Lists have only what the client may see.
-        Ask::Topics(_) | Ask::Groups | Ask::Producer => true,
+        Ask::Topics(_) | Ask::Groups | Ask::Producer => Ok(()),
         // Without `--auto-create on`, the second of these is checked again.
-        Ask::Ensure(topic) => rights.allow(Right::Publish, topic) || rights.allow(Right::Manage, topic),
-        Ask::Contents { topic, .. } => rights.allow(Right::Observe, cx.topic_of(topic)),
-        Ask::May(right, topic) => rights.allow(*right, topic),
-        Ask::Append(place, ..) => rights.allow(Right::Publish, &place.topic),
-        Ask::Slice { place, .. } | Ask::Locate { place, sought: Sought::Time(_) | Sought::Latest, .. } => {
-            rights.allow(Right::Consume, &place.topic)
+        Ask::Ensure(topic) => may(Right::Publish, topic).or_else(|_| may(Right::Manage, topic)),
+        Ask::Contents { topic, .. } => {
+            need(rights.allow(Right::Observe, cx.topic_of(topic)), Missing::Topic(Right::Observe, topic))
         }
-        Ask::Locate { place, .. } => rights.allow(Right::Observe, &place.topic),
-        Ask::Await { places, .. } => places.iter().all(|(place, _)| rights.allow(Right::Consume, &place.topic)),
-        Ask::Purge(place, _) => rights.allow(Right::Manage, &place.topic),
+        Ask::May(right, topic) => may(*right, topic),
+        Ask::Append(place, ..) => may(Right::Publish, &place.topic),
+        Ask::Slice { place, .. } | Ask::Locate { place, sought: Sought::Time(_) | Sought::Latest, .. } => {
+            may(Right::Consume, &place.topic)
+        }
+        Ask::Locate { place, .. } => may(Right::Observe, &place.topic),
+        Ask::Await { places, .. } => places.iter().try_for_each(|(place, _)| may(Right::Consume, &place.topic)),
+        Ask::Purge(place, _) => may(Right::Manage, &place.topic),
         Ask::Group(group, ask) => {
-            let may = |right| rights.allow(right, &group_commit::shown_name(group));
+            let may_for_group =
+                |right| need(rights.allow(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group));
             match ask {
-                GroupAsk::Describe | GroupAsk::Settle | GroupAsk::Committed => may(Right::Observe),
+                GroupAsk::Describe | GroupAsk::Settle | GroupAsk::Committed => may_for_group(Right::Observe),
                 GroupAsk::Join(_) | GroupAsk::Sync { .. } | GroupAsk::Heartbeat(_) | GroupAsk::Leave(_) => {
-                    may(Right::Consume)
+                    may_for_group(Right::Consume)
                 }
                 GroupAsk::Commit(_, offsets) => {
-                    may(Right::Consume) && offsets.iter().all(|it| rights.allow(Right::Consume, &it.place.topic))
+                    may_for_group(Right::Consume)?;
+                    offsets.iter().try_for_each(|commit| may(Right::Consume, &commit.place.topic))
                 }
-                GroupAsk::Forget(_) => may(Right::Manage),
+                GroupAsk::Forget(_) => may_for_group(Right::Manage),
             }
         }
     }
+}
+
+fn need(has_right: bool, otherwise: Missing<'_>) -> Result<(), Missing<'_>> {
+    if has_right { Ok(()) } else { Err(otherwise) }
 }
