@@ -339,18 +339,26 @@ pub fn folder(escaped: &str) -> Cow<'_, str> {
 }
 
 fn shorten(escaped: &str) -> String {
-    let mut stem = String::new();
-    for character in unescape(escaped).chars() {
-        stem.push(character);
-        if escape(&stem).len() > STEM_BYTES_MAX {
-            stem.pop();
-            break;
-        }
-    }
+    let name = unescape(escaped);
+    let stem = stem_of(&name);
     let mut hasher = SipHasher24::new();
     hasher.write(escaped.as_bytes());
     let suffix = if escaped.ends_with(DEAD_SUFFIX) { DEAD_SUFFIX } else { "" };
     escape(&format!("{stem}~{:032x}{suffix}", hasher.finish128().as_u128())).into()
+}
+
+/// The beginning of a name, up to the first character with which its escaped form is too long.
+fn stem_of(name: &str) -> &str {
+    // To escape each beginning would take quadratic time, so only those are escaped that may be too long.
+    let mut bytes_at_most = 0;
+    for (at, character) in name.char_indices() {
+        let stays = character.is_ascii_alphanumeric() || (at > 0 && matches!(character, '.' | '_' | '-'));
+        bytes_at_most += if stays { 1 } else { 3 * character.len_utf8() };
+        if bytes_at_most > STEM_BYTES_MAX && escape(&name[..at + character.len_utf8()]).len() > STEM_BYTES_MAX {
+            return &name[..at];
+        }
+    }
+    name
 }
 
 /// Whether this is the folder of a name.
@@ -361,6 +369,16 @@ fn is_folder(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    proptest::proptest! {
+        /// The folders are part of the format.
+        #[test]
+        fn a_stem_ends_where_no_more_fits(name in "(.|[._~-]|~[0-9a-f]{32}|.dead|[a-z]{9}){1,40}") {
+            let is_too_long = |(at, last): &(usize, char)| escape(&name[..at + last.len_utf8()]).len() > STEM_BYTES_MAX;
+            let end = name.char_indices().find(is_too_long).map_or(name.len(), |(at, _)| at);
+            proptest::prop_assert_eq!(stem_of(&name), &name[..end]);
+        }
+    }
 
     #[test]
     fn segment_names_come_back() {
