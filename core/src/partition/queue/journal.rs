@@ -225,10 +225,9 @@ impl Journal {
         (self.checkpoint_bytes, self.pages) = (bytes + pages_bytes, u64::from(pages_bytes > 0));
         self.apply_rules(cx);
         self.log().want_durable(cx, offset);
-        self.checkpoint = Checkpoint::At { offset, base: self.log().active_base() };
-        if pages_bytes > 0 {
-            self.checkpoint = Checkpoint::Paging { base: self.log().active_base(), from: 0 };
-        }
+        let base = self.log().active_base();
+        self.checkpoint =
+            if pages_bytes > 0 { Checkpoint::Paging { base, from: 0 } } else { Checkpoint::At { offset, base } };
         for record in mem::take(&mut self.records) {
             self.release_when_written(offset, record.awaited_by);
         }

@@ -51,13 +51,7 @@ impl Queue {
         } else {
             self.check_reserved(op, &offsets, "nothing was confirmed")?;
         }
-        self.journal.flush(cx, &self.share);
-        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
-        let at = match self.journal.append(cx, &record) {
-            Appended::At(at) => Offset(at),
-            Appended::Later => return Ok(self.journal.wait_for_room(cx)),
-            Appended::Full => return Err(self.no_room()),
-        };
+        let Some(at) = self.append_confirmation(cx, &offsets)? else { return Ok(self.journal.wait_for_room(cx)) };
         let count = offsets.len() as u64;
         let answer = if level.is_some_and(|level| level.definition().needs_copies) {
             Answer::Confirmed { count }
@@ -71,11 +65,26 @@ impl Queue {
         Ok(Outcome::Pending)
     }
 
+    /// Appends the record that confirms these messages, and returns its offset. `None`: the journal has no room yet.
+    #[inline]
+    pub(super) fn append_confirmation(
+        &mut self,
+        cx: &mut Context,
+        offsets: &[Offset],
+    ) -> Result<Option<Offset>, RequestError> {
+        self.journal.flush(cx, &self.share);
+        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        match self.journal.append(cx, &record) {
+            Appended::At(at) => Ok(Some(Offset(at))),
+            Appended::Later => Ok(None),
+            Appended::Full => Err(self.no_room()),
+        }
+    }
+
     /// The record at the offset `at` of the journal confirms these messages.
     pub(super) fn finish(&mut self, cx: &mut Context, topic: &Topic, offsets: &[Offset], at: Offset) {
         for offset in offsets {
-            self.share.backlog.finish(*offset, Some(at));
-            self.share.finish(*offset);
+            self.share.finish_by(*offset, Some(at));
         }
         self.journal.confirmed_below(self.share.floor(), at);
         self.wake(cx, topic);

@@ -501,7 +501,12 @@ impl Share {
 
     /// The message is confirmed, or no longer in the log. It is never delivered again.
     pub(super) fn finish(&mut self, offset: Offset) {
-        self.backlog.finish(offset, None);
+        self.finish_by(offset, None);
+    }
+
+    /// The same. `record`: the message's key goes on only when this record of the journal is forced.
+    pub(super) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) {
+        self.backlog.finish(offset, record);
         self.error_bytes -= self.errors.remove(&offset.0).map_or(0, |error| error_bytes(&error));
         self.damaged.remove(&offset);
         self.remove(offset);

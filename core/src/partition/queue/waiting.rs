@@ -3,8 +3,6 @@
 use super::Queue;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
-use crate::format::journal;
-use crate::log::admit::Appended;
 use crate::log::commit::Answer;
 use crate::memory::Use;
 use crate::meter;
@@ -67,13 +65,7 @@ impl Queue {
         if offsets.is_empty() {
             return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
         }
-        self.journal.flush(cx, &self.share);
-        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
-        let at = match self.journal.append(cx, &record) {
-            Appended::At(at) => Offset(at),
-            Appended::Later => return Ok(self.journal.wait_for_room(cx)),
-            Appended::Full => return Err(self.no_room()),
-        };
+        let Some(at) = self.append_confirmation(cx, &offsets)? else { return Ok(self.journal.wait_for_room(cx)) };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, Answer::Held);
         self.finish(cx, topic, &offsets, at);
