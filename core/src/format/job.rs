@@ -77,6 +77,12 @@ impl Due {
         self
     }
 
+    /// Whether a work queue has to look at the messages first: they may not be due, or be for another queue.
+    #[inline]
+    pub(crate) fn needs_look_ahead(self) -> bool {
+        self != Due::default()
+    }
+
     /// The time for messages that were accepted at `accepted_ms`. `None`: they are due at once.
     #[inline]
     pub(crate) fn time_ms(self, accepted_ms: i64) -> Option<i64> {

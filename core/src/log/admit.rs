@@ -10,7 +10,6 @@ use super::{Log, Mark, Roll, Trouble};
 use crate::effect::{ConnectionId, Effect, IoError};
 use crate::error::{Code, RequestError};
 use crate::format::frame::{self, Kind, Salt};
-use crate::format::job::Due;
 use crate::format::layout;
 use crate::io::{Owner, Work};
 use crate::memory::Use;
@@ -160,7 +159,7 @@ impl Log {
         if let Some(id) = publish.id {
             self.dedup.note(id, First { offset, count, time_ms: now.wall_ms }, self.rules.dedup);
         }
-        if publish.content.due() != Due::default() {
+        if publish.content.due().needs_look_ahead() {
             self.scheduled_end = self.next();
         }
         self.commit.share_queue(connection);
