@@ -12,7 +12,7 @@ use crate::effect::FileId;
 use crate::format::layout;
 use crate::format::watermark::{self, Slot};
 use crate::io::Io;
-use crate::log::{CleanMark, SharedLog, Trouble};
+use crate::log::{CleanMark, Log, Roll, SharedLog, Trouble};
 use bytes::Bytes;
 
 /// One of the two slots in the watermark file. Their roles are explained in [`watermark`].
@@ -20,6 +20,14 @@ use bytes::Bytes;
 pub(crate) enum SlotRole {
     Running,
     Anchored,
+}
+
+impl Log {
+    /// Whether an anchoring may begin: nothing else writes to the watermark file. A roll anchors too.
+    #[inline]
+    pub(super) fn can_anchor(&self) -> bool {
+        !self.anchoring && self.roll != Roll::Running && !self.commit.is_slot_in_flight()
+    }
 }
 
 /// Writes and forces both slots with the log's current values. `first` is written first, unless it is known that a slot

@@ -404,11 +404,7 @@ impl Log {
     /// begun.
     fn begin_repair(&mut self) -> bool {
         let renews = self.mending.renews_watermark && self.clean != CleanMark::Clearing;
-        let begins = (self.torn == Some(SlotRole::Anchored) || renews)
-            && !self.anchoring
-            && self.roll != Roll::Running
-            && !self.commit.is_slot_in_flight()
-            && !self.retention.blocked;
+        let begins = (self.torn == Some(SlotRole::Anchored) || renews) && self.can_anchor() && !self.retention.blocked;
         self.anchoring |= begins;
         begins
     }

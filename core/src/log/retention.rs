@@ -247,11 +247,7 @@ impl Log {
         }
         // A roll anchors anyway, so wait for it, unless it can't begin because the disk is full.
         let no_roll = self.roll == Roll::No || (self.roll == Roll::Wanted && self.space.full && !retention.rolls);
-        if retention.goal().min(retention.prepared) > self.start
-            && no_roll
-            && !self.anchoring
-            && !self.commit.is_slot_in_flight()
-        {
+        if retention.goal().min(retention.prepared) > self.start && no_roll && self.can_anchor() {
             self.record_start();
             self.anchoring = true;
             return Some(Step::Anchor);

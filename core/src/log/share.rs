@@ -87,11 +87,7 @@ impl Log {
 
     /// Whether the anchoring that a checkpoint waits for can begin. If so, it counts as begun.
     pub(super) fn begin_wanted_anchor(&mut self) -> bool {
-        let begins = self.owes_anchor()
-            && self.own_durable() >= self.commit.share.anchor_wanted
-            && !self.anchoring
-            && self.roll != Roll::Running
-            && !self.commit.is_slot_in_flight();
+        let begins = self.owes_anchor() && self.own_durable() >= self.commit.share.anchor_wanted && self.can_anchor();
         self.anchoring |= begins;
         begins
     }
