@@ -36,6 +36,9 @@ pub(crate) async fn anchor(io: &Io, log: &SharedLog, first: SlotRole) -> Result<
     log.borrow_mut().anchoring = true;
     let result = write_both(io, log, first).await;
     log.borrow_mut().anchoring = false;
+    for parked in log.borrow_mut().mending.awaiting_renewal.drain(..) {
+        io.unpark(parked);
+    }
     result
 }
 

@@ -14,9 +14,6 @@ use crate::io::Io;
 use crate::log::anchor::{SlotRole, write_slot};
 use crate::log::{CleanMark, SharedLog, Trouble};
 
-/// How often to look whether a new watermark file is in place.
-const RENEWAL_NS: u64 = 1_000_000;
-
 /// Marks the log as clean. Every force in its directory must have succeeded, and nothing may be under way there.
 pub(crate) async fn mark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
     log.borrow_mut().clean = CleanMark::Outdated;
@@ -48,7 +45,12 @@ pub(crate) async fn clear(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
         match mark {
             CleanMark::Absent => return Ok(()),
             // The file is losing its name, and then a force of it fails.
-            _ if anchoring && log.borrow().mending.renews_watermark => io.sleep(RENEWAL_NS).await,
+            _ if anchoring && log.borrow().mending.renews_watermark => {
+                let parked = io.park();
+                log.borrow_mut().mending.awaiting_renewal.push(parked);
+                // This is no effect, and can't fail.
+                let _ = io.wait(parked).await;
+            }
             // An anchoring clears the mark itself, and nothing else may write to the file meanwhile. Forces of one file
             // run one after the other, so each turn waits for a force of the anchoring, or of whoever clears the mark.
             _ if anchoring || mark == CleanMark::Clearing => io.force(file()).await.map_err(Trouble::Halt)?,

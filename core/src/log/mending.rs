@@ -2,10 +2,11 @@
 
 use super::index::Index;
 use super::{Checked, Log};
-use crate::effect::FileId;
+use crate::effect::{EffectId, FileId};
 use crate::format::log_file::Target;
 use crate::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
 use core::cell::Cell;
 
 /// The state of healing in one log.
@@ -17,6 +18,8 @@ pub(crate) struct Mending {
     pub(crate) segment: Option<u64>,
     /// The next anchoring makes a new watermark file.
     pub(crate) renews_watermark: bool,
+    /// The tasks that wait for the end of an anchoring, because it may replace the file.
+    pub(super) awaiting_renewal: Vec<EffectId>,
     /// The files that could not be healed, and when that was tried last.
     failed: BTreeMap<Target, Instant>,
 }
