@@ -5,6 +5,7 @@
 //! (P13).
 
 use super::metrics::List;
+use crate::access::Right;
 use crate::context::Context;
 use crate::meter;
 use crate::operation::{Operation, Output};
@@ -63,9 +64,7 @@ impl Listing {
         let part = match &mut self.content {
             Content::Topics(count) => {
                 let mut topics: Vec<TopicStatus> = names.iter().map(|name| status(cx, partitions, name)).collect();
-                topics.retain(|status| {
-                    cx.config.users.is_none() || self.op.caller.may_observe(cx.topic_of(&status.topic))
-                });
+                topics.retain(|status| cx.allows(&self.op.caller, Right::Observe, cx.topic_of(&status.topic)));
                 *count += topics.len() as u64;
                 Reply::Topics(topics)
             }

@@ -3,7 +3,7 @@
 //! Everybody can read a [`Caller`]. Only its session has the [`CallerControl`] that changes it.
 
 use super::consumer::Consumer;
-use crate::access::{Right, RightV2, User};
+use crate::access::{RightV2, User, host};
 use crate::effect::ConnectionId;
 use crate::io::{LogKey, PartitionId};
 use crate::log::Mark;
@@ -107,7 +107,7 @@ impl Caller {
 
     /// Its address without the port. For quotas, all connections from there count as one client.
     pub(crate) fn address(&self) -> &str {
-        self.peer().rsplit_once(':').map_or(self.peer(), |(address, _)| address)
+        host(self.peer())
     }
 
     /// The host and the port under which it reaches the broker. Empty: it has come by another way.
@@ -117,11 +117,6 @@ impl Caller {
 
     pub(crate) fn principal(&self) -> Ref<'_, Principal> {
         self.0.principal.borrow()
-    }
-
-    /// Whether it sees this topic in a list, on a broker with users.
-    pub(crate) fn may_observe(&self, topic: &str) -> bool {
-        self.may(Right::Observe, topic)
     }
 
     /// Whether it has a right, if it was allowed to ask.
