@@ -273,6 +273,11 @@ impl DefinitionV2 {
             .find(|row| row.name.len() == name.len() && name.bytes().zip(row.name.bytes()).all(|(a, b)| equal(a, b)))
     }
 
+    /// The values that a topic can have.
+    pub fn range(&self) -> RangeInclusive<u64> {
+        u64::from(self.setting == Setting::Partitions.into())..=self.max
+    }
+
     /// Reads a value.
     ///
     /// # Errors

@@ -10,7 +10,7 @@ use crate::log::{SharedLog, Trouble, clean, defaults, files};
 use crate::notice::Notice;
 use crate::operation::Outcome;
 use crate::protocol::{Level, Reply, Ticket, Told};
-use crate::settings::{Change, Setting, Settings, all_effective};
+use crate::settings::{Change, Setting, SettingV2, Settings, all_effective};
 use crate::tasks::Tasks;
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -130,7 +130,8 @@ pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
 /// Fails if a topic of this name can't have these settings.
 pub(crate) fn check_settings(cx: &Context, topic: &str, settings: &Settings) -> Result<(), RequestError> {
     let partitions = settings.get(Setting::Partitions);
-    if partitions == Some(0) {
+    let fewest = *SettingV2::from(Setting::Partitions).definition().range().start();
+    if partitions.is_some_and(|count| count < fewest) {
         return Err(RequestError::new(Code::BadRequest, "a topic has at least one partition; nothing was changed"));
     }
     if partitions > Some(1) && (layout::is_of_dead_letters(topic) || topic == layout::DEFAULT_TOPIC) {
