@@ -7,7 +7,7 @@ use super::settings::{pairs, setting_schema, shown};
 use crate::http::answer::Refusal;
 use hyper::StatusCode;
 use plimsoll_client::{Cause, Code, Error, GroupStatus, TopicStatus, TopicSummary};
-use plimsoll_core::settings::{DefinitionV2, SETTINGS_V2, Setting};
+use plimsoll_core::settings::{DefinitionV2, SETTINGS_V2};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
@@ -76,8 +76,7 @@ schema!(Settings as "Settings", {
 });
 
 fn schema_of(row: &DefinitionV2) -> Value {
-    let least = u64::from(row.setting == Setting::Partitions.into());
-    setting_schema(row.words, &(least..=row.max), row.help)
+    setting_schema(row.words, &row.range(), row.help)
 }
 
 #[derive(Default, Deserialize, ToSchema)]
