@@ -93,13 +93,15 @@ pub(crate) fn run(args: Args) -> Result<Exit, String> {
     if args.damage {
         let Tally { damaged, healed, whole, beyond_healing, .. } = all;
         println!(
-            "seeds={seeds} violations={failures} damaged={damaged} healed={healed} roundsHealed={whole} roundsBeyondHealing={beyond_healing}"
+            "seeds={seeds} violations={failures} damaged={damaged} healed={healed} roundsHealed={whole} \
+             roundsBeyondHealing={beyond_healing}"
         );
         return Ok(exit);
     }
     let Stats { starts, refused, replicated, replaced, changes, copied_ahead } = sum;
     println!(
-        "seeds={seeds} violations={failures} starts={starts} refused={refused} replicated={replicated} disksReplaced={replaced} otherDirectory={changes} copiedAhead={copied_ahead}"
+        "seeds={seeds} violations={failures} starts={starts} refused={refused} replicated={replicated} \
+         disksReplaced={replaced} otherDirectory={changes} copiedAhead={copied_ahead}"
     );
     Ok(exit)
 }
