@@ -15,10 +15,11 @@ use crate::format::topic_file::{self, TopicToml};
 use crate::history::Recorder;
 use crate::io::{Home, Io, TaskId};
 use crate::log::create::{self, new_log_id};
-use crate::log::{Log, Parts, Trouble, files};
+use crate::log::{Log, Parts, Trouble};
 use crate::notice::Notice;
 use crate::operation::Cause;
 use crate::partition::{Partition, Partitions, not_created};
+use crate::recovery::data_format::write_format;
 use crate::settings::Settings;
 use crate::tasks::Tasks;
 use alloc::boxed::Box;
@@ -94,7 +95,7 @@ impl Creation {
 /// Step 2.
 async fn name_feature(io: &Io, log: &Log, recorder: Option<&Recorder>) -> Result<(), Trouble> {
     let text = topic_file::render_format(recorder.is_some(), true);
-    files::replace(io, layout::DATA, layout::FORMAT, text.into()).await?;
+    write_format(io, text).await?;
     let Some(recorder) = recorder else { return Ok(()) };
     recorder.change(|history| history.add_log(log.id(), log.dir()));
     recorder.save(io).await

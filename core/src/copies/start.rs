@@ -21,12 +21,11 @@ use crate::io::Io;
 use crate::log::create::new_log_id;
 use crate::log::sidecar::Indexes;
 use crate::log::{Trouble, files};
-use crate::recovery::data_format::may_heal;
+use crate::recovery::data_format::{may_heal, write_format};
 use crate::recovery::inspect::{TopicFindings, inspect};
 use crate::recovery::start::{self as recovery, Role, Started, halt};
 use alloc::rc::Rc;
 use alloc::vec::Vec;
-use bytes::Bytes;
 
 /// Starts a broker. `own` is what `copies.toml` says, if there is one.
 pub(crate) async fn start(
@@ -104,8 +103,7 @@ async fn save(io: &Io, started: &mut Started, recorder: &Recorder, own: Option<M
     let has_history = started.has_history;
     let write = async || {
         if !has_history {
-            let text = Bytes::from(topic_file::render_format_with_history());
-            files::replace(io, layout::DATA, layout::FORMAT, text).await?;
+            write_format(io, topic_file::render_format_with_history()).await?;
         }
         recorder.save(io).await
     };

@@ -2,7 +2,7 @@
 
 use super::membership;
 use super::store::read_text;
-use super::transfer::{Unmade, bring, closed_segments, copy, finish_exchange, force_names, list};
+use super::transfer::{Unmade, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, list};
 use crate::config::Config;
 use crate::effect::{CopyId, Effect, IoError, IoErrorKind};
 use crate::format::copies_file::Membership;
@@ -10,6 +10,7 @@ use crate::format::frame::LogId;
 use crate::format::{layout, topic_file};
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
+use crate::recovery::data_format::write_format;
 use crate::recovery::inspect::inspect;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
@@ -94,7 +95,7 @@ pub(super) async fn take_over(
 ) -> Result<(), Unmade> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     let unfinished = Membership { set, ..Membership::default() };
-    membership::write(&to, unfinished).await.map_err(|trouble| Unmade::Copy(trouble.into_error()))?;
+    membership::write(&to, unfinished).await.map_err(copy_failed)?;
     to.force_dir(layout::DATA_PARENT).await.map_err(Unmade::Copy)?;
     files::remove_tree(&to, layout::TOPICS).await.map_err(Unmade::Copy)?;
 
@@ -109,7 +110,7 @@ pub(super) async fn take_over(
     show_life(store.clone()).await.map_err(Unmade::First)?;
     with_heartbeats(&store, bring_topics(io, id)).await?;
     to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(Unmade::Copy)?;
-    replace(&to, layout::FORMAT, Bytes::from(topic_file::render_format_with_history())).await.map_err(Unmade::Copy)?;
+    write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
     let taken = with_heartbeats(&store, async { ends(&to).await.map_err(Unmade::Copy) }).await?;
 
     let run = before.run.max(before.tried) + 1;
@@ -120,7 +121,7 @@ pub(super) async fn take_over(
 
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
-    membership::write(&to, complete).await.map_err(|trouble| Unmade::Copy(trouble.into_error()))
+    membership::write(&to, complete).await.map_err(copy_failed)
 }
 
 /// Makes `topics.new` in the first directory the same as the topics in the store, and forces it.
@@ -176,7 +177,5 @@ pub(crate) async fn show_life(store: Io) -> IoResult<()> {
 }
 
 async fn replace(io: &Io, path: &str, bytes: Bytes) -> IoResult<()> {
-    files::replace(io, layout::parent(path), path, bytes).await.map_err(|trouble| match trouble {
-        Trouble::Full(error) | Trouble::Halt(error) => error,
-    })
+    files::replace(io, layout::parent(path), path, bytes).await.map_err(Trouble::into_error)
 }

@@ -4,6 +4,7 @@ use crate::effect::{DirEntry, Effect, IoError};
 use crate::format::layout;
 use crate::format::sidecar::FILE_BYTES_MAX;
 use crate::io::{Io, IoResult, side_by_side};
+use crate::log::Trouble;
 use crate::opened::Opened;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
@@ -23,6 +24,10 @@ pub(crate) enum Unmade {
     First(IoError),
     /// The copy can't be written.
     Copy(IoError),
+}
+
+pub(super) fn copy_failed(trouble: Trouble) -> Unmade {
+    Unmade::Copy(trouble.into_error())
 }
 
 /// This directory and all below it, each after the one that contains it, and all files.

@@ -1,10 +1,11 @@
-//! Checks whether a data directory belongs to Plimsoll, and whether this version knows its format.
+//! The file `plimsoll.toml`: whether a data directory belongs to Plimsoll, and whether this version knows its format.
 
 use crate::effect::IoError;
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
 use crate::history;
 use crate::io::Io;
+use crate::log::{Trouble, files};
 use crate::recovery::reading::read_small;
 use crate::recovery::repair::Marker;
 use alloc::format;
@@ -122,4 +123,9 @@ pub fn is_free<'a>(names: impl Iterator<Item = &'a str>) -> Result<(), String> {
 
 fn unreadable(error: IoError) -> Refusal {
     Refusal(format!("the data directory can't be read: {error}"))
+}
+
+/// Writes `plimsoll.toml`, and forces it with its name.
+pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
+    files::replace(io, layout::DATA, layout::FORMAT, text.into()).await
 }

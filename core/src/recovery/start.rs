@@ -12,7 +12,7 @@ use crate::io::{Io, IoResult, Owner};
 use crate::log::create::{self, new_log_id};
 use crate::log::sidecar::Indexes;
 use crate::log::{Parts, SharedLog, Trouble, files};
-use crate::recovery::data_format::{Refusal, check_format};
+use crate::recovery::data_format::{Refusal, check_format, write_format};
 use crate::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
 use crate::recovery::restore::{self, remove_leftover};
 use crate::recovery::room::Room;
@@ -22,7 +22,6 @@ use alloc::format;
 use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use bytes::Bytes;
 use core::cell::RefCell;
 
 /// What the broker serves after a start.
@@ -167,6 +166,7 @@ async fn restore_all(
     let (unfinished, found): (Vec<_>, Vec<_>) = all.partition(TopicFindings::is_unfinished);
     if format.is_outdated || found.is_empty() || found.iter().any(|topic| !restore::is_clean(config, topic)) {
         room.begin(io).await?;
+        // After an unclean stop its name may be only in the page cache (crash story: *the soft directory force*).
         room.retry(io, async || write_format(io, format.text.clone()).await).await?;
     }
     // A topic comes before its queues, because it forces the directory that contains them.
@@ -253,12 +253,6 @@ async fn first_start(io: &Io) -> Result<(), Trouble> {
     // Do this before there is a format: if there is one, the next start does not come here.
     io.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
     write_format(io, topic_file::render_data_format()).await
-}
-
-/// Writes `plimsoll.toml`. Also needed after an unclean stop, because its name may be only in the page cache (crash
-/// story: *the soft directory force*).
-async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
-    files::replace(io, layout::DATA, layout::FORMAT, Bytes::from(text)).await
 }
 
 fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
