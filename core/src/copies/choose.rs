@@ -325,10 +325,11 @@ async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, R
     let io = &io.on_copy(copy);
     let entries = finish_exchange(io).await.map_err(|error| Refused::Failed(copy, error.detail))?;
     let has = |name: &str| entries.iter().any(|entry| entry.name == name);
-    if let Ok(Some(membership)) = membership::read_file(io, layout::COPIES).await {
+    let main = membership::read_file(io, layout::COPIES).await;
+    if let Ok(Some(membership)) = main {
         return Ok(Some(membership));
     }
-    match membership::read(io).await {
+    match membership::or_spare(io, main).await {
         Ok(Some(spare)) => {
             let kept = Aside::new(io).keep(layout::COPIES).await.unwrap_or_default();
             match write(io, spare).await {

@@ -33,7 +33,15 @@ pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>,
 
 /// Reads the file, or else its spare.
 pub(crate) async fn read(io: &Io) -> Result<Option<Membership>, MembershipError> {
-    match read_file(io, layout::COPIES).await {
+    or_spare(io, read_file(io, layout::COPIES).await).await
+}
+
+/// As [`read`], for a caller that has read the file already.
+pub(super) async fn or_spare(
+    io: &Io,
+    main: Result<Option<Membership>, MembershipError>,
+) -> Result<Option<Membership>, MembershipError> {
+    match main {
         Ok(Some(membership)) => Ok(Some(membership)),
         main => read_file(io, layout::COPIES_SPARE).await.unwrap_or_default().map_or(main, |spare| Ok(Some(spare))),
     }
