@@ -70,7 +70,7 @@ pub(crate) async fn start(
     let logs = started.logs.iter().map(|found| found.log.borrow()).map(|log| (log.id(), log.dir().into(), log.next()));
     // Each run between the last one of this directory and the new one may have been a start elsewhere.
     let missed = own.run.saturating_sub(own.served_run() + 1);
-    history.begin_epoch_after(missed, new_id(), io.now().wall_ms, logs.collect());
+    history.begin_epoch(missed, new_id(), io.now().wall_ms, logs.collect());
     for found in &started.logs {
         if let Role::Topic { groups, toml } = &found.role {
             history.set_groups(toml.log_id, groups.iter().map(|(group, _)| group.clone()).collect());

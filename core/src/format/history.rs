@@ -105,16 +105,18 @@ impl History {
         self.epochs.last_mut().expect("a history has an epoch")
     }
 
-    /// Begins an epoch. `logs`: those that it serves, each with its directory and its next offset.
-    pub(crate) fn begin_epoch(&mut self, id: LogId, wall_ms: i64, logs: Vec<(LogId, String, u64)>) {
-        self.begin_epoch_after(0, id, wall_ms, logs);
+    /// Begins the epoch of a repair. `logs`: those that it has changed, as for [`History::begin_epoch`].
+    pub(crate) fn begin_repair(&mut self, id: LogId, wall_ms: i64, logs: Vec<(LogId, String, u64)>) {
+        self.begin_epoch(0, id, wall_ms, logs);
+        self.epoch_mut().is_repair = true;
     }
 
-    /// The same if up to `missed` epochs have begun in other directories, and this history has none of them.
+    /// Begins an epoch. `logs`: those that it serves, each with its directory and its next offset. Up to `missed`
+    /// epochs have begun in other directories, and this history has none of them.
     ///
     /// Crash story: a broker started, and its disk was lost before a copy had the new epoch. The copy took over within the same second,
     /// and chose the same number. Kafka's consumers saw no new leader epoch, and went on at offsets that named other messages.
-    pub(crate) fn begin_epoch_after(&mut self, missed: u64, id: LogId, wall_ms: i64, logs: Vec<(LogId, String, u64)>) {
+    pub(crate) fn begin_epoch(&mut self, missed: u64, id: LogId, wall_ms: i64, logs: Vec<(LogId, String, u64)>) {
         let number = u64::try_from(wall_ms / 1000 - ORIGIN_S).unwrap_or(0).max(self.epoch().number + 1) + missed;
         // A log that is not listed yet was created since the last start, so no epoch before that has any of its offsets.
         let last_start = self.epochs.iter().rfind(|epoch| !epoch.is_repair).map(|epoch| epoch.number);
@@ -282,7 +284,7 @@ mod tests {
 
     fn with_ends(ends: impl IntoIterator<Item = u64>) -> History {
         let mut history = History::unknown([1; 16]);
-        ends.into_iter().for_each(|end| history.begin_epoch([2; 16], 0, Vec::from([(LOG, "topics/a".into(), end)])));
+        ends.into_iter().for_each(|end| history.begin_epoch(0, [2; 16], 0, Vec::from([(LOG, "topics/a".into(), end)])));
         history
     }
 
@@ -329,7 +331,7 @@ mod tests {
     fn the_clock_raises_the_number_and_never_lowers_it() {
         let mut history = with_ends([]);
         for (seconds, number) in [(500, 500), (100, 501)] {
-            history.begin_epoch([2; 16], (ORIGIN_S + seconds) * 1000, Vec::new());
+            history.begin_epoch(0, [2; 16], (ORIGIN_S + seconds) * 1000, Vec::new());
             assert_eq!(history.epoch().number, number);
         }
     }

@@ -102,8 +102,7 @@ async fn heal(
     if let Some(dir) = healed.missing.first() {
         // The other directories still expect these logs, and only the epoch of a repair makes a start prefer this one (P20).
         // It is in the same write: if the power failed between two, the next repair would find nothing missing, and begin none.
-        history.begin_epoch(new_log_id(io, &config, dir), io.now().wall_ms, Vec::new());
-        history.epoch_mut().is_repair = true;
+        history.begin_repair(new_log_id(io, &config, dir), io.now().wall_ms, Vec::new());
         Recorder::new(history).save(io).await?;
     } else if history.epoch().is_repair {
         // A repair that was killed may have renamed the history, and not forced its name.

@@ -29,8 +29,7 @@ pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool)
     // A repaired journal begins with a checkpoint that no copy has.
     let logs = changed.map(|log| (log.toml.log_id, log.dir(), if log.group.is_some() { log.start } else { log.end }));
     history.epoch_mut().last_run = (own.set, own.served_run());
-    history.begin_epoch(new_id(), io.now().wall_ms, logs.collect());
-    history.epoch_mut().is_repair = true;
+    history.begin_repair(new_id(), io.now().wall_ms, logs.collect());
     findings.topics.into_iter().for_each(|topic| topic.close(io));
     Recorder::new(history).save(io).await?;
     if is_healed || own.directories < 2 {
