@@ -23,7 +23,7 @@ impl Freed {
     pub(crate) async fn read(primary: &Io, copy: &Io, shared_end: impl FnOnce(&LogId) -> u64) -> Freed {
         let (dir, mut freed) = (layout::topic(layout::COMMIT_LOG), Freed::default());
         let Some(id) = small::log_id(primary, &dir).await else { return freed };
-        let start = async |io| small::slot(io, &dir, &id).await.map_or(0, |slot| slot.start);
+        let start = async |io| small::marks(io, &dir, &id).await.0;
         let (mut offset, end) = (start(copy).await, start(primary).await.min(shared_end(&id)));
         if offset >= end {
             return freed;

@@ -100,6 +100,11 @@ pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<Slot> {
     slots_of(&SmallFile::Watermark.whole(io, dir, id).await?, id).current()
 }
 
+/// The same as two offsets, which are 0 if the watermark file is missing or damaged.
+pub(crate) async fn marks(io: &Io, dir: &str, id: &LogId) -> (u64, u64) {
+    slot(io, dir, id).await.map_or((0, 0), |slot| (slot.start, slot.durable))
+}
+
 /// Whether the creation of a log was interrupted. No client knows of it, so it can vanish without a record.
 pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
     let file = SmallFile::Watermark.whole(io, dir, id).await.unwrap_or_default();
