@@ -10,7 +10,9 @@
 
 use super::membership::{self, MembershipError};
 use super::supersede::{Comparison, Objection};
-use super::transfer::{Unmade, closed_segments, copy, copy_unforced, finish_exchange, force_names, link, list};
+use super::transfer::{
+    Unmade, closed_segments, copy, copy_failed, copy_unforced, finish_exchange, force_names, link, list,
+};
 use super::{Copies, HELD_NS, SharedCopies, store, until};
 use crate::ballast;
 use crate::effect::{CopyId, IoError, IoErrorKind};
@@ -21,11 +23,11 @@ use crate::heal::small::Target;
 use crate::heal::source::Source;
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::{Trouble, files};
+use crate::recovery::data_format::write_format;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
-use bytes::Bytes;
 
 /// Makes a copy. At the end it follows, and can be answered for in the next run. `follows`: for the effects that it carries out then.
 /// `expected`: the directories and small files of all logs. `reserve_bytes`: the space that a start from the copy needs.
@@ -331,7 +333,7 @@ async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<()
     if !copies.borrow_mut().get_mut(id).is_store {
         force_names(to).await.map_err(Trouble::Halt)?;
     }
-    files::replace(to, layout::DATA, layout::FORMAT, Bytes::from(topic_file::render_format_with_history())).await?;
+    write_format(to, topic_file::render_format_with_history()).await?;
     files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)?;
     match to.rename(layout::TOPICS, layout::TOPICS_OLD).await {
         Err(error) if error.kind != IoErrorKind::NotFound => return Err(Trouble::Halt(error)),
@@ -345,8 +347,4 @@ async fn take_the_place(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<()
         (follower.root, follower.is_paused) = (layout::TOPICS, false);
     }
     files::remove_tree(to, layout::TOPICS_OLD).await.map_err(Trouble::Halt)
-}
-
-fn copy_failed(trouble: Trouble) -> Unmade {
-    Unmade::Copy(trouble.into_error())
 }

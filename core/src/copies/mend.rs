@@ -18,6 +18,7 @@ use crate::heal::source::Source;
 use crate::io::Io;
 use crate::log::mending::NewSegment;
 use crate::log::{SharedLog, Trouble, clean, files};
+use crate::recovery::data_format::write_format;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::rc::Rc;
@@ -183,13 +184,10 @@ pub(crate) async fn mend_root(
                 recorder.change(|_| {});
                 recorder.save(&io).await?;
             }
-            layout::FORMAT => {
-                let text = Bytes::from(topic_file::render_format_with_history());
-                match files::replace(&on, layout::DATA, path, text).await {
-                    Err(_) if place.is_some() => continue,
-                    written => written?,
-                }
-            }
+            layout::FORMAT => match write_format(&on, topic_file::render_format_with_history()).await {
+                Err(_) if place.is_some() => continue,
+                written => written?,
+            },
             // Only a new run writes `copies.toml`.
             _ => copies.borrow_mut().is_run_due = true,
         }

@@ -18,7 +18,7 @@ use crate::format::history::Removal;
 use crate::format::layout;
 use crate::heal::freed::Freed;
 use crate::heal::records::{self, Records};
-use crate::heal::small::{self, SmallFile, Target};
+use crate::heal::small::{self, SmallFile, Target, marks};
 use crate::heal::source::Source;
 use crate::history::Recorder;
 use crate::io::{Io, IoResult, side_by_side};
@@ -249,11 +249,6 @@ impl Comparison<'_> {
         }
         if differs { Some(Objection::Differs(path)) } else { is_damaged.then_some(Objection::Damaged(path)) }
     }
-}
-
-/// The start and the persisted line of a log.
-async fn marks(io: &Io, dir: &str, id: &LogId) -> (u64, u64) {
-    small::slot(io, dir, id).await.map_or((0, 0), |slot| (slot.start, slot.durable))
 }
 
 async fn compare_frames(primary: &Io, dir: String, id: LogId, pending: &Pending, shared_end: u64) -> Frames {

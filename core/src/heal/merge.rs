@@ -80,7 +80,7 @@ impl<'a> Merger<'a> {
         // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
         donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
         let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
-        let removed_below = small::slot(io, dir, &id).await.map_or(0, |slot| slot.start);
+        let removed_below = small::marks(io, dir, &id).await.0;
         Merger { io, history, id, unread, durable_end: 0, donors, removed_below }
     }
 
