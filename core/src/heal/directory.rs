@@ -72,10 +72,11 @@ pub(crate) enum Unhealed {
     Missing,
     /// It lacks this durable offset, and recovery can't see that.
     Short(u64),
-    /// It lacks the file of a group, and recovery can't see that.
-    Group(String),
-    /// Its file `producers` is missing or too old, and recovery can't see that.
-    Producers,
+    /// The file of a group or `producers` is missing or too old, and recovery can't see that.
+    File {
+        path: String,
+        reason: &'static str,
+    },
 }
 
 impl Healing {
@@ -170,8 +171,7 @@ impl Healing {
                 Unhealed::Corrupt => {}
                 Unhealed::Missing => findings.condemn(dir, MISSING_LOG, 0),
                 Unhealed::Short(offset) => findings.condemn(dir, BELOW_COPY, *offset),
-                Unhealed::Group(file) => findings.condemn(file, MISSING_GROUP, 0),
-                Unhealed::Producers => findings.condemn(&layout::producers(dir), PRODUCERS_UNREADABLE, 0),
+                Unhealed::File { path, reason } => findings.condemn(path, reason, 0),
             }
         }
         Ok(Ok(findings))
@@ -361,15 +361,16 @@ impl Healing {
             Err(trouble) => return Err(trouble.into_error()),
         };
         let is_whole = is_done && plan.is_complete();
+        let group = |path: &str| Unhealed::File { path: path.into(), reason: MISSING_GROUP };
         let unhealed = match end {
             _ if is_whole => None,
             _ if !is_there => Some(Unhealed::Missing),
             None => Some(Unhealed::Corrupt),
-            _ if !plan.missing_groups.is_empty() => Some(Unhealed::Group(plan.missing_groups[0].clone())),
+            _ if !plan.missing_groups.is_empty() => Some(group(&plan.missing_groups[0])),
             // The disk was too full to fetch it, and the group would begin anew.
-            _ if !is_done && !plan.vanished_groups.is_empty() => Some(Unhealed::Group(plan.vanished_groups[0].clone())),
+            _ if !is_done && !plan.vanished_groups.is_empty() => Some(group(&plan.vanished_groups[0])),
             _ if !is_done && plan.fetches_producers() && log.is_some_and(TopicFindings::may_lack_publishes) => {
-                Some(Unhealed::Producers)
+                Some(Unhealed::File { path: layout::producers(dir), reason: PRODUCERS_UNREADABLE })
             }
             // The disk was too full to fetch durable messages, and their offsets would go to others.
             Some(end) if is_full && end < plan.evidence => Some(Unhealed::Short(end)),
@@ -388,7 +389,6 @@ impl Healing {
         if let Some((id, _)) = history.logs.iter().find(|(id, log)| log.dir == dir && is_live(id)) {
             return Some(*id);
         }
-        let own_topic = small::topic_of_queue(&self.io, dir).await;
         for source in &self.sources {
             let Some(id) = small::log_id(&source.io, dir).await.filter(is_live) else { continue };
             let topic = small::topic_of_queue(&source.io, dir).await;
@@ -397,7 +397,7 @@ impl Healing {
                 && !source.names_reused_offsets(history, dir, topic)
                 && !small::is_unfinished(&source.io, dir, &id).await
                 // A work queue may belong to another topic of the same name.
-                && own_topic.zip(topic).is_none_or(|(own, other)| own == other)
+                && small::topic_of_queue(&self.io, dir).await.zip(topic).is_none_or(|(own, other)| own == other)
             {
                 return Some(id);
             }

@@ -89,7 +89,7 @@ async fn heal(
                 healing.history.forget(&dir);
                 healed.missing.push(dir);
             }
-            Unhealed::Group(file) if mode == Mode::Preview => healed.missing.push(file),
+            Unhealed::File { path, .. } if mode == Mode::Preview => healed.missing.push(path),
             Unhealed::Short(offset) if mode == Mode::Preview => healed.missing.push(format!("{dir}, offset {offset}")),
             _ => healed.damaged.push(dir),
         }
