@@ -63,10 +63,15 @@ impl LastField {
     /// To copy more once more takes longer than the allocations.
     const BYTES_MAX: usize = 1024;
 
+    #[inline]
+    fn is_small(name: &[u8], value: &[u8]) -> bool {
+        !value.is_empty() && name.len() + value.len() <= Self::BYTES_MAX
+    }
+
     /// What [`LastField::only`] would return for this field, if that is known already.
     #[inline]
     pub(super) fn known(&self, name: &[u8], value: &[u8]) -> Option<&Attributes> {
-        let is_small = !value.is_empty() && name.len() + value.len() <= Self::BYTES_MAX;
+        let is_small = Self::is_small(name, value);
         self.0.headers.first().filter(|(_, last)| is_small && last == name).map(|_| &self.0)
     }
 
@@ -75,7 +80,7 @@ impl LastField {
     pub(super) fn only<'a>(&mut self, strings: Strings<'a>) -> Option<(&Attributes, &'a [u8])> {
         let mut rest = strings.clone();
         let (name, value) = rest.next().zip(rest.next())?;
-        if name == VALUE || value.is_empty() || name.len() + value.len() > Self::BYTES_MAX || rest.next().is_some() {
+        if name == VALUE || !Self::is_small(name, value) || rest.next().is_some() {
             return None;
         }
         if self.0.headers.first().is_none_or(|(_, last)| last != name) {
