@@ -29,6 +29,7 @@ const LONG_EVENTS_MAX: usize = 3;
 const ALLOCATIONS_AN_ENTRY_MAX: u64 = 12;
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "it chooses only how many seeds run")]
 fn p13_requests_of_extreme_shapes_are_counted_and_take_short_turns() {
     let seeds = std::env::var("SEEDS").map_or(1, |count| count.parse().expect("a number"));
     let mut failures = Vec::new();

@@ -226,7 +226,7 @@ enum Ended {
 
 /// What came of asking for a message.
 enum Reserved {
-    Task(Task),
+    Task(Box<Task>),
     /// The queue has no message.
     Nothing,
     /// There was a gap, or an error that can pass. Messages may wait behind it.
@@ -353,7 +353,7 @@ impl<'a> Job<'a> {
             for delivered in batch.iter() {
                 match delivered {
                     Delivered::Message(message) => {
-                        found = Reserved::Task(Task::new(&self.args.at.topic, Some(group), &message))
+                        found = Reserved::Task(Box::new(Task::new(&self.args.at.topic, Some(group), &message)))
                     }
                     Delivered::Gap { first, next } => complain("queue work", format_args!("GAP {first} {next}")),
                 }
