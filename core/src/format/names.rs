@@ -73,7 +73,10 @@ pub fn escape(name: &str) -> Cow<'_, str> {
     let (stem, hash) = name.rfind('~').filter(|at| is_hash(&name[at + 1..])).map_or((name, ""), |at| name.split_at(at));
     // Names that begin with a dot are the broker's own.
     let (dot, stem) = stem.strip_prefix('.').map_or(("", stem), |stem| ("%2E", stem));
-    format!("{dot}{}{hash}", utf8_percent_encode(stem, ESCAPED)).into()
+    let pieces = [dot].into_iter().chain(utf8_percent_encode(stem, ESCAPED)).chain([hash]);
+    let mut escaped = String::with_capacity(pieces.clone().map(str::len).sum());
+    escaped.extend(pieces);
+    escaped.into()
 }
 
 fn is_hash(text: &str) -> bool {
