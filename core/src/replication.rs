@@ -274,9 +274,9 @@ impl Replication {
         for id in to_make {
             self.copies.borrow_mut().get_mut(id).state = State::Making;
             let follows = cx.io.owned_by(Owner::Follower(id)).on_copy(id);
-            let (copies, expected) = (self.copies(), partitions.expected_paths());
+            let (copies, expected, config) = (self.copies(), partitions.expected_paths(), cx.config.clone());
             let make = |io| async move {
-                Ended::Making(id, make_copy(io, follows, copies, id, expected, reserve_bytes).await)
+                Ended::Making(id, make_copy(io, follows, copies, id, expected, &config, reserve_bytes).await)
             };
             let task = self.tasks.spawn(cx, None, make);
             self.copies.borrow_mut().get_mut(id).task = Some(task);

@@ -12,6 +12,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 mod ahead;
+mod deleted;
 mod full_disk;
 mod healing;
 mod indexes;

@@ -15,6 +15,7 @@ use super::transfer::{
 };
 use super::{Copies, HELD_NS, SharedCopies, store, until};
 use crate::ballast;
+use crate::config::Config;
 use crate::effect::{CopyId, IoError, IoErrorKind};
 use crate::format::copies_file::Membership;
 use crate::format::{layout, topic_file};
@@ -37,6 +38,7 @@ pub(crate) async fn make_copy(
     copies: SharedCopies,
     id: CopyId,
     expected: BTreeSet<String>,
+    config: &Config,
     reserve_bytes: u64,
 ) -> Result<(), Unmade> {
     let to = first.on_copy(id);
@@ -49,7 +51,7 @@ pub(crate) async fn make_copy(
     locations.release(&first, id).await.map_err(copy_failed)?;
     let closed = begin_to_follow(&first, follows, &copies, id).await?;
     let linked = copy_files(&first, &to, &copies, id, &closed).await?;
-    let healed = let_old_files_go(&first, &copies, id, &linked, &expected).await?;
+    let healed = let_old_files_go(&first, &copies, id, &linked, &expected, config).await?;
     take_the_place(&to, &copies, id).await.map_err(copy_failed)?;
     let mut copies = copies.borrow_mut();
     let copy = copies.get_mut(id);
@@ -262,13 +264,14 @@ async fn let_old_files_go(
     id: CopyId,
     linked: &BTreeSet<String>,
     expected: &BTreeSet<String>,
+    config: &Config,
 ) -> Result<Vec<(String, Option<String>)>, Unmade> {
     let (name, is_store) = copies.borrow_mut().get_mut(id).name_and_kind();
     let (to, recorder) = (first.on_copy(id), &copies.borrow().recorder());
     let membership = copies.borrow_mut().get_mut(id).membership;
     let source = &Source::open(name, to.clone(), membership).await;
     let comparison =
-        Comparison { primary: first.clone(), copy: to.clone(), source, is_store, recorder, linked, expected };
+        Comparison { primary: first.clone(), copy: to.clone(), source, is_store, recorder, linked, expected, config };
     let objections = comparison.objections().await.map_err(Unmade::Copy)?;
     let mut lacking = None;
     for objection in &objections {

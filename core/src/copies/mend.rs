@@ -11,7 +11,7 @@ use crate::effect::CopyId;
 use crate::format::frame::Salt;
 use crate::format::{layout, topic_file};
 use crate::heal::aside::{Aside, HealedFile, joined, report};
-use crate::heal::merge::{Merger, Writer};
+use crate::heal::merge::{Leaders, Merger, Writer};
 use crate::heal::records::Records;
 use crate::heal::small::SmallFile;
 use crate::heal::source::Source;
@@ -26,6 +26,9 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::ops::Range;
+
+const COMPACTED_FURTHER: &str =
+    "the copy has compacted more, so earlier segments must change too; stop the broker and run plimsoll repair";
 
 /// The healing of one file.
 pub(crate) struct Mend {
@@ -59,9 +62,9 @@ impl Mend {
         let sources = open_sources(io, copies, &config).await;
         let (sources, history): (Vec<&Source>, _) =
             (sources.iter().collect(), copies.borrow().recorder().get().clone());
-        let no_copy = |hole| Mended::Failed(format!("no copy that can be read has offset {hole} whole"));
-        let open_merger = async || {
-            let mut merger = Merger::open(io, &history, &sources, &dir, id).await;
+        let open_merger = async |leaders: Option<Leaders>| {
+            let mut merger = Merger::open(io, &config, &history, &sources, &dir, id).await;
+            (merger.leaders, merger.runs_end) = (leaders, log.borrow().end_of_runs().max(offsets.end));
             // A checkpoint also writes into a file that was unlinked, and then frees the only other record of these frames.
             let open = log.borrow().segment_of(offsets.start).map(|segment| (segment.file, segment.end));
             if let Some((file, length)) = open {
@@ -70,19 +73,34 @@ impl Mend {
             merger
         };
         // First without writing: damage that can't be healed is met again and again.
-        if let Some(hole) = open_merger().await.merge(offsets.clone(), None).await?.hole {
-            return Ok(no_copy(hole));
+        let mut trial = open_merger(None).await;
+        let mut hole = trial.merge(offsets.clone(), None).await?.hole;
+        if hole.is_none() && !trial.needed_leaders.is_empty() {
+            trial = open_merger(Some(trial.needed_leaders)).await;
+            let first = log.borrow().segments()[0].base;
+            trial.merge(first..offsets.start, None).await?;
+            if trial.has_dropped_own {
+                return Ok(Mended::Failed(COMPACTED_FURTHER.into()));
+            }
+            hole = trial.merge(offsets.clone(), None).await?.hole;
         }
+        if let Some(hole) = hole {
+            return Ok(no_copy(hole, &trial));
+        }
+        let leaders = trial.leaders.take().unwrap_or_default();
+        drop(trial);
         clean::clear(io, log).await?;
         let tmp = layout::healing(&path);
         let salt = Salt::new(&id, offsets.start);
         let index = log.borrow().new_index();
         let replaced = async {
             let mut out = Writer::create(io, &tmp, salt, index).await?;
-            let merged = open_merger().await.merge(offsets.clone(), Some(&mut out)).await?;
+            let mut merger = open_merger(Some(leaders)).await;
+            let merged = merger.merge(offsets.clone(), Some(&mut out)).await?;
             if let Some(hole) = merged.hole {
-                return Ok(no_copy(hole));
+                return Ok(no_copy(hole, &merger));
             }
+            drop(merger);
             for source in sources.iter().filter(|source| merged.sources.contains(&source.name)) {
                 if !source.is_unchanged().await {
                     return Ok(Mended::Failed(format!("{} has changed meanwhile", source.name)));
@@ -194,6 +212,11 @@ pub(crate) async fn mend_root(
         tell(&io, path, Vec::from([(name, kept)]), "memory");
     }
     Ok(())
+}
+
+fn no_copy(hole: u64, merger: &Merger<'_>) -> Mended {
+    let except = if merger.has_refused { ", except where a deleted value could come back" } else { "" };
+    Mended::Failed(format!("no copy that can be read has offset {hole} whole{except}"))
 }
 
 fn tell(io: &Io, path: &str, kept: Kept, from: &str) {

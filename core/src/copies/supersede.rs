@@ -8,14 +8,17 @@
 //! |---|---|---|
 //! | anything | has the same, or has recorded its removal | it goes |
 //! | a whole record or small file | is damaged there | the copy stays as it is, until the primary is healed |
+//! | a value that may be deleted, so that healing refuses it | has given it up | the file is kept aside |
 //! | a log | lacks it, and would know of its removal | the same, unless the log names offsets that were used again |
 //! | anything else | has another message there, or nothing | the file is kept aside |
 //!
 //! That holds for the frames in its commit log too, which its segments may lack.
 
-use crate::format::frame::{Kind, LogId};
+use crate::config::Config;
+use crate::format::frame::{Frame, Kind, LogId};
 use crate::format::history::Removal;
-use crate::format::layout;
+use crate::format::{layout, packed};
+use crate::heal::deleted::{LogPair, Missed, Verdict};
 use crate::heal::freed::Freed;
 use crate::heal::records::{self, Records};
 use crate::heal::small::{self, SmallFile, Target, marks};
@@ -27,6 +30,7 @@ use crate::recovery::redo::Pending;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 const TOPICS_AT_ONCE: usize = 8;
 
@@ -61,6 +65,7 @@ pub(super) struct Comparison<'a> {
     pub(super) linked: &'a BTreeSet<String>,
     /// The directories of logs, and the small files, that the broker knows to exist.
     pub(super) expected: &'a BTreeSet<String>,
+    pub(super) config: &'a Config,
 }
 
 impl Comparison<'_> {
@@ -90,7 +95,11 @@ impl Comparison<'_> {
             for dir in small::queue_dirs(&lane, &topic).await?.into_iter().chain([topic]) {
                 let Some(id) = small::log_id(&lane, &dir).await else { continue };
                 if let Some(pending) = redo.get(&id) {
-                    compared.push((id, compare_frames(&lane, dir, id, pending, shared_end(&id)).await));
+                    let (primary, copy, config) = (&lane, &self.copy.beside(&lane), self.config);
+                    let is_current = self.source.is_current(&self.recorder.get(), &id);
+                    let pair =
+                        LogPair { primary, copy, config, dir: &dir, id, shared_end: shared_end(&id), is_current };
+                    compared.push((id, compare_frames(&pair, pending).await));
                 }
             }
             Ok(compared)
@@ -200,7 +209,10 @@ impl Comparison<'_> {
             Some(next) => next,
             None => marks(&self.copy).await.1,
         };
-        let mut own = Records::open(&self.primary, dir, id).await;
+        let is_current = self.source.is_current(&self.recorder.get(), &id);
+        let pair =
+            LogPair { primary: &self.primary, copy: &self.copy, config: self.config, dir, id, shared_end, is_current };
+        let (mut own, mut missed) = (Records::open(&self.primary, dir, id).await, None);
         let mut old = Records::of_segment(&self.copy, dir, id, base, next);
         let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);
         if dir == layout::topic(layout::COMMIT_LOG) && shared_end < start {
@@ -233,8 +245,10 @@ impl Comparison<'_> {
             let is_given_up = ours.is_some_and(|ours| ours.kind == Kind::LostRun);
             let is_lacking = match (record, ours) {
                 (_, None) => offset < line,
-                (Some(record), _) => is_given_up && !record.is_run() && offset < shared_end,
-                (None, _) => false,
+                (Some(record), Some(ours)) if is_given_up && !record.is_run() && offset < shared_end => {
+                    can_heal(&pair, &mut missed, &record.frame(), offset..ours.offsets.end).await
+                }
+                _ => false,
             };
             if is_lacking {
                 // Retention may have removed it meanwhile.
@@ -251,9 +265,23 @@ impl Comparison<'_> {
     }
 }
 
-async fn compare_frames(primary: &Io, dir: String, id: LogId, pending: &Pending, shared_end: u64) -> Frames {
-    let (mut start, line) = marks(primary, &dir, &id).await;
-    let (mut own, mut found) = (Records::open(primary, &dir, id).await, Frames::Superseded);
+/// Whether healing gets anything from a frame of the copy for these offsets, which a repair has given up. Calls with the
+/// same `missed` must ascend.
+async fn can_heal(pair: &LogPair<'_>, missed: &mut Option<Missed>, frame: &Frame<'_>, lost: Range<u64>) -> bool {
+    if !packed::has_key(frame) {
+        return true;
+    }
+    if missed.is_none() {
+        *missed = Some(Missed::find(pair, lost.start..u64::MAX).await);
+    }
+    let (verdict, end) = missed.as_ref().expect("it was just set").judge(frame, lost.start);
+    verdict != Verdict::Unknown || end < lost.end.min(frame.offset + frame.count)
+}
+
+async fn compare_frames(pair: &LogPair<'_>, pending: &Pending) -> Frames {
+    let LogPair { primary, dir, id, shared_end, .. } = *pair;
+    let (mut start, line) = marks(primary, dir, &id).await;
+    let (mut own, mut missed, mut found) = (Records::open(primary, dir, id).await, None, Frames::Superseded);
     for frame in pending.frames() {
         let offset = frame.offset.max(start);
         if offset >= frame.offset + frame.count {
@@ -264,12 +292,19 @@ async fn compare_frames(primary: &Io, dir: String, id: LogId, pending: &Pending,
             continue;
         }
         // Retention may have removed it meanwhile.
-        start = marks(primary, &dir, &id).await.0;
+        start = marks(primary, dir, &id).await.0;
         if start >= frame.offset + frame.count {
             continue;
         }
-        if offset < shared_end && ours.map_or(offset < line, |ours| ours.kind == Kind::LostRun) {
-            return Frames::Lacking(dir, offset);
+        let is_lacking = match ours {
+            _ if offset >= shared_end => false,
+            Some(ours) => {
+                ours.kind == Kind::LostRun && can_heal(pair, &mut missed, &frame, offset..ours.offsets.end).await
+            }
+            None => offset < line,
+        };
+        if is_lacking {
+            return Frames::Lacking(dir.into(), offset);
         }
         found = Frames::Different;
     }

@@ -1,7 +1,8 @@
 //! What packing and compaction note in a segment beside its messages. A version that knows nothing of it reads the same messages.
 
-use super::frame::{self, Frame, Kind, PREFIX_BYTES, Salt};
+use super::frame::{self, Frame, Kind, LAG_SATURATED, PREFIX_BYTES, Salt};
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// The first byte of a stamp's value. Other padding has only zeros.
 const STAMP: u8 = 1;
@@ -29,4 +30,32 @@ impl Stamp {
             out.extend_from_slice(&self.end.to_be_bytes());
         });
     }
+}
+
+/// Consecutive offsets whose messages were removed.
+pub(crate) struct RemovedRun {
+    pub(crate) offsets: Range<u64>,
+    /// One of them may have been the last tombstone of its key.
+    pub(crate) may_hide_tombstone: bool,
+}
+
+impl RemovedRun {
+    /// `None`: the frame is something else.
+    pub(crate) fn of(frame: &Frame<'_>) -> Option<RemovedRun> {
+        let (offsets, may_hide_tombstone) = (frame.offset..frame.offset + frame.count, frame.lag != LAG_SATURATED);
+        (frame.kind == Kind::RemovedRun).then_some(RemovedRun { offsets, may_hide_tombstone })
+    }
+
+    /// The payload of its frame. The lag says what it may hide, because every version copies that with the run, and
+    /// earlier versions write 0 for any run.
+    pub(crate) fn payload(&self, wall_ms: i64) -> Vec<u8> {
+        let lag = if self.may_hide_tombstone { 0 } else { LAG_SATURATED };
+        let count = self.offsets.end - self.offsets.start;
+        [&lag.to_be_bytes()[..], &[Kind::RemovedRun as u8], &wall_ms.to_be_bytes(), &count.to_be_bytes()].concat()
+    }
+}
+
+/// Whether compaction can concern a message of this frame.
+pub(crate) fn has_key(frame: &Frame<'_>) -> bool {
+    frame.visit_messages(|_, message| message.key.is_none()) == Some(false)
 }

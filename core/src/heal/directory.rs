@@ -155,7 +155,7 @@ impl Healing {
         }
         for _ in 0..ROUNDS_MAX {
             let before = self.healed.len();
-            self.round(findings.as_ref().ok()).await.map_err(Trouble::Halt)?;
+            self.round(config, findings.as_ref().ok()).await.map_err(Trouble::Halt)?;
             if let Some(found) = findings.as_ref().ok().filter(|_| self.mode == Mode::Start) {
                 self.heal_growth(found).await.or_else(Trouble::unless_full)?;
             }
@@ -178,7 +178,7 @@ impl Healing {
     }
 
     /// `findings`: `None` if the device could not read something. Then every log is read completely.
-    async fn round(&mut self, findings: Option<&DirectoryFindings>) -> IoResult<()> {
+    async fn round(&mut self, config: &Config, findings: Option<&DirectoryFindings>) -> IoResult<()> {
         let all = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
         let found: BTreeMap<String, &TopicFindings> = all.map(|log| (log.dir(), log)).collect();
         let mut leftovers: BTreeSet<&String> = found.values().flat_map(|log| &log.leftovers).collect();
@@ -206,11 +206,11 @@ impl Healing {
                 let is_there = log.is_some() || (findings.is_none() && self.io.list(&dir).await.is_ok());
                 let is_leaving = leftovers.contains(&layout::tmp(&dir));
                 if !layout::is_queue(&dir) {
-                    has_all = self.heal(&dir, log, is_there, is_leaving).await?;
+                    has_all = self.heal(config, &dir, log, is_there, is_leaving).await?;
                     is_whole = has_all || (is_there && (self.mode != Mode::Start || !self.unhealed.contains_key(&dir)));
                 // A journal that is whole must not get ahead of its topic.
                 } else if has_all || (is_whole && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
-                    self.heal(&dir, log, is_there, is_leaving).await?;
+                    self.heal(config, &dir, log, is_there, is_leaving).await?;
                 }
             }
         }
@@ -295,6 +295,7 @@ impl Healing {
     /// Heals one log. Returns whether it has everything that the copies have.
     async fn heal(
         &mut self,
+        config: &Config,
         dir: &str,
         log: Option<&TopicFindings>,
         is_there: bool,
@@ -334,7 +335,7 @@ impl Healing {
         let forced_end = log.map_or(0, |log| log.pending.forced_end());
         let consumed_end = log.and_then(|log| log.damage.as_ref()?.group.as_ref()).map_or(0, |(_, offset)| *offset);
         let (io, history) = (&self.io, &self.history);
-        let suspect = Suspect { io, history, dir, id, end, forced_end, consumed_end, check_from, takes_stale };
+        let suspect = Suspect { io, config, history, dir, id, end, forced_end, consumed_end, check_from, takes_stale };
         let plan = suspect.plan(&self.sources).await.map_err(Trouble::into_error)?;
         let (files, before) = (plan.files(dir), self.healed.len());
         let is_wanted = match self.mode {

@@ -12,10 +12,11 @@
 //! start can do the rest.
 
 use super::aside::{Aside, HealedFile, joined};
-use super::merge::{Merger, Writer};
+use super::merge::{Leaders, Merger, Writer};
 use super::records::Records;
 use super::small::{self, SmallFile};
 use super::source::Source;
+use crate::config::Config;
 use crate::format::frame::{LogId, Salt};
 use crate::format::history::History;
 use crate::format::topic_file::TopicToml;
@@ -35,6 +36,7 @@ use core::ops::Range;
 /// A log that may need healing.
 pub(super) struct Suspect<'a> {
     pub(super) io: &'a Io,
+    pub(super) config: &'a Config,
     pub(super) history: &'a History,
     pub(super) dir: &'a str,
     pub(super) id: LogId,
@@ -55,6 +57,10 @@ pub(super) struct Plan<'a> {
     sources: Vec<&'a Source>,
     slot: Option<Slot>,
     segments: Vec<NewSegment>,
+    /// As [`Merger::leaders`].
+    leaders: Option<Leaders>,
+    /// As [`Merger::has_dropped_own`].
+    drops_own: bool,
     small: Vec<(SmallFile, Vec<u8>, &'a Source)>,
     /// Where the watermark comes from, if the primary's is damaged.
     slot_from: Option<&'a Source>,
@@ -112,6 +118,8 @@ impl<'a> Suspect<'a> {
             sources: Vec::new(),
             slot,
             segments: Vec::new(),
+            leaders: None,
+            drops_own: false,
             small: Vec::new(),
             slot_from: None,
             start_in_copies: 0,
@@ -149,18 +157,23 @@ impl<'a> Suspect<'a> {
             }
         }
         plan.lacks_small = plan.slot.is_none();
-        self.plan_segments(&mut plan).await?;
+        let leaders = self.plan_segments(&mut plan, self.check_from).await?;
+        if !leaders.is_empty() {
+            (plan.leaders, plan.segments, plan.hole) = (Some(leaders), Vec::new(), None);
+            self.plan_segments(&mut plan, 0).await?;
+        }
         self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
         Ok(plan)
     }
 
-    async fn plan_segments(&self, plan: &mut Plan<'a>) -> Result<(), Trouble> {
-        let mut merger = Merger::open(self.io, self.history, &plan.sources, self.dir, self.id).await;
+    /// Returns the leaders that the plan needs.
+    async fn plan_segments(&self, plan: &mut Plan<'a>, check_from: u64) -> Result<Leaders, Trouble> {
+        let mut merger = Merger::open(self.io, self.config, self.history, &plan.sources, self.dir, self.id).await;
         let own = merger.own_bases().to_vec();
         // Without its watermark the primary can't tell a segment that was removed from one that has vanished.
         let in_copies = merger.first_base().map(|first| first.max(plan.start_in_copies));
         let oldest = in_copies.into_iter().chain(own.first().copied()).min();
-        let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(()) };
+        let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(Leaders::new()) };
         let mut bases = self.undivided(merger.bases(start), &own).await;
         if let [base] = &mut bases[..]
             && *base < start
@@ -171,14 +184,15 @@ impl<'a> Suspect<'a> {
             if merger.merge(*base..u64::MAX, None).await?.hole.is_some_and(|hole| hole < start) {
                 *base = start;
             }
-            merger = Merger::open(self.io, self.history, &plan.sources, self.dir, self.id).await;
+            merger = Merger::open(self.io, self.config, self.history, &plan.sources, self.dir, self.id).await;
         }
+        merger.leaders = plan.leaders.take();
         for (at, &base) in bases.iter().enumerate() {
             let next = bases.get(at + 1).copied();
             let is_missing = own.binary_search(&base).is_err();
             // Recovery takes a closed segment for forced, so one that is closed now is written again.
             let is_closed_now = next.is_some() && own.last() == Some(&base);
-            if !is_missing && !is_closed_now && next.is_some_and(|next| next <= self.check_from) {
+            if !is_missing && !is_closed_now && next.is_some_and(|next| next <= check_from) {
                 continue;
             }
             // Recovery can't judge a last segment that has a run.
@@ -207,7 +221,8 @@ impl<'a> Suspect<'a> {
             }
         }
         plan.has_failed = merger.has_failed();
-        Ok(())
+        (plan.leaders, plan.drops_own) = (merger.leaders, merger.has_dropped_own);
+        Ok(merger.needed_leaders)
     }
 
     /// Leaves out the segments of copies that begin inside a run of the primary. One run can stand for several segments.
@@ -321,20 +336,22 @@ impl<'a> Suspect<'a> {
         aside: &mut Aside,
         healed: &mut Vec<HealedFile>,
     ) -> Result<bool, Trouble> {
-        let Suspect { io, history, dir, id, .. } = *self;
+        let Suspect { io, config, history, dir, id, .. } = *self;
         for inner in layout::inner_dirs(into) {
             files::make_dirs(io, &inner).await?;
         }
         if let Some(slot) = plan.slot {
             let file = layout::watermark(dir);
             let kept = if plan.slot_from.is_some() { aside.keep(&file).await? } else { None };
-            // The repair that follows must know which of the missing messages were durable.
-            let durable = if plan.hole.is_some() { plan.evidence } else { slot.durable };
+            // The repair that follows must know which of the missing messages were durable. So must a start
+            // after a crash, if messages go before those that have replaced them are here.
+            let durable = if plan.hole.is_some() || plan.drops_own { plan.evidence } else { slot.durable };
             let slot = Slot { sequence: slot.sequence.max(SEQUENCE_UNFINISHED) + 1, durable, clean: false, ..slot };
             files::replace(io, into, &layout::watermark(into), watermark::new_file(&slot).into()).await?;
             healed.extend(plan.slot_from.map(|source| HealedFile { file, from: source.name.clone(), kept }));
         }
-        let mut merger = Merger::open(io, history, &plan.sources, dir, id).await;
+        let mut merger = Merger::open(io, config, history, &plan.sources, dir, id).await;
+        merger.leaders = Some(plan.leaders.clone().unwrap_or_default());
         for NewSegment { offsets, hole, from, is_damaged, removed_below } in &plan.segments {
             merger.removed_below = *removed_below;
             let (file, path) = (layout::segment(dir, offsets.start), layout::segment(into, offsets.start));

@@ -1,18 +1,26 @@
 //! Builds a segment from the whole records of the primary and of its copies. Each can be damaged in another place.
+//!
+//! No deleted value may come back (P20). `deleted.rs` judges the values that are fetched. A run that may stand for a
+//! tombstone is the opposite hazard: the primary may be behind, and still have the value. So the copy that gives such a
+//! run becomes a *leader*, and the log is merged again from its start: what the leader has removed before that run goes
+//! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used.
 
+use super::deleted::{LogPair, Missed, Verdict};
 use super::freed::Freed;
 use super::records::{Record, Records};
 use super::small;
 use super::source::Source;
+use crate::config::Config;
 use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::history::History;
 use crate::format::layout;
 use crate::format::message::Batch;
+use crate::format::packed::{self, RemovedRun};
 use crate::io::Io;
 use crate::log::Trouble;
 use crate::log::index::Index;
 use crate::opened::Opened;
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -20,29 +28,67 @@ use core::ops::Range;
 
 const WRITE_BYTES: u64 = 256 << 10;
 
+/// The names of the leaders, each with the offset below which it leads.
+pub(crate) type Leaders = BTreeMap<String, u64>;
+
 /// The records of one log in the primary and in its copies. Segments are merged in ascending order.
 pub(crate) struct Merger<'a> {
     io: &'a Io,
+    config: &'a Config,
     history: &'a History,
+    dir: String,
     id: LogId,
     /// The copies whose commit logs are no donors yet. Such a log is large, so it is read only if a record is missed.
     unread: Vec<&'a Source>,
     /// A record below this offset is missed even if nothing follows it.
     pub(super) durable_end: u64,
     /// The primary first. A copy is read only where those before it have nothing.
-    donors: Vec<Donor>,
+    donors: Vec<Donor<'a>>,
     /// A run takes the place of what nobody has below this offset, the log start. A start reads these records too, and would
     /// refuse a log that lacks nothing.
     pub(super) removed_below: u64,
+    /// The primary has no run from this offset on.
+    pub(crate) runs_end: u64,
+    /// `None`: this merge only finds out which are needed, and must not be written.
+    pub(crate) leaders: Option<Leaders>,
+    pub(crate) needed_leaders: Leaders,
+    /// A leader has removed a message that the primary has.
+    pub(crate) has_dropped_own: bool,
+    /// A whole record was not used, because a deleted value could have come back.
+    pub(crate) has_refused: bool,
 }
 
-struct Donor {
+/// What takes the place of an offset. The numbers are those of donors.
+#[derive(Clone, Copy)]
+enum Found {
+    /// The record that the donor has found last.
+    Record(usize),
+    /// A new run, because the donor shows that the messages were removed.
+    Removed(usize),
+    Nothing,
+}
+
+struct Donor<'a> {
     name: String,
+    /// `None`: it is the primary.
+    copy: Option<&'a Source>,
+    /// It is found out when the first value is wanted.
+    missed: Option<Missed>,
     records: Records,
     /// Only its records below this offset are the right ones.
     shared_end: u64,
     /// It has not gone its own way, so what it has packed or given up is gone for the primary too.
     is_ancestor: bool,
+}
+
+impl<'a> Donor<'a> {
+    fn own(name: &str, records: Records) -> Self {
+        Donor { name: name.into(), copy: None, missed: None, records, shared_end: u64::MAX, is_ancestor: true }
+    }
+
+    fn of_copy(source: &'a Source, records: Records, shared_end: u64, is_ancestor: bool) -> Self {
+        Donor { name: source.name.clone(), copy: Some(source), missed: None, records, shared_end, is_ancestor }
+    }
 }
 
 /// What a merge has found.
@@ -62,9 +108,16 @@ pub(crate) struct Merged {
 }
 
 impl<'a> Merger<'a> {
-    pub(crate) async fn open(io: &'a Io, history: &'a History, sources: &[&'a Source], dir: &str, id: LogId) -> Self {
+    pub(crate) async fn open(
+        io: &'a Io,
+        config: &'a Config,
+        history: &'a History,
+        sources: &[&'a Source],
+        dir: &str,
+        id: LogId,
+    ) -> Self {
         let records = Records::open(io, dir, id).await;
-        let mut donors = Vec::from([Donor { name: String::new(), records, shared_end: u64::MAX, is_ancestor: true }]);
+        let mut donors = Vec::from([Donor::own("", records)]);
         for source in sources {
             let (shared_end, is_ancestor) = (source.shared_end(history, &id), source.ancestor(history).is_some());
             // It can have an earlier log of the same name.
@@ -74,19 +127,34 @@ impl<'a> Merger<'a> {
             };
             if shared_end > 0 && has_log().await {
                 let records = Records::open(&source.io, dir, id).await;
-                donors.push(Donor { name: source.name.clone(), records, shared_end, is_ancestor });
+                donors.push(Donor::of_copy(source, records, shared_end, is_ancestor));
             }
         }
         // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
         donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
         let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
         let removed_below = small::marks(io, dir, &id).await.0;
-        Merger { io, history, id, unread, durable_end: 0, donors, removed_below }
+        Merger {
+            io,
+            config,
+            history,
+            dir: dir.into(),
+            id,
+            unread,
+            durable_end: 0,
+            donors,
+            removed_below,
+            runs_end: u64::MAX,
+            leaders: None,
+            needed_leaders: Leaders::new(),
+            has_dropped_own: false,
+            has_refused: false,
+        }
     }
 
     /// Adds records that the primary has outside of its directory. They are used where no copy has any.
     pub(crate) fn add_own(&mut self, name: &str, records: Records) {
-        self.donors.push(Donor { name: name.into(), records, shared_end: u64::MAX, is_ancestor: true });
+        self.donors.push(Donor::own(name, records));
     }
 
     async fn add_commit_logs(&mut self) {
@@ -94,8 +162,7 @@ impl<'a> Merger<'a> {
             let shared_end = |log: &LogId| source.shared_end(self.history, log);
             let Freed { redo, has_failed } = Freed::read(self.io, &source.io, shared_end).await;
             let records = Records::of_freed(&source.io, self.id, &redo, has_failed);
-            let (name, shared_end) = (source.name.clone(), shared_end(&self.id));
-            self.donors.push(Donor { name, records, shared_end, is_ancestor: false });
+            self.donors.push(Donor::of_copy(source, records, shared_end(&self.id), false));
         }
     }
 
@@ -134,7 +201,24 @@ impl<'a> Merger<'a> {
         let mut offset = offsets.start;
         self.donors[0].records.has_failed = false;
         while offset < offsets.end {
-            let (donor, end) = self.find(offset..offsets.end).await;
+            let (found, end) = match self.find(offset..offsets.end).await {
+                (Found::Record(donor), end) => self.follow_leaders(donor, offset..end).await,
+                other => other,
+            };
+            let donor = match found {
+                Found::Record(donor) => Some(donor),
+                Found::Nothing => None,
+                Found::Removed(donor) => {
+                    merged.first_fetched.get_or_insert(offset);
+                    merged.sources.insert(self.donors[donor].name.clone());
+                    if let Some(out) = &mut out {
+                        out.mark_hole(offset - merged.end);
+                        out.push_removed(offset..end).await?;
+                    }
+                    (offset, merged.end) = (end, end);
+                    continue;
+                }
+            };
             let is_missed = match donor {
                 Some(donor) => self.donors[donor].records.current().is_some_and(|it| it.kind == Kind::LostRun),
                 None => offset >= self.removed_below && (end < u64::MAX || offset < self.durable_end),
@@ -175,29 +259,102 @@ impl<'a> Merger<'a> {
     }
 
     /// Who has the first of these offsets, and up to where that record is used. If nobody has it: where to look next.
-    async fn find(&mut self, offsets: Range<u64>) -> (Option<usize>, u64) {
+    async fn find(&mut self, offsets: Range<u64>) -> (Found, u64) {
         let (mut lost, mut split, mut end) = (None, None, offsets.end);
-        for (at, donor) in self.donors.iter_mut().enumerate().filter(|(_, donor)| offsets.start < donor.shared_end) {
-            let Some(record) = donor.records.seek(offsets.start).await else { continue };
-            let Range { start: first, end: behind } = record.offsets;
-            if first == offsets.start && !record.is_run() && behind <= donor.shared_end.min(offsets.end) {
-                return (Some(at), behind);
+        for at in 0..self.donors.len() {
+            let Donor { name, records, shared_end, is_ancestor, .. } = &mut self.donors[at];
+            if offsets.start >= *shared_end {
+                continue;
             }
-            end = end.min(if first > offsets.start { first } else { behind.min(donor.shared_end) });
+            let Some(record) = records.seek(offsets.start).await else { continue };
+            let (Range { start: first, end: behind }, kind) = (record.offsets.clone(), record.kind);
+            let is_whole = first == offsets.start && !record.is_run() && behind <= offsets.end.min(*shared_end);
+            // Compaction has split this batch elsewhere.
+            let is_split = kind == Kind::Batch && first < offsets.start && behind <= *shared_end;
+            end = end.min(if first > offsets.start { first } else { behind.min(*shared_end) });
             // Recovery can't judge a last segment that has a run.
-            let may_be_run = at == 0 || (donor.is_ancestor && offsets.end < u64::MAX);
-            match record.kind {
-                // Compaction has split this batch elsewhere.
-                Kind::Batch if first < offsets.start && behind <= donor.shared_end => split = split.or(Some(at)),
-                _ if first > offsets.start || !may_be_run => {}
-                Kind::RemovedRun => return (Some(at), end),
+            let may_be_run = first <= offsets.start && (at == 0 || (*is_ancestor && offsets.end < u64::MAX));
+            if is_whole || is_split {
+                match self.judge(at, offsets.start).await {
+                    (Verdict::Safe, to) if is_whole => return (Found::Record(at), to),
+                    (Verdict::Safe, to) => (split, end) = (split.or(Some(at)), end.min(to)),
+                    (Verdict::Deleted, to) => return (Found::Removed(at), end.min(to)),
+                    (Verdict::Unknown, to) => (self.has_refused, end) = (true, end.min(to)),
+                }
+            } else if may_be_run && kind == Kind::LostRun {
                 // A repair has given these messages up, but another copy may have them.
-                Kind::LostRun => lost = lost.or(Some(at)),
-                _ => {}
+                lost = lost.or(Some(at));
+            } else if may_be_run && kind == Kind::RemovedRun {
+                if at == 0 || !record.may_hide_tombstone() {
+                    return (Found::Record(at), end);
+                }
+                if self.leaders.as_ref().is_none_or(|leaders| leaders.get(name) > Some(&offsets.start)) {
+                    self.needed_leaders.insert(name.clone(), end);
+                    return (Found::Record(at), end);
+                }
+                self.has_refused = true;
             }
         }
-        (split.or(lost), end)
+        (split.or(lost).map_or(Found::Nothing, Found::Record), end)
     }
+
+    /// Judges the record that a donor has just found, from this offset on.
+    async fn judge(&mut self, at: usize, offset: u64) -> (Verdict, u64) {
+        let Donor { records, copy, shared_end, missed, .. } = &mut self.donors[at];
+        let record = records.current().expect("it was just found");
+        let Some(copy) = copy.filter(|_| has_key(record)) else { return (Verdict::Safe, record.offsets.end) };
+        if missed.is_none() {
+            let (primary, config, dir, id) = (self.io, self.config, &self.dir[..], self.id);
+            let (copy, shared_end, is_current) = (&copy.io, *shared_end, copy.is_current(self.history, &id));
+            let pair = LogPair { primary, copy, config, dir, id, shared_end, is_current };
+            *missed = Some(Missed::find(&pair, offset..self.runs_end).await);
+        }
+        missed.as_ref().expect("it was just set").judge(&record.frame(), offset)
+    }
+
+    /// Asks the leaders about the record that [`Merger::find`] has chosen for these offsets.
+    async fn follow_leaders(&mut self, chosen: usize, mut offsets: Range<u64>) -> (Found, u64) {
+        let is_concerned = |leaders: &&mut Leaders| {
+            leaders.values().any(|end| offsets.start < *end)
+                && self.donors[chosen].records.current().is_some_and(has_key)
+        };
+        let Some(leaders) = self.leaders.as_mut().filter(is_concerned) else {
+            return (Found::Record(chosen), offsets.end);
+        };
+        for (at, donor) in self.donors.iter_mut().enumerate().filter(|(at, it)| *at != chosen && it.is_ancestor) {
+            let Some(leads_to) = leaders.get_mut(&donor.name).filter(|end| offsets.start < **end) else { continue };
+            let Some(copy) = donor.copy else {
+                // It has only one segment, and the others are the primary's.
+                if let Some(run) = donor.records.seek(offsets.start).await.filter(|it| it.kind == Kind::RemovedRun)
+                    && run.offsets.start <= offsets.start
+                {
+                    return (Found::Record(at), offsets.end.min(run.offsets.end));
+                }
+                continue;
+            };
+            let removed = match donor.records.seek(offsets.start).await.filter(|it| it.offsets.start <= offsets.start) {
+                Some(run) if run.kind == Kind::RemovedRun => (Found::Record(at), run.offsets.end),
+                Some(record) if !record.is_run() => {
+                    offsets.end = offsets.end.min(record.offsets.end);
+                    continue;
+                }
+                _ => match small::slot(&copy.io, &self.dir, &self.id).await.filter(|slot| offsets.start < slot.start) {
+                    Some(purged) => (Found::Removed(at), purged.start),
+                    None => {
+                        *leads_to = offsets.start;
+                        continue;
+                    }
+                },
+            };
+            self.has_dropped_own |= chosen == 0;
+            return (removed.0, offsets.end.min(removed.1));
+        }
+        (Found::Record(chosen), offsets.end)
+    }
+}
+
+fn has_key(record: &Record) -> bool {
+    packed::has_key(&record.frame())
 }
 
 /// Writes a new segment under a temporary name.
@@ -249,9 +406,8 @@ impl Writer {
     }
 
     async fn push_removed(&mut self, offsets: Range<u64>) -> Result<(), Trouble> {
-        let (mut frame, kind, now_ms) = (Vec::new(), Kind::RemovedRun, self.file.io.now().wall_ms);
-        frame::encode(&mut frame, self.salt, offsets.start, offsets.start, kind as u8, now_ms, |_| {});
-        let payload = frame.split_off(frame::HEADER_BYTES);
+        let run = RemovedRun { offsets: offsets.clone(), may_hide_tombstone: false };
+        let (kind, payload) = (Kind::RemovedRun, run.payload(self.file.io.now().wall_ms));
         self.push(&Record { offsets: offsets.clone(), kind, payload, evidence: 0 }, offsets).await
     }
 

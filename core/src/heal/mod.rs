@@ -2,6 +2,7 @@
 //!
 //! - `source.rs` decides what a copy may be trusted with: records of shared history, and small files if it is current.
 //! - `records.rs` reads the whole records of a log, and `merge.rs` builds a segment from those of several directories.
+//! - `deleted.rs` finds the values of a copy that compaction may have deleted since.
 //! - `freed.rs` reads the frames that a copy has only in its commit log.
 //! - `log.rs` heals one log that is not being served, `directory.rs` all of them: for a start, and for `tool.rs`.
 //! - `aside.rs` keeps the files that are replaced.
@@ -9,6 +10,7 @@
 //! `copies/mend.rs` heals while the broker serves. `copies/supersede.rs` keeps damage from spreading to a copy.
 
 pub(crate) mod aside;
+pub(crate) mod deleted;
 pub(crate) mod directory;
 pub(crate) mod freed;
 mod log;

@@ -4,8 +4,9 @@
 //! packing shortens them.
 
 use crate::effect::FileId;
-use crate::format::frame::{Frame, Kind, LogId, Salt};
+use crate::format::frame::{self, Frame, Kind, LogId, Salt};
 use crate::format::layout;
+use crate::format::packed::RemovedRun;
 use crate::io::{Io, IoResult};
 use crate::opened::Opened;
 use crate::recovery::reading::list_or_nothing;
@@ -34,6 +35,15 @@ impl Record {
         frame.payload.clone_into(&mut payload);
         let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
         Record { offsets, kind: frame.kind, payload, evidence }
+    }
+
+    pub(crate) fn frame(&self) -> Frame<'_> {
+        frame::outline(self.offsets.start, &self.payload).expect("it was a valid frame")
+    }
+
+    /// As [`RemovedRun::may_hide_tombstone`].
+    pub(crate) fn may_hide_tombstone(&self) -> bool {
+        RemovedRun::of(&self.frame()).is_some_and(|run| run.may_hide_tombstone)
     }
 
     /// Whether it only stands for messages that are gone.

@@ -33,12 +33,20 @@ const READ_BYTES: u64 = 256 << 10;
 /// The work of looking up one message.
 const MESSAGE_WORK: u64 = 8;
 
+pub(crate) type KeyHash = [u64; 2];
+
+/// `None`: the message replaces nothing, and nothing replaces it. The id of the log keys the hash, so no client can make
+/// two keys collide.
+pub(crate) fn key_hash(log: &LogId, message: &Message<'_>) -> Option<KeyHash> {
+    let hash = SipHasher24::new_with_key(log).hash(message.key.filter(|_| !message.has_job_header())?);
+    Some([hash.h1, hash.h2])
+}
+
 /// What a pass knows.
 pub(crate) struct Keys {
-    /// The id of the log keys the hash, so no client can make two keys collide.
-    secret: LogId,
+    log: LogId,
     /// The last offset of each key that the pass has read.
-    latest: BTreeMap<[u64; 2], u64>,
+    latest: BTreeMap<KeyHash, u64>,
     /// The pass concerns the messages below this offset.
     pub(crate) end: u64,
     /// A tombstone with a stamp of this time or before has stayed long enough.
@@ -62,7 +70,7 @@ pub(super) enum Fate {
 
 impl Keys {
     pub(crate) fn new(log: &Log, expired_ms: i64, memory: Part) -> Keys {
-        Keys { secret: log.id(), latest: BTreeMap::new(), end: 0, expired_ms, oldest_stamp_ms: Cell::new(None), memory }
+        Keys { log: log.id(), latest: BTreeMap::new(), end: 0, expired_ms, oldest_stamp_ms: Cell::new(None), memory }
     }
 
     /// Reads the keys of these messages, but no more than `max` different ones.
@@ -71,7 +79,7 @@ impl Keys {
             if self.latest.len() as u64 >= max {
                 return true;
             }
-            self.latest.extend(self.hash(message).map(|key| (key, offset)));
+            self.latest.extend(key_hash(&self.log, message).map(|key| (key, offset)));
             self.memory.set(self.latest.len() as u64 * KEY_BYTES);
             false
         });
@@ -81,7 +89,7 @@ impl Keys {
 
     /// `stamp`: the last one before the message in its segment.
     pub(super) fn fate(&self, offset: u64, message: &Message<'_>, stamp: Option<Stamp>) -> Fate {
-        let Some(key) = self.hash(message).filter(|_| offset < self.end) else { return Fate::Stays };
+        let Some(key) = key_hash(&self.log, message).filter(|_| offset < self.end) else { return Fate::Stays };
         let is_replaced = self.latest.get(&key).is_some_and(|latest| *latest > offset);
         if is_replaced {
             return Fate::Replaced;
@@ -102,11 +110,6 @@ impl Keys {
     /// A tombstone with this stamp stays.
     pub(super) fn note(&self, Stamp { since_ms, .. }: Stamp) {
         self.oldest_stamp_ms.update(|oldest| Some(oldest.map_or(since_ms, |oldest| oldest.min(since_ms))));
-    }
-
-    fn hash(&self, message: &Message<'_>) -> Option<[u64; 2]> {
-        let hash = SipHasher24::new_with_key(&self.secret).hash(message.key.filter(|_| !message.has_job_header())?);
-        Some([hash.h1, hash.h2])
     }
 }
 
@@ -216,8 +219,19 @@ impl Log {
     pub(crate) fn rewritable(&self, offset: u64) -> Option<Range<u64>> {
         let mut closed = self.segments.iter().zip(self.segments.iter().skip(1));
         let (segment, after) = closed.find(|(_, after)| offset < after.base)?;
-        let is_free = segment.checked != Checked::Damaged && self.mending.segment != Some(segment.base);
+        let is_free = segment.checked != Checked::Damaged && self.mending.segment.is_none() && !self.packing.is_healed;
         (is_free && offset >= self.start).then_some(segment.base..after.base)
+    }
+
+    /// A segment was healed, and may have replaced values again. Their tombstones must stay until a pass has read
+    /// the whole log, so the pass that runs rewrites nothing more.
+    pub(crate) fn restart_compaction(&mut self) {
+        self.packing.is_healed = true;
+    }
+
+    /// Whether [`Log::restart_compaction`] was called since the last call.
+    pub(crate) fn take_compaction_restart(&mut self) -> bool {
+        core::mem::take(&mut self.packing.is_healed)
     }
 
     /// A pass begins. From now on [`Log::cancel_packing`] ends it.

@@ -78,8 +78,9 @@ pub(crate) async fn store_below(io: &Io, log: &SharedLog, end: u64) -> Result<()
         let log = log.borrow();
         // The file must reach at least as far as the last one, because the start may be moving there already.
         let end = log.end_of_removal(end.max(log.packed_below()).max(log.retention.prepared()));
-        let closed =
-            if log.retention.wants_closed_stored() || log.dedup.is_stored { log.closed_below(end) } else { Vec::new() };
+        // Before packing there is a file in any case: it tells healing how far segments may have been rewritten.
+        let is_needed = log.retention.wants_closed_stored() || log.dedup.is_stored || log.is_packing();
+        let closed = if is_needed { log.closed_below(end) } else { Vec::new() };
         (log.dir.clone(), log.dedup.encode_below(end, closed, &log.id, io.now().wall_ms, log.rules.dedup.age_ms_max))
     };
     let Some(file) = file else { return Ok(()) };

@@ -40,6 +40,8 @@ pub(crate) struct PackState {
     pub(crate) segment: Option<u64>,
     /// The packing must be given up: the broker stops, the topic is deleted, or a new work queue needs the messages.
     pub(crate) cancelled: bool,
+    /// See [`Log::restart_compaction`].
+    pub(crate) is_healed: bool,
     /// How many segments were packed since the start.
     pub(crate) packed: u64,
     /// How many bytes this has freed.
@@ -84,7 +86,7 @@ impl Log {
     pub(crate) fn worth_packing(&self, live: &[u64], next: u64, below_percent: u64) -> Option<Range<u64>> {
         let closed = self.segments.iter().zip(self.segments.iter().skip(1));
         let all = closed.map(|(segment, after)| (segment, segment.offsets(after)));
-        let all = all.filter(|(segment, _)| self.mending.segment != Some(segment.base));
+        let all = all.filter(|_| self.mending.segment.is_none());
         // Segments below the start are about to be removed.
         let mut settled = all.filter(|(_, offsets)| offsets.end > self.start && offsets.end <= next);
         let found = settled.find(|(segment, offsets)| {
@@ -101,6 +103,17 @@ impl Log {
     /// The segment with this base offset was chosen. Retention keeps it until [`Log::packing_ended`].
     pub(crate) fn begin_packing(&mut self, base: u64) {
         (self.packing.segment, self.packing.cancelled) = (Some(base), false);
+    }
+
+    pub(crate) fn is_packing(&self) -> bool {
+        self.packing.segment.is_some()
+    }
+
+    /// From this offset on no segment has a run, or damage that is known.
+    pub(crate) fn end_of_runs(&self) -> u64 {
+        let mut closed = self.segments.iter().zip(self.segments.iter().skip(1));
+        let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.checked != Checked::Whole);
+        last.map_or(0, |(_, after)| after.base)
     }
 
     pub(crate) fn cancel_packing(&mut self) {

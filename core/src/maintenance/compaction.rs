@@ -86,6 +86,9 @@ impl Compaction {
         for partition in behind.into_iter().chain(before) {
             let Some((lag_ms, tombstone_ms)) = partition.compaction() else { continue };
             let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
+            if log.borrow_mut().take_compaction_restart() {
+                progress.clean = 0;
+            }
             let (end, is_worthwhile) = log.borrow().to_compact(progress.clean, lag_ms);
             let expired_ms = cx.io.now().wall_ms.saturating_sub_unsigned(tombstone_ms);
             let has_expired = progress.oldest_stamp_ms.is_some_and(|since_ms| since_ms <= expired_ms);

@@ -132,6 +132,8 @@ impl Healing {
             Target::Small(small) => {
                 (Offset(0), partitions.get(key.partition).and_then(|it| it.known_content(key, small)))
             }
+            // Healing relies on the tombstones that it sees in other segments.
+            Target::Segment(_) if log.borrow().is_packing() => return false,
             Target::Segment(base) => {
                 let healable = log.borrow_mut().begin_healing(Offset(*base));
                 let Healable::Now(end) = healable else { return self.make_healable(cx, log, file, healable) };
@@ -206,6 +208,7 @@ impl Healing {
             Ok(Mended::Done) => None,
             Ok(Mended::Segment(new)) => {
                 cx.notify(Notice::CloseFiles(Vec::from([log.borrow_mut().use_healed(new)])));
+                log.borrow_mut().restart_compaction();
                 None
             }
             Ok(Mended::Failed(reason)) | Err(Trouble::Full(IoError { detail: reason, .. })) => Some(reason),

@@ -218,13 +218,17 @@ impl Logs {
 
     fn check_not_gone(&self, reading: &Reading, offset: i64, record: &Record) -> Check {
         let mut gone = self.gone.range(offset..).filter(|(_, (before, _))| *before < reading.gone).map(|(at, _)| *at);
-        // With copies no tombstone expires, as the audit checks. One that was replaced can be gone from a healed segment, while an
-        // older segment is not compacted yet.
-        let deletes = |later: &Record| {
-            !self.has_copies && later.value.is_none() && later.key.is_some() && later.key == record.key
+        // A tombstone that was replaced can be gone from a healed segment, while an older segment is not compacted yet.
+        let is_replaced = |at: i64| {
+            let mut later = (at + 1..self.ends[COMPACTED]).filter(|later| !self.gone.contains_key(later));
+            self.has_copies && later.any(|later| self.compacted(later).is_none_or(|it| it.key == record.key))
+        };
+        let deletes = |at: i64| {
+            let is_its_tombstone = |it: &Record| it.value.is_none() && it.key.is_some() && it.key == record.key;
+            self.compacted(at).is_some_and(is_its_tombstone) && !is_replaced(at)
         };
         if reading.log == COMPACTED
-            && let Some(at) = gone.find(|at| *at == offset || self.compacted(*at).is_some_and(deletes))
+            && let Some(at) = gone.find(|at| *at == offset || deletes(*at))
         {
             return broken("P6", format!("offset {at} was gone, and now offset {offset} of its key is there"));
         }
@@ -247,7 +251,7 @@ impl Logs {
             let record = self.compacted(offset).expect("all offsets are known");
             let is_replaced =
                 (offset + 1..end).any(|later| self.compacted(later).is_some_and(|it| it.key == record.key));
-            if record.key.is_none() || !(is_replaced || (record.value.is_none() && !self.has_copies)) {
+            if record.key.is_none() || !(is_replaced || record.value.is_none()) {
                 return broken("P6", format!("offset {offset} is gone, and nothing had replaced it: {record:?}"));
             }
             tombstones += u64::from(!is_replaced);

@@ -3,7 +3,7 @@
 use super::{Keep, within};
 use crate::format::frame::{self, Frame, Kind, Salt};
 use crate::format::message::Batch;
-use crate::format::packed::Stamp;
+use crate::format::packed::{RemovedRun, Stamp};
 use crate::log::compact::{Fate, Keys};
 use crate::log::index::Index;
 use alloc::vec::Vec;
@@ -19,7 +19,7 @@ pub(super) struct Output {
     /// How many offsets its runs stand for.
     pub(super) removed: u64,
     /// Consecutive offsets that are removed, and have no run yet.
-    run: Option<Range<u64>>,
+    run: Option<RemovedRun>,
     /// The last stamp of the old file, and of the new one.
     stamp_read: Option<Stamp>,
     stamp_written: Option<Stamp>,
@@ -48,10 +48,12 @@ impl Output {
         match (frame.kind, keep) {
             // Other padding was needed only for an earlier force.
             (Kind::Padding, _) => self.stamp_read = Stamp::of(frame).or(self.stamp_read),
-            (Kind::RemovedRun, _) => self.remove(offsets),
+            (Kind::RemovedRun, _) => {
+                self.remove(offsets, RemovedRun::of(frame).is_some_and(|it| it.may_hide_tombstone))
+            }
             (Kind::Message | Kind::Batch, Keep::Latest(keys)) => self.compact(frame, keys, segment_end),
             (Kind::Message | Kind::Batch, Keep::Offsets(live)) if within(live, offsets.clone()).is_empty() => {
-                self.remove(offsets);
+                self.remove(offsets, has_tombstone(frame));
             }
             _ => self.copy(frame, self.stamp_read),
         }
@@ -77,13 +79,14 @@ impl Output {
         }
         let (mut piece, mut first, mut has_tombstone) = (Batch::default(), frame.offset, false);
         for (offset, message) in frame.messages().into_iter().flatten() {
-            if let Fate::Stays | Fate::NeedsStamp = keys.fate(offset, &message, read) {
+            let fate = keys.fate(offset, &message, read);
+            if let Fate::Stays | Fate::NeedsStamp = fate {
                 piece.push_stored(&message);
                 has_tombstone |= message.is_null();
                 continue;
             }
             self.push_piece(frame, first, &piece, stamp.filter(|_| has_tombstone));
-            self.remove(offset..offset + 1);
+            self.remove(offset..offset + 1, fate == Fate::Expired);
             (piece, first, has_tombstone) = (Batch::default(), offset + 1, false);
         }
         self.push_piece(frame, first, &piece, stamp.filter(|_| has_tombstone));
@@ -91,8 +94,7 @@ impl Output {
 
     /// `stamp`: for its tombstones, if it has any.
     fn copy(&mut self, frame: &Frame<'_>, stamp: Option<Stamp>) {
-        let has_tombstone = || frame.visit_messages(|_, message| !message.is_null()) == Some(false);
-        self.begin_frame(frame.offset, stamp.filter(|_| has_tombstone()));
+        self.begin_frame(frame.offset, stamp.filter(|_| has_tombstone(frame)));
         self.index.note_frame(self.position, frame);
         self.append(|bytes, salt| frame::seal(bytes, salt, frame.offset, frame.payload));
     }
@@ -114,20 +116,18 @@ impl Output {
         }
     }
 
-    fn remove(&mut self, offsets: Range<u64>) {
-        self.run = Some(self.run.take().map_or(offsets.start, |run| run.start)..offsets.end);
+    fn remove(&mut self, offsets: Range<u64>, may_hide_tombstone: bool) {
+        let run = self.run.get_or_insert(RemovedRun { offsets: offsets.clone(), may_hide_tombstone });
+        run.offsets.end = offsets.end;
+        run.may_hide_tombstone |= may_hide_tombstone;
     }
 
     pub(super) fn end_run(&mut self) {
         let Some(run) = self.run.take() else { return };
-        let (count, wall_ms) = (run.end - run.start, self.wall_ms);
-        self.index.note(run.start, self.position, i64::MIN);
-        self.append(|bytes, salt| {
-            frame::encode(bytes, salt, run.start, run.start, Kind::RemovedRun as u8, wall_ms, |out| {
-                out.extend_from_slice(&count.to_be_bytes());
-            });
-        });
-        self.removed += count;
+        let (payload, Range { start, end }) = (run.payload(self.wall_ms), run.offsets);
+        self.index.note(start, self.position, i64::MIN);
+        self.append(|bytes, salt| frame::seal(bytes, salt, start, &payload));
+        self.removed += end - start;
     }
 
     fn append(&mut self, encode: impl FnOnce(&mut Vec<u8>, Salt)) {
@@ -135,4 +135,8 @@ impl Output {
         encode(&mut self.bytes, self.salt);
         self.position += (self.bytes.len() - before) as u64;
     }
+}
+
+fn has_tombstone(frame: &Frame<'_>) -> bool {
+    frame.visit_messages(|_, message| !message.is_null() || message.key.is_none()) == Some(false)
 }

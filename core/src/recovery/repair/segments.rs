@@ -18,6 +18,7 @@ use super::plan::{Change, Content, Hurt, NewSegment, Plan};
 use crate::effect::IoError;
 use crate::format::frame::{self, Frame, Invalid, Salt};
 use crate::format::layout::{self, LogName};
+use crate::format::packed::{self, RemovedRun};
 use crate::recovery::salvage::{Piece, Salvage};
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -41,6 +42,8 @@ pub(super) struct Found {
     gaps: Vec<Gap>,
     /// Everything below this offset is known to have been durable.
     evidence: u64,
+    /// Where its last run ends that may stand for a tombstone.
+    tombstones_end: u64,
     length: u64,
     /// Why it must be written again even if no frame is damaged.
     hurt: Option<&'static str>,
@@ -102,6 +105,9 @@ async fn read_one(
             Piece::Frame { frame, .. } => {
                 visit(&frame);
                 found.end = frame.offset + frame.count;
+                if RemovedRun::of(&frame).is_some_and(|run| run.may_hide_tombstone) {
+                    found.tombstones_end = found.end;
+                }
                 found.evidence = found.evidence.max(frame.evidence().unwrap_or(0));
             }
             Piece::Unreadable(part) if is_behind(part.begin.offset) => break,
@@ -157,7 +163,8 @@ pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64)
     let start = log.start();
     // Closed segments were forced.
     let durable_end = known.max(found.last().map_or(start, |last| last.base));
-    let mut segments = Segments { plan, log, durable_end };
+    let tombstones_end = found.iter().map(|segment| segment.tombstones_end).max().unwrap_or(0);
+    let mut segments = Segments { plan, log, durable_end, tombstones_end };
     let mut expected = start;
     // A run can't stay in the last segment (crash story: the run in the last segment).
     let mut needs_new_last = found.is_empty();
@@ -196,6 +203,7 @@ struct Segments<'a> {
     plan: &'a mut Plan,
     log: &'a FoundLog,
     durable_end: u64,
+    tombstones_end: u64,
 }
 
 impl Segments<'_> {
@@ -230,7 +238,7 @@ impl Segments<'_> {
     /// Notes a damaged place: once for each part of `offsets` that the commit log does not have.
     fn hurt(&mut self, file: String, reason: &'static str, bytes: Range<u64>, offsets: Range<u64>) {
         let (mut parts, mut from, mut saved) = (Vec::new(), offsets.start, 0);
-        for frame in spare(self.log, offsets.clone()) {
+        for frame in spare(self.log, offsets.clone(), self.tombstones_end) {
             parts.extend((from < frame.offset).then_some(from..frame.offset));
             (from, saved) = (frame.offset + frame.count, saved + frame.count);
         }
@@ -260,13 +268,18 @@ impl Segments<'_> {
         let path = layout::segment(&self.log.dir, offsets.start);
         let source = source.map(|base| self.log.segments[&base].clone());
         let mut frames = Vec::new();
-        spare(self.log, offsets.clone()).for_each(|frame| frame::seal(&mut frames, salt, frame.offset, frame.payload));
+        spare(self.log, offsets.clone(), self.tombstones_end)
+            .for_each(|frame| frame::seal(&mut frames, salt, frame.offset, frame.payload));
         let segment = NewSegment { salt, offsets, source, next_base, spare: frames, replaced: BTreeMap::new() };
         self.plan.changes.push(Change { path, content: Content::Segment(segment) });
     }
 }
 
-/// The frames that the commit log has within these offsets.
-fn spare(log: &FoundLog, offsets: Range<u64>) -> impl Iterator<Item = Frame<'_>> {
-    log.pending.frames().filter(move |frame| offsets.start <= frame.offset && frame.offset + frame.count <= offsets.end)
+/// The frames that the commit log has within these offsets. Below `tombstones_end` one with a key may have been deleted
+/// since, and must not come back (P20).
+fn spare(log: &FoundLog, offsets: Range<u64>, tombstones_end: u64) -> impl Iterator<Item = Frame<'_>> {
+    log.pending.frames().filter(move |frame| {
+        let is_within = offsets.start <= frame.offset && frame.offset + frame.count <= offsets.end;
+        is_within && (frame.offset >= tombstones_end || !packed::has_key(frame))
+    })
 }

@@ -31,8 +31,8 @@ const LIVES: u64 = 6;
 const STEPS_MAX: u64 = 200_000;
 /// No client has to ask more often for one thing.
 const ATTEMPTS_MAX: u64 = 1000;
-/// No copy is that far behind another. Otherwise healing could bring back a deleted value, as docs/retention.md says.
-const TOMBSTONE_MS: &str = "86400000";
+/// Copies are often further behind than that.
+const TOMBSTONE_MS: &str = "20";
 
 struct World<'a> {
     random: Seeded,

@@ -1,0 +1,165 @@
+//! Keeps a copy that was away from bringing a deleted value back (P20; crash story: *the value that outlived its
+//! tombstone*).
+//!
+//! Compaction removes the values of a key before their tombstone. So one directory never has a value without the
+//! tombstone that followed it, but a log that is put together from two directories can. Each run says whether it may
+//! stand for a tombstone. A value is fetched only if the copy shows what all such later runs of the primary stand for:
+//!
+//! | at such an offset the copy has | its earlier values are |
+//! |---|---|
+//! | a run, or a message that is no tombstone | fetched |
+//! | a tombstone | fetched, except those of this key: a run takes their place |
+//! | nothing | not fetched, so they count as damaged |
+//!
+//! Damage can hide such a run. So in a compacted topic a copy that was away must also reach past all damage in the
+//! closed segments. What a current copy lacks at its end was not `REPLICATED`, and is lost as with the primary's disk.
+//!
+//! `merge.rs` has the opposite case, in which the run is fetched and the primary has the value.
+
+use super::records::Records;
+use crate::config::Config;
+use crate::format::frame::{Frame, Kind, LogId};
+use crate::format::topic_file::TopicToml;
+use crate::format::{layout, names, producers};
+use crate::io::Io;
+use crate::log::compact::{KeyHash, key_hash};
+use crate::log::defaults;
+use crate::recovery::reading::read_whole;
+use crate::settings::{Setting, Settings};
+use alloc::collections::BTreeMap;
+use core::ops::Range;
+
+/// The most tombstones that are remembered for one copy (P13).
+const TOMBSTONES_MAX: usize = 1 << 16;
+
+/// What is known about messages of a copy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    /// No tombstone that the primary has removed concerns them.
+    Safe,
+    Deleted,
+    /// They may be live or deleted.
+    Unknown,
+}
+
+/// One log in the primary and in a copy.
+pub(crate) struct LogPair<'a> {
+    pub(crate) primary: &'a Io,
+    pub(crate) copy: &'a Io,
+    pub(crate) config: &'a Config,
+    pub(crate) dir: &'a str,
+    pub(crate) id: LogId,
+    /// As [`Source::shared_end`](super::source::Source::shared_end).
+    pub(crate) shared_end: u64,
+    /// As [`Source::is_current`](super::source::Source::is_current).
+    pub(crate) is_current: bool,
+}
+
+/// The removals of tombstones that a copy has missed.
+pub(crate) struct Missed {
+    id: LogId,
+    /// For each key: the last tombstone that the copy has and the primary has removed.
+    tombstones: BTreeMap<KeyHash, u64>,
+    /// Below this offset there may be more of them.
+    unknown_end: u64,
+    /// Otherwise packing may have removed the tombstones, and they have deleted nothing.
+    is_compacted: bool,
+}
+
+impl Missed {
+    /// Looks at these offsets of the primary. It reads the copy only where the primary has such a run, or damage.
+    pub(crate) async fn find(pair: &LogPair<'_>, offsets: Range<u64>) -> Missed {
+        let LogPair { dir, id, shared_end, .. } = *pair;
+        let mut own = Records::open(pair.primary, dir, id).await;
+        let mut copy = Records::open(pair.copy, dir, id).await;
+        let closed_end = if pair.is_current { 0 } else { end_of_closed(pair, &own).await };
+        let mut missed = Missed { id, tombstones: BTreeMap::new(), unknown_end: 0, is_compacted: false };
+        let (mut offset, mut has_such_run, mut unreached_damage_end) = (offsets.start, false, 0);
+        while offset < offsets.end {
+            let (end, is_damaged) = match own.seek(offset).await {
+                Some(record) if record.offsets.start > offset => (record.offsets.start, true),
+                Some(record) if record.may_hide_tombstone() => {
+                    has_such_run = true;
+                    missed.compare_run(&mut copy, offset..record.offsets.end, shared_end).await;
+                    (record.offsets.end, false)
+                }
+                Some(record) => (record.offsets.end, record.kind == Kind::LostRun),
+                None => (u64::MAX, true),
+            };
+            let damage_end = end.min(closed_end);
+            if is_damaged && offset < damage_end {
+                let reaches = copy.bases.last() >= Some(&damage_end) || copy.seek(damage_end - 1).await.is_some();
+                if !reaches || shared_end < damage_end {
+                    unreached_damage_end = damage_end;
+                }
+            }
+            offset = end;
+        }
+        if has_such_run || unreached_damage_end > 0 {
+            missed.is_compacted = is_compacted(pair).await;
+        }
+        if has_such_run || missed.is_compacted {
+            missed.unknown_end = missed.unknown_end.max(unreached_damage_end);
+        }
+        missed
+    }
+
+    async fn compare_run(&mut self, copy: &mut Records, run: Range<u64>, shared_end: u64) {
+        let mut offset = run.start;
+        while offset < run.end {
+            let record = copy.seek(offset).await.filter(|it| it.offsets.start <= offset && it.kind != Kind::LostRun);
+            let Some(record) = record.filter(|_| run.end <= shared_end && self.tombstones.len() < TOMBSTONES_MAX)
+            else {
+                self.unknown_end = run.end;
+                return;
+            };
+            for (at, message) in record.frame().messages().into_iter().flatten() {
+                if let Some(key) = key_hash(&self.id, &message).filter(|_| message.is_null() && run.contains(&at)) {
+                    self.tombstones.insert(key, at);
+                }
+            }
+            offset = record.offsets.end;
+        }
+    }
+
+    /// Judges the messages of a frame of the copy from `first` on. Also returns the offset up to which that holds.
+    pub(crate) fn judge(&self, frame: &Frame<'_>, first: u64) -> (Verdict, u64) {
+        let mut found = None;
+        for (offset, message) in frame.messages().into_iter().flatten().filter(|(offset, _)| *offset >= first) {
+            let verdict = match key_hash(&self.id, &message).filter(|_| !message.is_null()) {
+                Some(key) if self.tombstones.get(&key).is_some_and(|tombstone| *tombstone > offset) => {
+                    if self.is_compacted { Verdict::Deleted } else { Verdict::Unknown }
+                }
+                Some(_) if offset < self.unknown_end => Verdict::Unknown,
+                _ => Verdict::Safe,
+            };
+            match found {
+                Some(before) if before != verdict => return (before, offset),
+                _ => found = Some(verdict),
+            }
+        }
+        (found.unwrap_or(Verdict::Safe), frame.offset + frame.count)
+    }
+}
+
+/// Where the closed segments of the primary end. The file `producers` is written before each compaction, so it also
+/// knows of segments that are missing.
+async fn end_of_closed(pair: &LogPair<'_>, own: &Records) -> u64 {
+    let file = read_whole(pair.primary, &layout::producers(pair.dir)).await.unwrap_or_default().unwrap_or_default();
+    let stored_below = producers::parse(&file, &pair.id).map_or(0, |producers| producers.below);
+    stored_below.max(own.bases.last().copied().unwrap_or(0))
+}
+
+/// Whether the settings in the primary say so. A partition has those of its topic.
+async fn is_compacted(LogPair { primary, config, dir, .. }: &LogPair<'_>) -> bool {
+    let read = async |dir: &str| TopicToml::parse(&read_whole(primary, &layout::log_toml(dir)).await.ok()??).ok();
+    let folder = dir.rsplit('/').next().unwrap_or_default();
+    let (name, mut settings) = read(dir).await.map_or((None, Settings::NONE), |toml| (toml.name, toml.settings));
+    if let Some((topic, index)) = names::split_partition(name.as_deref().unwrap_or(folder))
+        && let Some(whole) = read(&layout::topic(&names::folder(topic))).await
+        && index < whole.settings.partitions()
+    {
+        settings = whole.settings;
+    }
+    defaults::policy(folder, &settings, config).bound(Setting::Compact).is_some()
+}

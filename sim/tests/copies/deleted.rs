@@ -1,0 +1,210 @@
+//! No healing brings back a value that compaction has deleted (P20).
+
+use super::{complete, config, machine, set, started, with_store};
+use plimsoll_core::config::Config;
+use plimsoll_core::copies::Needed;
+use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
+use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
+
+const FIRST: &str = "topics/c/log/00000000000000000000.log";
+const VALUES: &str = "PUBN @c DURABLE 7 key=a\ndeleted\nPUBN @c DURABLE 4 key=b\nlive\n";
+const TOMBSTONE: &str = "PUBN @c DURABLE 0 key=a null=value\n\n";
+
+fn wait_ms(machine: &mut Machine, ms: u64) {
+    let end_ns = machine.now().monotonic_ns + ms * 1_000_000;
+    machine.run_until(|machine| machine.now().monotonic_ns >= end_ns);
+}
+
+/// Publishes these messages, and closes their segment with two that have no key.
+fn fill(machine: &mut Machine, client: ConnectionId, requests: &str) {
+    let filler = format!("PUB @c DURABLE {}\n", ".".repeat(300));
+    let lines: Vec<&str> = requests.split_inclusive('\n').collect();
+    for request in lines.chunks(2).map(<[&str]>::concat).chain([filler.clone(), filler]) {
+        let reply = machine.ask(client, &request);
+        assert!(reply.starts_with("OK "), "{reply}");
+    }
+    machine.run_until(|machine| machine.runnable().is_empty());
+}
+
+fn compact(machine: &mut Machine, client: ConnectionId) {
+    assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
+    wait_ms(machine, 10_000);
+}
+
+fn set_copy(machine: &mut Machine, condition: Condition) {
+    match &mut machine.store {
+        Some(store) => store.condition = condition,
+        None => set(machine, 1, condition),
+    }
+}
+
+fn told(machine: &Machine, start: &str) -> bool {
+    machine.reports.iter().any(|report| report.to_string().starts_with(start))
+}
+
+/// Starts a broker, and waits until its copy counts again.
+fn serving(machine: &mut Machine) -> ConnectionId {
+    machine.reports.clear();
+    machine.start();
+    assert!(machine.run_until(|machine| machine.is_ready() && complete(machine) == 2), "{:?}", machine.reports);
+    machine.connect()
+}
+
+fn read(machine: &mut Machine, client: ConnectionId) -> String {
+    machine.ask(client, "READ @c 0 1\n")
+}
+
+/// The copy is away, and has the value of `a`. The primary has removed it, and then its tombstone.
+fn away(is_store: bool, has_tombstone: bool) -> (Machine, ConnectionId) {
+    let mut machine = if is_store { with_store(&Store::new(&Options::new(&POSIX)), 1) } else { machine(2) };
+    let client = serving(&mut machine);
+    assert_eq!(machine.ask(client, "CREATE @c\n"), "CREATED c\n");
+    fill(&mut machine, client, VALUES);
+    if has_tombstone {
+        fill(&mut machine, client, TOMBSTONE);
+    }
+    assert!(machine.ask(client, "PUB REPLICATED all is copied\n").starts_with("OK "));
+    set_copy(&mut machine, Condition::Fails);
+    if !has_tombstone {
+        fill(&mut machine, client, TOMBSTONE);
+    }
+    compact(&mut machine, client);
+    assert_eq!(read(&mut machine, client), "GAP 0 1\nMSG 1 live\nEND 1\n");
+    assert!(machine.ask(client, "READ @c 4 1\n").starts_with("GAP 4 5\n"));
+    (machine, client)
+}
+
+fn damage(machine: &mut Machine, is_missing: bool) {
+    match is_missing {
+        true => machine.remove_tree(CopyId(0), FIRST),
+        false => machine.tamper(CopyId(0), &|disk| Vandal::new(disk).flip(FIRST, 20, 1)),
+    }
+}
+
+const EACH: [(bool, bool); 4] = [(false, false), (false, true), (true, false), (true, true)];
+
+#[test]
+fn p20_a_start_heals_without_the_value_whose_tombstone_the_copy_has() {
+    for (is_store, is_missing) in EACH {
+        let (mut machine, _) = away(is_store, true);
+        machine.kill(&mut Replay::default());
+        damage(&mut machine, is_missing);
+        set_copy(&mut machine, Condition::Works);
+        let client = serving(&mut machine);
+        assert_eq!(read(&mut machine, client), "GAP 0 1\nMSG 1 live\nEND 1\n");
+    }
+}
+
+#[test]
+fn p20_a_value_that_may_be_deleted_is_damage_for_a_start_and_for_a_repair() {
+    for (is_store, is_missing) in EACH {
+        let (mut machine, _) = away(is_store, false);
+        machine.kill(&mut Replay::default());
+        damage(&mut machine, is_missing);
+        set_copy(&mut machine, Condition::Works);
+        machine.reports.clear();
+        machine.start();
+        machine.run_until(|machine| !machine.is_running() || machine.is_ready());
+        assert!(matches!(machine.ended, Some(Ended::Halted(_))), "{:?}", machine.reports);
+        let copy = machine.places()[1];
+        let repair = machine.repair(CopyId(0), &[copy], u64::MAX).unwrap().unwrap();
+        assert_eq!(repair.hurts[0].lost, 0..1 + u64::from(is_missing));
+        machine.kill(&mut Replay::default());
+        let client = serving(&mut machine);
+        let reply = machine.ask(client, "READ @c 0 9\n");
+        assert!(reply.starts_with("GAP 0 ") && !reply.contains("deleted") && reply.contains("MSG 2 "), "{reply}");
+        assert!(told(&machine, &format!("COPY_DIFFERED file={FIRST}")));
+    }
+}
+
+#[test]
+fn p20_a_repair_takes_no_value_from_a_copy_that_ends_inside_of_the_damage() {
+    for has_last_segment in [true, false] {
+        let (mut machine, _) = away(false, false);
+        machine.kill(&mut Replay::default());
+        let mut segments = Vec::from_iter(machine.content_of(CopyId(0)).tree().into_keys());
+        segments.retain(|path| path.starts_with("topics/c/log/"));
+        segments.truncate(segments.len() - usize::from(has_last_segment));
+        segments.iter().for_each(|path| machine.remove_tree(CopyId(0), path));
+        set_copy(&mut machine, Condition::Works);
+        machine.repair(CopyId(0), &[CopyId(1)], u64::MAX).unwrap().unwrap();
+        machine.kill(&mut Replay::default());
+        let client = serving(&mut machine);
+        let reply = machine.ask(client, "READ @c 0 9\n");
+        assert!(!reply.contains("deleted") && reply.contains("MSG 2 "), "{reply}");
+    }
+}
+
+#[test]
+fn p20_the_scrub_brings_no_deleted_value_back() {
+    for (is_store, has_tombstone) in EACH {
+        let (mut machine, client) = away(is_store, has_tombstone);
+        damage(&mut machine, false);
+        set_copy(&mut machine, Condition::Works);
+        machine.ask(client, "SCRUB NOW\n");
+        wait_ms(&mut machine, 200_000);
+        let reply = read(&mut machine, client);
+        if has_tombstone {
+            assert_eq!(reply, "GAP 0 1\nMSG 1 live\nEND 1\n");
+        } else {
+            assert!(reply.starts_with("ERR CORRUPT") && told(&machine, "HEAL_FAILED"), "{reply}");
+        }
+    }
+}
+
+/// The value comes back behind a tombstone that is still there. The next pass must remove it again first.
+#[test]
+fn p20_a_tombstone_outlives_a_value_that_healing_has_fetched() {
+    let mut machine = machine(2);
+    let client = serving(&mut machine);
+    assert_eq!(machine.ask(client, "CREATE @c compact=yes tombstone-ms=300000\n"), "CREATED c\n");
+    fill(&mut machine, client, VALUES);
+    set_copy(&mut machine, Condition::Fails);
+    fill(&mut machine, client, TOMBSTONE);
+    fill(&mut machine, client, "");
+    wait_ms(&mut machine, 5000);
+    assert_eq!(read(&mut machine, client), "GAP 0 1\nMSG 1 live\nEND 1\n");
+    damage(&mut machine, false);
+    set_copy(&mut machine, Condition::Works);
+    machine.ask(client, "SCRUB NOW\n");
+    wait_ms(&mut machine, 400_000);
+    assert!(told(&machine, &format!("HEALED file={FIRST}")));
+    assert!(machine.ask(client, "READ @c 4 1\n").starts_with("GAP 4 5\n"));
+    assert_eq!(read(&mut machine, client), "GAP 0 1\nMSG 1 live\nEND 1\n");
+}
+
+/// The directory that takes over has the value. The one that was ahead has removed it and its tombstone.
+#[test]
+fn p20_a_directory_that_was_behind_loses_the_value_before_it_fetches_the_run_of_its_tombstone() {
+    let mut machine =
+        Machine::new(Config { copy_timeout_ms: 1 << 30, ..config() }, Needed::Majority, 3, &Options::new(&POSIX));
+    let client = started(&mut machine);
+    assert_eq!(machine.ask(client, "CREATE @c\n"), "CREATED c\n");
+    fill(&mut machine, client, VALUES);
+    set(&mut machine, 1, Condition::Hangs);
+    fill(&mut machine, client, TOMBSTONE);
+    compact(&mut machine, client);
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+    let disks = Vec::from_iter(machine.directories.iter().map(|it| it.disk.clone()));
+    for effects in (0..).step_by(5) {
+        machine.directories.iter_mut().zip(&disks).for_each(|(it, disk)| it.disk = disk.clone());
+        machine.reports.clear();
+        machine.start();
+        for _ in 0..effects {
+            machine.execute(machine.runnable()[0]);
+        }
+        let is_over = told(&machine, "RECOVERY");
+        machine.lose_power(&mut Seeded::new(effects, 0));
+        let client = started(&mut machine);
+        assert_eq!(machine.first(), Some(CopyId(1)));
+        assert!(machine.ask(client, "READ @c 4 1\n").starts_with("GAP 4 5\n"), "{effects}");
+        assert_eq!(read(&mut machine, client), "GAP 0 1\nMSG 1 live\nEND 1\n", "{effects}");
+        machine.kill(&mut Replay::default());
+        if is_over {
+            return;
+        }
+    }
+}
