@@ -33,6 +33,7 @@ mod kafka_compression;
 mod kafka_limits;
 mod limits;
 mod memory;
+mod merging;
 mod metrics;
 mod packing;
 mod partitions;

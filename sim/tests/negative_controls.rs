@@ -17,7 +17,7 @@ use std::thread;
 
 /// The planted bug, the workload that shows it, the number of crashes that this takes, and the promise that is broken
 /// first.
-const CONTROLS: [(Planted, &str, usize, &str); 44] = [
+const CONTROLS: [(Planted, &str, usize, &str); 45] = [
     (Planted::AcknowledgeBeforeForce, "levels", 1, "P1"),
     (Planted::LengthOnlyRecovery, "ahead", 1, "P8"),
     (Planted::NoByteSearch, "rot", 1, "P1"),
@@ -58,6 +58,7 @@ const CONTROLS: [(Planted, &str, usize, &str); 44] = [
     (Planted::JobCancelledBeforeForce, "cancel", 1, "P15"),
     (Planted::JobSettingsNotStored, "configure", 1, "P3"),
     (Planted::NoDirectoryForceAtAlter, "configure", 1, "P3"),
+    (Planted::MergeRemovesNewestFirst, "merging", 1, "P8"),
     (Planted::JobReasonForgotten, "reason", 1, "P15"),
     (Planted::JobExpiresUnrecorded, "expire", 1, "P16"),
     (Planted::JobRetryNotForced, "retry", 1, "P6"),

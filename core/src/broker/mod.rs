@@ -150,7 +150,7 @@ impl Broker {
             }
         }
         self.dispatch();
-        if self.replication.is_some() {
+        if self.replication.is_some() || self.cx.io.next_deadline().is_some() {
             self.replicate();
         }
         while let Some(timer) = self.cx.timers.take_due(self.cx.now()) {

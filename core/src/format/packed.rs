@@ -1,11 +1,22 @@
 //! What packing and compaction note in a segment beside its messages. A version that knows nothing of it reads the same messages.
 
 use super::frame::{self, Frame, Kind, LAG_SATURATED, PREFIX_BYTES, Salt};
+use super::layout;
+use alloc::format;
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
 /// The first byte of a stamp's value. Other padding has only zeros.
 const STAMP: u8 = 1;
+
+/// The size of the frame of a run.
+pub(crate) const RUN_BYTES: u64 = (frame::HEADER_BYTES + PREFIX_BYTES + size_of::<u64>()) as u64;
+
+/// The temporary name that each segment of the log in `dir` gets when a merge removes it.
+pub(crate) fn merged(dir: &str) -> String {
+    layout::tmp(&format!("{}/merged", layout::log(dir)))
+}
 
 /// Padding that tells the age of the tombstones after it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -225,13 +225,18 @@ impl<'a> Suspect<'a> {
         Ok(merger.needed_leaders)
     }
 
-    /// Leaves out the segments of copies that begin inside a run of the primary. One run can stand for several segments.
+    /// Leaves out the segments of copies that begin inside a segment of the primary: a merge or a run can stand for several.
+    ///
+    /// Crash story: the first part of a merged segment was written as the copy had it, and the power failed. The rest was gone.
     async fn undivided(&self, bases: Vec<u64>, own: &[u64]) -> Vec<u64> {
         let (mut records, mut kept) = (Records::open(self.io, self.dir, self.id).await, Vec::new());
         for base in bases {
-            let is_between = own.binary_search(&base).is_err_and(|at| 0 < at && at < own.len()) && !kept.is_empty();
-            if !is_between || records.seek(base).await.is_none_or(|record| record.offsets.start >= base) {
-                kept.push(base);
+            let next = own.binary_search(&base).err().filter(|at| 0 < *at && *at < own.len());
+            match next {
+                Some(next) if records.seek(base).await.is_some_and(|record| record.offsets.start < own[next]) => {
+                    kept.extend(kept.is_empty().then_some(own[next - 1]));
+                }
+                _ => kept.push(base),
             }
         }
         kept

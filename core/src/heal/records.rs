@@ -66,6 +66,8 @@ pub(crate) struct Records {
     id: LogId,
     /// The base offsets of the segments, in order.
     pub(crate) bases: Vec<u64>,
+    /// They come from a listing of the directory.
+    is_listed: bool,
     /// Where the last of them ends, if it is closed.
     end: Option<u64>,
     /// Which of them is being read.
@@ -90,7 +92,7 @@ impl Records {
     pub(crate) async fn open(io: &Io, dir: &str, id: LogId) -> Records {
         let listed = bases(io, dir).await;
         let none = Records::of_segment(io, dir, id, 0, None);
-        Records { has_failed: listed.is_err(), bases: listed.unwrap_or_default(), ..none }
+        Records { has_failed: listed.is_err(), bases: listed.unwrap_or_default(), is_listed: true, ..none }
     }
 
     /// Reads one segment alone. `end`: the base offset of the next one.
@@ -101,6 +103,7 @@ impl Records {
             id,
             has_failed: false,
             bases: Vec::from([base]),
+            is_listed: false,
             end,
             at: 0,
             reading: None,
@@ -147,11 +150,24 @@ impl Records {
         (self.at, self.reading, self.record) = (self.at + 1, None, None);
     }
 
+    /// A merge may have moved the records of this segment into an earlier one. Returns whether it goes on elsewhere.
+    async fn list_again(&mut self, base: u64) -> bool {
+        let Some(bases) = bases(&self.io, &self.dir).await.ok().filter(|bases| !bases.contains(&base)) else {
+            return false;
+        };
+        (self.at, self.record) = (bases.partition_point(|other| *other < base).saturating_sub(1), None);
+        self.bases = bases;
+        true
+    }
+
     async fn step(&mut self, base: u64) {
         let next_base = self.bases.get(self.at + 1).copied().or(self.end);
         let Some((file, length, salvage)) = &mut self.reading else {
             let opened = Opened::open(&self.io, &layout::segment(&self.dir, base)).await;
             self.has_failed |= opened.is_err();
+            if matches!(opened, Ok(None)) && self.is_listed && self.list_again(base).await {
+                return;
+            }
             let Ok(Some((file, length))) = opened else { return self.next_segment() };
             self.reading = Some((File::Own(file), length, Salvage::new(Salt::new(&self.id, base), base, next_base)));
             return;

@@ -12,9 +12,11 @@
 //! Only closed segments are packed. So there are no runs in the last segment, which recovery searches byte by byte.
 //! Before messages are removed, the ids of their publishes are stored, as when the log start moves (P16).
 
+pub(crate) mod merge;
 mod output;
 
 use crate::effect::{FileId, IoError};
+use crate::format::frame::Salt;
 use crate::format::layout;
 use crate::format::scan::{Scan, Step};
 use crate::io::Io;
@@ -32,6 +34,8 @@ const READ_BYTES: u64 = 1 << 20;
 /// How many bytes are written between two forces of the new file. One force of the whole file would delay the forces
 /// for producers.
 const FORCE_BYTES: u64 = 4 << 20;
+/// How often to look whether retention has written the `producers` file.
+const PREPARING_NS: u64 = 1_000_000;
 
 /// The state of packing in one topic.
 #[derive(Debug, Default)]
@@ -56,13 +60,28 @@ pub(crate) enum Keep {
     Offsets(Vec<u64>),
     /// Those that compaction leaves. Batches are split for that.
     Latest(Rc<Keys>),
+    /// All of them, and those of the following segments below this offset. See [`merge`].
+    All { end: u64 },
+}
+
+/// A file that has replaced that of a segment.
+#[derive(Debug)]
+pub(crate) struct NewFile {
+    file: FileId,
+    /// Where its frames end.
+    end: u64,
+    index: Index,
+    /// How many offsets its runs stand for.
+    removed: u64,
 }
 
 /// The result of packing a segment.
 #[derive(Debug)]
 pub(crate) enum Packed {
     /// The new file has replaced the old one.
-    Done { file: FileId, end: u64, index: Index, removed: u64, live: u64 },
+    Done { new: NewFile, live: u64 },
+    /// The log uses the merged file. These are the old ones.
+    Merged(Vec<FileId>),
     /// It was cancelled, or the segment is gone.
     GivenUp,
     /// The old file is unchanged, and the new one is removed.
@@ -148,17 +167,34 @@ pub(crate) fn within(offsets: &[u64], range: Range<u64>) -> &[u64] {
 
 /// Rewrites the segment at `base`.
 pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packed {
-    let (path, dir, end) = {
+    let next = log.borrow().segments.iter().map(|segment| segment.base).find(|next| *next > base);
+    match (&keep, next) {
+        (_, None) => Packed::GivenUp,
+        (Keep::All { end }, _) => merge::merge(io, log, base..*end).await,
+        (_, Some(end)) => rewrite(&io, &log, base..end, &keep).await,
+    }
+}
+
+/// Replaces the file of the first segment by one for all these offsets.
+async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64>, keep: &Keep) -> Packed {
+    // A merge would keep what is below the log start for longer.
+    let is_wanted = || {
         let log = log.borrow();
-        let Some(at) = log.segments.iter().position(|segment| segment.base == base) else { return Packed::GivenUp };
-        let Some(next) = log.segments.get(at + 1) else { return Packed::GivenUp };
-        (layout::segment(&log.dir, base), layout::log(&log.dir), next.base)
+        log.segments.iter().any(|segment| segment.base == base)
+            && !(matches!(keep, Keep::All { .. }) && base < log.start)
     };
+    if !is_wanted() {
+        return Packed::GivenUp;
+    }
+    let (path, dir) = (layout::segment(&log.borrow().dir, base), layout::log(&log.borrow().dir));
+    while log.borrow().retention.preparing {
+        io.sleep(PREPARING_NS).await;
+    }
     // Retention writes the `producers` file too, so it has to wait.
     log.borrow_mut().retention.preparing = true;
     let prepare = async {
-        dedup::store_below(&io, &log, end).await?;
-        clean::clear(&io, &log).await
+        dedup::store_below(io, log, end).await?;
+        clean::clear(io, log).await
     };
     let prepared = prepare.await;
     log.borrow_mut().retention.preparing = false;
@@ -175,10 +211,9 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packe
         Ok(file) => file,
         Err(error) => return Packed::Failed(error),
     };
-    let written = write(&io, &log, base..end, &keep, file).await;
-    let is_there = log.borrow().segments.iter().any(|segment| segment.base == base);
-    let (end, index, removed) = match written {
-        Ok(Some(written)) if is_there && !log.borrow().packing.cancelled => written,
+    let written = write(io, log, base..end, keep, file).await;
+    let new = match written {
+        Ok(Some(new)) if is_wanted() && !log.borrow().packing.cancelled => new,
         given_up => {
             // Nothing relies on the new file yet. So even a failed force of it is no reason to halt.
             io.close(file);
@@ -199,65 +234,68 @@ pub(crate) async fn pack(io: Io, log: SharedLog, base: u64, keep: Keep) -> Packe
     match renamed {
         Ok(()) => {
             let live = if let Keep::Offsets(live) = keep { live.len() as u64 } else { u64::MAX };
-            Packed::Done { file, end, index, removed, live }
+            Packed::Done { new, live }
         }
         Err(error) => Packed::Halt(error),
     }
 }
 
-/// What was written: where the frames end, their index, and how many offsets the runs stand for.
-type Written = (u64, Index, u64);
-
 /// Writes and forces the new file. `None`: it was cancelled, or the segment is gone.
 async fn write(
     io: &Io,
     log: &SharedLog,
-    Range { start: base, end }: Range<u64>,
+    offsets: Range<u64>,
     keep: &Keep,
     file: FileId,
-) -> Result<Option<Written>, IoError> {
-    let (old, length, salt, index) = {
-        let log = log.borrow();
-        let Some(segment) = log.segment_of(base).filter(|segment| segment.base == base) else { return Ok(None) };
-        (segment.file, segment.end, segment.salt, log.indexes.new_index())
-    };
-    let mut scan = Scan::new(salt, 0, base);
+) -> Result<Option<NewFile>, IoError> {
+    let (salt, index) = (Salt::new(&log.borrow().id, offsets.start), log.borrow().indexes.new_index());
     let mut out = Output::new(salt, index, io.now().wall_ms);
-    let (mut read_to, mut written, mut forced) = (0, 0, 0);
-    while scan.position() < length {
-        match scan.step() {
-            Step::Frame { frame, .. } => {
-                out.take(&frame, keep, end);
-                continue;
+    let (mut base, mut written, mut forced) = (offsets.start, 0, 0);
+    while base < offsets.end {
+        let (old, length, salt, end) = {
+            let log = log.borrow();
+            let Ok(at) = log.segments.binary_search_by_key(&base, |segment| segment.base) else { return Ok(None) };
+            let segment = &log.segments[at];
+            (segment.file, segment.end, segment.salt, log.segments[at + 1].base)
+        };
+        let (mut scan, mut read_to) = (Scan::new(salt, 0, base), 0);
+        while scan.position() < length {
+            match scan.step() {
+                Step::Frame { frame, .. } => {
+                    out.take(&frame, keep, end);
+                    continue;
+                }
+                Step::NeedBytes(_) => {}
+                Step::Invalid(invalid) => return Err(damaged(scan.position(), base, invalid.as_str())),
             }
-            Step::NeedBytes(_) => {}
-            Step::Invalid(invalid) => return Err(damaged(scan.position(), base, invalid.as_str())),
+            if log.borrow().packing.cancelled {
+                return Ok(None);
+            }
+            written = flush(io, file, &mut out, written).await?;
+            if written - forced >= io.scaled(FORCE_BYTES) {
+                io.force(file).await?;
+                forced = written;
+            }
+            let bytes = io.read(old, read_to, (length - read_to).min(io.scaled(READ_BYTES)) as u32).await?;
+            if bytes.is_empty() {
+                return Err(damaged(read_to, base, "the file is shorter than it was"));
+            }
+            read_to += bytes.len() as u64;
+            scan.push(&bytes);
         }
-        if log.borrow().packing.cancelled {
-            return Ok(None);
+        // Compaction also rewrites segments that nobody has checked, and the new one counts as whole (P7).
+        if scan.expected() != end {
+            return Err(damaged(length, base, "the segment ends too early"));
         }
-        written = flush(io, file, &mut out, written).await?;
-        if written - forced >= io.scaled(FORCE_BYTES) {
-            io.force(file).await?;
-            forced = written;
-        }
-        let bytes = io.read(old, read_to, (length - read_to).min(io.scaled(READ_BYTES)) as u32).await?;
-        if bytes.is_empty() {
-            return Err(damaged(read_to, base, "the file is shorter than it was"));
-        }
-        read_to += bytes.len() as u64;
-        scan.push(&bytes);
+        // While the next segment is there, a start must find the end of a frame where that begins.
+        out.end_run();
+        base = end;
     }
-    // Compaction also rewrites segments that nobody has checked, and the new one counts as whole (P7).
-    if scan.expected() != end {
-        return Err(damaged(length, base, "the segment ends too early"));
-    }
-    out.end_run();
     flush(io, file, &mut out, written).await?;
     let Output { position, mut index, removed, .. } = out;
     io.force(file).await?;
     index.close();
-    Ok(Some((position, index, removed)))
+    Ok(Some(NewFile { file, end: position, index, removed }))
 }
 
 async fn flush(io: &Io, file: FileId, out: &mut Output, written: u64) -> Result<u64, IoError> {
@@ -280,7 +318,7 @@ pub(crate) fn replace(
     log: &mut Log,
     base: u64,
     live: u64,
-    (file, end, index, removed): (FileId, u64, Index, u64),
+    NewFile { file, end, index, removed }: NewFile,
 ) -> Option<FileId> {
     let at = log.segments.iter().position(|segment| segment.base == base)?;
     // Drop the old messages from memory too. Crash story: a message was removed from the file, but was still in memory.

@@ -325,8 +325,10 @@ pub(crate) async fn find_time(io: Io, log: SharedLog, time_ms: i64, limit: u64) 
     loop {
         let base = {
             let log = log.borrow();
+            // A merge can have put that offset into an earlier segment.
+            let first = log.segment_of(below).map_or(0, |segment| segment.base);
             let later = |segment: &&super::Segment| {
-                segment.base >= below && segment.index.time_max_ms().is_some_and(|max| max >= time_ms)
+                segment.base >= first && segment.index.time_max_ms().is_some_and(|max| max >= time_ms)
             };
             log.segments.iter().find(later).map(|segment| (segment.base, segment.file))
         };
@@ -366,9 +368,10 @@ pub(crate) async fn find_time(io: Io, log: SharedLog, time_ms: i64, limit: u64) 
         if next_base.is_some_and(|next| end < next.min(limit)) && place.is_there(&log) {
             return Err(corrupt(&log, end, base, place.end, "the segment ends before it"));
         }
-        // If the segment was packed in the meantime, search it again.
-        if log.borrow().segment_of(base).is_none_or(|segment| segment.base != base || segment.file == file) {
-            below = base + 1;
+        // If the segment was packed or merged in the meantime, search its offsets again.
+        if place.is_there(&log) {
+            let Some(next_base) = next_base else { return Ok(limit.max(log.borrow().start)) };
+            below = next_base;
         }
     }
 }
@@ -536,8 +539,8 @@ async fn locate(io: &Io, log: &SharedLog, offset: u64, hint: Option<Hint>) -> Op
         };
         let log = log.borrow();
         let after = log.segments.partition_point(|segment| segment.base <= offset);
-        let segment = log.segments.get(after.checked_sub(1)?).filter(|segment| segment.base == origin.base)?;
-        // If the segment was packed while its index was read, try again.
+        let segment = log.segments.get(after.checked_sub(1)?)?;
+        // If the segment was packed or merged while its index was read, try again.
         if Origin::of(segment) == origin {
             let next_base = log.segments.get(after).map_or(log.next(), |next| next.base);
             let messages = next_base.saturating_sub(segment.base).max(1);

@@ -18,6 +18,7 @@ use crate::units::{Instant, Offset};
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// The time between two searches for a topic to compact, while one waits for something.
 const LOOK_MS: u64 = 1_000;
@@ -35,7 +36,8 @@ type Found = (Rc<Keys>, Option<u64>);
 pub(super) struct Compaction {
     topics: BTreeMap<PartitionId, Progress>,
     pass: Option<Pass>,
-    /// The topic of the pass that runs, or else of the last one. Those behind it come first.
+    is_merging: bool,
+    /// The topic of the pass or the merge that runs, or else of the last one. Those behind it come first.
     last: PartitionId,
     /// At most one. It ends with the next message that has to go.
     tasks: Tasks<Result<Found, RequestError>>,
@@ -51,6 +53,8 @@ struct Progress {
     /// No pass begins for tombstones alone before this time.
     tombstones_not_before: Instant,
     not_before: Instant,
+    /// Then a pass goes first: it may free the space that the merge has lacked.
+    has_merge_failed: bool,
 }
 
 struct Pass {
@@ -63,7 +67,14 @@ struct Pass {
 impl Compaction {
     pub(super) fn new() -> Compaction {
         let tasks = Tasks::new(Home::Maintenance);
-        Compaction { topics: BTreeMap::new(), pass: None, last: PartitionId::default(), tasks, timer: None }
+        Compaction {
+            topics: BTreeMap::new(),
+            pass: None,
+            is_merging: false,
+            last: PartitionId::default(),
+            tasks,
+            timer: None,
+        }
     }
 
     /// A segment was closed, or settings have changed.
@@ -73,11 +84,17 @@ impl Compaction {
         }
     }
 
-    /// Begins a pass, if one is due. `is_packing`: a segment is being rewritten.
-    pub(super) fn timer_fired(&mut self, cx: &mut Context, partitions: &Partitions, is_packing: bool) {
+    /// Begins a pass if one is due, or returns the offsets of segments to merge. Call [`Compaction::rewritten`] after that merge.
+    /// `is_packing`: a segment is being rewritten.
+    pub(super) fn timer_fired<'a>(
+        &mut self,
+        cx: &mut Context,
+        partitions: &'a Partitions,
+        is_packing: bool,
+    ) -> Option<(&'a Partition, Range<u64>)> {
         self.timer = None;
-        if self.pass.is_some() || !cx.is_serving() {
-            return;
+        if self.pass.is_some() || self.is_merging || !cx.is_serving() {
+            return None;
         }
         cx.io.spend(partitions.len() as u64 * meter::TOPIC);
         self.topics.retain(|id, _| partitions.get(*id).is_some_and(|it| it.compaction().is_some()));
@@ -93,12 +110,23 @@ impl Compaction {
             let expired_ms = cx.io.now().wall_ms.saturating_sub_unsigned(tombstone_ms);
             let has_expired = progress.oldest_stamp_ms.is_some_and(|since_ms| since_ms <= expired_ms);
             let is_due = is_worthwhile || (has_expired && progress.tombstones_not_before <= cx.now());
-            if is_due && !is_packing && progress.not_before <= cx.now() {
+            // New segments wait for a pass that is due, so that rolls can't keep it from beginning. No merge mixes new and old.
+            let new = if is_due { 0..0 } else { progress.clean..end };
+            let to_merge = [0..progress.clean, new].into_iter().find_map(|within| log.borrow().worth_merging(within));
+            waits |= to_merge.is_some();
+            let is_free = !is_packing && progress.not_before <= cx.now();
+            if let Some(offsets) = to_merge.filter(|_| is_free && !(is_due && progress.has_merge_failed)) {
+                (self.last, self.is_merging) = (partition.id(), true);
+                return Some((partition, offsets));
+            }
+            if is_due && is_free {
+                progress.has_merge_failed = false;
                 if has_expired {
                     progress.tombstones_not_before = cx.now().after_ms(tombstone_ms / TOMBSTONE_PASSES);
                 }
                 let new = progress.clean..end;
-                return self.begin(cx, log, new, expired_ms);
+                self.begin(cx, log, new, expired_ms);
+                return None;
             }
             let becomes_overdue = end > progress.clean && log.borrow().has_max_lag();
             waits |= is_due || becomes_overdue || progress.oldest_stamp_ms.is_some() || end < log.active_base().0;
@@ -106,9 +134,10 @@ impl Compaction {
         if waits {
             self.look_soon(cx, partitions);
         }
+        None
     }
 
-    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: core::ops::Range<u64>, expired_ms: i64) {
+    fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: Range<u64>, expired_ms: i64) {
         self.last = log.key().partition;
         self.pass = Some(Pass { found: None, rewriting: None });
         log.borrow_mut().begin_pass();
@@ -170,6 +199,10 @@ impl Compaction {
 
     /// A segment was rewritten, perhaps for a pass. Without success no later one may be: it can have the tombstones.
     pub(super) fn rewritten(&mut self, cx: &mut Context, partitions: &Partitions, is_done: bool) {
+        if core::mem::take(&mut self.is_merging) {
+            self.topics.entry(self.last).or_default().has_merge_failed = !is_done;
+            return self.end(cx, partitions, if is_done { 0 } else { RETRY_MS });
+        }
         let Some((keys, next)) = self.pass.as_mut().and_then(|pass| pass.rewriting.take()) else { return };
         let Some(log) = partitions.get(self.last).filter(|_| is_done && cx.is_serving()).map(Partition::log) else {
             return self.end(cx, partitions, RETRY_MS);

@@ -134,6 +134,10 @@ impl Healing {
             }
             // Healing relies on the tombstones that it sees in other segments.
             Target::Segment(_) if log.borrow().is_packing() => return false,
+            // A merge has replaced it in every directory.
+            Target::Segment(base) if log.borrow().segment_of(*base).is_some_and(|segment| segment.base < *base) => {
+                return self.waiting.remove(file).is_some();
+            }
             Target::Segment(base) => {
                 let healable = log.borrow_mut().begin_healing(Offset(*base));
                 let Healable::Now(end) = healable else { return self.make_healable(cx, log, file, healable) };

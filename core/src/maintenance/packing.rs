@@ -1,4 +1,4 @@
-//! Packing: chooses which segment is packed, and when. [`pack`] does the work.
+//! Packing: chooses which segments are packed or merged, and when. [`pack`] does the work.
 //!
 //! Only one segment is packed at a time, so that producers get nearly all of the disk's time. A message counts as
 //! confirmed only when the journal that says so is forced. A message that is confirmed while the broker waits for that
@@ -19,6 +19,7 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem;
+use core::ops::Range;
 
 /// The time between a confirmation and the search for a segment to pack.
 const LOOK_MS: u64 = 1_000;
@@ -72,7 +73,16 @@ impl Packing {
     }
 
     pub(super) fn compact_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
-        self.compaction.timer_fired(cx, partitions, self.chosen.is_some() || !self.tasks.is_empty());
+        let is_packing = self.chosen.is_some() || !self.tasks.is_empty();
+        if let Some((partition, offsets)) = self.compaction.timer_fired(cx, partitions, is_packing) {
+            self.choose_merge(partition, offsets);
+        }
+    }
+
+    fn choose_merge(&mut self, partition: &Partition, Range { start, end }: Range<u64>) {
+        partition.log().borrow_mut().begin_packing(start);
+        let candidate = PackCandidate { base: Offset(start), keep: Keep::All { end }, journals: Vec::new() };
+        self.chosen = Some((partition.id(), candidate));
     }
 
     /// Looks for a segment to pack, unless there is one already.
@@ -94,6 +104,8 @@ impl Packing {
                 }
                 partition.log().borrow_mut().begin_packing(candidate.base.0);
                 self.chosen = Some((id, candidate));
+            } else if let Some(offsets) = packed_to_merge(partition) {
+                self.choose_merge(partition, offsets);
             }
         }
         self.arm(cx);
@@ -113,6 +125,7 @@ impl Packing {
         let partition = partitions.get(id).filter(|partition| match keep {
             Keep::Offsets(_) => partition.packs_below().is_some(),
             Keep::Latest(_) => partition.compaction().is_some(),
+            Keep::All { .. } => !partition.log().is_retired(),
         });
         let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.borrow().is_packing_cancelled());
         self.tasks.spawn(cx, log.as_ref().and_then(|log| log.in_use()), |io| async move {
@@ -133,7 +146,7 @@ impl Packing {
             }
         }
         let Some((id, base, packed)) = self.tasks.resume(task) else { return self.compaction.has_candidate() };
-        let is_done = matches!(packed, Packed::Done { .. });
+        let is_done = matches!(packed, Packed::Done { .. } | Packed::Merged(_));
         if let Some(partition) = partitions.get(id) {
             self.ended(cx, partition, base, packed);
         }
@@ -146,11 +159,15 @@ impl Packing {
         let mut log = partition.log().borrow_mut();
         log.packing_ended(matches!(packed, Packed::Failed(_)));
         match packed {
-            Packed::Done { file, end, index, removed, live } => {
+            Packed::Done { new, live } => {
                 // Another segment may be worth packing.
                 self.due.entry(id).or_default();
-                let old = Vec::from_iter(pack::replace(&mut log, base.0, live, (file, end, index, removed)));
+                let old = Vec::from_iter(pack::replace(&mut log, base.0, live, new));
                 old.iter().for_each(|old| cx.indexes.forget(*old));
+                cx.notify(Notice::CloseFiles(old));
+            }
+            Packed::Merged(old) => {
+                self.due.entry(id).or_default();
                 cx.notify(Notice::CloseFiles(old));
             }
             Packed::GivenUp if log.is_packing_cancelled() => _ = self.due.entry(id).or_default(),
@@ -169,6 +186,12 @@ impl Packing {
     pub(super) fn stop(&mut self) {
         self.chosen = None;
     }
+}
+
+/// Compaction chooses the merges of its topics itself.
+fn packed_to_merge(partition: &Partition) -> Option<Range<u64>> {
+    let log = partition.log().borrow();
+    if partition.compaction().is_some() { None } else { log.worth_merging(0..log.packed_below()) }
 }
 
 fn report_failure(cx: &Context, partition: &Partition, base: Offset, reason: String) {

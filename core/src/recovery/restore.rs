@@ -23,13 +23,14 @@ use crate::config::{Config, ConfigV2};
 use crate::effect::{Effect, FieldValue, FileId, Report};
 use crate::format::frame::{self, Salt};
 use crate::format::layout;
-use crate::format::offset_file;
 use crate::format::scan::{Scan, Step};
 use crate::format::watermark::Slot;
+use crate::format::{offset_file, packed};
 use crate::io::{Io, Owner};
 use crate::log::anchor::{self, SlotRole, renew_watermark};
 use crate::log::create;
 use crate::log::files::{remove_tree, replace};
+use crate::log::pack::merge;
 use crate::log::recovered::Recovered;
 use crate::log::sidecar::Indexes;
 use crate::log::{Checked, Log, Parts, Segment, SharedLog, Trouble, clean};
@@ -169,6 +170,9 @@ pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> R
     remove_below_start(io, found).await?;
     let dir = found.dir();
     for path in &found.leftovers {
+        if *path == packed::merged(&dir) {
+            merge::finish_removal(io, log).await.map_err(Trouble::Halt)?;
+        }
         match create::forget_name(io, path).await {
             // The disk is full. A queue that was deleted or not finished stays until the next start.
             Err(Trouble::Full(_)) => {}
@@ -294,7 +298,7 @@ async fn copy_tail(
     Ok(())
 }
 
-/// Cuts every segment after its last frame. This recovery or an interrupted one may have left frames there that are also in the
+/// Cuts every segment after its last frame. This recovery, an interrupted one or a merge may have left frames there that are also in the
 /// next segment.
 async fn cut_segments(io: &Io, found: &mut TopicFindings) -> Result<(), Trouble> {
     for segment in &mut found.segments {

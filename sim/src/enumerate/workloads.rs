@@ -113,6 +113,11 @@ fn packing() -> Config {
     config
 }
 
+/// Two segments are enough for a merge.
+fn merging() -> Config {
+    Config { threshold_divisor: 4, ..packing() }
+}
+
 fn padded() -> Config {
     Config { pad_forces: 512, ..roomy() }
 }
@@ -139,6 +144,20 @@ const STUCK: &[Step] = &[
 
 /// The second message is confirmed only later.
 const PACKED: &[Step] = &[Send(1, "CONFIRM q 0 2\n"), Quiet, Ms(1_500), Quiet, Send(1, "CONFIRM q 1\n"), Quiet];
+
+/// Three closed segments, in which only the messages 0 and 6 are not confirmed.
+const THINNED: &[Step] = &[
+    Send(0, "PUB DURABLE m0*20\nPUB DURABLE m1*200\nPUB DURABLE m2*200\nPUB DURABLE m3*200\nPUB DURABLE m4*200\n"),
+    Quiet,
+    Send(0, "PUB DURABLE m5*200\nPUB DURABLE m6*20\nPUB DURABLE m7*200\nPUB DURABLE m8*200\n"),
+    Quiet,
+    Send(1, "RESERVE q 9 0 1000000\n"),
+    Quiet,
+    Send(1, "CONFIRM q 1 2 3 4 5 7\n"),
+    Quiet,
+    Ms(20),
+    Quiet,
+];
 
 /// Nothing but a checkpoint or a stop brings records into the topics' files.
 fn sharing() -> Config {
@@ -179,7 +198,7 @@ const SHARED: Workload =
     Workload { profile: &EXT4, config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
 
 /// All workloads, in the order in which they run.
-pub static WORKLOADS: [Workload; 49] = [
+pub static WORKLOADS: [Workload; 50] = [
     Workload {
         name: "levels",
         about: "publishes at all levels with group commit, and readers at the durable watermark",
@@ -811,6 +830,19 @@ pub static WORKLOADS: [Workload; 49] = [
         packs: true,
         keeps: Keeps::Unconsumed,
         fails: Fails::Packing,
+        ..PLAIN
+    },
+    Workload {
+        name: "merging",
+        about: "three packed segments are merged, and their runs are joined",
+        depth: 1,
+        sector_bytes: 4096,
+        config: merging,
+        before: Some(THINNED),
+        steps: &[Ms(1_500), Quiet],
+        queues: &["q"],
+        packs: true,
+        keeps: Keeps::Unconsumed,
         ..PLAIN
     },
     Workload {

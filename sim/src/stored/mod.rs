@@ -155,10 +155,23 @@ impl StoredLog {
         runs.flat_map(|(_, frame)| frame.offset..frame.offset + frame.count).collect()
     }
 
-    /// The latest timestamp of the messages in a segment.
-    pub(crate) fn newest_ms(&mut self, disk: &SimDisk, base: u64) -> Option<i64> {
-        let salt = Salt::new(&self.log_id(disk)?, base);
-        frames(&self.segment(disk, base), salt).filter_map(|(_, frame)| frame.time_ms()).max()
+    /// The latest timestamp of the messages in a segment. During a merge its file also has those from `next` on.
+    pub(crate) fn newest_ms(&mut self, disk: &SimDisk, base: u64, next: u64) -> Option<i64> {
+        let (salt, bytes) = (Salt::new(&self.log_id(disk)?, base), self.segment(disk, base));
+        frames(&bytes, salt).filter(|(_, frame)| frame.offset < next).filter_map(|(_, frame)| frame.time_ms()).max()
+    }
+
+    /// Whether the frames of a segment follow each other up to this offset, and one of them ends there.
+    pub(crate) fn reaches(&mut self, disk: &SimDisk, base: u64, end: u64) -> bool {
+        let Some(log_id) = self.log_id(disk) else { return false };
+        let mut expected = base;
+        for (_, frame) in frames(&self.segment(disk, base), Salt::new(&log_id, base)) {
+            if frame.offset != expected || expected >= end {
+                break;
+            }
+            expected += frame.count;
+        }
+        expected == end
     }
 
     /// A frame of the newest segment of which a later frame proves that it was durable: the path of the segment, and the position

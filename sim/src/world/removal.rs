@@ -49,6 +49,7 @@ impl World {
             Effect::Rename { from, to } => {
                 self.name_changed(from)?;
                 self.name_changed(to)?;
+                self.segment_merged(from, to)?;
                 self.segment_packed(from, to)
             }
             _ => Ok(()),
@@ -131,6 +132,25 @@ impl World {
         Ok(self.checker.segment_packed(topic, base, &self.disk)?)
     }
 
+    /// P12: a merge takes the name of a segment only when the one before it durably has its offsets.
+    fn segment_merged(&mut self, from: &str, to: &str) -> Flow {
+        let Some((dir, base)) = paths::segment(from).filter(|_| to.ends_with("/log/merged.tmp")) else { return Ok(()) };
+        let Some(topic) = paths::topic(dir).filter(|_| self.checker.is_ready() && !self.checker.damaged) else {
+            return Ok(());
+        };
+        self.checker.another_file_stands(topic);
+        let left = self.segments(dir);
+        let (before, after) = (left.iter().rfind(|other| **other < base), left.iter().find(|other| **other > base));
+        let mut log = StoredLog::new(Layer::Platter, topic);
+        if before.zip(after).is_some_and(|(before, after)| log.reaches(&self.disk, *before, *after)) {
+            return Ok(());
+        }
+        Ok(broken(
+            "P12",
+            format!("segment {base} of {topic} was merged, but none of {left:?} durably has its offsets"),
+        )?)
+    }
+
     /// A topic may have got this name, or lost it.
     fn name_changed(&mut self, path: &str) -> Flow {
         let Some(topic) = paths::topic(path) else { return Ok(()) };
@@ -188,7 +208,9 @@ impl World {
             let next = bases.get(at + 1).copied().unwrap_or(start);
             let left: u64 = bases[at + 1..].iter().map(|base| bytes(*base)).sum();
             let with_this = left + bytes(*base) + message_max;
-            let newest = StoredLog::new(Layer::Cache, dir.trim_start_matches("topics/")).newest_ms(&self.disk, *base);
+            let end = bases.get(at + 1).copied().unwrap_or(u64::MAX);
+            let newest =
+                StoredLog::new(Layer::Cache, dir.trim_start_matches("topics/")).newest_ms(&self.disk, *base, end);
             // The start can stop inside a segment that may go, where the stored ids of publishes end. It goes on when the rest is stored.
             policy.bound(Setting::RetainBytes).is_some_and(|kept| left >= kept)
                 || capacity.is_some_and(|capacity| with_this > capacity)

@@ -5,10 +5,12 @@
 //! (feature `planted`), the named promise must be broken.
 
 mod commit_log;
+mod merging;
 mod scene;
 
 use bytes::Bytes;
 use commit_log::*;
+use merging::*;
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, FileId, IoErrorKind};
 use plimsoll_core::format::frame::{self, Kind, Salt};
@@ -101,6 +103,7 @@ stories! {
     the_index_of_another_life(indexed()) { SidecarBelieved => "P6" }
     the_topic_without_a_name(plain()) { NoTopicsForce => "P1" }
     the_name_that_came_back(plain()) { NameComesBack => "P8" }
+    the_segment_that_came_back(Config { threshold_divisor: 4, ..plain() }) { MergeNameComesBack => "P8" }
     the_checkpoint_that_was_not_there_yet(Config { journal_bytes: 512, ..plain() }) { RemovalBeforeCheckpoint => "P15" }
     the_letter_that_was_lost(plain()) { ConfirmBeforeBurial => "P15" }
     good_bad_good(plain()) { ValidFrameIsEvidence => "P8" }

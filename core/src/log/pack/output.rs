@@ -96,6 +96,7 @@ impl Output {
     fn copy(&mut self, frame: &Frame<'_>, stamp: Option<Stamp>) {
         self.begin_frame(frame.offset, stamp.filter(|_| has_tombstone(frame)));
         self.index.note_frame(self.position, frame);
+        self.removed += if frame.kind == Kind::LostRun { frame.count } else { 0 };
         self.append(|bytes, salt| frame::seal(bytes, salt, frame.offset, frame.payload));
     }
 

@@ -49,9 +49,11 @@ impl Ledger {
         let name = TOPICS[seeded.below(3) as usize];
         let value = self.next_value(seeded);
         let transacts = transacts(&machine.config);
+        // No message has a key, so compaction removes none. It merges the small segments.
+        let settings = if name == "b" && machine.config.threshold_divisor > 1 { " compact=yes roll-ms=5" } else { "" };
         let mut ask = |request: String| machine.ask(client, &(request + "\n"));
         let Some(topic) = self.topics.get_mut(name) else {
-            if ask(format!("CREATE @{name}")).starts_with("CREATED") {
+            if ask(format!("CREATE @{name}{settings}")).starts_with("CREATED") {
                 self.topics.insert(name, Topic::default());
             }
             return;
