@@ -265,8 +265,8 @@ impl Comparison<'_> {
     }
 }
 
-/// Whether healing gets anything from a frame of the copy for these offsets, which a repair has given up. Calls with the
-/// same `missed` must ascend.
+/// Whether healing gets anything from a frame of the copy for these offsets, which a repair has given up. Calls with
+/// the same `missed` must ascend.
 async fn can_heal(pair: &LogPair<'_>, missed: &mut Option<Missed>, frame: &Frame<'_>, lost: Range<u64>) -> bool {
     if !packed::has_key(frame) {
         return true;

@@ -225,9 +225,11 @@ impl<'a> Suspect<'a> {
         Ok(merger.needed_leaders)
     }
 
-    /// Leaves out the segments of copies that begin inside a segment of the primary: a merge or a run can stand for several.
+    /// Leaves out the segments of copies that begin inside a segment of the primary: a merge or a run can stand for
+    /// several.
     ///
-    /// Crash story: the first part of a merged segment was written as the copy had it, and the power failed. The rest was gone.
+    /// Crash story: the first part of a merged segment was written as the copy had it, and the power failed. The rest
+    /// was gone.
     async fn undivided(&self, bases: Vec<u64>, own: &[u64]) -> Vec<u64> {
         let (mut records, mut kept) = (Records::open(self.io, self.dir, self.id).await, Vec::new());
         for base in bases {

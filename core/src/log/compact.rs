@@ -35,8 +35,8 @@ const MESSAGE_WORK: u64 = 8;
 
 pub(crate) type KeyHash = [u64; 2];
 
-/// `None`: the message replaces nothing, and nothing replaces it. The id of the log keys the hash, so no client can make
-/// two keys collide.
+/// `None`: the message replaces nothing, and nothing replaces it. The id of the log keys the hash, so no client can
+/// make two keys collide.
 pub(crate) fn key_hash(log: &LogId, message: &Message<'_>) -> Option<KeyHash> {
     let hash = SipHasher24::new_with_key(log).hash(message.key.filter(|_| !message.has_job_header())?);
     Some([hash.h1, hash.h2])

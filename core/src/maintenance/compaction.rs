@@ -84,7 +84,8 @@ impl Compaction {
         }
     }
 
-    /// Begins a pass if one is due, or returns the offsets of segments to merge. Call [`Compaction::rewritten`] after that merge.
+    /// Begins a pass if one is due, or returns the offsets of segments to merge. Call [`Compaction::rewritten`] after
+    /// that merge.
     /// `is_packing`: a segment is being rewritten.
     pub(super) fn timer_fired<'a>(
         &mut self,
@@ -110,7 +111,8 @@ impl Compaction {
             let expired_ms = cx.io.now().wall_ms.saturating_sub_unsigned(tombstone_ms);
             let has_expired = progress.oldest_stamp_ms.is_some_and(|since_ms| since_ms <= expired_ms);
             let is_due = is_worthwhile || (has_expired && progress.tombstones_not_before <= cx.now());
-            // New segments wait for a pass that is due, so that rolls can't keep it from beginning. No merge mixes new and old.
+            // New segments wait for a pass that is due, so that rolls can't keep it from beginning. No merge mixes new
+            // and old.
             let new = if is_due { 0..0 } else { progress.clean..end };
             let to_merge = [0..progress.clean, new].into_iter().find_map(|within| log.borrow().worth_merging(within));
             waits |= to_merge.is_some();

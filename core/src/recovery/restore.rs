@@ -298,8 +298,8 @@ async fn copy_tail(
     Ok(())
 }
 
-/// Cuts every segment after its last frame. This recovery, an interrupted one or a merge may have left frames there that are also in the
-/// next segment.
+/// Cuts every segment after its last frame. This recovery, an interrupted one or a merge may have left frames there
+/// that are also in the next segment.
 async fn cut_segments(io: &Io, found: &mut TopicFindings) -> Result<(), Trouble> {
     for segment in &mut found.segments {
         if segment.length > segment.end {

@@ -113,9 +113,9 @@ fn packing() -> Config {
     config
 }
 
-/// Two segments are enough for a merge.
+/// Two segments are enough for a merge. There are no sidecars, because each multiplies the states.
 fn merging() -> Config {
-    Config { threshold_divisor: 4, ..packing() }
+    Config { threshold_divisor: 4, index_stride_bytes: 4096, ..packing() }
 }
 
 fn padded() -> Config {

@@ -137,8 +137,9 @@ pub(crate) async fn merge(io: Io, log: SharedLog, offsets: Range<u64>) -> Packed
     Packed::Merged(old.into_iter().map(|(_, file)| file).collect())
 }
 
-/// A start has found the temporary name of step 2. The last force of the directory may have failed, and another one does
-/// nothing for the names that were changed before it. So the segment gets its name back for a moment, and loses it again.
+/// A start has found the temporary name of step 2. The last force of the directory may have failed, and another one
+/// does nothing for the names that were changed before it. So the segment gets its name back for a moment, and loses it
+/// again.
 pub(crate) async fn finish_removal(io: &Io, log: &SharedLog) -> IoResult<()> {
     let dir = String::from(log.borrow().dir());
     let header = match Opened::open(io, &packed::merged(&dir)).await {
