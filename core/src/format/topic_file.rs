@@ -5,7 +5,7 @@
 use crate::format::frame::LogId;
 use crate::format::{layout, names};
 use crate::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting, QueueSettings};
-use crate::settings::{SETTINGS_V2, Settings};
+use crate::settings::{DefinitionV2, SETTINGS_V2, SettingV2, Settings};
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
@@ -126,7 +126,8 @@ impl TopicToml {
         let note = format!(
             "# A Plimsoll topic. Do not edit while a broker runs; who edits it takes out the line {CHECKSUM}.\n"
         );
-        render_with_checksum(&note, &text)
+        let features: Vec<&str> = self.settings.iter_v2().filter_map(|(row, _)| feature_of(row)).collect();
+        if features.is_empty() { render_with_checksum(&note, &text) } else { render_listing(&note, &text, &features) }
     }
 
     /// Parses the complete file.
@@ -141,7 +142,13 @@ impl TopicToml {
             .into_iter()
             .chain(names.iter().chain(&queue_keys).map(String::as_str))
             .collect();
-        let keys = Keys::read_checked(file, &known)?;
+        let features: Vec<&str> = SETTINGS_V2.iter().filter_map(feature_of).collect();
+        let keys = Keys::parse(file)?;
+        let keys = if keys.get(FEATURES).is_ok() && keys.integer("format")? == FORMAT_WITH_FEATURES {
+            keys.with_features(file, &known, &features)?
+        } else {
+            Keys::read_checked(file, &known)?
+        };
         let mut settings = Settings::default();
         for (row, name) in SETTINGS_V2.iter().zip(&names) {
             if let Some(text) = keys.text(name, row.words.is_empty())? {
@@ -169,6 +176,12 @@ impl TopicToml {
             begins: begins.map_err(|_| damaged(format!("{BEGINS} is out of range")))?,
         })
     }
+}
+
+/// An added setting is a feature of the file that has it. An earlier version would take its key for damage, and a
+/// repair by that version would drop all settings of the topic.
+fn feature_of(row: &DefinitionV2) -> Option<&'static str> {
+    (!matches!(row.setting, SettingV2::V1(_))).then_some(row.name)
 }
 
 /// A file of `name = value` lines, with a checksum over them. `note` is for people who open it.
@@ -258,15 +271,21 @@ impl<'a> Keys<'a> {
         if keys.integer("format")? != FORMAT_WITH_FEATURES || !(has(FEATURES) || has(CHECKSUM)) {
             return Keys::read_checked(file, known);
         }
-        let (features, checked) = (keys.groups(FEATURES)?, keys.check_sum(file));
+        let keys = keys.with_features(file, known, &KNOWN)?;
+        keys.get(CHECKSUM)?;
+        Ok(keys)
+    }
+
+    /// Checks a file of format 2, for which this version has these keys and features.
+    fn with_features(self, file: &[u8], keys: &[&str], known: &[&str]) -> Result<Keys<'a>, FileError> {
+        let (features, checked) = (self.groups(FEATURES)?, self.check_sum(file));
         // Damage can garble the name of a feature, but does not add one.
-        let known_features = KNOWN.iter().filter(|feature| features.contains(**feature)).count();
-        if known_features < features.len() && (checked.is_ok() || known_features == KNOWN.len()) {
+        let known_features = known.iter().filter(|feature| features.contains(**feature)).count();
+        if known_features < features.len() && (checked.is_ok() || known_features == known.len()) {
             return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
         }
         checked?;
-        keys.get(CHECKSUM)?;
-        keys.only(&[known, &[CHECKSUM, FEATURES]].concat())
+        self.only(&[keys, &[CHECKSUM, FEATURES]].concat())
     }
 
     fn parse(file: &'a [u8]) -> Result<Keys<'a>, FileError> {
@@ -375,6 +394,21 @@ fn damaged(reason: String) -> FileError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_added_setting_is_a_feature_of_its_file_for_as_long_as_it_is_set() {
+        let mut toml = TopicToml::default();
+        toml.settings.set(SettingV2::CompactMaxLagMs, Some(5));
+        let text = toml.render();
+        assert!(text.ends_with("compact_max_lag_ms = 5\nfeatures = [\"compact-max-lag-ms\"]\nformat = 2\n"), "{text}");
+        assert_eq!(TopicToml::parse(text.as_bytes()).as_ref(), Ok(&toml));
+        let damaged = text.replace("max-lag", "max-lab");
+        assert!(matches!(TopicToml::parse(damaged.as_bytes()), Err(FileError::Damaged(_))));
+        let newer = render_listing("", "later_ms = 1\n", &["later-ms"]);
+        assert_eq!(TopicToml::parse(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
+        toml.settings.set(SettingV2::CompactMaxLagMs, None);
+        assert!(toml.render().contains("\nformat = 1\n"));
+    }
     use crate::settings::{SETTING_COUNT, Setting};
     use alloc::string::ToString;
     use proptest::prelude::*;

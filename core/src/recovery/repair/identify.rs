@@ -221,7 +221,9 @@ async fn id_in_commit_log(
 fn below_checksum(text: &[u8]) -> Option<TopicToml> {
     let lines = core::str::from_utf8(text).ok()?;
     let at = lines.find("crc32c = ")?;
-    TopicToml::parse(format!("format = 1\n{}", &lines[at..]).as_bytes()).ok()
+    // A file with features has its format at the end.
+    let parse = |head: &str| TopicToml::parse(format!("{head}{}", &lines[at..]).as_bytes()).ok();
+    parse("format = 1\n").or_else(|| parse(""))
 }
 
 /// Whether a segment has a valid frame of the log with this id, or all segments are empty.
