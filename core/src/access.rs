@@ -267,6 +267,10 @@ pub(crate) fn is_local(peer: &str) -> bool {
     host.parse::<IpAddr>().map_or(true, |address| address.to_canonical().is_loopback())
 }
 
+/// The end of the address of a connection over which the broker's own process reads the metrics. It gets a place when
+/// other clients have taken all, so that the metrics and the page can show that (P13).
+pub const METRICS_PEER: &str = "/metrics";
+
 /// What everybody could do who reaches an address on which the broker listens. `None`: nothing, so the broker may listen
 /// there.
 pub fn exposure(is_local: bool, has_tls: bool, has_users: bool) -> Option<&'static str> {

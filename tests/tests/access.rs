@@ -3,7 +3,7 @@
 use plimsoll_client::tls::Tls;
 use plimsoll_client::{Client, Code, Delivered, Error, Level, Login, Options, Outcome, Publication};
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, run, serve};
-use plimsoll_tests::web::{broker_with_page, request};
+use plimsoll_tests::web::{broker_with_page, get, request};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use std::fs;
 use std::io::{Read, Write};
@@ -275,6 +275,22 @@ fn the_operator_gets_in_by_a_unix_socket_when_all_places_are_taken() {
     let broker = Broker::spawn(serve(binary(), &data, &["--listen", &other]));
     assert!(run(["topics", "--address", &other]).status.success());
     assert!(broker.stop().success());
+}
+
+#[test]
+fn p13_commands_and_metrics_name_the_limit_when_all_places_are_taken() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &["--max-connections", "2"]);
+    let mut strangers: Vec<Connection> = (0..3).map(|_| Connection::open(broker.address())).collect();
+    let answers: Vec<String> = strangers.iter_mut().map(|stranger| stranger.ask("PING")).collect();
+    assert!(answers[2].starts_with("ERR TOO_MANY_CONNECTIONS"), "{answers:?}");
+    let metrics = get(&page, "/metrics");
+    assert!(metrics.contains("\nplimsoll_limit_reached{limit=\"connections\"} 1\n"), "{metrics}");
+    for command in [&["topic", "create", "orders"][..], &["pub", "--topic", "orders", "a"]] {
+        let output = run([command, &["--address", broker.address()]].concat());
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(1) && error.contains("--max-connections"), "{command:?}: {error}");
+    }
 }
 
 #[test]

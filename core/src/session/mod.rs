@@ -163,7 +163,12 @@ impl Sessions {
         let is_operator = matches!(identity, Identity::Operator);
         let too_many = |message| Err(RequestError::new(Code::TooManyConnections, message));
         let max = cx.config.connections_max as usize;
-        if self.by_id.len() >= max + if is_operator { OPERATORS } else { 0 } {
+        let reserve = match is_operator {
+            true => OPERATORS,
+            false if peer.ends_with(access::METRICS_PEER) => OPERATORS / 2,
+            false => 0,
+        };
+        if self.by_id.len() >= max + reserve {
             return too_many(format!(
                 "{max} clients are connected, the most that --max-connections allows; try again later, or raise it"
             ));

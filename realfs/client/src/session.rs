@@ -483,7 +483,8 @@ impl<T: Transport> Session<T> {
         Ok(&self.connection.as_ref().expect("the bytes have just been received").inbox.unused()[..count])
     }
 
-    /// After an error that leaves open where the next reply begins, the connection can't be used any more.
+    /// After an error that leaves open where the next reply begins, the connection can't be used any more. The broker
+    /// closes one for which it has no place.
     fn note_loss<R>(&mut self, result: Result<R, Error>) -> Result<R, Error> {
         let result = match result {
             Err(error) if self.fails_over && (error.is(Code::Halted) || error.is(Code::Stopping)) => {
@@ -493,7 +494,7 @@ impl<T: Transport> Session<T> {
             result => result,
         };
         if let Err(error) = &result
-            && (error.is_indeterminate() || matches!(error, Error::HttpPort))
+            && (error.is_indeterminate() || matches!(error, Error::HttpPort) || error.is(Code::TooManyConnections))
         {
             self.disconnect();
             self.reconnect_at += self.backoff.next_pause();

@@ -4,6 +4,7 @@ use super::answer::Refusal;
 use super::caller::Caller;
 use crate::server::Connector;
 use plimsoll_client::{AsyncClient, Client, Error, Login, Options};
+use plimsoll_core::access::METRICS_PEER;
 use plimsoll_core::format::layout;
 use std::fs::File;
 use std::os::fd::AsRawFd;
@@ -48,6 +49,11 @@ impl Access {
     /// A connection of somebody who has not signed in, to look at what is measured.
     pub(super) fn open_unknown(&self) -> Result<Client, Error> {
         self.open_as("http".to_owned(), None)
+    }
+
+    /// As [`Access::open`], with a place that the broker keeps for reading its metrics.
+    pub(super) fn open_in_reserve(&self, caller: &Caller) -> Result<Client, Error> {
+        self.open_as(format!("{}{METRICS_PEER}", caller.peer), caller.login.clone())
     }
 
     /// A connection of the process itself, for the history. Nobody has signed in for it, so it uses the operator's socket in the data

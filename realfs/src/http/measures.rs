@@ -7,7 +7,7 @@ use super::caller::Caller;
 use super::family::Family;
 use super::process;
 use crate::ages::{self, Ages, value};
-use plimsoll_client::{Client, Error, Measured};
+use plimsoll_client::{Client, Code, Error, Measured};
 use plimsoll_core::broker::metrics::scopes_v2;
 use plimsoll_core::metric::{Kind, Metric};
 use std::path::PathBuf;
@@ -89,7 +89,7 @@ impl Measures {
     /// measured for others.
     pub(super) fn take(&self, caller: &Caller) -> Arc<Taken> {
         if caller.login.is_some() {
-            return Arc::new(self.measure(|| self.access.open(caller), &mut None, &mut Ages::default()));
+            return Arc::new(self.measure(caller, || self.access.open(caller), &mut None, &mut Ages::default()));
         }
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((at, taken)) = &last.taken
@@ -98,7 +98,7 @@ impl Measures {
             return taken.clone();
         }
         let Last { client, ages, .. } = &mut *last;
-        let taken = Arc::new(self.measure(|| self.access.open_unknown(), client, ages));
+        let taken = Arc::new(self.measure(caller, || self.access.open_unknown(), client, ages));
         last.taken = Some((Instant::now(), taken.clone()));
         taken
     }
@@ -106,18 +106,24 @@ impl Measures {
     /// Measures with this client, or connects. Keeps the client if it can be used again.
     fn measure(
         &self,
+        caller: &Caller,
         connect: impl FnOnce() -> Result<Client, Error>,
         kept: &mut Option<Client>,
         ages: &mut Ages,
     ) -> Taken {
-        let ask = || {
-            let mut client = kept.take().map_or_else(connect, Ok)?;
+        let usual = kept.take().map_or_else(connect, Ok);
+        let mut ask = |client: Result<Client, Error>| -> Result<Vec<Measured>, Error> {
+            let mut client = client?;
             let mut all = client.metrics()?;
             ages.add(&mut client, &mut all)?;
             *kept = Some(client);
             Ok(all)
         };
-        let (mut all, trouble) = match ask() {
+        let asked = match ask(usual) {
+            Err(error) if error.is(Code::TooManyConnections) => ask(self.access.open_in_reserve(caller)),
+            asked => asked,
+        };
+        let (mut all, trouble) = match asked {
             Ok(all) => (all, None),
             Err(error) => (Vec::new(), Some(error)),
         };
