@@ -26,6 +26,12 @@ pub(crate) fn matching(bytes: &[u8], is_escaped: impl Fn(char) -> bool) -> Strin
     text
 }
 
+/// Text as one argument of a command that the user may paste into a shell.
+pub(crate) fn shell_word(text: &str) -> String {
+    // Only NUL can't be quoted, and no argument can have it.
+    shlex::try_quote(text).unwrap_or_default().into_owned()
+}
+
 /// The same compact JSON value without control characters. `serde_json` escapes only C0.
 pub(crate) fn json(compact: &impl ToString) -> String {
     let mut text = String::new();

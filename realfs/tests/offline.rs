@@ -388,6 +388,24 @@ fn what_cannot_be_dumped_is_told_in_one_line() {
 }
 
 #[test]
+fn verify_shows_names_unescaped_and_repair_takes_them_so() {
+    let mut h = Harness::new(small());
+    h.start();
+    let client = h.connect();
+    h.ask(client, b"CREATE @shop:eu\nPUB @shop:eu DURABLE order\nSEEK @shop:eu my%20group 0\n");
+    h.stop();
+    let dir = written(&h.disk);
+    let (_, text, object) = verify(dir.path());
+    assert!(text.contains("\nshop:eu ") && text.contains("  my group ") && !text.contains('%'), "{text}");
+    assert_eq!(object["topics"][1]["topic"], "shop%3Aeu");
+    flip(&dir.path().join(layout::segment("topics/shop%3Aeu", 0)), 20);
+    let [by_name, by_folder] =
+        ["shop:eu", "shop%3Aeu"].map(|topic| plimsoll(&["repair", dir.path().to_str().unwrap(), "--topic", topic]));
+    assert!(by_name.1.contains("lost: offset 0"), "{by_name:?}");
+    assert_eq!(by_name.1, by_folder.1);
+}
+
+#[test]
 fn an_index_is_dumped_and_no_concern_of_verify() {
     let mut h = Harness::new(Config { segment_bytes: 512, index_stride_bytes: 100, ..Config::default() });
     h.start();

@@ -6,14 +6,15 @@ mod heal;
 use super::failure::{complain, output};
 use super::progress::{self, Unit};
 use super::verify::offline::{Access, Offline};
-use crate::exit;
-use plimsoll_core::format::layout;
+use super::verify::shown_name;
+use crate::{escape, exit};
+use plimsoll_core::format::{layout, names};
 use plimsoll_core::recovery::repair::{GroupOffset, Healed, Hurt, Options, Repair, Repairer};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// How many damaged places are shown as text.
 const SHOWN_MAX: usize = 50;
@@ -128,12 +129,12 @@ fn repair(args: &Args) -> Result<(Healed, Repair), String> {
     let mut entropy = [0; 16];
     rustix::rand::getrandom(&mut entropy, rustix::rand::GetRandomFlags::empty())
         .map_err(|errno| format!("no random bytes: {}", io::Error::from(errno)))?;
-    let mut advice = format!("run plimsoll repair {} --in-place", dir.display());
+    let mut advice = format!("run plimsoll repair {} --in-place", escape::shell_word(&dir.to_string_lossy()));
     if let Some(topic) = &args.topic {
-        advice.push_str(&format!(" --topic {topic}"));
+        advice.push_str(&format!(" --topic {}", escape::shell_word(topic)));
     }
     let options = Options {
-        topic: args.topic.clone(),
+        topic: args.topic.as_deref().map(|topic| folder_of(dir, topic)),
         group_offset: args.group_offset,
         in_place,
         advice: advice.replace(char::is_control, "?"),
@@ -239,9 +240,17 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
     writeln!(out, "  plimsoll repair {dir} --in-place     keeps the damaged files beside")
 }
 
+/// A topic can be given by its name or by its folder.
+fn folder_of(dir: &Path, topic: &str) -> String {
+    if layout::is_topic_name(topic) && dir.join(layout::topic(topic)).exists() {
+        return topic.to_owned();
+    }
+    names::folder(&names::escape(topic)).into_owned()
+}
+
 /// What it means that records of the commit log are lost.
 fn lost_records(repair: &Repair) -> String {
-    let affected = match Vec::from_iter(affected(repair)).join(", ") {
+    let affected = match Vec::from_iter(affected(repair).into_iter().map(shown_name)).join(", ") {
         topics if topics.is_empty() => String::new(),
         topics => format!(" These topics are known to be affected: {topics}."),
     };

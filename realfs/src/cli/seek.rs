@@ -89,7 +89,8 @@ fn check_exists(client: &mut Client, topic: &str, group: &str) -> Result<(), Fai
         Err(error) => Err(error.into()),
         Ok(names) if names.iter().any(|known| known == group) => Ok(()),
         Ok(_) => Err(Failure::Refused(format!(
-            "topic {topic} has no group {group}; `plimsoll groups --topic {topic}` lists them, and --create creates it"
+            "topic {topic} has no group {group}; `plimsoll groups --topic {}` lists them, and --create creates it",
+            escape::shell_word(topic)
         ))),
     }
 }

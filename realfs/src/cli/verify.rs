@@ -5,11 +5,11 @@ pub(crate) mod offline;
 use super::failure::{complain, output};
 use super::progress::{self, Unit};
 use super::table::Table;
-use crate::exit;
+use crate::{escape, exit};
 use indicatif::HumanBytes;
 pub(super) use offline::{Access, Offline};
 use plimsoll_core::effect::HaltKind;
-use plimsoll_core::format::layout;
+use plimsoll_core::format::{layout, names};
 use plimsoll_core::recovery::Inspector;
 use plimsoll_core::recovery::inspect::{Conclusion, DirectoryFindings, TopicFindings};
 use serde_json::{Value, json};
@@ -92,12 +92,17 @@ fn in_commit_log(log: &TopicFindings) -> u64 {
     log.in_commit_log().map(|frame| frame.count).sum()
 }
 
+/// The name of a folder as its user writes it.
+pub(super) fn shown_name(folder: &str) -> String {
+    escape::text(&*names::unescape(folder))
+}
+
 fn print(out: &mut impl Write, dir: &Path, findings: &DirectoryFindings) -> io::Result<()> {
     let mut table = Table::new(&["topic", "status", "records", "start", "line", "end", "segments", "bytes", "groups"]);
     let logs = || topics(findings).flat_map(TopicFindings::with_queues);
     for topic in logs() {
         table.row([
-            topic.full_name(),
+            shown_name(&topic.full_name()),
             topic.conclusion.as_str().to_owned(),
             topic.records.to_string(),
             topic.start.to_string(),
@@ -162,9 +167,9 @@ fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
         None if is_commit_log => {
             writeln!(out, "\ncommit log\n  {}; records: {}", topic.conclusion.as_str(), topic.records)?
         }
-        None => writeln!(out, "\ntopic {}", topic.name)?,
+        None => writeln!(out, "\ntopic {}", shown_name(&topic.name))?,
         Some((confirmed, pending)) => {
-            writeln!(out, "\nwork queue {}", topic.full_name())?;
+            writeln!(out, "\nwork queue {}", shown_name(&topic.full_name()))?;
             writeln!(out, "  confirmed: all below {confirmed}; reserved once and not confirmed: {pending}")?;
         }
     }
@@ -182,7 +187,7 @@ fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
             writeln!(out, "    the next valid record stands at position {at}")?;
         }
         if let Some((group, offset)) = &damage.group {
-            writeln!(out, "    group {group} has acknowledged everything below offset {offset}")?;
+            writeln!(out, "    group {} has acknowledged everything below offset {offset}", shown_name(group))?;
         }
     }
     if let Some(tail) = &topic.tail {
@@ -198,7 +203,7 @@ fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
     }
     let mut groups = Table::new(&["  group", "committed"]);
     for (group, committed) in &topic.groups {
-        groups.row([format!("  {group}"), committed.to_string()]);
+        groups.row([format!("  {}", shown_name(group)), committed.to_string()]);
     }
     if !topic.groups.is_empty() {
         groups.print(out)?;

@@ -76,8 +76,7 @@ pub(crate) fn one_line(text: &str) -> String {
 pub(super) fn shell_word(path: &Path) -> String {
     let text = path.to_string_lossy();
     let text = if text.starts_with('-') { format!("./{text}") } else { text.into_owned() };
-    // Only NUL can't be quoted, and no file has it in its name.
-    shlex::try_quote(&text).unwrap_or_default().into_owned()
+    escape::shell_word(&text)
 }
 
 /// Percent-encodes white space in all values but the last. Otherwise a path with a space would split its field, or forge the next.
