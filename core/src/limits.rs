@@ -28,11 +28,13 @@ pub(crate) enum Limit {
     Pending,
     /// The messages that one consumer has reserved.
     Reserved,
+    /// The copies that `acks=all` needs. Other protocols answer `DURABLE` instead of refusing.
+    Copies,
 }
 
 impl Limit {
     /// Every limit with its name in lines and metrics.
-    pub(crate) const ALL: [(Limit, &'static str); 8] = [
+    pub(crate) const ALL: [(Limit, &'static str); 9] = [
         (Limit::Memory, "memory"),
         (Limit::Capacity, "capacity"),
         (Limit::WriteQueue, "write-queue"),
@@ -41,10 +43,11 @@ impl Limit {
         (Limit::Groups, "groups"),
         (Limit::Pending, "pending"),
         (Limit::Reserved, "reserved"),
+        (Limit::Copies, "copies"),
     ];
 
-    /// The limit that an error code stands for. Topics and groups have no code of their own, so whoever refuses them
-    /// calls [`Limits::refused`].
+    /// The limit that an error code stands for. The others have no code of their own, so whoever refuses for
+    /// them calls [`Limits::refused`].
     pub(crate) fn of(code: Code) -> Option<Limit> {
         match code {
             Code::OverMemory => Some(Limit::Memory),

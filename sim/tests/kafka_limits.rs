@@ -79,6 +79,7 @@ fn p18_with_too_few_copies_acks_all_waits_for_its_timeout_and_stores_nothing() {
         assert_eq!(result, Err(NOT_ENOUGH_REPLICAS));
         assert!((timeout_ms..timeout_ms + 100).contains(&waited_ms), "{waited_ms} of {timeout_ms} ms");
     }
+    assert!(copied.line("METRICS\n").contains(" limit=copies reached=1 refusals_total=3\n"));
     copied.produce(ANYBODY, 1, 30_000);
     assert_eq!(copied.response().0, Ok(1));
     assert_eq!(copied.line("PUB REPLICATED b\n"), "OK 2 DURABLE\n");

@@ -11,6 +11,7 @@ use crate::context::Context;
 use crate::effect::ConnectionId;
 use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::{layout, names};
+use crate::limits::Limit;
 use crate::log::admit::only_for_commits;
 use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt, Wait};
 use crate::partition::no_topic;
@@ -135,6 +136,9 @@ impl Broker {
         if let Ask::Append(place, batch, wait_ms) = ask
             && self.lacks_copies_for(place, batch)?
         {
+            let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a copy \
+                         back, or lower --copies-needed";
+            self.cx.limits.refused(&self.cx.io, Limit::Copies, error);
             if *wait_ms == 0 || op.caller.has_ended() {
                 return Ok(Outcome::Done(Reply::nothing()));
             }

@@ -21,8 +21,9 @@ const LIMITS = {
   "write-queue": "Messages are refused, because they come faster than the disk takes them. For bursts, raise --queue-messages and --queue-bytes.",
   connections: "Clients can't connect. Close idle ones, or raise --max-connections or --max-per-address.",
   topics: "New topics are refused. Delete some, or raise --max-topics or --max-topics-per-client.",
-  groups: "New groups are refused. Delete some, or raise the limit.",
+  groups: "New groups are refused. Delete some, or raise --max-groups, --max-groups-per-client or --max-kafka-groups.",
   pending: "A work queue hands out no new jobs, because too many are unconfirmed. Confirm some, or raise --max-pending.",
+  copies: "Kafka's producers with acks=all store nothing, because there are too few copies. Bring one back, or lower --copies-needed.",
   reserved: "A consumer gets no more jobs, because it holds too many. Confirm some, or raise --max-reserved.",
 };
 
