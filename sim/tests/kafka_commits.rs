@@ -1,6 +1,6 @@
 //! What the commits of Kafka's groups mean for retention, and how long they stay (P5, P6, P11, P12, P13).
 
-use crate::common::{HUNDRED, in_place, plain, publish, run_tool, small};
+use crate::common::{HUNDRED, in_place, plain, publish, reports, run_tool, small};
 use crate::kafka_client::{Kafka, at, only_partition, request, result};
 use plimsoll_core::config::{Config, ConfigV2};
 use plimsoll_core::effect::{Effect, IoErrorKind};
@@ -273,6 +273,16 @@ fn the_lag_of_a_group_has_only_messages_that_it_will_get() {
     k.expect("GROUPS @t", &format!("GROUP name=kafka%3Ag committed=0 lag={left} …END 1"));
 }
 
+#[test]
+fn a_group_that_has_fetched_everything_has_no_lag_before_a_final_gap() {
+    let mut k = Kafka::new(small());
+    k.expect("CREATE @t\nPUB @t DURABLE a", "CREATED t | OK 0 DURABLE");
+    k.expect("PUBN @t DURABLE 1 h.plimsoll-queue=other\nb", "OK 1 DURABLE");
+    assert_eq!(k.offsets(("t", 0)), [0]);
+    commit(&mut k, "g", 0, 1);
+    k.expect("GROUPS @t", "GROUP name=kafka%3Ag committed=1 lag=0 …END 1");
+}
+
 // ---- room for commits ----
 
 /// Publishes until that is refused with this code. Returns the number of messages.
@@ -369,6 +379,8 @@ fn a_group_expires_without_members_and_commits_also_across_restarts() {
     assert_eq!(groups(&mut k), ["busy", "member"]);
     k.h.advance_ms(3 * HOUR_MS);
     assert_eq!((groups(&mut k), stored_keys(&mut k)), (vec![], vec![]));
+    let lines = reports(&k.h, "GROUP_EXPIRED");
+    assert_eq!(lines, ["idle", "busy", "member"].map(|group| format!("GROUP_EXPIRED group=kafka:{group}")));
 }
 
 #[test]

@@ -7,7 +7,8 @@
 
 use super::store::{CommitBatch, Store, place_of};
 use crate::context::Context;
-use crate::format::group_commit::{CommitKey, CommitValue, push_loss};
+use crate::effect::FieldValue;
+use crate::format::group_commit::{CommitKey, CommitValue, push_loss, shown_name};
 use crate::format::layout::KAFKA_COMMITS;
 use crate::meter;
 use crate::partition::Partitions;
@@ -86,8 +87,9 @@ impl Upkeep {
         // A loss comes after what was done about it, so that no crash leaves it alone.
         let losses = if store.outdated.is_empty() { self.losses.len().min(BATCH_MAX as usize) } else { 0 };
         self.losses[..losses].iter().for_each(|run| push_loss(&mut batch.batch, run));
+        let mut expired = Vec::new();
         if batch.batch.count() == 0 {
-            batch = self.expired(cx, store, with_members);
+            (batch, expired) = self.expired(cx, store, with_members);
         }
         if batch.batch.count() == 0 {
             return self.arm(cx, store);
@@ -96,6 +98,9 @@ impl Upkeep {
         if appended == Ok(true) {
             self.end = log.next();
             self.losses.drain(..losses);
+            for group in expired {
+                cx.report("GROUP_EXPIRED", [("group", FieldValue::Text(shown_name(&group)))]);
+            }
         }
         self.arm_in(cx, if appended.is_ok() { PAUSE_MS } else { RETRY_MS });
     }
@@ -116,18 +121,28 @@ impl Upkeep {
         }
     }
 
-    /// The deletion of the groups that have been idle longest, as far as their time is over.
-    fn expired<T>(&self, cx: &Context, store: &Store, with_members: &BTreeMap<Arc<str>, T>) -> CommitBatch {
-        let (expiry_ms, mut batch) = (cx.config.kafka_group_expiry_ms, CommitBatch::default());
+    /// The deletion of the groups that have been idle longest, as far as their time is over, and those that it completes.
+    fn expired<T>(
+        &self,
+        cx: &Context,
+        store: &Store,
+        with_members: &BTreeMap<Arc<str>, T>,
+    ) -> (CommitBatch, Vec<Arc<str>>) {
+        let (expiry_ms, mut batch, mut groups) = (cx.config.kafka_group_expiry_ms, CommitBatch::default(), Vec::new());
         if expiry_ms == 0 || cx.now().ms_since(self.loaded) < expiry_ms.min(REJOIN_MS) {
-            return batch;
+            return (batch, groups);
         }
         let idle = store.index.idle_since(cx.io.now().wall_ms.saturating_sub_unsigned(expiry_ms));
-        let expired = idle.filter(|group| !with_members.contains_key(*group) && !store.is_committing(group));
-        for key in expired.flat_map(|group| store.index.of_group(group)).take(BATCH_MAX as usize) {
-            batch.push(key.clone(), None);
+        for group in idle.filter(|group| !with_members.contains_key(*group) && !store.is_committing(group)) {
+            for key in store.index.of_group(group) {
+                if batch.batch.count() == BATCH_MAX {
+                    return (batch, groups);
+                }
+                batch.push(key.clone(), None);
+            }
+            groups.push(group.clone());
         }
-        batch
+        (batch, groups)
     }
 }
 

@@ -59,6 +59,27 @@ impl MessageCounts {
     }
 }
 
+/// The highest gap that a reader was sent. A consumer that acknowledges only messages stays before it, and lags by none.
+#[derive(Clone, Copy, Default, Debug)]
+pub(crate) struct LastGap {
+    start: u64,
+    end: u64,
+}
+
+impl LastGap {
+    pub(crate) fn note(&mut self, gap: &Range<u64>) {
+        if gap.end > self.end {
+            let start = if gap.start <= self.end { self.start.min(gap.start) } else { gap.start };
+            *self = LastGap { start, end: gap.end };
+        }
+    }
+
+    /// The first offset from `position` on that may have a message.
+    pub(crate) fn skip(self, position: Offset) -> Offset {
+        if (self.start..self.end).contains(&position.0) { Offset(self.end) } else { position }
+    }
+}
+
 impl Packed {
     /// How many of its removed messages are certainly in this range, which overlaps it.
     fn removed_in(&self, range: &Range<u64>) -> u64 {

@@ -16,7 +16,7 @@ pub(crate) mod check;
 pub(crate) mod clean;
 pub(crate) mod commit;
 pub(crate) mod compact;
-mod count;
+pub(crate) mod count;
 mod coverage;
 pub(crate) mod create;
 pub(crate) mod dedup;

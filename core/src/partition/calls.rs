@@ -80,7 +80,7 @@ impl Partition {
         let bytes_max = bytes_max.min(reply_bytes_max);
         let wanted =
             Wanted { next: offset.0, limit: visible.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
-        let hint = self.reads.hint.clone();
+        let (hint, last_gap) = (self.reads.hint.clone(), self.commits.last_gap.clone());
         self.reads.answer_with(cx, &self.topic, op, |io| async move {
             let mut delivered = read::deliver(io, log.shared(), wanted).await;
             hint.set(delivered.hint);
@@ -91,6 +91,9 @@ impl Partition {
             if delivered.has_job_header {
                 delivered.messages.hide_those_for_one_queue();
             }
+            let mut highest = last_gap.get();
+            delivered.messages.gaps().for_each(|gap| highest.note(gap));
+            last_gap.set(highest);
             slice.messages = delivered.messages;
             delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(Told::Slice(slice)), Err)
         });

@@ -10,6 +10,7 @@ use crate::format::frame::log_number;
 use crate::format::group_commit::{CommitValue, SHOWN_PREFIX, shown_name};
 use crate::format::names;
 use crate::log::LogHandle;
+use crate::log::count::LastGap;
 use crate::meter;
 use crate::protocol::GroupStatus;
 use crate::units::Offset;
@@ -18,7 +19,7 @@ use alloc::format;
 use alloc::rc::Rc;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::cell::RefCell;
+use core::cell::{Cell, RefCell};
 
 /// The memory for a commit, beside its metadata (P13). The coordinator counts the name of its group.
 const COMMIT_BYTES: usize = 192;
@@ -37,6 +38,8 @@ pub(super) struct Commits {
     by_group: BTreeMap<Arc<str>, CommitValue>,
     by_position: BTreeSet<(u64, Arc<str>)>,
     of_topic: TopicGroups,
+    /// For all groups, because a fetch names none.
+    pub(super) last_gap: Rc<Cell<LastGap>>,
     memory: u64,
 }
 
@@ -82,7 +85,7 @@ impl Commits {
         }
         for (position, group) in self.by_position.iter().take(max - groups.len()) {
             let position = Offset(*position);
-            groups.push(status(group, position, counts.between(position..log.durable())));
+            groups.push(status(group, position, counts.between(self.last_gap.get().skip(position)..log.durable())));
         }
         groups
     }

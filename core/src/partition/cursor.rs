@@ -15,6 +15,7 @@
 //! story: *the record that was stale*).
 
 use crate::effect::ConnectionId;
+use crate::log::count::LastGap;
 use crate::log::read::Hint;
 use crate::operation::{Block, Caller, Consumer};
 use crate::protocol::Ticket;
@@ -23,7 +24,6 @@ use crate::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::ops::Range;
 
 /// The consumer that holds the group.
 #[derive(Debug)]
@@ -102,8 +102,7 @@ pub(super) struct Group {
     promised: (u32, Offset),
     /// Its records in the commit log are below this offset.
     records_end: Offset,
-    /// The last gap that it was sent. A consumer that acknowledges only messages stays before it.
-    gap: Range<Offset>,
+    pub(super) last_gap: LastGap,
     holder: Option<Holder>,
     running: Option<Replacement>,
     wished: VecDeque<Replacement>,
@@ -126,16 +125,6 @@ impl Group {
 
     pub(super) fn committed(&self) -> Offset {
         self.committed
-    }
-
-    /// The first offset that may have a message for it.
-    pub(super) fn first_awaited(&self) -> Offset {
-        if self.gap.contains(&self.committed) { self.gap.end } else { self.committed }
-    }
-
-    pub(super) fn note_gap(&mut self, gap: Range<Offset>) {
-        let continues = (self.gap.start..=self.gap.end).contains(&gap.start);
-        self.gap = if continues { self.gap.start..gap.end.max(self.gap.end) } else { gap };
     }
 
     pub(super) fn has_file(&self) -> bool {

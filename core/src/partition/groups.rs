@@ -107,7 +107,7 @@ impl Groups {
         let status = |(name, group): (&String, &Group)| GroupStatus {
             group: name.clone(),
             committed: group.committed().0,
-            lag: counts.between(group.first_awaited()..topic.log.durable()),
+            lag: counts.between(group.last_gap.skip(group.committed())..topic.log.durable()),
             held: group.holder().is_some_and(|holder| !holder.caller.has_left()),
             paused: topic.is_paused(name),
         };
@@ -173,8 +173,10 @@ impl Groups {
         if has_job_header {
             messages.hide_those_for_one_queue();
         }
-        if let (Some(gap), Some(group)) = (messages.gaps().last(), self.by_name.get_mut(name)) {
-            group.note_gap(Offset(gap.start)..Offset(gap.end));
+        for gap in messages.gaps() {
+            if let Some(group) = self.by_name.get_mut(name) {
+                group.last_gap.note(gap);
+            }
         }
         if let Some(holder) = self.note_active(cx, &op.caller, name) {
             holder.advance(Offset(next), hint);
