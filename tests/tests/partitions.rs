@@ -50,6 +50,13 @@ fn what_is_for_one_log_names_the_partitions() {
 }
 
 #[test]
+fn growing_names_the_groups_that_retention_does_not_wait_for() {
+    let shell = shell();
+    shell.ok("plimsoll topic alter t --retain-consumed yes && plimsoll seek audit start --topic 't#0' --create");
+    shell.ends("plimsoll topic alter t --partitions 4", 0, "warning: t#3 has no group audit,");
+}
+
+#[test]
 fn jobs_reach_the_queue_of_every_partition() {
     let shell = shell();
     let created = shell.ok("plimsoll queue create q @t --from end && plimsoll queue alter q @t --lease 1m");

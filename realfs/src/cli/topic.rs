@@ -217,6 +217,7 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
     client.alter(&args.topic, &args.words.0)?;
     if args.words.0.iter().any(|(name, _)| *name == SETTINGS[Setting::Partitions as usize].name) {
         warn_of_missing_queues(&mut client, &args.topic)?;
+        warn_of_missing_groups(&mut client, &args.topic)?;
     }
     say(format_args!("altered {}", args.topic))
 }
@@ -229,6 +230,23 @@ fn warn_of_missing_queues(client: &mut Client, topic: &str) -> Result<(), Error>
     {
         let advice = "repeat its `plimsoll queue create`, and start workers for the new partitions";
         complain("topic alter", format_args!("warning: {name} has no work queue {queue}; {advice}"));
+    }
+    Ok(())
+}
+
+/// Nor has it ordered groups, so `retain-consumed` would remove messages there that they have not read.
+fn warn_of_missing_groups(client: &mut Client, topic: &str) -> Result<(), Error> {
+    let settings = client.settings(Some(topic))?;
+    if !settings.iter().any(|(name, value, _)| name == "retain-consumed" && value == "yes") {
+        return Ok(());
+    }
+    let all = each_partition(client, topic, |client, name| client.groups(Some(name)))?;
+    let [(_, first), .., (name, last)] = &all[..] else { return Ok(()) };
+    for group in first.iter().map(|group| &group.group) {
+        if last.iter().all(|other| other.group != *group) {
+            let advice = "so retain-consumed does not wait for it there; start its consumer again";
+            complain("topic alter", format_args!("warning: {name} has no group {group}, {advice}"));
+        }
     }
     Ok(())
 }
