@@ -217,6 +217,8 @@ impl World {
 
     /// The machine is a standby.
     fn copy_ahead(&mut self, site: usize) {
+        // A process that has ended by itself may have left files open.
+        self.sites[site].machine.kill(&mut self.losses);
         let copied = self.sites[site].machine.copy_ahead();
         self.sites[site].machine.kill(&mut self.losses);
         self.stats.copied_ahead += copied;
