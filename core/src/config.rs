@@ -277,7 +277,8 @@ settings! {
         /// Maximum size of the messages of a topic that wait to be written.
         queue_bytes: u64 = 64 << 20, "queue-bytes", Bytes, 1..=1 << 40, Applied;
         /// Maximum number of producers of a topic whose publishes are remembered. The one that was silent for the longest time
-        /// is forgotten first, also when memory is short. Each takes about 110 bytes for each publish that is remembered.
+        /// is forgotten first, also when memory is short. Each takes about 110 bytes for each publish that is
+        /// remembered.
         producers_max: u32 = 1000, "max-producers", Count, 1..=1 << 20, Applied;
     }
     "Clients" {
@@ -324,8 +325,8 @@ settings! {
         groups_per_client_max: u32 = 500, "max-groups-per-client", Count, 0..=u32::MAX as u64, Applied;
         /// A consumer that sends nothing for this time can lose its group to another one that asks.
         group_idle_ms: u64 = 300_000, "group-idle", Milliseconds, 0..=MS_MAX, Applied;
-        /// Maximum number of messages of a work queue that its consumers have. Each takes about 150 bytes of memory. Those that
-        /// wait for a retry don't count.
+        /// Maximum number of messages of a work queue that its consumers have. Each takes about 150 bytes of memory.
+        /// Those that wait for a retry don't count.
         pending_max: u32 = 100_000, "max-pending", Count, 1..=PENDING_CEILING, Applied;
     }
 

@@ -411,7 +411,8 @@ fn a_repair_keeps_the_settings_of_a_queue_that_it_can_read_and_names_the_others(
     assert!(note.ends_with("nothing else is lost"), "{note}");
 
     let note = shop.repair(FILE, garble("max_deliveries")).hurts.remove(0).note;
-    let told = "may be wrong: retry-ms=700, order=key; settings that get their defaults: lease-ms, retry-max-ms, max-deliveries,";
+    let told = "may be wrong: retry-ms=700, order=key; settings that get their defaults: lease-ms, retry-max-ms, \
+                max-deliveries,";
     assert!(note.contains(told), "{note}");
     shop.expect("CONFIGURE @t q", "… retry-ms=700 … order=key …");
 

@@ -1,8 +1,8 @@
-//! Valid requests of Kafka's with extreme shapes (P13): the broker counts the memory that it allocates for them, and works on them
-//! in short turns.
+//! Valid requests of Kafka's with extreme shapes (P13): the broker counts the memory that it allocates for them, and
+//! works on them in short turns.
 //!
-//! This is a test program of its own, because it replaces the allocator. Allocations also stand for work: unlike time, they are the
-//! same in every run. `SEEDS=<count>` tries more shapes.
+//! This is a test program of its own, because it replaces the allocator. Allocations also stand for work: unlike time,
+//! they are the same in every run. `SEEDS=<count>` tries more shapes.
 
 use allocation_counter::{AllocationInfo, measure};
 use bytes::Bytes;
@@ -175,8 +175,8 @@ impl std::fmt::Display for Shape {
 
 // ---- a backend that measures ----
 
-/// A broker with the topic `t`. What passes between it and this backend is allocated and freed under measurement, so `allocated`
-/// is what the broker holds, with the replies that no client has taken.
+/// A broker with the topic `t`. What passes between it and this backend is allocated and freed under measurement, so
+/// `allocated` is what the broker holds, with the replies that no client has taken.
 struct Rig {
     broker: Broker,
     disk: NaiveDisk,

@@ -256,7 +256,8 @@ impl Catalogue {
         if self.creating.contains(name) || self.deleting.contains_key(name) {
             return Ok(wait);
         }
-        // Kafka's groups must be able to make their first commit at these limits too, because consuming makes room (P11).
+        // Kafka's groups must be able to make their first commit at these limits too, because consuming makes room
+        // (P11).
         let is_limited = name != layout::KAFKA_COMMITS;
         if is_limited {
             self.check_quotas(cx, partitions.len() + self.creating.len(), maker)?;

@@ -136,8 +136,8 @@ impl Broker {
         if let Ask::Append(place, batch, wait_ms) = ask
             && self.lacks_copies_for(place, batch)?
         {
-            let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a copy \
-                         back, or lower --copies-needed";
+            let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \
+                         copy back, or lower --copies-needed";
             self.cx.limits.refused(&self.cx.io, Limit::Copies, error);
             if *wait_ms == 0 || op.caller.has_ended() {
                 return Ok(Outcome::Done(Reply::nothing()));
@@ -149,8 +149,8 @@ impl Broker {
         Calls { cx, partitions, catalogue, coordinator }.run(op, ask)
     }
 
-    /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so each attempt
-    /// would store it once more. One that is stored already must not be said to be refused.
+    /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so
+    /// each attempt would store it once more. One that is stored already must not be said to be refused.
     fn lacks_copies_for(&mut self, place: &Place, batch: &Publish) -> Result<bool, RequestError> {
         let is_short = self.replication.as_ref().is_some_and(|replication| !replication.has_enough_copies());
         if !is_short || !batch.level.definition().needs_copies {

@@ -5,8 +5,8 @@
 //! 3. *Stable*: the leader has said who gets what, and each member is told its part.
 //!
 //! A static member that comes back within its session takes its old place without a rebalance, and the process before it is fenced.
-//! Clients leave it to their leader to notice new partitions. So a leader that comes back is told that it is the leader, and
-//! that it must not assign (KIP-814).
+//! Clients leave it to their leader to notice new partitions. So a leader that comes back is told that it is the
+//! leader, and that it must not assign (KIP-814).
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -124,7 +124,8 @@ impl Group {
 
     // ---- joining ----
 
-    /// `newest_ms`: for a static member that has restarted, when the newest partition of the group's topics was created.
+    /// `newest_ms`: for a static member that has restarted, when the newest partition of the group's topics was
+    /// created.
     pub(super) fn join(&mut self, cx: &mut Context, op: &Operation, join: &Join, newest_ms: Option<i64>) -> Answer {
         let before = match (&join.who.member[..], &join.who.instance) {
             ("", Some(instance)) => self.id_of(instance).cloned(),

@@ -7,8 +7,8 @@
 //! 2. Before its first commit in a topic, a group is registered for that topic, in a batch of its own. So the group is
 //!    still known if a repair gives up the commit. A registration alone only holds retention back.
 //! 3. All partitions of a commit are one batch: it is there as a whole, or not at all (P2).
-//! 4. When it is durable, the partitions take it, and the client gets its reply (P5). Until then nobody sees it, so retention never
-//!    goes by a commit that a crash can undo (P12).
+//! 4. When it is durable, the partitions take it, and the client gets its reply (P5). Until then nobody sees it, so
+//!    retention never goes by a commit that a crash can undo (P12).
 
 use super::index::{Index, KEY_BYTES};
 use crate::access::Right;
@@ -44,7 +44,8 @@ pub(super) struct Store {
     in_flight: BTreeMap<CommitKey, (Offset, Option<CommitValue>)>,
     /// The keys whose last message differs from what the broker goes by. `upkeep.rs` writes them again.
     pub(super) outdated: BTreeSet<CommitKey>,
-    /// The topics of which the members of each group have partitions. The group holds retention there before its first commit.
+    /// The topics of which the members of each group have partitions. The group holds retention there before its first
+    /// commit.
     assigned: BTreeMap<Arc<str>, BTreeSet<Arc<str>>>,
     assigned_bytes: usize,
     /// The topics that have got or lost a group, until all their partitions are told.

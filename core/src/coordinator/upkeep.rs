@@ -121,7 +121,8 @@ impl Upkeep {
         }
     }
 
-    /// The deletion of the groups that have been idle longest, as far as their time is over, and those that it completes.
+    /// The deletion of the groups that have been idle longest, as far as their time is over, and those that it
+    /// completes.
     fn expired<T>(
         &self,
         cx: &Context,

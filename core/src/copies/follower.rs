@@ -7,8 +7,9 @@
 //! what the effect did. Effects on a file that is being copied wait until it is complete. They are carried out even if the copied bytes have
 //! them already: to write the same bytes to the same places again, in the same order, changes nothing.
 //!
-//! An index is rebuilt only when a reader needs it, so one that has vanished from one directory stays in the others. The copy must not
-//! fail for that: it need not have an index that is removed, and one that only it has goes with its segment or before a new one.
+//! An index is rebuilt only when a reader needs it, so one that has vanished from one directory stays in the others.
+//! The copy must not fail for that: it need not have an index that is removed, and one that only it has goes with its
+//! segment or before a new one.
 
 use super::names::Names;
 use super::stream::Entry;
@@ -268,7 +269,8 @@ impl Follower {
         true
     }
 
-    /// Removes an index that the first directory no longer has, if it would be in the way of this effect or be left over.
+    /// Removes an index that the first directory no longer has, if it would be in the way of this effect or be left
+    /// over.
     fn remove_stray_index(&mut self, entry: &Entry) {
         let index = match &entry.effect {
             Effect::Create { path, .. } if path.ends_with(layout::INDEX_SUFFIX) => path.clone(),

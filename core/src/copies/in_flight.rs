@@ -1,7 +1,7 @@
 //! The effects on one copy that have not ended. They show whether the copy hangs.
 //!
-//! A disk can hang in part. A frozen file system answers every read, and a device that has stopped still takes writes into
-//! the page cache. So it is no progress when later effects overtake one that the copy can't go on without.
+//! A disk can hang in part. A frozen file system answers every read, and a device that has stopped still takes writes
+//! into the page cache. So it is no progress when later effects overtake one that the copy can't go on without.
 
 use crate::effect::{Effect, EffectId};
 use alloc::collections::BTreeSet;
@@ -13,7 +13,8 @@ pub(super) struct InFlight {
     answered_ns: u64,
     /// Those that the copy can't go on without.
     needed: BTreeSet<EffectId>,
-    /// Since when the oldest of them waits. It may be queued behind older effects, so the end of one of these counts too.
+    /// Since when the oldest of them waits. It may be queued behind older effects, so the end of one of these counts
+    /// too.
     progress_ns: u64,
 }
 

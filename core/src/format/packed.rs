@@ -1,4 +1,5 @@
-//! What packing and compaction note in a segment beside its messages. A version that knows nothing of it reads the same messages.
+//! What packing and compaction note in a segment beside its messages. A version that knows nothing of it reads the same
+//! messages.
 
 use super::frame::{self, Frame, Kind, LAG_SATURATED, PREFIX_BYTES, Salt};
 use super::layout;

@@ -62,14 +62,16 @@ impl Source {
         firsts.chain(self.limits.get(log).copied()).min().unwrap_or(u64::MAX)
     }
 
-    /// If it has seen a later start, and has removed messages after the end of one of these whole logs, it extends none of them.
+    /// If it has seen a later start, and has removed messages after the end of one of these whole logs, it extends none
+    /// of them.
     ///
-    /// Crash story: a copy was made again after a restart, and the primary was lost before a run began with it. Another copy took
-    /// over, which was behind. The first one knew more offsets as durable, but had compacted them, so the start was refused.
+    /// Crash story: a copy was made again after a restart, and the primary was lost before a run began with it. Another
+    /// copy took over, which was behind. The first one knew more offsets as durable, but had compacted them, so the
+    /// start was refused.
     ///
-    /// Its runs can't be taken: the messages that have replaced them may be of the later epoch, which is not fetched. Nor can the
-    /// other logs be extended alone, because commits and transactions tie them together (P21). None of this was answered
-    /// `REPLICATED`, and the copy's files are kept aside when it is made again.
+    /// Its runs can't be taken: the messages that have replaced them may be of the later epoch, which is not fetched.
+    /// Nor can the other logs be extended alone, because commits and transactions tie them together (P21). None of this
+    /// was answered `REPLICATED`, and the copy's files are kept aside when it is made again.
     pub(super) async fn limit_if_compacted(&mut self, own: &History, logs: &[&TopicFindings]) {
         let Some(common) = self.common(own).filter(|_| self.ancestor(own).is_none()) else { return };
         let (mut limits, mut has_gap) = (BTreeMap::new(), false);

@@ -263,7 +263,8 @@ impl Log {
         Some(Admission::Refused(RequestError::new(
             Code::QueueFull,
             format!(
-                "topic {} has {messages} messages waiting to be written ({bytes} bytes are not written yet); the limits are {messages_max} and {bytes_max}; try again, or raise --queue-messages and --queue-bytes",
+                "topic {} has {messages} messages waiting to be written ({bytes} bytes are not written yet); the \
+                 limits are {messages_max} and {bytes_max}; try again, or raise --queue-messages and --queue-bytes",
                 self.name
             ),
         )))

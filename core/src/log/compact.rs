@@ -7,8 +7,8 @@
 //! - Only a visible message replaces another. Otherwise a consumer could find neither of them.
 //! - A tombstone, which is a message with a null value, goes in a later pass than the messages that it has replaced. Crash story: the
 //!   tombstone was removed, and the power failed before the older segment was rewritten. The deleted value was back.
-//! - The pass that has removed the older values gives the tombstone a [`Stamp`] in its segment. Its age counts from then, also across
-//!   restarts.
+//! - The pass that has removed the older values gives the tombstone a [`Stamp`] in its segment. Its age counts from
+//!   then, also across restarts.
 //! - Messages without a key stay. So do those that work queues act on: a retry is older than its offset says, and a scheduled message
 //!   must not go silently (P6).
 
@@ -147,8 +147,8 @@ impl Reader {
         Ok(found)
     }
 
-    /// The first message from `next` on for which its segment must be rewritten. If the pass is cancelled meanwhile, that is
-    /// the next one.
+    /// The first message from `next` on for which its segment must be rewritten. If the pass is cancelled meanwhile,
+    /// that is the next one.
     pub(crate) async fn next_to_change(&self, keys: &Keys, mut next: u64) -> Result<Option<u64>, RequestError> {
         let Reader { io, log } = self;
         loop {
@@ -185,8 +185,9 @@ impl Reader {
 }
 
 impl Log {
-    /// Where the closed segments end that are visible and at least `lag_ms` old. Also whether a pass is due if the last one has
-    /// ended at `clean`: what is new must be overdue, or as large as the rest, or each byte would be rewritten too often.
+    /// Where the closed segments end that are visible and at least `lag_ms` old. Also whether a pass is due if the last
+    /// one has ended at `clean`: what is new must be overdue, or as large as the rest, or each byte would be rewritten
+    /// too often.
     pub(crate) fn to_compact(&self, clean: u64, lag_ms: u64) -> (u64, bool) {
         let wall_ms = self.io.now().wall_ms;
         let newest_ms = if lag_ms == 0 { i64::MAX } else { wall_ms.saturating_sub_unsigned(lag_ms) };

@@ -38,8 +38,8 @@ impl LogHandle {
 impl MessageCounts {
     /// The offsets in the range, less those that retention, packing and compaction have removed. It is never too low.
     ///
-    /// A segment knows how many messages it has lost, but not which, and only once this process has read it. So it can be too
-    /// high for a segment that the range cuts, and for one that the scrub has not reached.
+    /// A segment knows how many messages it has lost, but not which, and only once this process has read it. So it can
+    /// be too high for a segment that the range cuts, and for one that the scrub has not reached.
     pub(crate) fn between(&self, range: Range<Offset>) -> u64 {
         let range = range.start.0.max(self.start)..range.end.0;
         if range.is_empty() {
@@ -59,7 +59,8 @@ impl MessageCounts {
     }
 }
 
-/// The highest gap that a reader was sent. A consumer that acknowledges only messages stays before it, and lags by none.
+/// The highest gap that a reader was sent. A consumer that acknowledges only messages stays before it, and lags by
+/// none.
 #[derive(Clone, Copy, Default, Debug)]
 pub(crate) struct LastGap {
     start: u64,

@@ -6,8 +6,8 @@
 //!   on the content of the log. So after a restart the same publishes are remembered, except for messages that were
 //!   lost in a crash.
 //! - A Kafka producer repeats only the batches that it has in flight, so only five of its publishes are remembered.
-//! - The number of producers is limited too (P13). If there are too many, or memory is short (`forget.rs`), the one whose
-//!   last publish is the oldest is forgotten.
+//! - The number of producers is limited too (P13). If there are too many, or memory is short (`forget.rs`), the one
+//!   whose last publish is the oldest is forgotten.
 //! - Ids that were made from a text belong to no producer. The last of them are remembered, up to a limit of their own.
 //! - The age of a publish is checked when it is looked up. The times are those of the broker's wall clock, as in the
 //!   frames.

@@ -56,8 +56,8 @@ pub(crate) fn forget_until(logs: &mut [&mut Dedup], bytes_max: u64) -> u64 {
 
 /// The line for the operator.
 pub(crate) fn report(producers: u64) -> Report {
-    let advice = "memory is short, so a publish that they repeat is stored again; lower dedup-sequences, dedup-texts or \
-                  dedup-age, or raise --memory";
+    let advice = "memory is short, so a publish that they repeat is stored again; lower dedup-sequences, dedup-texts \
+                  or dedup-age, or raise --memory";
     let fields = [("producers", FieldValue::Number(producers)), ("reason", FieldValue::Text(advice.into()))];
     Report { name: "PRODUCERS_FORGOTTEN", fields: fields.into() }
 }

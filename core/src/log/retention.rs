@@ -161,8 +161,8 @@ impl Log {
         self.rules.retain_consumed
     }
 
-    /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has messages
-    /// left, and no other consumer is further behind.
+    /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has
+    /// messages left, and no other consumer is further behind.
     pub(crate) fn is_retention_held_at(&self, position: u64) -> bool {
         let lowest = self.retention.consumed.filter(|_| self.rules.retain_consumed).map(|it| it.max(self.start));
         lowest.is_some_and(|lowest| position <= lowest && lowest < self.durable())

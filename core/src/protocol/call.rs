@@ -81,8 +81,9 @@ pub(crate) enum Ask {
     Producer,
     /// Does nothing but check a right for a topic.
     May(Right, Arc<str>),
-    /// A publish that waits for room, and that has to be the next one of its producer. If there are too few copies for its level, it
-    /// waits for them for so many milliseconds. Then nothing is stored, and the reply is one without messages.
+    /// A publish that waits for room, and that has to be the next one of its producer. If there are too few copies for
+    /// its level, it waits for them for so many milliseconds. Then nothing is stored, and the reply is one without
+    /// messages.
     Append(Place, Publish, u64),
     /// The marks of a partition, and its messages from an offset on. There is at least one, unless `bytes_max` is 0.
     Slice {

@@ -4,7 +4,8 @@
 //! again, with a header that names its queue, forces that, and then cancels it there. After a crash in between, the letter is still
 //! listed. The next retry publishes it with the same id, so it is stored once (P16).
 //!
-//! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted queue.
+//! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted
+//! queue.
 
 use super::script::{Client, Order, Script};
 use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};

@@ -68,8 +68,9 @@ impl Client {
         poll_fn(|_| take().map_or(Poll::Pending, Poll::Ready)).await.1
     }
 
-    /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. If the request has to wait, so does
-    /// the script. The next request of the connection begins when the script waits for a reply. It has to take all before it ends.
+    /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. If the request
+    /// has to wait, so does the script. The next request of the connection begins when the script waits for a reply. It
+    /// has to take all before it ends.
     pub(crate) async fn begin(&self, index: u32, request: Request) {
         self.step(Step::Run(index, request)).await;
     }

@@ -461,7 +461,8 @@ impl Session {
 
 fn too_large_before_sign_in() -> RequestError {
     let sentence = format!(
-        "sign in first, with AUTH <user> <password>; until then a request may have {BEFORE_SIGN_IN_BYTES_MAX} bytes; the connection is closed"
+        "sign in first, with AUTH <user> <password>; until then a request may have {BEFORE_SIGN_IN_BYTES_MAX} bytes; \
+         the connection is closed"
     );
     RequestError::new(Code::Denied, sentence)
 }

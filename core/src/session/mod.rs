@@ -466,8 +466,8 @@ impl Sessions {
         }
     }
 
-    /// The client that takes the most memory, and how much that is. Those that have not signed in come before all others, so that
-    /// they can't push a user out (P13). `None`: all clients take little.
+    /// The client that takes the most memory, and how much that is. Those that have not signed in come before all
+    /// others, so that they can't push a user out (P13). `None`: all clients take little.
     pub(crate) fn greediest(&self, cx: &Context) -> Option<(Caller, u64)> {
         let sessions = || self.by_id.values().filter(|session| session.memory() > 0);
         let session = sessions().max_by_key(|session| (session.must_sign_in(cx), session.memory()))?;

@@ -1,7 +1,8 @@
 //! Clients for which there was no place when they connected (P13).
 //!
-//! Only its first byte tells which protocol a client speaks, and a refusal in another one can harm it: Kafka's client for Java takes
-//! the first four letters of a line for a length, and allocates a gigabyte. So they wait here until they send something.
+//! Only its first byte tells which protocol a client speaks, and a refusal in another one can harm it: Kafka's client
+//! for Java takes the first four letters of a line for a length, and allocates a gigabyte. So they wait here until they
+//! send something.
 
 use crate::access::Identity;
 use crate::context::Context;

@@ -31,8 +31,9 @@ pub(super) struct Scripts {
     ready: VecDeque<u64>,
     /// The one with [`Order::Alone`], if it has not begun.
     waiting: Option<u64>,
-    /// The one that has just begun an operation beside others. It goes on only when its session could run another request: otherwise
-    /// one request could make thousands of operations wait, and each cause that happens would run them all again (P13).
+    /// The one that has just begun an operation beside others. It goes on only when its session could run another
+    /// request: otherwise one request could make thousands of operations wait, and each cause that happens would run
+    /// them all again (P13).
     beginning: Option<u64>,
     /// How many operations have no result yet.
     operations: usize,
@@ -107,8 +108,8 @@ impl Scripts {
         has_ended
     }
 
-    /// Lets the next script go on. `is_first`: whether all replies before the one with this number are ready. `is_blocked`: an
-    /// operation of the session waits.
+    /// Lets the next script go on. `is_first`: whether all replies before the one with this number are ready.
+    /// `is_blocked`: an operation of the session waits.
     pub(super) fn advance(
         &mut self,
         now: Now,

@@ -195,7 +195,8 @@ fn create(args: &CreateArgs) -> Result<(), Failure> {
     client.create_with(&args.topic, &args.words.0).map_err(|error| match error {
         // The broker's advice names requests of the protocol.
         Error::Broker(refusal) if refusal.known_cause() == Some(Cause::OtherSettings) => Failure::Refused(format!(
-            "{code} topic {name} already exists, with other settings; see `plimsoll topic show {word}`, and use `plimsoll topic alter {word}`",
+            "{code} topic {name} already exists, with other settings; see `plimsoll topic show {word}`, and use \
+             `plimsoll topic alter {word}`",
             code = refusal.bare_code(),
             name = args.topic,
             word = escape::shell_word(&args.topic)

@@ -6,7 +6,8 @@ use std::io::{self, Write};
 /// The content type of the record that begins every TLS connection (RFC 8446, section 5.1).
 const HANDSHAKE: u8 = 22;
 
-/// Looks at the first bytes of a connection without consuming them. If they are not TLS, refuses them and returns `true`.
+/// Looks at the first bytes of a connection without consuming them. If they are not TLS, refuses them and returns
+/// `true`.
 pub(super) fn refuse(mut stream: &TcpStream) -> io::Result<bool> {
     let mut start = [0; 512];
     let length = stream.peek(&mut start)?;

@@ -346,7 +346,8 @@ mod hunt {
             let name = name_of(bug);
             // Stories find those of the commit log. Its creation alone takes more decisions than a tape may have.
             // Those of streams and of jobs have worlds of their own. A merge needs too many rolls for a short tape.
-            let is_told = ["CommitLog", "Stream", "Job", "Kafka", "Merge"].iter().any(|kind| format!("{bug:?}").starts_with(kind));
+            let kinds = ["CommitLog", "Stream", "Job", "Kafka", "Merge"];
+            let is_told = kinds.iter().any(|kind| format!("{bug:?}").starts_with(kind));
             if !args.bug.contains(&name) && (!args.bug.is_empty() || is_told) {
                 continue;
             }

@@ -34,15 +34,16 @@ impl Stall {
 }
 
 impl World {
-    /// Call this before the last start. The short timeouts of the faults before end sooner than anything that a broker does
-    /// at intervals, so they would hide what these do to a wait.
+    /// Call this before the last start. The short timeouts of the faults before end sooner than anything that a broker
+    /// does at intervals, so they would hide what these do to a wait.
     pub(super) fn draw_timeout(&mut self) {
         let usual_ms = Config::default().copy_timeout_ms;
         let timeouts = [self.config.copy_timeout_ms, usual_ms, 3 * usual_ms];
         self.machine.config.copy_timeout_ms = timeouts[self.stalls.below(3) as usize];
     }
 
-    /// One of these complete copies stalls. The broker must give it up, say so, and answer in time. Then the disk works again.
+    /// One of these complete copies stalls. The broker must give it up, say so, and answer in time. Then the disk works
+    /// again.
     pub(super) fn a_copy_stalls(&mut self, copies: &BTreeSet<CopyId>) -> Flow {
         let copy = *copies.iter().nth(self.stalls.below(copies.len() as u64) as usize).expect("it was drawn from them");
         let stall = if self.stalls.chance(1, 2) { Stall::Changes } else { Stall::Forces };

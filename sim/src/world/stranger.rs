@@ -16,7 +16,8 @@ const REQUESTS: &[u8] =
     b"TOPICS\nSTATUS\nREAD 0 1\nFETCH stranger 1 0\nSEEK stranger end\nRESERVE strange 1 0 1000\nPUB DURABLE strange\n\
     PURGE 1\nALTER @default retain-ms=1\nCREATE @strange\nDELETE @strange\nSNAPSHOT\n";
 
-/// What it may be answered. It is the first to be dropped for lack of memory. The last three mean that the broker answers everybody so.
+/// What it may be answered. It is the first to be dropped for lack of memory. The last three mean that the broker
+/// answers everybody so.
 const REFUSALS: [&[u8]; 5] = [b"DENIED ", b"OVER_MEMORY ", b"STARTING ", b"STOPPING ", b"HALTED "];
 
 /// The same requests in the protocol of Redis: each is an array of its words.

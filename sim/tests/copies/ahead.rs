@@ -8,8 +8,8 @@ use plimsoll_core::format::layout;
 use plimsoll_sim::copies::{Condition, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay};
 
-/// The second disk has 15 messages in each of the topics `t` and `u`, and serves. The third has all 40. It was made again
-/// after a restart, but the first disk was lost before a run began with it.
+/// The second disk has 15 messages in each of the topics `t` and `u`, and serves. The third has all 40. It was made
+/// again after a restart, but the first disk was lost before a run began with it.
 fn taken_over(settings: &str, commit_log_bytes: u64) -> (Machine, ConnectionId) {
     let config = Config { threshold_divisor: 1024, commit_log_bytes, ..config() };
     let mut machine = Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX));

@@ -9,8 +9,8 @@ use plimsoll_sim::disk::{Replay, Vandal};
 const SEGMENT: &str = "topics/t/log/00000000000000000000.log";
 const WATERMARK: &str = "topics/t/watermark";
 
-/// The only message of the topic is cut in the primary, whose disk is full. These directories have lost the last write of
-/// their watermark, which is not forced.
+/// The only message of the topic is cut in the primary, whose disk is full. These directories have lost the last write
+/// of their watermark, which is not forced.
 fn started_without_room(with_old_watermark: &[u32]) -> Machine {
     let mut machine = machine(2);
     let client = started(&mut machine);

@@ -124,12 +124,13 @@ impl Queue {
         let (name, held, pending) = (&self.name, self.share.held(), self.share.pending());
         let message = if held >= bounds.held_max {
             format!(
-                "work queue {name} has {held} messages that were reserved and are not confirmed, the most that --max-pending allows"
+                "work queue {name} has {held} messages that were reserved and are not confirmed, the most that \
+                 --max-pending allows"
             )
         } else if pending >= journal::PENDING_CEILING {
             format!(
-                "work queue {name} has {pending} messages that are reserved or wait for a retry, the most that a queue can \
-                 have; cancel some, or set max-deliveries"
+                "work queue {name} has {pending} messages that are reserved or wait for a retry, the most that a \
+                 queue can have; cancel some, or set max-deliveries"
             )
         } else {
             return cx.memory.refusal(Use::State);

@@ -111,7 +111,8 @@ pub(super) struct Reader<'a> {
 /// The limits of a work queue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Bounds {
-    /// How many messages consumers may have, with those that are dying. Others that wait for a retry must not block new ones.
+    /// How many messages consumers may have, with those that are dying. Others that wait for a retry must not block new
+    /// ones.
     pub(super) held_max: u64,
     /// How many messages may be pending, in whatever state.
     pub(super) pending_max: u64,

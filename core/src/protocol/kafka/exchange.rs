@@ -92,8 +92,8 @@ impl Exchange {
         self.bytes + self.request.memory() + self.response.out.capacity()
     }
 
-    /// Counts its memory and its work, and lets other clients have their turns (P13). A loop over the entries of a request calls this
-    /// for each, because an entry that is refused needs no operation.
+    /// Counts its memory and its work, and lets other clients have their turns (P13). A loop over the entries of a
+    /// request calls this for each, because an entry that is refused needs no operation.
     pub(super) async fn next_entry(&self) {
         self.client.keep_only(self.memory());
         self.steps.update(|steps| steps + 1);

@@ -94,7 +94,8 @@ async fn respond(
     max_bytes: i32,
 ) -> Option<BTreeMap<Place, u64>> {
     let (version, mut waiting) = (x.version, Some(BTreeMap::new()));
-    // librdkafka drops a response that has 512 bytes more than it has asked for. But a tiny limit must leave room for records.
+    // librdkafka drops a response that has 512 bytes more than it has asked for. But a tiny limit must leave room for
+    // records.
     let max_bytes = max_bytes.max(1) as usize;
     let mut limit = max_bytes - bytes_beside_batches(wanted).min(max_bytes / 2);
     let (mut used, mut is_first) = (0, true);
@@ -117,7 +118,8 @@ async fn respond(
             });
             w.tags();
             limit = slice.as_ref().map_or(limit, |it| limit.min(it.reply_bytes_max as usize));
-            // What was read in vain counts too. Otherwise one request could read a large message of every partition (P13).
+            // What was read in vain counts too. Otherwise one request could read a large message of every partition
+            // (P13).
             used += if bytes == 0 && !is_first { read } else { bytes };
             is_first &= bytes == 0;
             waiting = waiting.filter(|_| slice.is_ok() && bytes == 0);

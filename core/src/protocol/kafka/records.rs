@@ -169,8 +169,8 @@ pub(super) struct Room {
     pub(super) is_first: bool,
 }
 
-/// Appends batches with the first of these messages, as many as fit. If there is only a gap, a batch without records leads the client
-/// across it.
+/// Appends batches with the first of these messages, as many as fit. If there is only a gap, a batch without records
+/// leads the client across it.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
 pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32, room: Room) {

@@ -339,8 +339,8 @@ fn lost_with_toml(log: &FoundLog) -> String {
     }
     let list = |words: String| if words.is_empty() { "none".into() } else { words };
     format!(
-        "settings of the work queue that could be read, and may be wrong: {}; settings that get their defaults: {}; set \
-         them with plimsoll queue alter; if the queue began at a later offset, it may deliver earlier messages",
+        "settings of the work queue that could be read, and may be wrong: {}; settings that get their defaults: {}; \
+         set them with plimsoll queue alter; if the queue began at a later offset, it may deliver earlier messages",
         list(kept.join(", ")),
         list(reset.join(", "))
     )

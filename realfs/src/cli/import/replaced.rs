@@ -49,8 +49,8 @@ impl Compacted {
         Ok(Some(Compacted { tombstone_ms, hasher: RandomState::new(), seen: HashMap::new() }))
     }
 
-    /// Whether the topic has a later message of the line's key, or may have deleted that key since. `origin` is where the
-    /// message was first, and the topic does not have it.
+    /// Whether the topic has a later message of the line's key, or may have deleted that key since. `origin` is where
+    /// the message was first, and the topic does not have it.
     pub(super) fn has_replaced(
         &mut self,
         reader: &mut Reader,
@@ -77,8 +77,8 @@ impl Compacted {
         })
     }
 
-    /// For a line of the topic's own log whose key the topic does not have. A message that a repair has lost looks like one
-    /// whose tombstone is gone too, unless it is so young that its tombstone would still be there.
+    /// For a line of the topic's own log whose key the topic does not have. A message that a repair has lost looks like
+    /// one whose tombstone is gone too, unless it is so young that its tombstone would still be there.
     fn may_be_deleted(&self, reader: &mut Reader, status: &TopicStatus, line: &Line) -> Result<bool, Failure> {
         let Some(Origin { offset, .. }) = line.origin.filter(|origin| origin.offset < status.next) else {
             return Ok(false);

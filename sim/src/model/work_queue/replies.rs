@@ -37,7 +37,8 @@ impl WorkQueue {
             self.others_were_claimed(reply, idle_ns.is_none(), messages);
         }
         if certain {
-            // Those that wait for a retry don't count, and a CLAIM can have taken some of them since the request was sent.
+            // Those that wait for a retry don't count, and a CLAIM can have taken some of them since the request was
+            // sent.
             let was_held = |offset: &u64| {
                 let is_sure = |lease: &Lease| !lease.doubtful && !self.may_be_over(*offset, lease, now_ns);
                 self.items[offset].leases.iter().any(|lease| is_sure(lease) && lease.told_ns < open.asked_ns)
