@@ -47,7 +47,7 @@ mod workload;
 mod workloads;
 
 pub use workload::Workload;
-pub use workloads::WORKLOADS;
+pub use workloads::{WORKLOADS, workloads_v2};
 
 use crate::disk::{Fault, Options, Replay, SimDisk, StateHash};
 use crate::promise::Broken;

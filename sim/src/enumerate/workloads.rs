@@ -198,7 +198,7 @@ const SHARED: Workload =
     Workload { profile: &EXT4, config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
 
 /// All workloads, in the order in which they run.
-pub static WORKLOADS: [Workload; 50] = [
+pub static WORKLOADS: [Workload; 49] = [
     Workload {
         name: "levels",
         about: "publishes at all levels with group commit, and readers at the durable watermark",
@@ -833,19 +833,6 @@ pub static WORKLOADS: [Workload; 50] = [
         ..PLAIN
     },
     Workload {
-        name: "merging",
-        about: "three packed segments are merged, and their runs are joined",
-        depth: 1,
-        sector_bytes: 4096,
-        config: merging,
-        before: Some(THINNED),
-        steps: &[Ms(1_500), Quiet],
-        queues: &["q"],
-        packs: true,
-        keeps: Keeps::Unconsumed,
-        ..PLAIN
-    },
-    Workload {
         name: "first-start",
         about: "an empty directory becomes a data directory",
         sector_bytes: 4096,
@@ -996,3 +983,23 @@ pub static WORKLOADS: [Workload; 50] = [
         ..PLAIN
     },
 ];
+
+/// [`WORKLOADS`] is closed (decision 21). A new workload goes here.
+static ADDED: [Workload; 1] = [Workload {
+    name: "merging",
+    about: "three packed segments are merged, and their runs are joined",
+    depth: 1,
+    sector_bytes: 4096,
+    config: merging,
+    before: Some(THINNED),
+    steps: &[Ms(1_500), Quiet],
+    queues: &["q"],
+    packs: true,
+    keeps: Keeps::Unconsumed,
+    ..PLAIN
+}];
+
+/// All workloads: those of [`WORKLOADS`], and those that were added after it.
+pub fn workloads_v2() -> impl Iterator<Item = &'static Workload> {
+    WORKLOADS.iter().chain(&ADDED)
+}
