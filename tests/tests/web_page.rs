@@ -416,6 +416,19 @@ fn the_page_shows_a_limit_that_refuses_requests() {
 }
 
 #[test]
+fn the_page_names_who_holds_retention() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, page) = broker_with_page(data.path(), &["--retain-consumed", "yes"]);
+    let _worker = shop(broker.address());
+    let mut client = Client::connect(broker.address(), Options::default()).unwrap();
+    client.seek(Some("orders"), "audit", SeekTo::Offset(7)).unwrap();
+    let mut browser = Browser::open(&format!("http://{page}/#topic/orders"), 1400);
+    browser.wait_for_text("Retention waits for audit.");
+    browser.picture("retention");
+    assert!(browser.errors().is_empty(), "{:?}", browser.errors());
+}
+
+#[test]
 fn the_page_shows_damage_and_the_messages_beside_it() {
     let data = tempfile::tempdir().unwrap();
     let flags = ["--serve-healthy", "--segment-bytes", "4KiB"];
