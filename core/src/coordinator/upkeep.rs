@@ -53,8 +53,7 @@ impl Upkeep {
         if !store.outdated.is_empty() || !self.losses.is_empty() {
             self.arm_in(cx, PAUSE_MS);
         } else if cx.config.kafka_group_expiry_ms > 0 && store.index.groups().next().is_some() {
-            let look_ms = look_ms(cx);
-            self.arm_in(cx, look_ms);
+            self.arm_in(cx, look_ms(cx));
         }
     }
 

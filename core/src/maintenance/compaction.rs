@@ -85,8 +85,7 @@ impl Compaction {
     }
 
     /// Begins a pass if one is due, or returns the offsets of segments to merge. Call [`Compaction::rewritten`] after
-    /// that merge.
-    /// `is_packing`: a segment is being rewritten.
+    /// that merge. `is_packing`: a segment is being rewritten.
     pub(super) fn timer_fired<'a>(
         &mut self,
         cx: &mut Context,
