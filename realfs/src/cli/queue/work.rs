@@ -18,6 +18,7 @@ use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -116,6 +117,8 @@ fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
 /// What all jobs share.
 struct Shared {
     runner: Runner,
+    /// Each job holds it when it first looks for the queue. So none takes a message before a new queue is counted.
+    opening: Mutex<()>,
     /// A job has failed, and the others should stop.
     failed: AtomicBool,
     /// How many more messages may be processed.
@@ -158,6 +161,7 @@ pub(super) fn run(args: Args) -> i32 {
     };
     let shared = Shared {
         runner,
+        opening: Mutex::new(()),
         failed: AtomicBool::new(false),
         left: AtomicU64::new(args.count.unwrap_or(u64::MAX)),
         confirmed: AtomicU64::new(0),
@@ -246,6 +250,7 @@ struct Job<'a> {
     settings: Settings,
     /// When the settings were read. `None`: not since the start or the last error, so the queue may be missing.
     settings_read: Option<Instant>,
+    has_begun: bool,
 }
 
 impl<'a> Job<'a> {
@@ -259,6 +264,7 @@ impl<'a> Job<'a> {
             is_broker_old: false,
             settings: Settings::default(),
             settings_read: None,
+            has_begun: false,
         };
         if let Some(from) = args.from {
             job.create_queue(from)?;
@@ -337,11 +343,13 @@ impl<'a> Job<'a> {
     /// Waits a short time for a message and reserves it.
     fn next(&mut self) -> Result<Reserved, Failure> {
         let Args { group, terms, wait, from, no_create, at, .. } = self.args;
+        let opening = (!std::mem::replace(&mut self.has_begun, true)).then(|| self.shared.opening.lock());
         let prepared = match self.read_settings() {
             Ok(true) if *no_create => return Err(first_use::no_queue(&mut self.client, &at.topic, group)),
             Ok(true) => self.create_queue(from.unwrap_or(SeekTo::Start)).and_then(|()| self.read_settings()),
             read => read,
         };
+        drop(opening);
         if let Err(error) = prepared {
             return self.go_on_after(error).map(|()| Reserved::AskAgain);
         }
