@@ -167,7 +167,8 @@ mod tests {
                 prop_assert_eq!(unescape(&escaped), &name[..]);
                 prop_assert!(is_folder(&its) && its.len() <= 200 && escaped.len() <= ESCAPED_BYTES_MAX);
                 prop_assert!(its.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'/') && !its.starts_with('.'));
-                prop_assert_eq!(its.ends_with(DEAD_SUFFIX), name.ends_with(DEAD_SUFFIX));
+                // No topic has an empty name, so `.dead` alone has nobody's dead letters.
+                prop_assert_eq!(its.ends_with(DEAD_SUFFIX), name.ends_with(DEAD_SUFFIX) && name != DEAD_SUFFIX);
                 let beginning: String = name.chars().take(cut.index(name.len())).collect();
                 prop_assert!(escaped.starts_with(&*escape(&beginning)));
             }
