@@ -6,6 +6,7 @@ use super::failure::{Failure, exit_code};
 use super::place::each_partition;
 use super::shown::Shown;
 use super::table::{Column, Table, When};
+use super::topic::retains_consumed;
 use super::topic_names;
 use crate::ages::value;
 use plimsoll_client::{Client, Code, Error, TopicStatus};
@@ -95,8 +96,7 @@ fn holders_cell(holders: &[String]) -> String {
 fn retention_holders(client: &mut Client, topics: &[TopicStatus]) -> Result<BTreeMap<String, Vec<String>>, Error> {
     let (mut holders, mut is_needed) = (BTreeMap::<String, Vec<String>>::new(), false);
     for topic in topics.iter().filter(|topic| topic.start < topic.durable) {
-        let settings = client.settings(Some(&topic.topic))?;
-        if settings.iter().any(|(name, value, _)| name == "retain-consumed" && value == "yes") {
+        if retains_consumed(client, &topic.topic)? {
             is_needed = true;
             break;
         }

@@ -237,8 +237,7 @@ fn warn_of_missing_queues(client: &mut Client, topic: &str) -> Result<(), Error>
 
 /// Nor has it ordered groups, so `retain-consumed` would remove messages there that they have not read.
 fn warn_of_missing_groups(client: &mut Client, topic: &str) -> Result<(), Error> {
-    let settings = client.settings(Some(topic))?;
-    if !settings.iter().any(|(name, value, _)| name == "retain-consumed" && value == "yes") {
+    if !retains_consumed(client, topic)? {
         return Ok(());
     }
     let all = each_partition(client, topic, |client, name| client.groups(Some(name)))?;
@@ -250,6 +249,11 @@ fn warn_of_missing_groups(client: &mut Client, topic: &str) -> Result<(), Error>
         }
     }
     Ok(())
+}
+
+pub(super) fn retains_consumed(client: &mut Client, topic: &str) -> Result<bool, Error> {
+    let settings = client.settings(Some(topic))?;
+    Ok(settings.iter().any(|(name, value, _)| name == "retain-consumed" && value == "yes"))
 }
 
 fn show(args: &ShowArgs) -> Result<(), Failure> {
