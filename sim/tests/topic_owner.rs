@@ -1,6 +1,6 @@
 //! A topic with several partitions is one thing: when it is changed, when it is damaged, and after an upgrade.
 
-use crate::common::{plain, reports, run_tool};
+use crate::common::{fail_while, plain, reports, run_tool};
 use crate::kafka_client::Kafka;
 use crate::partitions::{ask, crash_at_every_effect, start};
 use crate::repair::repaired;
@@ -392,4 +392,68 @@ fn only_a_client_that_knows_partitions_deletes_all_dead_letters() {
         k.expect(CREATE, "CREATED … | CREATED … | CREATED …");
     }
     has_messages(&mut k, 0..3);
+}
+
+/// [`three`] with a work queue that has confirmed all its jobs.
+fn with_finished_jobs() -> Kafka {
+    let mut k = three();
+    k.expect("ENABLE partitions\nOPEN @t q start", "…OPENED…");
+    for index in 0..3 {
+        k.expect(&format!("RESERVE @t#{index} q 1 0 1000\nCONFIRM @t#{index} q 0"), "…CONFIRMED 1");
+    }
+    k
+}
+
+#[test]
+fn a_queue_that_one_partition_has_deleted_does_not_come_back() {
+    let mut k = with_finished_jobs();
+    k.expect("DELETE @t#1 q", "DELETED …");
+    for _ in 0..2 {
+        k.expect("ENABLE partitions\nRESERVE @t q 9 0 1000\nQUEUES @t#1", "…END 0 | END 0");
+        k.restart();
+    }
+}
+
+#[test]
+fn an_interrupted_deletion_of_a_queue_runs_no_finished_job() {
+    for dir in DIRS {
+        let mut k = with_finished_jobs();
+        let queue = format!("{}/q", layout::queues(dir));
+        k.h.hold(move |effect, _| matches!(effect, Effect::Rename { from, .. } if *from == queue));
+        assert!(!k.line("ENABLE partitions\nDELETE @t q").contains("DELETED"));
+        let mut k = Kafka::on(without(&k.h.disk, "nothing"), plain());
+        k.expect("ENABLE partitions\nRESERVE @t q 9 0 1000\nQUEUES @t", "…END 0 | QUEUE …END 1");
+        k.expect("ENABLE partitions\nDELETE @t q\nQUEUES @t", "…DELETED t q | END 0");
+    }
+}
+
+#[test]
+fn p11_a_queue_of_a_topic_is_deleted_on_a_full_disk() {
+    let mut k = with_finished_jobs();
+    let _full = fail_while(&mut k.h, IoErrorKind::NoSpace, |effect, _| matches!(effect, Effect::Create { .. }));
+    k.expect("ENABLE partitions\nDELETE @t q", "…DELETED t q");
+}
+
+#[test]
+fn p12_a_group_that_begins_on_a_full_disk_is_kept_and_stored_later() {
+    let mut k = three();
+    let full = fail_while(&mut k.h, IoErrorKind::NoSpace, |effect, _| matches!(effect, Effect::Create { .. }));
+    k.expect("ENABLE partitions\nFETCH @t g 1 0", "…MSG 0 m0 | END 1");
+    k.expect("ENABLE partitions\nGROUPS @t", "…END 3");
+    full.set(false);
+    k.h.advance_ms(5000);
+    k.restart();
+    k.expect("ENABLE partitions\nGROUPS @t", "…END 3");
+}
+
+#[test]
+fn p12_new_partitions_get_a_group_that_has_only_fetched() {
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t\nPUB @t DURABLE x", "…OK 0 DURABLE");
+    let consumer = k.h.connect();
+    assert!(k.h.ask(consumer, b"ENABLE partitions\nFETCH @t g 1 0\n").ends_with("END 1\n"));
+    k.expect("ALTER @t partitions=3", "ALTERED t");
+    assert_eq!(k.h.ask(consumer, b"ACK @t g 0:0\n"), "ACKED 1\n");
+    k.restart();
+    k.expect("ENABLE partitions\nGROUPS @t", "…END 3");
 }

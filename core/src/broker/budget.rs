@@ -1,4 +1,5 @@
-//! What the broker does when an account of the memory reaches its limit (P13). `crate::budget::memory` has the accounts.
+//! What the broker does when an account of the memory reaches its limit (P13). `crate::budget::memory` has the
+//! accounts.
 //!
 //! Requests for which there is no memory are refused where they are run. This file has the rest: caches are emptied and
 //! silent producers are forgotten before anybody is refused, and the client that uses the most is disconnected.

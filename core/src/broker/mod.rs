@@ -2,9 +2,9 @@
 //! loop.
 //!
 //! The broker itself keeps only the catalogue, the life cycle, the budgets and the routing. Connections belong to
-//! `session/`, messages and consumers to `partition/`, shared forces to `commit_log/`, and background work to `maintenance/`. None of
-//! them calls back: they leave results and notices, which `dispatch.rs` passes on. To find the code that runs a request,
-//! begin in `routing.rs`.
+//! `session/`, messages and consumers to `partition/`, shared forces to `commit_log/`, and background work to
+//! `maintenance/`. None of them calls back: they leave results and notices, which `dispatch.rs` passes on. To find the
+//! code that runs a request, begin in `routing.rs`.
 
 mod budget;
 mod calls;

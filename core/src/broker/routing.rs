@@ -114,6 +114,12 @@ impl Broker {
             Request::Create { topic, settings } => catalogue.create(cx, partitions, op, topic, **settings),
             Request::Delete { topic, group: None } => catalogue.delete(cx, partitions, op, topic),
             Request::Delete { topic, .. } if partitions.named(topic).is_none() => Err(no_topic(topic)),
+            Request::Delete { topic, group: Some(group) } => {
+                match partitions.prepare_queue_deletion(cx, topic, &names::folder(group)) {
+                    Some(wait) => Ok(wait),
+                    None => partitions.find(topic)?.execute(cx, op, request, 0),
+                }
+            }
             Request::Open { topic: Some(topic), makes_topic: true, .. } if partitions.named(topic).is_none() => {
                 self.create_if_allowed(op, topic, initial_settings(&self.cx, op))
             }

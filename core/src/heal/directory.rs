@@ -491,7 +491,8 @@ impl Healing {
         None
     }
 
-    /// Whether a copy has this partition only because it has not finished the deletion of a topic that is not here either.
+    /// Whether a copy has this partition only because it has not finished the deletion of a topic that is not here
+    /// either.
     async fn is_being_deleted(&self, source: &Source, dir: &str) -> bool {
         if layout::is_queue(dir) || !layout::may_be_of_partition(&layout::tmp(dir)) {
             return false;

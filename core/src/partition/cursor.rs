@@ -96,6 +96,8 @@ pub(super) struct Group {
     committed: Offset,
     /// What its file says. `None`: it has none.
     in_file: Option<Offset>,
+    /// It reads the whole topic, so it needs a file here, and has none yet. Meanwhile it holds retention from memory.
+    pub(super) needs_file: bool,
     /// The file has to catch up with this offset.
     due: Option<Offset>,
     /// How many ACKs wait for the commit log, and the highest offset among them.
@@ -211,7 +213,7 @@ impl Group {
 
     /// Whether the group can be forgotten without losing anything.
     pub(super) fn is_empty(&self) -> bool {
-        !self.has_file() && self.holder.is_none() && self.is_settled()
+        !self.has_file() && !self.needs_file && self.holder.is_none() && self.is_settled()
     }
 
     pub(super) fn holder(&self) -> Option<&Holder> {
@@ -290,6 +292,7 @@ impl Group {
     pub(super) fn stored(&mut self) -> Replacement {
         let done = self.running.take().expect("a replacement was under way");
         self.in_file = (done.purpose != Purpose::Delete).then_some(done.offset);
+        self.needs_file = false;
         self.due.take_if(|due| *due <= done.offset);
         if !done.purpose.moves_back() {
             self.advance(done.offset);

@@ -105,6 +105,19 @@ impl Groups {
         }
     }
 
+    /// As [`Groups::store`], but if the disk has no room, the group is kept until it has.
+    pub(super) fn store_for_topic(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+        self.by_name.get_mut(name).expect("the caller has found it").needs_file = true;
+        self.store(cx, topic, name);
+    }
+
+    /// Stores the groups for which [`Groups::store_for_topic`] has found no room.
+    pub(super) fn store_kept(&mut self, cx: &mut Context, topic: &Topic) {
+        for name in self.names_if(|group| group.needs_file) {
+            self.store(cx, topic, &name);
+        }
+    }
+
     /// Forgets a group that has neither a file nor a holder.
     pub(super) fn forget_if_empty(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
         if !topic.is_paused(name) && self.by_name.get(name).is_some_and(Group::is_empty) {

@@ -3,6 +3,7 @@
 use super::queue::check_settings;
 use super::queues::{Creation, no_queue};
 use super::{Partition, Partitions};
+use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::{layout, names};
@@ -16,6 +17,9 @@ use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+
+/// How many partitions replace a small file for one request at the same time.
+pub(super) const FILES_AT_ONCE: usize = 32;
 
 /// See the module. It is valid until the next operation.
 pub(crate) struct LogSet {
@@ -144,8 +148,8 @@ impl Partitions {
         Ok(names::partition(topic, index))
     }
 
-    /// Begins to delete a work queue in all logs of a set, or returns the wait that has to come first. All lose it in one
-    /// step: a RESERVE would take one that some partitions lack for an unfinished creation.
+    /// Begins to delete a work queue in all logs of a set, or returns the wait that has to come first. All lose its
+    /// name in one step.
     pub(crate) fn delete_queue_in(
         &mut self,
         cx: &mut Context,
@@ -164,6 +168,9 @@ impl Partitions {
                 return Ok(Some(Outcome::wait([Cause::Queue(partition.id(), group.into())])));
             }
         }
+        if let Some(wait) = self.clear_topic_begins(cx, set, group) {
+            return Ok(Some(wait));
+        }
         for id in set.ids() {
             let partition = self.get_mut(id).expect("it is in the set");
             if partition.queues.has(group) {
@@ -171,6 +178,35 @@ impl Partitions {
             }
         }
         Ok(None)
+    }
+
+    /// The wait that has to come before a work queue is deleted in this one log.
+    pub(crate) fn prepare_queue_deletion(&mut self, cx: &mut Context, log: &str, group: &str) -> Option<Outcome> {
+        let can_delete = |it: &&Partition| it.queues.has(group) && it.stands_for_several(log).is_none();
+        let set = self.log_set(self.named(log).filter(can_delete)?.topic_name())?;
+        self.clear_topic_begins(cx, &set, group)
+    }
+
+    /// Lets all partitions store that the creation of a work queue is over, and returns the wait for that. A crash in
+    /// between changes nothing that a client can see.
+    ///
+    /// Crash story: power was lost when some partitions had deleted the queue. The next RESERVE took that for an
+    /// interrupted creation, created the queue there again, and delivered finished jobs.
+    fn clear_topic_begins(&mut self, cx: &mut Context, set: &LogSet, group: &str) -> Option<Outcome> {
+        cx.io.spend(set.members.len() as u64 * meter::TOPIC);
+        let mut causes = Vec::new();
+        for id in set.ids() {
+            let queues = &mut self.get_mut(id).expect("it is in the set").queues;
+            if let Some(queue) = queues.named(group) {
+                causes.extend(queue.clear_topic_begins(cx));
+            } else if queues.is_changing(group) && !queues.is_being_deleted(group) {
+                causes.push(Cause::Queue(id, group.into()));
+            }
+            if causes.len() == FILES_AT_ONCE {
+                break;
+            }
+        }
+        causes.pop().map(|cause| Outcome::wait([cause]))
     }
 
     /// Begins to create a work queue in all logs of a set, and answers with its [`QueueScope`]. One that only some
@@ -185,6 +221,7 @@ impl Partitions {
         set: &LogSet,
         queue: &NewQueue,
     ) -> HandlerResult {
+        cx.io.spend(set.members.len() as u64 * meter::TOPIC);
         let folder = &*names::folder(&queue.name);
         if let Some(changing) = set.served(self).filter(|partition| partition.queues.is_changing(folder)).last() {
             return Ok(Outcome::wait([Cause::Queue(changing.id(), folder.into())]));

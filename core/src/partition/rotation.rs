@@ -6,7 +6,8 @@
 //! - **A log that fails does not stop the others.** Its error takes the place of the reply without messages, when the
 //!   wait is over. So nobody takes a part of the topic for the whole.
 
-use super::log_set::LogSet;
+use super::cursor::Group;
+use super::log_set::{FILES_AT_ONCE, LogSet};
 use super::{Partition, Partitions};
 use crate::budget::meter;
 use crate::context::Context;
@@ -15,9 +16,6 @@ use crate::format::names;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::protocol::{Awaited, Label, NewQueue, Reply, Request};
 use alloc::vec::Vec;
-
-/// How many partitions create the file of a new group at the same time.
-const FILES_AT_ONCE: usize = 32;
 
 /// What the logs have answered, as long as none has delivered.
 #[derive(Default)]
@@ -146,21 +144,20 @@ impl Partitions {
     }
 
     /// Stores an ordered group in the logs where it has no file, and returns the wait for that. Otherwise
-    /// `retain-consumed` would wait for it only where it has acknowledged something (P12). After a crash in between it has
-    /// got no message yet, and the next FETCH goes on.
+    /// `retain-consumed` would wait for it only where it has acknowledged something (P12). After a crash in between it
+    /// has got no message yet, and the next FETCH goes on.
     fn store_group_in(&mut self, cx: &mut Context, set: &LogSet, group: &str) -> Option<Outcome> {
-        // Consuming makes room (P11).
-        if cx.disk.is_full {
-            return None;
-        }
-        let lacks_file = |it: &&Partition| it.groups.by_name().get(group).is_some_and(|group| !group.has_file());
+        // On a full disk it is tried only once, because consuming makes room (P11).
+        let has_found_no_room = |group: &Group| cx.disk.is_full && group.needs_file && group.is_settled();
+        let is_to_store = |group: &Group| !group.has_file() && !has_found_no_room(group);
+        let lacks_file = |it: &&Partition| it.groups.by_name().get(group).is_some_and(is_to_store);
         let lacking: Vec<_> = set.served(self).filter(lacks_file).take(FILES_AT_ONCE).map(Partition::id).collect();
         for id in &lacking {
             let partition = self.get_mut(*id).expect("it is in the set");
             if partition.topic.is_growing {
                 return Some(partition.end_of_growth());
             }
-            partition.groups.store(cx, &partition.topic, group);
+            partition.groups.store_for_topic(cx, &partition.topic, group);
         }
         lacking.last().map(|id| Outcome::wait([Cause::Group(*id)]))
     }

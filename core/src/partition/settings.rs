@@ -155,7 +155,7 @@ pub(super) fn not_stored(cx: &mut Context, operation: Ticket, of: &str, trouble:
 }
 
 /// `None`: the broker has halted.
-fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<RequestError> {
+pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<RequestError> {
     match trouble {
         Trouble::Full(error) => {
             cx.notify(Notice::DiskFull(error, None));

@@ -1,5 +1,5 @@
-//! Which work queues and ordered groups belong to a whole topic: those that all its partitions have, and the queues that
-//! were created by the topic's name. The others keep their scope.
+//! Which work queues and ordered groups belong to a whole topic: those that all its partitions have, and the queues
+//! that were created by the topic's name. The others keep their scope.
 
 use super::{Partition, Partitions};
 use crate::budget::meter;
@@ -26,10 +26,9 @@ impl Partitions {
         }
         for name in all.iter().take(1).flat_map(|first| first.groups.by_name().keys()) {
             cx.io.spend(all.len() as u64 * meter::TOPIC);
-            let in_all: Option<Vec<_>> = all.iter().map(|partition| partition.groups.by_name().get(name)).collect();
-            let Some(groups) = in_all else { continue };
-            taken.insert(name);
-            if groups.iter().any(|group| group.has_file() || group.is_due()) {
+            // Also one without a file: its consumer may acknowledge what it has fetched before the growth.
+            if all.iter().all(|partition| partition.groups.by_name().contains_key(name)) {
+                taken.insert(name);
                 template.groups.push(name.clone());
             }
         }
@@ -67,6 +66,7 @@ impl Partition {
             Request::Open { group, .. } | Request::OpenWith { group, .. } | Request::Reserve { group, .. } => {
                 !self.queues.has(&names::folder(group))
             }
+            Request::Fetch { group, .. } | Request::Seek { group, .. } => !self.has_group(&names::folder(group)),
             _ => false,
         };
         changes_template.then(|| self.end_of_growth())

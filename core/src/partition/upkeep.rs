@@ -29,6 +29,9 @@ impl Partition {
     /// A probe for free space has ended.
     pub(crate) fn probe_ended(&mut self, cx: &mut Context) {
         self.groups.retry_commits(cx, &self.topic);
+        if !cx.disk.is_full && cx.is_serving() && !self.log().is_retired() {
+            self.groups.store_kept(cx, &self.topic);
+        }
         // No request repeats what a queue records by itself: what it has looked at, dying messages, and checkpoints.
         let is_open_journal = |log: &LogHandle| !log.key().is_of_topic() && !log.is_retired() && cx.is_serving();
         let waited: Vec<LogKey> =

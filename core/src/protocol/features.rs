@@ -19,7 +19,8 @@ pub struct Features {
     pub(super) duplicates: bool,
     /// An error names its cause in a field, so that no client has to read its sentence.
     pub(super) causes: bool,
-    /// The name of a topic stands for all its partitions, and replies tell the partition. Only the line protocol has it.
+    /// The name of a topic stands for all its partitions, and replies tell the partition. Only the line protocol has
+    /// it.
     pub(crate) partitions: bool,
 }
 

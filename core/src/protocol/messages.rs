@@ -30,7 +30,8 @@ enum Part {
 /// One entry of a reply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Item<'a> {
-    /// The messages after this entry come from this topic. Used only if the request named several topics, or a partition.
+    /// The messages after this entry come from this topic. Used only if the request named several topics, or a
+    /// partition.
     Topic(&'a str),
     /// The messages from `first` up to but not including `next` were removed.
     Gap {

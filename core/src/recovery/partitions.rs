@@ -152,7 +152,8 @@ pub(super) async fn remove_abandoned(
     leftovers: &[String],
     abandoned: Vec<TopicFindings>,
 ) -> Result<(), Trouble> {
-    // Crash story: *the name that came back*. A partition must not come back when the others, or the evidence, are gone.
+    // Crash story: *the name that came back*. A partition must not come back when the others, or the evidence, are
+    // gone.
     if !abandoned.is_empty() || leftovers.iter().any(|path| layout::may_be_of_partition(path)) {
         for path in leftovers {
             room.retry(io, async || create::forget_name(io, path).await).await.or_else(Trouble::unless_full)?;

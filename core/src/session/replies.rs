@@ -104,7 +104,8 @@ pub(super) struct Replies {
     slots: VecDeque<ReplySlot>,
     /// In order.
     joined: VecDeque<Joined>,
-    /// For operations without a result, by their numbers. They are not in the slots, so plain topics don't pay for them.
+    /// For operations without a result, by their numbers. They are not in the slots, so plain topics don't pay for
+    /// them.
     labels: BTreeMap<u64, Label>,
     /// The number of the operation in the first slot.
     first: u64,

@@ -43,7 +43,8 @@ impl Description {
         self.settings.partitions()
     }
 
-    /// The escaped name under which a partition is stored. Partition 0 has that of the topic, so growth renames nothing.
+    /// The escaped name under which a partition is stored. Partition 0 has that of the topic, so growth renames
+    /// nothing.
     pub(crate) fn stored_name(&self, index: u32) -> String {
         if index == 0 { self.name.clone() } else { names::partition(&self.name, index) }
     }

@@ -39,10 +39,8 @@ pub(super) fn answered(
     outcome: &Outcome,
     disk: &SimDisk,
 ) -> Check {
-    let second = history.topic_of(log).logs.get(1);
-    let had_several = second.is_some_and(|log| !history.logs[*log].cells.may_be(Cell::Exists, NONE, sent.moment));
-    // On a full disk a fetch stores nothing (P11).
-    let stores_group = sent.call.is_for_topic && had_several && !history.process.was_full;
+    // A fetch is answered even if there is no room for the files (P11).
+    let stores_group = sent.call.is_for_topic && !history.process.was_full;
     let readers = &mut history.logs[log].topic_readers;
     match (op, outcome) {
         (LogOp::Fetch { .. }, Outcome::Delivered(_)) if stores_group => _ = readers.insert(sent.client),

@@ -137,7 +137,8 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
         LogOp::Purge { before } => format!("PURGE @{topic} {partition}{before}"),
         LogOp::Queue(queue, op) => {
             let name = format!("@{topic} {}", queue.escaped());
-            let has_queue = |it: &Operation| matches!(it, Operation::Log(log, _) if history.is_set(*log, Cell::QueueExists(*queue)));
+            let exists = Cell::QueueExists(*queue);
+            let has_queue = |it: &Operation| matches!(it, Operation::Log(log, _) if history.is_set(*log, exists));
             match op {
                 QueueOp::Open if call.is_for_topic && call.operations.iter().any(has_queue) => {
                     format!("OPEN {name} start extend")

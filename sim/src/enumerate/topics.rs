@@ -1,5 +1,5 @@
-//! A client that creates, grows and deletes the topic `t`. After a crash it must find what its last answered request has
-//! left, or what the next one leaves, and nothing in between (P9).
+//! A client that creates, grows and deletes the topic `t`. After a crash it must find what its last answered request
+//! has left, or what the next one leaves, and nothing in between (P9).
 //!
 //! A *view* lists each log with its messages, work queues and groups: `t#0 old q; t#1 q`.
 

@@ -117,8 +117,8 @@ impl Catalogue {
         self.deleting_queues.insert(partition);
     }
 
-    /// Begins to remove the files of a deleted topic or work queue on which nothing works any more. Returns false if there
-    /// is none.
+    /// Begins to remove the files of a deleted topic or work queue on which nothing works any more. Returns false if
+    /// there is none.
     #[inline]
     pub(in crate::broker) fn remove_next(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
         if (self.deleting.is_empty() && self.deleting_queues.is_empty()) || cx.phase() > Phase::Stopping {

@@ -280,8 +280,8 @@ impl NewPartition {
 
 fn name_is_taken(topic: &str, name: &str) -> RequestError {
     let message = format!(
-        "there is a topic {name}, and a partition of {topic} needs this name; nothing was changed; export what you need \
-         of it and delete it (DELETE @{name}), or choose another name"
+        "there is a topic {name}, and a partition of {topic} needs this name; nothing was changed; export what you \
+         need of it and delete it (DELETE @{name}), or choose another name"
     );
     RequestError::new(Code::BadRequest, message)
 }

@@ -1,5 +1,5 @@
-//! The catalogue: which topics there are. Creates, changes and deletes them, within the limits. A topic has one such change
-//! at a time, and other requests for one wait.
+//! The catalogue: which topics there are. Creates, changes and deletes them, within the limits. A topic has one such
+//! change at a time, and other requests for one wait.
 
 mod dead_letters;
 mod deletion;
@@ -298,7 +298,8 @@ impl Catalogue {
         });
     }
 
-    /// Fails if there may not be so many `new` logs. `false`: only when the oldest messages are removed, which has begun.
+    /// Fails if there may not be so many `new` logs. `false`: only when the oldest messages are removed, which has
+    /// begun.
     fn make_room(
         &self,
         cx: &mut Context,

@@ -1,7 +1,7 @@
 //! The settings of a topic with several partitions.
 //!
-//! The partitions follow partition 0 at once, and store their copies afterwards. If a crash or a full disk comes between,
-//! the next start writes them.
+//! The partitions follow partition 0 at once, and store their copies afterwards. If a crash or a full disk comes
+//! between, the next start writes them.
 
 use super::{Catalogue, LOGS_AT_ONCE};
 use crate::context::Context;

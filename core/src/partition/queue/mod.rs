@@ -71,7 +71,7 @@ pub(super) struct Queue {
     /// The address of the client that has created it since the start. Empty: none.
     maker: String,
     toml: TopicTomlV2,
-    alterations: Tasks<(Ticket, Result<TopicTomlV2, Trouble>)>,
+    alterations: Tasks<(Option<Ticket>, Result<TopicTomlV2, Trouble>)>,
     share: Share,
     look: LookAhead,
     /// Messages that were removed before they were ever delivered, until a consumer is told.

@@ -8,7 +8,7 @@ use crate::format::topic_file::TopicTomlV2;
 use crate::format::{layout, names};
 use crate::io::TaskId;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
-use crate::partition::settings::{not_stored, store};
+use crate::partition::settings::{not_stored, refusal, store};
 use crate::partition::topic::Topic;
 use crate::protocol::Reply;
 use crate::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
@@ -85,20 +85,32 @@ impl Queue {
             return Ok(Outcome::Refused(error));
         }
         let (log, id) = (self.log().shared(), op.id);
-        self.alterations.spawn(cx, None, |io| async move { (id, store(io, log, toml).await) });
+        self.alterations.spawn(cx, None, |io| async move { (Some(id), store(io, log, toml).await) });
         Ok(Outcome::BLOCKING)
+    }
+
+    /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.
+    pub(in crate::partition) fn clear_topic_begins(&mut self, cx: &mut Context) -> Option<Cause> {
+        if !self.is_configuring() && self.toml.topic_begins.take().is_some() {
+            let (log, toml) = (self.log().shared(), self.toml.clone());
+            self.alterations.spawn(cx, None, |io| async move { (None, store(io, log, toml).await) });
+        }
+        self.is_configuring().then(|| Cause::Reads(self.key()))
     }
 
     /// Continues a task, if it is this one's. Returns whether it has ended.
     pub(super) fn resume_alteration(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> bool {
         let Some((operation, result)) = self.alterations.resume(task) else { return false };
-        match result {
-            Ok(toml) => {
+        match (operation, result) {
+            (Some(operation), Ok(toml)) => {
                 self.toml = toml;
                 self.apply_settings(cx);
                 cx.outbox.answer(operation, self.configured(cx, topic));
             }
-            Err(trouble) => not_stored(cx, operation, &format!("work queue {}", self.name), trouble),
+            (Some(operation), Err(trouble)) => not_stored(cx, operation, &format!("work queue {}", self.name), trouble),
+            (None, Ok(_)) => {}
+            // A full disk must not stop a deletion (P11).
+            (None, Err(trouble)) => drop(refusal(cx, &format!("work queue {}", self.name), trouble)),
         }
         cx.pump_soon(self.key());
         topic.wake(cx, &Cause::Reads(self.key()));

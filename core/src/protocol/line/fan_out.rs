@@ -140,7 +140,8 @@ impl FanOut {
             }
             if out.len() > LIST_BYTES_MAX {
                 let message = format!(
-                    "the list of all partitions is over {LIST_BYTES_MAX} bytes; ask for fewer lines, or name one partition"
+                    "the list of all partitions is over {LIST_BYTES_MAX} bytes; ask for fewer lines, or name one \
+                     partition"
                 );
                 return Err(RequestErrorV2::new(Code::TooLarge, message));
             }

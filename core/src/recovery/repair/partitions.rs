@@ -1,5 +1,5 @@
-//! Plans what makes a topic with several partitions whole: a lost `topic.toml` gets what the other partitions say, and a
-//! missing partition begins anew.
+//! Plans what makes a topic with several partitions whole: a lost `topic.toml` gets what the other partitions say, and
+//! a missing partition begins anew.
 
 use super::identify::Obstacle;
 use super::survey::{Survey, Surveyed};
