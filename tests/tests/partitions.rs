@@ -306,6 +306,7 @@ fn the_dead_letters_from_before_and_after_growing_are_one_topic() {
     fail(1);
     shell.ok("plimsoll topic alter t --partitions 3 && plimsoll pub '@t#0' b && plimsoll pub '@t#2' c");
     fail(3);
+    shell.ends("plimsoll queue discard q @t 0", 1, "letter 0 is job 0:0, but job 0:1 has failed too");
     assert_eq!(shell.ok("plimsoll queue failed q @t | cut -d ' ' -f 1"), "job\n0:0\n0:1\n2:0\n");
     assert_eq!(shell.ok("plimsoll queue failed q @t --from 0:1 --max 1 | cut -d ' ' -f 1"), "job\n0:1\n");
     assert_eq!(shell.ok("plimsoll topic list"), "default\nt\nt.dead\n");

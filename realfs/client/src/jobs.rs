@@ -1,10 +1,13 @@
 //! Jobs: messages for later, the settings of a work queue, and the messages that have failed in it.
 
 use crate::client::requests;
+use crate::error::Error;
 use crate::level::Level;
 use crate::place::SeekTo;
 use crate::position::Position;
+use crate::session::{DEFAULT_TOPIC, Session};
 use crate::store::Receipt;
+use crate::transport::Transport;
 use crate::wire::{Batch, Fields, Id, Job, Word, encode_job, encode_job_batch, parse_number, words};
 
 /// A message that a work queue has never delivered.
@@ -156,14 +159,45 @@ requests! {
     /// without those that are unknown or dealt with already: that is no error.
     /// After a lost reply, call it again.
     ///
-    /// `offsets` count in the log `<topic>.dead` alone. For letters of several partitions use `retry_jobs`.
+    /// `offsets` are refused for a topic with several partitions, whose logs use the same offsets. Use `retry_jobs`.
     fn retry(topic: Option<&str>, which: &Failed<'_>, offsets: Option<&[u64]>) -> u64 {
-        ask("RETRY", topic, &chosen(which, offsets), "RETRIED ", parse_number)
+        settle_letters("RETRY", topic, which, offsets, "RETRIED ")
     }
 
     /// As `retry`, but gives them up.
     fn discard(topic: Option<&str>, which: &Failed<'_>, offsets: Option<&[u64]>) -> u64 {
-        ask("DROP", topic, &chosen(which, offsets), "DROPPED ", parse_number)
+        settle_letters("DROP", topic, which, offsets, "DROPPED ")
+    }
+
+    /// As `retry`, for offsets in the log `<topic>.dead`, also if the topic has grown: see `failed_in_own_log`.
+    fn retry_in_own_log(topic: Option<&str>, which: &Failed<'_>, offsets: &[u64]) -> u64 {
+        ask("RETRY", topic, &chosen(which, Some(offsets)), "RETRIED ", parse_number)
+    }
+
+    /// As `retry_in_own_log`, but gives them up.
+    fn discard_in_own_log(topic: Option<&str>, which: &Failed<'_>, offsets: &[u64]) -> u64 {
+        ask("DROP", topic, &chosen(which, Some(offsets)), "DROPPED ", parse_number)
+    }
+}
+
+impl<T: Transport> Session<T> {
+    async fn settle_letters(
+        &mut self,
+        verb: &str,
+        topic: Option<&str>,
+        which: &Failed<'_>,
+        offsets: Option<&[u64]>,
+        start: &str,
+    ) -> Result<u64, Error> {
+        let name = topic.unwrap_or(DEFAULT_TOPIC);
+        // The broker would look for a letter of `shop#2.dead` in `shop.dead`, and find another job. On a connection
+        // without partitions it refuses such a topic itself.
+        if offsets.is_some() && self.has_partitions().await? && self.partition_list(name).await?.len() > 1 {
+            return Err(Error::Request(format!(
+                "{name:?} has several partitions, so an offset names no failed job; use retry_jobs or discard_jobs"
+            )));
+        }
+        self.ask(verb, topic, &chosen(which, offsets), start, parse_number).await
     }
 }
 

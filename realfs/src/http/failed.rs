@@ -112,25 +112,25 @@ pub(super) fn count(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> 
 
 /// `/api/retry-failed`.
 pub(super) fn retry(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    settle(gateway, asked, Client::retry)
+    settle(gateway, asked, Client::retry_in_own_log)
 }
 
 /// `/api/discard-failed`.
 pub(super) fn discard(gateway: &Gateway, asked: &Asked) -> Result<Done, Refusal> {
-    settle(gateway, asked, Client::discard)
+    settle(gateway, asked, Client::discard_in_own_log)
 }
 
 fn settle(
     gateway: &Gateway,
     asked: &Asked,
-    deed: impl Fn(&mut Client, Option<&str>, &Failed<'_>, Option<&[u64]>) -> Result<u64, Error>,
+    deed: impl Fn(&mut Client, Option<&str>, &Failed<'_>, &[u64]) -> Result<u64, Error>,
 ) -> Result<Done, Refusal> {
     let chosen: Chosen = body::parse(&asked.body)?;
     if chosen.end.is_none() {
         return Err(Refusal::invalid("end", "is missing; /api/count-failed tells it"));
     }
     let (done, next) = chosen.in_parts(&mut chosen.connect(gateway, asked)?, |client, offsets| {
-        deed(client, Some(&chosen.topic), &Failed { key: None, text: None, ..chosen.which() }, Some(offsets))
+        deed(client, Some(&chosen.topic), &Failed { key: None, text: None, ..chosen.which() }, offsets)
     })?;
     let mut told = vec![("topic", FieldValue::Text(chosen.topic))];
     told.extend(chosen.queue.map(|queue| ("queue", FieldValue::Text(queue))));

@@ -201,6 +201,34 @@ fn a_failed_job_keeps_its_name_also_when_the_topic_grows() {
 }
 
 #[test]
+fn the_offset_of_a_letter_is_refused_once_the_topic_has_grown() {
+    let (shop, mut client) = start(1);
+    client.create_queue(ORDERS, "bill", SeekTo::Start, &[("max-deliveries", "1")]).unwrap();
+    let fail = |client: &mut Client| {
+        let count = fill(client).len();
+        for job in reserve(client, count) {
+            client.fail_job(ORDERS, "bill", job, 0, "no paper").unwrap();
+            wait_until("a dead letter", || failed_jobs(&mut shop.client().with_partitions()).contains(&job));
+        }
+    };
+    let all = Failed::of("bill");
+    fail(&mut client);
+    assert_eq!(client.discard(ORDERS, &all, Some(&[1])), Ok(1));
+    client.alter("orders", &[("partitions", "2".into())]).unwrap();
+    fail(&mut client);
+
+    assert!(matches!(client.retry(ORDERS, &all, Some(&[0])), Err(Error::Request(_))));
+    assert!(matches!(client.discard(ORDERS, &all, Some(&[0])), Err(Error::Request(_))));
+    assert!(shop.client().discard(ORDERS, &all, Some(&[0])).unwrap_err().is(Code::BadName));
+    assert_eq!(failed_jobs(&mut client).len(), 5);
+
+    assert_eq!(client.discard_in_own_log(ORDERS, &all, &[0]), Ok(1));
+    assert_eq!(client.discard(Some("orders#1"), &all, Some(&[0])), Ok(1));
+    let left = [Position::new(0, 2), Position::new(0, 3), Position::new(1, 1)];
+    assert_eq!(failed_jobs(&mut client), BTreeSet::from(left));
+}
+
+#[test]
 fn p15_one_worker_takes_jobs_from_all_partitions_in_turn() {
     let (shop, mut client) = start(3);
     client.create_queue(ORDERS, "bill", SeekTo::Start, &[("max-deliveries", "1")]).unwrap();

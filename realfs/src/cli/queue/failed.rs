@@ -190,9 +190,13 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
         (false, true) => client.retry_jobs(topic, &which, &jobs)?,
         (false, false) => client.discard_jobs(topic, &which, &jobs)?,
     };
-    if args.jobs.is_empty() || !letters.is_empty() {
-        let named = Some(&letters[..]).filter(|letters| !letters.is_empty());
-        count += if retries { client.retry(topic, &which, named)? } else { client.discard(topic, &which, named)? };
+    if args.jobs.is_empty() {
+        count += if retries { client.retry(topic, &which, None)? } else { client.discard(topic, &which, None)? };
+    } else if !letters.is_empty() {
+        count += match retries {
+            true => client.retry_in_own_log(topic, &which, &letters)?,
+            false => client.discard_in_own_log(topic, &which, &letters)?,
+        };
     }
     match args.json {
         true => say(json!({ done: count }))?,
@@ -206,7 +210,7 @@ pub(super) fn settle(args: &SettleArgs, retries: bool) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Says how these offsets of letters select another job than they would as offsets of jobs, if they do.
+/// Says how these offsets of letters could mean other jobs, if they could: as offsets of jobs, or in another log.
 fn find_ambiguity(
     client: &mut Client,
     topic: &str,
@@ -216,6 +220,7 @@ fn find_ambiguity(
     const LETTERS_PER_REQUEST: u64 = 1000;
     let numbers: BTreeSet<u64> = numbers.iter().copied().collect();
     let (mut only_as_letter, mut only_as_job) = (None::<(u64, Position)>, None::<Position>);
+    let mut selected = None::<(u64, Position)>;
     for source in Source::all(client, topic)? {
         let mut from = 0;
         loop {
@@ -225,6 +230,14 @@ fn find_ambiguity(
             for letter in &letters {
                 let Some(job) = letter.job() else { continue };
                 let is_letter_named = source.name == topic && numbers.contains(&letter.offset);
+                if is_letter_named {
+                    selected = Some((letter.offset, job));
+                } else if source.name != topic
+                    && (numbers.contains(&letter.offset) || numbers.contains(&job.offset))
+                    && let Some((offset, own)) = selected
+                {
+                    return Ok(Some(format!("letter {offset} is job {own}, but job {job} has failed too")));
+                }
                 match (is_letter_named, numbers.contains(&job.offset)) {
                     (true, false) => only_as_letter = Some((letter.offset, job)),
                     (false, true) => only_as_job = Some(job),
