@@ -325,3 +325,46 @@ fn the_dead_letters_from_before_and_after_growing_are_one_topic() {
     let work = "plimsoll queue work q @t --wait 0s --exec 'echo $PLIMSOLL_POSITION $(cat)' | grep : | sort";
     assert_eq!(shell.ok(work), "0:2 a\n0:3 b\n2:1 c\n");
 }
+
+#[test]
+fn the_error_for_a_misspelt_queue_names_the_topic() {
+    let shell = shell();
+    for verb in ["failed", "pending", "scheduled", "steal --delayed"] {
+        shell.ends(&format!("plimsoll queue {verb} mial @t"), 1, "NO_GROUP topic t has no work queue mial;");
+    }
+}
+
+#[test]
+fn consume_says_that_its_group_is_paused() {
+    let shell = shell();
+    for topic in ["default", "t"] {
+        let consume = format!("plimsoll consume @{topic} --group g");
+        shell.ok(&format!("plimsoll pub @{topic} a && {consume} && plimsoll queue pause g @{topic}"));
+        shell.ok(&format!("plimsoll pub @{topic} b"));
+        assert_eq!(shell.ends(&consume, 0, "g is paused; "), "");
+        shell.ok(&format!("plimsoll queue resume g @{topic}"));
+        assert_eq!(shell.ok(&format!("{consume} 2>&1")), "b\n");
+    }
+}
+
+#[test]
+fn an_import_of_dead_letters_names_the_log_to_create() {
+    let shell = shell();
+    let import = r#"echo '{"partition":0,"value":"a"}' | plimsoll import"#;
+    shell.ends(&format!("{import} @t.dead"), 1, "each partition needs its own, such as t#0.dead");
+    shell.ok(&format!("plimsoll topic create 't#0.dead' && {import} '@t#0.dead'"));
+    assert_eq!(shell.ok("plimsoll consume @t.dead"), "a\n");
+}
+
+#[test]
+fn one_refusal_names_all_rights_for_failed_jobs() {
+    let dir = tempfile::tempdir().unwrap();
+    let users = dir.path().join("users");
+    crate::access::add_user(&users, "outsider", &["--observe", "other"]);
+    crate::access::add_user(&users, "reader", &["--observe", "t", "--consume", "t.dead"]);
+    let shell = Shell::empty(&["--users", users.to_str().unwrap()]);
+    shell.ok("plimsoll topic create t --partitions 3 --address unix:$PWD/data/socket");
+    let failed = |user: &str| format!("PLIMSOLL_PASSWORD='secret of {user}' plimsoll queue failed @t --user {user}");
+    shell.ends(&failed("outsider"), 1, "to observe TOPIC and to consume TOPIC.dead");
+    shell.ok(&failed("reader"));
+}

@@ -130,6 +130,7 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     }
     let (mut left, mut was_busy) = (args.count.unwrap_or(u64::MAX), false);
     let mut logs = Logs::new(&args.at.topic);
+    let mut was_paused = false;
     while left > 0 {
         sink.begin()?;
         let result = logs.open(&mut client, args.group.is_some(), args.offset).and_then(|()| {
@@ -139,7 +140,15 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
         match result {
             Ok((messages, has_moved)) => {
                 left -= messages;
-                match logs.advance(has_moved) {
+                let idle = logs.advance(has_moved);
+                if let (Some(_), Some(group)) = (idle, &args.group) {
+                    let is_paused = is_paused(&mut client, &logs.current().name, group);
+                    if is_paused && !was_paused {
+                        complain("consume", format_args!("{group} is paused; `plimsoll queue resume` lets it go on"));
+                    }
+                    was_paused = is_paused;
+                }
+                match idle {
                     None => {}
                     Some(idle) if !args.follow && (!logs.are_several() || idle >= args.wait()) => break,
                     Some(_) if logs.are_several() || args.group.is_none() => {
@@ -187,6 +196,11 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
         was_busy = false;
     }
     Ok(())
+}
+
+/// Whether the group is paused in any partition. This is only for a hint, so an error is ignored.
+fn is_paused(client: &mut Client, topic: &str, group: &str) -> bool {
+    client.groups(Some(topic)).unwrap_or_default().iter().any(|status| status.group == group && status.paused)
 }
 
 /// Delivers the messages of one reply, and acknowledges them for the group. Returns how many there were, and whether

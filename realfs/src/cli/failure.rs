@@ -85,6 +85,13 @@ fn advice(verb: &str, error: &Error) -> &'static str {
     match (refusal.known(), refusal.known_cause(), verb.strip_prefix("queue ")) {
         (_, Some(Cause::SignInRequired), _) => "; on the command line, use --user",
         (_, Some(Cause::UnknownVerb), _) => "; the broker is older than this command, so upgrade it",
+        // These send several requests, and the broker names only the right that the first refused one lacks.
+        (Some(Code::Denied), _, Some("failed" | "discard")) => {
+            "; this command needs the rights to observe TOPIC and to consume TOPIC.dead"
+        }
+        (Some(Code::Denied), _, Some("retry")) => {
+            "; this command needs the rights to publish to TOPIC and to consume TOPIC.dead"
+        }
         (Some(Code::WrongKind), ..) => {
             "; `plimsoll queue work` takes a work queue, and `plimsoll consume` any other group"
         }

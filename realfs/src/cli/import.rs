@@ -20,7 +20,7 @@ use crate::text::LineReader;
 use indicatif::ProgressBar;
 use line::Line;
 use plimsoll_client::wire::PAYLOAD_BYTES_CEILING;
-use plimsoll_client::{Client, Code, Error, Level, Publisher};
+use plimsoll_client::{Client, Code, Error, Level, Publisher, TopicStatus};
 use plimsoll_core::format::{layout, names};
 use replaced::Compacted;
 use serde_json::json;
@@ -83,10 +83,7 @@ fn import(args: &Args) -> Result<i32, Failure> {
     let mut client = args.at.connection.connect()?;
     let payload_bytes_max = client.hello()?.payload_bytes_max;
     let name = existing_name(&mut client, &args.at.topic);
-    let mut logs = Vec::new();
-    for log in partitions::logs(&mut client, &name)? {
-        logs.push(client.status(Some(&log.name))?);
-    }
+    let logs = statuses(&mut client, &name).map_err(|error| explain_missing_log(&mut client, &name, error))?;
     // Nothing is published by key among the logs of dead letters, but all of them are searched.
     let has_partitions = logs.len() > 1 && !layout::is_of_dead_letters(&name);
     let letters_of = name
@@ -201,6 +198,26 @@ fn existing_name(client: &mut Client, topic: &str) -> String {
     let unescaped = names::unescape(topic);
     let is_escaped = unescaped != topic && client.partitions(topic).is_err_and(|error| error.is(Code::NoTopic));
     if is_escaped { unescaped.into_owned() } else { topic.to_owned() }
+}
+
+fn statuses(client: &mut Client, topic: &str) -> Result<Vec<TopicStatus>, Error> {
+    partitions::logs(client, topic)?.iter().map(|log| client.status(Some(&log.name))).collect()
+}
+
+/// The broker advises to create `shop.dead`, but the letters of a partition can't be imported there.
+fn explain_missing_log(client: &mut Client, topic: &str, error: Error) -> Failure {
+    if error.is(Code::NoTopic)
+        && let Some(source) = topic.strip_suffix(&layout::dead_letters(""))
+        && let Ok(partitions) = client.partitions(source)
+        && partitions.len() > 1
+    {
+        let log = layout::dead_letters(&partitions[0]);
+        return Failure::Refused(format!(
+            "NO_TOPIC {source} has no dead-letter log yet; each partition needs its own, such as {log}: make it with \
+             `plimsoll topic create`, and import the lines of that partition into it"
+        ));
+    }
+    error.into()
 }
 
 struct Import {

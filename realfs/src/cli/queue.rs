@@ -176,7 +176,7 @@ fn pending(PendingArgs { group, paging }: &PendingArgs) -> Result<(), Failure> {
         if !paging.shown.wide {
             columns[PENDING.len() - 1].2 = |message| text(message.error.as_deref().map(brief));
         }
-        paging.print(out, &columns, &logs, |log, from, max| pending_in(client, log, group, from, max))
+        paging.print(out, group, &columns, &logs, |log, from, max| pending_in(client, log, group, from, max))
     })
 }
 
@@ -255,7 +255,8 @@ fn steal(args: &StealArgs) -> Result<usize, Failure> {
                 jobs.push((log.name.clone(), MessageName { partition, offset: message.offset }));
             }
             Ok(())
-        })?;
+        })
+        .map_err(|failure| paging::name_topic(failure, &args.at.topic, &args.group, &logs))?;
     }
     for (log, job) in jobs {
         match client.steal(Some(&log), &args.group, job.offset) {

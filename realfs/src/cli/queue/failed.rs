@@ -125,7 +125,7 @@ pub(super) fn list(ListArgs { filter, paging }: &ListArgs) -> Result<(), Failure
         }
         let logs: Vec<Log> =
             sources.iter().map(|source| Log { name: source.name.clone(), partition: source.partition }).collect();
-        paging.print(out, &columns, &logs, |log, from, max| {
+        paging.print(out, filter.group.as_deref().unwrap_or("*"), &columns, &logs, |log, from, max| {
             let source = sources.iter().find(|source| source.name == log.name).expect("each log is of a source");
             let mut letters = source.failed(client, &filter.which(), from, max)?;
             if !paging.shown.json {

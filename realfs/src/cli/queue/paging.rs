@@ -51,6 +51,7 @@ impl Paging {
     pub(super) fn print<T: Entry>(
         &self,
         out: &mut dyn Write,
+        queue: &str,
         columns: &[Column<T>],
         logs: &[Log],
         page: impl FnMut(&Log, u64, u64) -> Result<Vec<T>, Error>,
@@ -67,11 +68,22 @@ impl Paging {
             object["job"] = entry.job().map(|job| job.to_string()).into();
             let before = if std::mem::take(&mut is_empty) { '[' } else { ',' };
             Ok(write!(out, "{before}{}", escape::json(&object))?)
-        })?;
+        })
+        .map_err(|failure| name_topic(failure, &self.at.topic, queue, logs))?;
         match self.shown.json {
             true => Ok(writeln!(out, "{}", if is_empty { "[]" } else { "]" })?),
             false => Ok(Table::of(columns, &rows, self.shown.wide).print(out)?),
         }
+    }
+}
+
+/// If no partition has the queue, the broker's error names only the last one that was asked.
+pub(super) fn name_topic(failure: Failure, topic: &str, queue: &str, logs: &[Log]) -> Failure {
+    match failure {
+        Failure::Client(error) if error.is(Code::NoGroup) && logs.len() > 1 => Failure::Refused(format!(
+            "NO_GROUP topic {topic} has no work queue {queue}; `plimsoll queue list` shows those that there are"
+        )),
+        failure => failure,
     }
 }
 

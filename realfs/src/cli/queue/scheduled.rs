@@ -70,7 +70,7 @@ pub(super) fn list(ListArgs { group, paging }: &ListArgs) -> Result<(), Failure>
         if needs_positions(&paging.at.topic, &logs) {
             columns[0] = job_column();
         }
-        paging.print(out, &columns, &logs, |log, from, max| {
+        paging.print(out, group, &columns, &logs, |log, from, max| {
             let mut page = client.scheduled(Some(&log.name), group, from, max)?;
             for message in &mut page {
                 message.partition = log.partition;
