@@ -204,8 +204,8 @@ fn list_source<E>(
     }
 }
 
-/// Does the deed to each letter that is wanted, and tells its fate. `connect` makes another connection to the same broker,
-/// on which partitions are not enabled.
+/// Does the deed to each letter that is wanted, and tells its fate. `connect` makes another connection to the same
+/// broker, on which partitions are not enabled.
 pub(crate) fn work<E>(
     deed: Deed,
     connect: &mut dyn FnMut() -> Result<Client, Error>,

@@ -88,7 +88,8 @@ pub(crate) struct Args {
     at: Place,
 }
 
-/// The broker doesn't wait for new messages when it is asked without a group. So with --follow it is asked again after this pause.
+/// The broker doesn't wait for new messages when it is asked without a group. So with --follow it is asked again after
+/// this pause.
 const POLL_PAUSE: Duration = Duration::from_millis(200);
 /// How long a request waits with --follow. A broker that hangs is noticed only after this and the timeout for a reply.
 const FOLLOW_WAIT: Duration = Duration::from_secs(5);

@@ -41,8 +41,8 @@ Examples:
   plimsoll export --topic a | plimsoll import --topic b
   echo '{\"key\":\"17\",\"value\":\"paid\"}' | plimsoll import --topic orders
 
-The messages get new offsets, each in the partition of its key. Key, headers and value stay as they are. The time of a message is kept as the time that its publisher \
-chose (`sent`), unless it has such a time.
+The messages get new offsets, each in the partition of its key. Key, headers and value stay as they are. The time of \
+a message is kept as the time that its publisher chose (`sent`), unless it has such a time.
 
 If an import was interrupted, run it again: messages that the topic has already are left out. They are found by the log and the \
 offset in each line, and compared with it. A line without these two is published each time. Run one import into a topic at a time.

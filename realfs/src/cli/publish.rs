@@ -48,7 +48,8 @@ Examples:
 
 If the first argument begins with @, it names the topic. To publish a message that begins with @, use --topic.
 
-For a topic with several partitions the summary has positions: 2:17 is offset 17 of partition 2. `queue cancel` takes them.
+For a topic with several partitions the summary has positions: 2:17 is offset 17 of partition 2. `queue cancel` \
+takes them.
 
 Lines may end with LF, CRLF or CR. A UTF-8 byte order mark is dropped, and UTF-16 is refused, or named in a warning if it may be binary \
 data; --raw and --whole keep the exact bytes. Empty lines are skipped and counted.
@@ -95,7 +96,8 @@ pub(crate) struct Args {
     id: Option<String>,
     /// Publish batches of this many messages. The broker stores all messages of a batch or none. A batch has fewer messages if the input
     /// pauses or ends, or if it would be larger than the broker's limit
-    #[arg(long, value_name = "N", conflicts_with_all = ["headers", "whole"], value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "N", conflicts_with_all = ["headers", "whole"])]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     batch: Option<u32>,
     /// How many messages (or batches) are sent before the first reply has come. With 1 they keep their order even if a full queue refuses some
     #[arg(long, value_name = "N", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]

@@ -34,8 +34,8 @@ Examples:
 Keys: up and down choose a topic, page up and page down scroll its groups and work queues, q leaves.
 
 In the column `log`, the part to the left of the line │ is durable: it survives a power loss. ▒ is written, ░ is only in memory. \
-`oldest` is the age of the first message that is still there, or that a group or work queue has not done yet. Each row has \
-the sums of all partitions.
+`oldest` is the age of the first message that is still there, or that a group or work queue has not done yet. Each \
+row has the sums of all partitions.
 
 If the output is not a terminal, one picture is printed as text, as with --once.
 

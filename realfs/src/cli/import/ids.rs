@@ -34,7 +34,8 @@ impl Origin {
 /// A run does not cross a multiple of this sequence. That bounds the search, though an id can be in several runs.
 const BLOCK: u32 = 256;
 
-/// The positions of messages by their ids. Consecutive sequences at consecutive offsets are one run, which takes one entry.
+/// The positions of messages by their ids. Consecutive sequences at consecutive offsets are one run, which takes one
+/// entry.
 #[derive(Default, Debug)]
 pub(super) struct Index {
     /// The length of each run, by its first id and position.

@@ -6,8 +6,8 @@
 //! 2. Under the id that an import gives it.
 //! 3. Under its producer's id, again only in this very log: the producer got no reply, and repeated it to the new broker.
 //!
-//! The broker chooses the partition of each message. Earlier imports are looked for in all partitions, because the topic
-//! may have grown since.
+//! The broker chooses the partition of each message. Earlier imports are looked for in all partitions, because the
+//! topic may have grown since.
 
 use super::super::failure::Failure;
 use super::super::positions::Ranges;
@@ -58,15 +58,18 @@ pub(super) struct Topic {
     input_ends: BTreeMap<u32, u64>,
     imported: Index,
     variant_max: u8,
-    /// For each log: the time of the oldest line that `imported` can answer for, and where the search began in each partition.
+    /// For each log: the time of the oldest line that `imported` can answer for, and where the search began in each
+    /// partition.
     searched: BTreeMap<u64, (Option<i64>, Vec<u64>)>,
     /// The ids that producers have used since the takeover.
     repeated: Index,
-    /// For each partition: the lowest offset of a line that `repeated` can answer for, and the offset at which the search began.
+    /// For each partition: the lowest offset of a line that `repeated` can answer for, and the offset at which the
+    /// search began.
     searched_repeated: Vec<(u64, u64)>,
     /// The positions of repeated publishes, each with the old position of the one line that it stands for.
     matched: BTreeMap<Position, Position>,
-    /// The position and the time of the last such line, and those of its repetition. Only the first message of a batch has the id.
+    /// The position and the time of the last such line, and those of its repetition. Only the first message of a batch
+    /// has the id.
     batch: Option<[(Position, Option<i64>); 2]>,
     in_flight: BTreeMap<u64, InFlight>,
     origins_in_flight: BTreeSet<Origin>,

@@ -12,10 +12,11 @@ use std::collections::BTreeMap;
 /// List the work queues of a topic, and how many messages are in which state
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-ready: can be reserved now. reserved: a consumer has them. delayed: given back, and can be reserved later. dying: being moved to the dead \
-letters. waiting: how many consumers wait for a message. If there are any: scheduled, published for later and not due; blocked, behind \
-another message of their key. --wide adds: confirmed, all below this offset are done; next, the first offset \
-that was never reserved; damaged, messages that can't be read; journal, its size in bytes.
+ready: can be reserved now. reserved: a consumer has them. delayed: given back, and can be reserved later. \
+dying: being moved to the dead letters. waiting: how many consumers wait for a message. If there are any: \
+scheduled, published for later and not due; blocked, behind another message of their key. --wide adds: confirmed, \
+all below this offset are done; next, the first offset that was never reserved; damaged, messages that \
+can't be read; journal, its size in bytes.
 
 A row has the sums of all partitions, and says `paused` if one of them is. --json has an object for each partition.")]
 pub(super) struct Args {

@@ -29,7 +29,7 @@ use std::time::{Duration, Instant};
 #[command(after_help = "\
 Examples:
   plimsoll queue work mails --exec ./send-mail
-  plimsoll queue work thumbnails --topic pictures --exec 'convert - -resize 200 \"thumbs/$PLIMSOLL_POSITION.png\"' --jobs 4
+  plimsoll queue work thumbnails @pictures --exec 'convert - -resize 200 \"thumbs/$PLIMSOLL_POSITION.png\"' --jobs 4
   plimsoll queue work mails --exec ./send-mail --wait 0s     # until there is nothing left to do
 
 The command is run by `sh -c`, with the message on its standard input, and PLIMSOLL_TOPIC, PLIMSOLL_GROUP, PLIMSOLL_OFFSET, \
