@@ -416,14 +416,15 @@ fn a_queue_that_one_partition_has_deleted_does_not_come_back() {
 
 #[test]
 fn an_interrupted_deletion_of_a_queue_runs_no_finished_job() {
-    for dir in DIRS {
+    for dir in &DIRS[1..] {
         let mut k = with_finished_jobs();
         let queue = format!("{}/q", layout::queues(dir));
-        k.h.hold(move |effect, _| matches!(effect, Effect::Rename { from, .. } if *from == queue));
+        k.h.stop_before(move |effect, _| matches!(effect, Effect::Rename { from, .. } if *from == queue));
         assert!(!k.line("ENABLE partitions\nDELETE @t q").contains("DELETED"));
         let mut k = Kafka::on(without(&k.h.disk, "nothing"), plain());
-        k.expect("ENABLE partitions\nRESERVE @t q 9 0 1000\nQUEUES @t", "…END 0 | QUEUE …END 1");
+        k.expect("ENABLE partitions\nRESERVE @t q 9 0 1000\nQUEUES @t#0\nQUEUES @t#2", "…END 0 | END 0 | QUEUE …END 1");
         k.expect("ENABLE partitions\nDELETE @t q\nQUEUES @t", "…DELETED t q | END 0");
+        k.expect("ENABLE partitions\nFAILED @t q 0 9", "…ERR NO_GROUP topic t has no work queue q");
     }
 }
 

@@ -153,6 +153,9 @@ impl Failed {
                 Err(error) => failure = failure.or(Some(error)),
             }
         }
+        if let Some(error) = no_group.as_mut().filter(|_| partitions.len() > 1) {
+            error.sentence = format!("topic {} has no work queue {}", name_of(&self.topic), self.group);
+        }
         failure.or(no_group.filter(|_| !has_group)).map_or(Ok(list), Err)
     }
 
