@@ -13,7 +13,9 @@ use crate::log::create::new_log_id;
 use crate::log::defaults;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partition, Partitions, leader_epoch};
-use crate::protocol::{Ask, Awaited, Belief, Cluster, GroupAsk, Place, Refusal, Request, Told, TopicView, name_of};
+use crate::protocol::{
+    Awaited, Cluster, Command, CommandResult, ExpectedLeader, GroupCommand, Place, Refusal, Request, TopicView, name_of,
+};
 use crate::session::{audit_kafka_group, audit_request};
 use crate::units::Offset;
 use alloc::format;
@@ -31,48 +33,50 @@ pub(super) struct Calls<'a> {
 }
 
 impl Calls<'_> {
-    pub(super) fn run(self, op: &Operation, ask: &Ask) -> HandlerResult {
+    pub(super) fn run(self, op: &Operation, ask: &Command) -> HandlerResult {
         let Calls { cx, partitions, catalogue, coordinator } = self;
         match ask {
-            Ask::Topics(names) => Ok(Outcome::told(Told::Cluster(cluster(cx, partitions, op, names.as_deref())))),
-            Ask::Partitioned(_) => unreachable!("routing resolves it"),
-            Ask::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::told(Told::Done)),
-            Ask::Contents { topic, with_queues } => {
-                Ok(Outcome::told(Told::Contents(partitions.find(topic)?.contents(cx, *with_queues))))
+            Command::Topics(names) => {
+                Ok(Outcome::told(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
             }
-            Ask::Producer => {
+            Command::Partitioned(_) => unreachable!("routing resolves it"),
+            Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::told(CommandResult::Done)),
+            Command::Contents { topic, with_queues } => {
+                Ok(Outcome::told(CommandResult::Contents(partitions.find(topic)?.contents(cx, *with_queues))))
+            }
+            Command::Producer => {
                 let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
-                Ok(Outcome::told(Told::Producer(random as u64)))
+                Ok(Outcome::told(CommandResult::Producer(random as u64)))
             }
-            Ask::May(..) => Ok(Outcome::told(Told::Done)),
-            Ask::Republish(publish) => {
+            Command::May(..) => Ok(Outcome::told(CommandResult::Done)),
+            Command::Republish(publish) => {
                 let name = name_of(&publish.topic);
                 let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
                 let (id, published) = (partition.id(), partition.publish(cx, op, publish));
                 published.or_else(|why| not_published(cx, partitions, id, why))
             }
-            Ask::Append(place, batch, _) => {
+            Command::Append(place, batch, _) => {
                 cx.can_reach(batch.level)?;
                 let partition = partitions.at(place)?;
                 let (id, appended) = (partition.id(), partition.append(cx, op, batch));
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
-            Ask::Slice { place, belief, offset, bytes_max } => match outdated(cx, partitions, place, *belief)? {
-                Some(refusal) => Ok(Outcome::told(Told::Refused(refusal))),
+            Command::Slice { place, belief, offset, bytes_max } => match outdated(cx, partitions, place, *belief)? {
+                Some(refusal) => Ok(Outcome::told(CommandResult::Refused(refusal))),
                 None => partitions.at(place)?.slice(cx, op, Offset(*offset), *bytes_max),
             },
-            Ask::Locate { place, belief, sought } => match outdated(cx, partitions, place, *belief)? {
-                Some(refusal) => Ok(Outcome::told(Told::Refused(refusal))),
+            Command::Locate { place, belief, sought } => match outdated(cx, partitions, place, *belief)? {
+                Some(refusal) => Ok(Outcome::told(CommandResult::Refused(refusal))),
                 None => partitions.at(place)?.seek_offset(cx, op, *sought),
             },
-            Ask::Await { places, wait_ms } => {
+            Command::Await { places, wait_ms } => {
                 cx.io.spend(places.len() as u64 * meter::TOPIC);
                 let cause = |(place, offset): &(Place, u64)| {
                     let partition = partitions.at(place).ok().filter(|it| it.log().start().0 <= *offset)?;
                     partition.cause_of(cx, &Awaited::Offset(*offset)).ok()?
                 };
                 Ok(match places.iter().map(cause).collect::<Option<Vec<Cause>>>() {
-                    None => Outcome::told(Told::Done),
+                    None => Outcome::told(CommandResult::Done),
                     // A client that has nothing to fetch must not ask again at once.
                     Some(causes) if causes.is_empty() => {
                         Outcome::no_messages(&cx.config, cx.now(), [Cause::Nothing], *wait_ms)
@@ -80,21 +84,21 @@ impl Calls<'_> {
                     Some(causes) => Outcome::no_messages(&cx.config, cx.now(), causes, *wait_ms),
                 })
             }
-            Ask::Purge(place, _) if &*place.topic == layout::KAFKA_COMMITS => Err(only_for_commits()),
-            Ask::Purge(place, before) => {
+            Command::Purge(place, _) if &*place.topic == layout::KAFKA_COMMITS => Err(only_for_commits()),
+            Command::Purge(place, before) => {
                 let partition = partitions.at(place)?;
                 let before = before.unwrap_or(partition.log().visible().0);
                 let outcome = partition.purge(cx, op, Offset(before))?;
                 audit_request(cx, &op.caller, &Request::Purge { topic: Some(partition.full_name().into()), before });
                 Ok(outcome)
             }
-            Ask::Groups => coordinator.list(cx, partitions, op),
-            Ask::Group(_, GroupAsk::Commit(_, commits) | GroupAsk::Reset(commits))
+            Command::Groups => coordinator.list(cx, partitions, op),
+            Command::Group(_, GroupCommand::Commit(_, commits) | GroupCommand::Reset(commits))
                 if !commits.is_empty() && partitions.named(layout::KAFKA_COMMITS).is_none() =>
             {
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
-            Ask::Group(name, ask) => {
+            Command::Group(name, ask) => {
                 let outcome = coordinator.run(cx, partitions, op, name, ask).or_else(|why| {
                     let id = partitions.named(layout::KAFKA_COMMITS).map(Partition::id).unwrap_or_default();
                     not_published(cx, partitions, id, why)
@@ -129,7 +133,7 @@ fn outdated(
     cx: &Context,
     partitions: &Partitions,
     place: &Place,
-    belief: Belief,
+    belief: ExpectedLeader,
 ) -> Result<Option<Refusal>, RequestError> {
     if belief.topic_id.is_some() && belief.topic_id != Some(id_of(partitions.topic(&place.topic)?)) {
         return Ok(Some(Refusal::OtherTopicId));

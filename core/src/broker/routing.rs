@@ -16,7 +16,7 @@ use crate::format::{layout, names};
 use crate::log::admit::only_for_commits;
 use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, Wait};
 use crate::partition::{no_topic, several};
-use crate::protocol::{Ask, Hello, Label, Level, Place, Publish, Reply, Request, Ticket, Transaction, name_of};
+use crate::protocol::{Command, Hello, Label, Level, Place, Publish, Reply, Request, Ticket, Transaction, name_of};
 use crate::session::audit_request;
 use crate::settings::{Setting, Settings};
 use crate::topic::Topic;
@@ -175,21 +175,21 @@ impl Broker {
         published.or_else(|why| not_published(cx, partitions, id, why))
     }
 
-    fn call(&mut self, op: &Operation, ask: &Ask) -> HandlerResult {
-        if let Ask::Partitioned(request) = ask {
+    fn call(&mut self, op: &Operation, ask: &Command) -> HandlerResult {
+        if let Command::Partitioned(request) = ask {
             return match partitioned::resolve(&mut self.cx, &mut self.partitions, op, request)? {
                 Resolved::Outcome(outcome) => Ok(outcome),
                 Resolved::Request(request) => self.route_and_audit(op, &request),
             };
         }
-        if let Ask::Ensure(topic) = ask
+        if let Command::Ensure(topic) = ask
             && self.partitions.named(topic).is_none()
             && self.partitions.topics().named(topic).is_none()
             && let Some(creation) = self.auto_create(op, topic, Settings::NONE)
         {
             return creation;
         }
-        if let Ask::Append(place, batch, wait_ms) = ask
+        if let Command::Append(place, batch, wait_ms) = ask
             && self.lacks_copies_for(place, batch)?
         {
             let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \

@@ -12,7 +12,9 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::log::create::new_log_id;
 use crate::operation::Operation;
-use crate::protocol::{GroupState, GroupView, JoinGroup as Join, MemberView, Refusal, Reply, Ticket, Told, Who};
+use crate::protocol::{
+    CommandResult, GroupState, GroupView, JoinGroup as Join, MemberView, Refusal, Reply, Ticket, Who,
+};
 use crate::units::Instant;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -25,7 +27,7 @@ const MEMBER_BYTES: usize = 512;
 const GROUP_BYTES: u64 = 4096;
 
 /// The result of an operation. `None`: it goes to the outbox later.
-pub(super) type Answer = Result<Option<Told>, Refusal>;
+pub(super) type Answer = Result<Option<CommandResult>, Refusal>;
 
 /// See the module.
 #[derive(Default)]
@@ -63,7 +65,7 @@ impl Member {
         self.expires = cx.now().after_ms(self.join.session_ms);
     }
 
-    fn answer(&mut self, cx: &mut Context, told: impl FnOnce(&Member) -> Told) {
+    fn answer(&mut self, cx: &mut Context, told: impl FnOnce(&Member) -> CommandResult) {
         if let Some(operation) = self.waiting.take() {
             self.heard(cx);
             cx.outbox.answer(operation, Reply::told(told(self)));
@@ -153,7 +155,9 @@ impl Group {
         let mut member = Member { join: join.clone(), host, assignment: Bytes::new(), waiting: None, expires };
         let (leader, mut goes_on) = (self.leader.clone(), false);
         if let Some((before, mut old)) = before.and_then(|id| self.members.remove_entry(&id)) {
-            old.answer(cx, |_| Told::Refused(if is_new { Refusal::FencedInstance } else { Refusal::Rebalancing }));
+            old.answer(cx, |_| {
+                CommandResult::Refused(if is_new { Refusal::FencedInstance } else { Refusal::Rebalancing })
+            });
             let is_same = old.join.protocols == join.protocols;
             goes_on = match self.state {
                 // A leader that was away when a partition was created takes it for assigned.
@@ -177,7 +181,7 @@ impl Group {
             // An older client does not learn that it is the leader again. It would assign, and nobody would get that.
             let skips_assignment = is_new && id == self.leader && join.can_skip_assignment;
             let leader = if skips_assignment { id.clone() } else { leader };
-            return Ok(Some(Told::Group(GroupView {
+            return Ok(Some(CommandResult::Group(GroupView {
                 member: id.clone(),
                 leader: leader.clone(),
                 skips_assignment,
@@ -221,7 +225,9 @@ impl Group {
     /// Step 1, unless it has begun.
     fn prepare(&mut self, cx: &mut Context, least_ms: u64) {
         if self.state != GroupState::Preparing {
-            self.members.values_mut().for_each(|member| member.answer(cx, |_| Told::Refused(Refusal::Rebalancing)));
+            self.members
+                .values_mut()
+                .for_each(|member| member.answer(cx, |_| CommandResult::Refused(Refusal::Rebalancing)));
             self.state = GroupState::Preparing;
             self.until = Some(cx.now().after_ms(self.rebalance_ms().max(least_ms)));
         }
@@ -252,7 +258,7 @@ impl Group {
         let views = [self.view(false), self.view(true)];
         for (id, member) in &mut self.members {
             member.answer(cx, |_| {
-                Told::Group(GroupView { member: id.clone(), ..views[usize::from(*id == self.leader)].clone() })
+                CommandResult::Group(GroupView { member: id.clone(), ..views[usize::from(*id == self.leader)].clone() })
             });
         }
     }
@@ -292,7 +298,7 @@ impl Group {
         assignments: &[(String, Bytes)],
     ) -> Answer {
         let (state, kind, protocol) = (self.state, String::from(self.kind()), self.protocol.clone());
-        let told = |member: &Member| Told::Assignment {
+        let told = |member: &Member| CommandResult::Assignment {
             kind: kind.clone(),
             protocol: protocol.clone(),
             assignment: member.assignment.clone(),
@@ -300,7 +306,7 @@ impl Group {
         let member = self.current(cx, who)?;
         match state {
             GroupState::Stable => return Ok(Some(told(member))),
-            GroupState::Completing => member.answer(cx, |_| Told::Refused(Refusal::Rebalancing)),
+            GroupState::Completing => member.answer(cx, |_| CommandResult::Refused(Refusal::Rebalancing)),
             _ => return Err(Refusal::Rebalancing),
         }
         member.waiting = Some(operation);
@@ -321,7 +327,7 @@ impl Group {
 
     pub(super) fn heartbeat(&mut self, cx: &Context, who: &Who) -> Answer {
         self.current(cx, who)?;
-        if self.state == GroupState::Preparing { Err(Refusal::Rebalancing) } else { Ok(Some(Told::Done)) }
+        if self.state == GroupState::Preparing { Err(Refusal::Rebalancing) } else { Ok(Some(CommandResult::Done)) }
     }
 
     /// Members commit until they join again. A client that is no member can commit only for a group that has none.
@@ -337,15 +343,15 @@ impl Group {
     pub(super) fn leave(&mut self, cx: &mut Context, who: &Who) -> Answer {
         if self.expected.remove(&who.member).is_some() {
             self.complete_if_joined(cx);
-            return Ok(Some(Told::Done));
+            return Ok(Some(CommandResult::Done));
         }
         let named = who.instance.as_deref().filter(|_| who.member.is_empty()).and_then(|instance| self.id_of(instance));
         let who = Who { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
-        self.member(&who)?.answer(cx, |_| Told::Refused(Refusal::UnknownMember));
+        self.member(&who)?.answer(cx, |_| CommandResult::Refused(Refusal::UnknownMember));
         self.members.remove(&who.member);
         self.prepare(cx, 0);
         self.complete_if_joined(cx);
-        Ok(Some(Told::Done))
+        Ok(Some(CommandResult::Done))
     }
 
     /// Removes those whose time is over.

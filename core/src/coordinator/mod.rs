@@ -29,7 +29,7 @@ use crate::format::group_commit::shown_name;
 use crate::io::{LogKey, TaskId};
 use crate::operation::{HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partitions};
-use crate::protocol::{GroupAsk, GroupState, GroupView, Refusal, Told};
+use crate::protocol::{CommandResult, GroupCommand, GroupState, GroupView, Refusal};
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
@@ -124,14 +124,14 @@ impl Coordinator {
         partitions: &mut Partitions,
         op: &Operation,
         name: &Arc<str>,
-        ask: &GroupAsk,
+        ask: &GroupCommand,
     ) -> Result<Outcome, NotPublished> {
-        let refused = |refusal| Ok(Outcome::told(Told::Refused(refusal)));
+        let refused = |refusal| Ok(Outcome::told(CommandResult::Refused(refusal)));
         if !self.load.is_done(partitions).map_err(NotPublished::Refused)? {
             return refused(Refusal::Loading);
         }
         let result = match ask {
-            GroupAsk::Join(join) => {
+            GroupCommand::Join(join) => {
                 if !self.groups.get(name).is_some_and(|(group, ..)| group.stays_as_large(join)) {
                     cx.memory.check(Use::State).map_err(NotPublished::Refused)?;
                 }
@@ -139,7 +139,7 @@ impl Coordinator {
                 let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
                 self.change(cx, partitions, name, |group, cx| group.join(cx, op, join, newest_ms))
             }
-            GroupAsk::Sync { who, kind, protocol, assignments, topics } => {
+            GroupCommand::Sync { who, kind, protocol, assignments, topics } => {
                 let assigns = self.groups.get(name).is_some_and(|(group, ..)| group.awaits_partitions_from(who));
                 let synced = self.change(cx, partitions, name, |group, cx| {
                     group.check_protocol(who, kind.as_deref(), protocol.as_deref())?;
@@ -152,24 +152,26 @@ impl Coordinator {
                 }
                 synced
             }
-            GroupAsk::Heartbeat(who) => self.change(cx, partitions, name, |group, cx| group.heartbeat(cx, who)),
-            GroupAsk::Leave(who) => self.change(cx, partitions, name, |group, cx| group.leave(cx, who)),
-            GroupAsk::Describe => Ok(Some(Told::Group(self.describe(name)))),
-            GroupAsk::Report(topic) => {
+            GroupCommand::Heartbeat(who) => self.change(cx, partitions, name, |group, cx| group.heartbeat(cx, who)),
+            GroupCommand::Leave(who) => self.change(cx, partitions, name, |group, cx| group.leave(cx, who)),
+            GroupCommand::Describe => Ok(Some(CommandResult::Group(self.describe(name)))),
+            GroupCommand::Report(topic) => {
                 let offsets = self.store.offsets(cx, partitions, op, name, topic.as_ref());
-                Ok(Some(Told::GroupReport(self.describe(name), offsets)))
+                Ok(Some(CommandResult::GroupReport(self.describe(name), offsets)))
             }
-            GroupAsk::Commit(who, commits) => {
+            GroupCommand::Commit(who, commits) => {
                 match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who)) {
                     Ok(()) => return self.store.commit(cx, partitions, op, name, commits),
                     Err(refusal) => Err(refusal),
                 }
             }
-            GroupAsk::Settle => return Ok(self.store.settle(cx, op)),
-            GroupAsk::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
-            GroupAsk::Forget(_) | GroupAsk::Reset(_) if self.groups.contains_key(name) => Err(Refusal::HasMembers),
-            GroupAsk::Reset(commits) => return self.store.commit(cx, partitions, op, name, commits),
-            GroupAsk::Forget(places) => return self.store.forget(cx, partitions, op, name, places.as_deref()),
+            GroupCommand::Settle => return Ok(self.store.settle(cx, op)),
+            GroupCommand::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
+            GroupCommand::Forget(_) | GroupCommand::Reset(_) if self.groups.contains_key(name) => {
+                Err(Refusal::HasMembers)
+            }
+            GroupCommand::Reset(commits) => return self.store.commit(cx, partitions, op, name, commits),
+            GroupCommand::Forget(places) => return self.store.forget(cx, partitions, op, name, places.as_deref()),
         };
         result.map_or_else(refused, |told| Ok(told.map_or(Outcome::BLOCKING, Outcome::told)))
     }
@@ -185,7 +187,7 @@ impl Coordinator {
     /// All groups that have members or commits, as far as the client may see them.
     pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
         if !self.load.is_done(partitions)? {
-            return Ok(Outcome::told(Told::Refused(Refusal::Loading)));
+            return Ok(Outcome::told(CommandResult::Refused(Refusal::Loading)));
         }
         let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
         names.extend(self.store.index.groups().map(|name| &**name));
@@ -195,7 +197,7 @@ impl Coordinator {
             Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
             None => without_members(name),
         };
-        Ok(Outcome::told(Told::Groups(names.into_iter().map(view).collect())))
+        Ok(Outcome::told(CommandResult::Groups(names.into_iter().map(view).collect())))
     }
 
     /// Calls `change` with a group, which may be new, and then counts it again.

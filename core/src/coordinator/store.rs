@@ -28,7 +28,9 @@ use crate::log::LogHandle;
 use crate::log::commit::Answer;
 use crate::operation::{Cause, Operation, Outcome, Output};
 use crate::partition::{NotPublished, Partition, Partitions};
-use crate::protocol::{AssignedPartitions, Commit, Content, GroupOffset, Level, Place, Publish, Refusal, Reply, Told};
+use crate::protocol::{
+    AssignedPartitions, CommandResult, Commit, Content, GroupOffset, Level, Place, Publish, Refusal, Reply,
+};
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
@@ -90,8 +92,8 @@ impl Store {
 
     /// Answers when the commits that were made so far are durable. So the next owner of a partition gets the last one.
     pub(super) fn settle(&self, cx: &mut Context, op: &Operation) -> Outcome {
-        let Some((log, end, _)) = self.pending.back() else { return Outcome::told(Told::Done) };
-        cx.outbox.push(op.id, Output::Held(Reply::told(Told::Done)));
+        let Some((log, end, _)) = self.pending.back() else { return Outcome::told(CommandResult::Done) };
+        cx.outbox.push(op.id, Output::Held(Reply::told(CommandResult::Done)));
         log.wait(Level::Durable, *end - 1, op.id, Answer::Held);
         Outcome::Pending
     }
@@ -166,7 +168,7 @@ impl Store {
         places: Option<&[Place]>,
     ) -> Result<Outcome, NotPublished> {
         if self.index.active_ms(group).is_none() {
-            return Ok(Outcome::told(Told::Refused(Refusal::NoGroup)));
+            return Ok(Outcome::told(CommandResult::Refused(Refusal::NoGroup)));
         }
         let places: Option<BTreeSet<&Place>> = places.map(BTreeSet::from_iter);
         let topics: Option<BTreeSet<&str>> = places.as_ref().map(|all| all.iter().map(|it| &*it.topic).collect());
@@ -199,7 +201,7 @@ impl Store {
         partitions: &mut Partitions,
         op: &Operation,
         group: &Arc<str>,
-    ) -> Told {
+    ) -> CommandResult {
         let may_see = |partitions: &Partitions, name: &str| {
             cx.allows(&op.caller, Right::Observe, partitions.topics().topic_of(name))
         };
@@ -221,7 +223,7 @@ impl Store {
         cx.io.spend(partitions.quarantined().len() as u64 * meter::TOPIC);
         let visible = partitions.quarantined().keys().filter(|folder| may_see(partitions, folder));
         let set_aside = visible.map(|folder| names::folder(&partitions.topics().address_of(folder)).into()).collect();
-        Told::Committed { commits, unreadable, set_aside }
+        CommandResult::Committed { commits, unreadable, set_aside }
     }
 
     /// When the newest partition was created among the topics that the group is known to read.
@@ -284,7 +286,7 @@ impl Store {
         CommitBatch { commits, batch }: CommitBatch,
     ) -> Result<Outcome, NotPublished> {
         if batch.count() == 0 {
-            return Ok(Outcome::told(Told::Done));
+            return Ok(Outcome::told(CommandResult::Done));
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let level = if cx.has_copies { Level::Replicated } else { Level::Durable };

@@ -16,7 +16,7 @@ pub(crate) use waiters::{Cause, Waiters};
 
 use crate::config::Config;
 use crate::error::{RequestError, RequestErrorV2};
-use crate::protocol::{Reply, Request, Ticket, Told};
+use crate::protocol::{CommandResult, Reply, Request, Ticket};
 use crate::units::Instant;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -72,7 +72,7 @@ impl Outcome {
     /// [`Outcome::Blocking`] with a small reply.
     pub(crate) const BLOCKING: Outcome = Outcome::Blocking { reply_bytes: 0 };
 
-    pub(crate) fn told(told: Told) -> Outcome {
+    pub(crate) fn told(told: CommandResult) -> Outcome {
         Outcome::Done(Reply::told(told))
     }
 

@@ -8,7 +8,7 @@ use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::read::{self, Wanted};
 use crate::log::sent;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{Content, Level, Messages, Publish, Slice, Sought, Told};
+use crate::protocol::{CommandResult, Content, Level, Messages, OffsetQuery, Publish, Slice};
 use crate::units::Offset;
 
 /// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
@@ -17,7 +17,7 @@ pub(crate) fn leader_epoch(cx: &Context) -> u32 {
 }
 
 impl Partition {
-    /// See [`Ask::Append`](crate::protocol::Ask::Append).
+    /// See [`Command::Append`](crate::protocol::Command::Append).
     pub(crate) fn append(
         &mut self,
         cx: &mut Context,
@@ -26,7 +26,7 @@ impl Partition {
     ) -> Result<Outcome, NotPublished> {
         let refusal = self.log().borrow().out_of_order(batch);
         if let Some(refusal) = refusal {
-            return Ok(Outcome::told(Told::Refused(refusal)));
+            return Ok(Outcome::told(CommandResult::Refused(refusal)));
         }
         let outcome = publish::publish(cx, self.log(), op, batch, Sender::Patient(op.id.connection));
         if let Some((producer, _)) = batch.id {
@@ -62,7 +62,7 @@ impl Partition {
         }
     }
 
-    /// See [`Ask::Slice`](crate::protocol::Ask::Slice).
+    /// See [`Command::Slice`](crate::protocol::Command::Slice).
     pub(crate) fn slice(&mut self, cx: &mut Context, op: &Operation, offset: Offset, bytes_max: u64) -> HandlerResult {
         let (visible, reply_bytes_max) = (self.topic.visible(cx)?, cx.reply_bytes_max());
         self.topic.check_range(offset)?;
@@ -76,7 +76,7 @@ impl Partition {
             delivered: self.commits.delivered.clone(),
         };
         if offset >= visible || bytes_max == 0 {
-            return Ok(Outcome::told(Told::Slice(slice)));
+            return Ok(Outcome::told(CommandResult::Slice(slice)));
         }
         let bytes_max = bytes_max.min(reply_bytes_max);
         let wanted =
@@ -96,7 +96,7 @@ impl Partition {
             delivered.messages.gaps().for_each(|gap| highest.note(gap));
             last_gap.set(highest);
             slice.messages = delivered.messages;
-            delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(Told::Slice(slice)), Err)
+            delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(CommandResult::Slice(slice)), Err)
         });
         Ok(Outcome::Blocking { reply_bytes: bytes_max })
     }
@@ -109,23 +109,26 @@ impl Partition {
         Some(history.first_offset_after(&self.toml().log_id, epoch.into()).unwrap_or(0))
     }
 
-    /// See [`Ask::Locate`](crate::protocol::Ask::Locate).
-    pub(crate) fn seek_offset(&mut self, cx: &mut Context, op: &Operation, sought: Sought) -> HandlerResult {
+    /// See [`Command::Locate`](crate::protocol::Command::Locate).
+    pub(crate) fn seek_offset(&mut self, cx: &mut Context, op: &Operation, sought: OffsetQuery) -> HandlerResult {
         let (visible, leader_epoch) = (self.topic.visible(cx)?, leader_epoch(cx));
-        let at = |offset| Ok(Outcome::told(Told::Located { offset: Some(offset), time_ms: None, leader_epoch }));
+        let at =
+            |offset| Ok(Outcome::told(CommandResult::Located { offset: Some(offset), time_ms: None, leader_epoch }));
         let time_ms = match sought {
-            Sought::Start => return at(self.log().start().0),
-            Sought::End => return at(visible.max(self.log().start()).0),
-            Sought::EndOfEpoch(epoch) => return at(self.end_of_epoch(cx, epoch).unwrap_or(self.log().durable().0)),
-            Sought::Time(time_ms) => Some(time_ms),
-            Sought::Latest => None,
+            OffsetQuery::Start => return at(self.log().start().0),
+            OffsetQuery::End => return at(visible.max(self.log().start()).0),
+            OffsetQuery::EndOfEpoch(epoch) => {
+                return at(self.end_of_epoch(cx, epoch).unwrap_or(self.log().durable().0));
+            }
+            OffsetQuery::Time(time_ms) => Some(time_ms),
+            OffsetQuery::Latest => None,
         };
         let (log, times, caller) = (self.log().clone(), self.reads.sent_times.clone(), op.caller.clone());
         self.reads.answer_with(cx, &self.topic, op, |io| async move {
             let is_wanted = || caller.is_connected();
             let search = sent::Search { io, log: log.shared(), times, limit: visible.0, is_wanted: &is_wanted };
             let found = search.find(time_ms).await?;
-            Ok(Told::Located { offset: found.map(|it| it.0), time_ms: found.map(|it| it.1), leader_epoch })
+            Ok(CommandResult::Located { offset: found.map(|it| it.0), time_ms: found.map(|it| it.1), leader_epoch })
         });
         Ok(Outcome::Blocking { reply_bytes: sent::READ_BYTES })
     }

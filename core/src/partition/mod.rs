@@ -439,7 +439,7 @@ impl Partition {
         self.queues.by_name().map(|queue| (queue.status(cx, &self.topic), queue.dead_letters()))
     }
 
-    /// See [`Ask::Contents`](crate::protocol::Ask::Contents).
+    /// See [`Command::Contents`](crate::protocol::Command::Contents).
     pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> Contents {
         let queues = with_queues.then(|| self.queues.by_name()).into_iter().flatten();
         Contents {

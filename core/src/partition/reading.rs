@@ -10,7 +10,7 @@ use crate::log::LogHandle;
 use crate::log::read::{self, Hint, Wanted};
 use crate::log::sent::Times;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{Messages, Reply, Ticket, Told, TopicRef, TopicStatus, name_of};
+use crate::protocol::{CommandResult, Messages, Reply, Ticket, TopicRef, TopicStatus, name_of};
 use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
@@ -102,7 +102,7 @@ impl Reads {
     /// Runs a read whose result answers a call.
     pub(super) fn answer_with<F>(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, read: impl FnOnce(Io) -> F)
     where
-        F: Future<Output = Result<Told, RequestError>> + 'static,
+        F: Future<Output = Result<CommandResult, RequestError>> + 'static,
     {
         self.spawn(cx, topic, op, |io| {
             let read = read(io);

@@ -11,7 +11,7 @@ use crate::format::topic_file::{PartitionOf, TopicTomlV2};
 use crate::io::{Home, Io, TaskId};
 use crate::log::{SharedLog, Trouble, clean, defaults, files};
 use crate::operation::Outcome;
-use crate::protocol::{Level, Reply, Ticket, Told};
+use crate::protocol::{CommandResult, Level, Reply, Ticket};
 use crate::settings::{Change, Setting, SettingV2, Settings, all_effective};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -171,7 +171,9 @@ pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<Re
 
 /// The reply to SETTINGS.
 pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
-    Reply::told(Told::Settings(all_effective(topic.settings(), &defaults::of_topic(&topic.name, &cx.config)).into()))
+    Reply::told(CommandResult::Settings(
+        all_effective(topic.settings(), &defaults::of_topic(&topic.name, &cx.config)).into(),
+    ))
 }
 
 /// Fails if a topic of this name can't have these settings.

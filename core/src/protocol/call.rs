@@ -17,42 +17,42 @@ use core::sync::atomic::{AtomicU64, Ordering};
 
 /// A request that only the broker's own codecs make.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Call(Rc<Ask>);
+pub struct Call(Rc<Command>);
 
 /// A reply that only the broker's own codecs read, such as that to a [`Call`]. Like every reply, it can go to another
 /// thread.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Called(pub(crate) Box<Told>);
+pub struct Called(pub(crate) Box<CommandResult>);
 
 impl Call {
-    pub(crate) fn new(ask: Ask) -> Call {
+    pub(crate) fn new(ask: Command) -> Call {
         Call(Rc::new(ask))
     }
 
-    pub(crate) fn ask(&self) -> &Ask {
+    pub(crate) fn ask(&self) -> &Command {
         &self.0
     }
 
     /// The nearest verb of the line protocol, and the topic that it names.
     pub(crate) fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
         match self.ask() {
-            Ask::Topics(_) => ("TOPICS", None),
-            Ask::Partitioned(request) => request.verb_and_topic(),
-            Ask::Ensure(topic) => ("CREATE", Some(topic)),
-            Ask::Contents { topic, .. } => ("STATUS", Some(topic)),
-            Ask::Producer => ("PUB", None),
-            Ask::May(Right::Publish, topic) => ("PUB", Some(topic)),
-            Ask::May(_, topic) => ("ALTER", Some(topic)),
-            Ask::Append(place, ..) => ("PUB", Some(&place.topic)),
-            Ask::Republish(publish) => ("PUB", Some(name_of(&publish.topic))),
-            Ask::Slice { place, .. } => ("READ", Some(&place.topic)),
-            Ask::Await { places, .. } => ("READ", places.first().map(|(place, _)| &*place.topic)),
-            Ask::Locate { place, .. } => ("FIND", Some(&place.topic)),
-            Ask::Purge(place, _) => ("PURGE", Some(&place.topic)),
-            Ask::Group(_, GroupAsk::Report(_)) => ("KAFKAGROUPS", None),
-            Ask::Group(_, GroupAsk::Reset(_)) => ("KAFKARESET", None),
-            Ask::Group(_, GroupAsk::Forget(_)) => ("KAFKADELETE", None),
-            Ask::Groups | Ask::Group(..) => ("GROUP", None),
+            Command::Topics(_) => ("TOPICS", None),
+            Command::Partitioned(request) => request.verb_and_topic(),
+            Command::Ensure(topic) => ("CREATE", Some(topic)),
+            Command::Contents { topic, .. } => ("STATUS", Some(topic)),
+            Command::Producer => ("PUB", None),
+            Command::May(Right::Publish, topic) => ("PUB", Some(topic)),
+            Command::May(_, topic) => ("ALTER", Some(topic)),
+            Command::Append(place, ..) => ("PUB", Some(&place.topic)),
+            Command::Republish(publish) => ("PUB", Some(name_of(&publish.topic))),
+            Command::Slice { place, .. } => ("READ", Some(&place.topic)),
+            Command::Await { places, .. } => ("READ", places.first().map(|(place, _)| &*place.topic)),
+            Command::Locate { place, .. } => ("FIND", Some(&place.topic)),
+            Command::Purge(place, _) => ("PURGE", Some(&place.topic)),
+            Command::Group(_, GroupCommand::Report(_)) => ("KAFKAGROUPS", None),
+            Command::Group(_, GroupCommand::Reset(_)) => ("KAFKARESET", None),
+            Command::Group(_, GroupCommand::Forget(_)) => ("KAFKADELETE", None),
+            Command::Groups | Command::Group(..) => ("GROUP", None),
         }
     }
 }
@@ -67,14 +67,14 @@ pub(crate) struct Place {
 
 /// What a client believes of a partition. A request is refused if that is out of date.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Belief {
+pub(crate) struct ExpectedLeader {
     pub(crate) topic_id: Option<u128>,
     /// It grows with each start that may give an offset to another message: with copies, and from a restore on.
     pub(crate) leader_epoch: Option<u32>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Ask {
+pub(crate) enum Command {
     /// The topics with these escaped names, or all.
     Topics(Option<Vec<Arc<str>>>),
     Partitioned(TopicRequest),
@@ -98,7 +98,7 @@ pub(crate) enum Ask {
     /// The marks of a partition, and its messages from an offset on. There is at least one, unless `bytes_max` is 0.
     Slice {
         place: Place,
-        belief: Belief,
+        belief: ExpectedLeader,
         offset: u64,
         bytes_max: u64,
     },
@@ -109,18 +109,18 @@ pub(crate) enum Ask {
     },
     Locate {
         place: Place,
-        belief: Belief,
-        sought: Sought,
+        belief: ExpectedLeader,
+        sought: OffsetQuery,
     },
     /// Removes the messages below an offset. `None`: all that are visible.
     Purge(Place, Option<u64>),
     /// Lists the groups.
     Groups,
-    Group(Arc<str>, GroupAsk),
+    Group(Arc<str>, GroupCommand),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Sought {
+pub(crate) enum OffsetQuery {
     Start,
     End,
     /// The first message that was sent at this time or later.
@@ -132,7 +132,7 @@ pub(crate) enum Sought {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum GroupAsk {
+pub(crate) enum GroupCommand {
     Join(Join),
     /// The leader gives all assignments, and each member gets its own.
     Sync {
@@ -210,7 +210,7 @@ pub(crate) struct Commit {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Told {
+pub(crate) enum CommandResult {
     Done,
     Refused(Refusal),
     Cluster(Cluster),
@@ -267,9 +267,9 @@ pub(crate) struct QueueContents {
 impl Contents {
     /// Asks for them in a script.
     pub(super) async fn of(client: &Client, topic: &TopicRef, with_queues: bool) -> Result<Contents, RequestErrorV2> {
-        let ask = Ask::Contents { topic: name_of(topic).into(), with_queues };
+        let ask = Command::Contents { topic: name_of(topic).into(), with_queues };
         if let Reply::Called(called) = client.call(Request::Call(Call::new(ask))).await?
-            && let Told::Contents(contents) = *called.0
+            && let CommandResult::Contents(contents) = *called.0
         {
             return Ok(contents);
         }
@@ -279,13 +279,13 @@ impl Contents {
 
 impl From<TopicRequest> for Request {
     fn from(request: TopicRequest) -> Request {
-        Request::Call(Call::new(Ask::Partitioned(request)))
+        Request::Call(Call::new(Command::Partitioned(request)))
     }
 }
 
 impl From<TopicReply> for Reply {
     fn from(reply: TopicReply) -> Reply {
-        Reply::told(Told::Partitioned(reply))
+        Reply::told(CommandResult::Partitioned(reply))
     }
 }
 
@@ -293,7 +293,7 @@ impl TopicReply {
     /// Runs the request in a script.
     pub(super) async fn to(client: &Client, request: TopicRequest) -> Result<TopicReply, RequestErrorV2> {
         if let Reply::Called(called) = client.call(request.into()).await?
-            && let Told::Partitioned(reply) = *called.0
+            && let CommandResult::Partitioned(reply) = *called.0
         {
             return Ok(reply);
         }

@@ -8,8 +8,8 @@
 //! queue.
 
 use super::script::{Client, Order, Script};
-use super::{Ask, Call, Contents, PartitionName, TopicReply, TopicRequest, WaitingKind, name_of};
 use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
+use super::{Call, Command, Contents, PartitionName, TopicReply, TopicRequest, WaitingKind, name_of};
 use crate::error::{Code, RequestErrorV2};
 use crate::format::message::Message;
 use crate::format::{job, layout, names};
@@ -153,8 +153,8 @@ impl Failed {
                 Err(error) => failure = failure.or(Some(error)),
             }
         }
-        if let Some(error) = no_group.as_mut().filter(|_| partitions.len() > 1) {
-            error.sentence = format!("topic {} has no work queue {}", name_of(&self.topic), self.group);
+        if let (Some(error), Some(group)) = (no_group.as_mut().filter(|_| partitions.len() > 1), &self.group) {
+            error.sentence = format!("topic {} has no work queue {group}", name_of(&self.topic));
         }
         failure.or(no_group.filter(|_| !has_group)).map_or(Ok(list), Err)
     }
@@ -285,7 +285,7 @@ impl Failed {
         let content =
             Content::message(attributes, &nulls, Body::from(Bytes::copy_from_slice(letter.value)), letter.producer);
         let publish = Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, content };
-        Request::Call(Call::new(Ask::Republish(publish)))
+        Request::Call(Call::new(Command::Republish(publish)))
     }
 }
 

@@ -2,7 +2,8 @@
 //! [script](super::script).
 
 use super::call::{
-    Ask, Belief, Call, Commit, GroupAsk, GroupOffset, GroupState, GroupView, Place, Refusal, Sought, Told,
+    Call, Command, CommandResult, Commit, ExpectedLeader, GroupCommand, GroupOffset, GroupState, GroupView,
+    OffsetQuery, Place, Refusal,
 };
 use super::kafka::Assignment;
 use super::script::{Client, Order, Script};
@@ -23,7 +24,7 @@ const LIST_BYTES_MAX: usize = 32 << 20;
 const DELETE_BATCHES_MAX: usize = 16;
 
 /// Names of topics are escaped, and those of groups are not.
-pub(super) enum Command {
+pub(super) enum GroupRequest {
     List { topic: Option<String>, group: Option<Arc<str>> },
     Reset { topic: String, group: Arc<str>, to: Target },
     Delete { group: Arc<str> },
@@ -69,15 +70,15 @@ impl Report {
     }
 }
 
-impl Command {
+impl GroupRequest {
     /// `encode` appends a response in the form of the protocol.
     pub(super) fn script(self, encode: impl Fn(&mut Vec<u8>, &Response) + 'static) -> Script {
         Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
             let result = match self {
-                Command::List { topic, group } => list(&client, topic, group, &mut out, &encode).await,
-                Command::Reset { topic, group, to } => reset(&client, &topic, &group, to).await,
-                Command::Delete { group } => delete(&client, &group).await,
+                GroupRequest::List { topic, group } => list(&client, topic, group, &mut out, &encode).await,
+                GroupRequest::Reset { topic, group, to } => reset(&client, &topic, &group, to).await,
+                GroupRequest::Delete { group } => delete(&client, &group).await,
             };
             if result.is_err() {
                 out = Vec::new();
@@ -102,7 +103,9 @@ async fn list(
     let groups: Vec<Arc<str>> = match &only {
         Some(group) => Vec::from([group.clone()]),
         None => {
-            let Told::Groups(all) = ask(client, Ask::Groups).await? else { unreachable!("they were asked for") };
+            let CommandResult::Groups(all) = ask(client, Command::Groups).await? else {
+                unreachable!("they were asked for")
+            };
             all.into_iter().map(|view| view.name).collect()
         }
     };
@@ -128,8 +131,8 @@ async fn list(
 }
 
 async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Result<Report, RequestErrorV2> {
-    let request = GroupAsk::Report(scope.map(|scope| scope.topic.clone()));
-    let Told::GroupReport(view, mut offsets) = ask_group(client, group, request).await? else {
+    let request = GroupCommand::Report(scope.map(|scope| scope.topic.clone()));
+    let CommandResult::GroupReport(view, mut offsets) = ask_group(client, group, request).await? else {
         unreachable!("it was asked for")
     };
     offsets.retain(|offset| scope.is_none_or(|scope| scope.indexes.contains(&offset.place.index)));
@@ -159,7 +162,7 @@ async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Res
 /// All offsets are one commit, so a crash or a refusal leaves either all of them or none.
 async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Result<Response, RequestErrorV2> {
     // A search can read whole logs, so fail before it if the group can't be reset.
-    ask_group(client, group, GroupAsk::Reset(Vec::new())).await?;
+    ask_group(client, group, GroupCommand::Reset(Vec::new())).await?;
     let Scope { topic, indexes } = Scope::of(client, name).await?;
     let targets: Vec<(u32, SeekTo)> = match to {
         Target::All(SeekTo::Offset(offset)) if indexes.len() > 1 => {
@@ -185,18 +188,18 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Res
         offsets.insert(index, offset);
         commits.push(Commit { place, offset: offset as i64, leader_epoch: None, metadata: Vec::new() });
     }
-    ask_group(client, group, GroupAsk::Reset(commits)).await?;
+    ask_group(client, group, GroupCommand::Reset(commits)).await?;
     Ok(Response::Reset(offsets))
 }
 
 async fn offset_of(client: &Client, place: &Place, to: SeekTo) -> Result<u64, RequestErrorV2> {
-    let start = locate(client, place, Sought::Start).await?.expect("a log has a start");
+    let start = locate(client, place, OffsetQuery::Start).await?.expect("a log has a start");
     // Before a search, so that one that finds nothing skips no message that comes meanwhile.
-    let end = locate(client, place, Sought::End).await?.expect("a log has an end");
+    let end = locate(client, place, OffsetQuery::End).await?.expect("a log has an end");
     match to {
         SeekTo::Start => Ok(start),
         SeekTo::End => Ok(end),
-        SeekTo::TimeMs(time_ms) => Ok(locate(client, place, Sought::Time(time_ms)).await?.unwrap_or(end)),
+        SeekTo::TimeMs(time_ms) => Ok(locate(client, place, OffsetQuery::Time(time_ms)).await?.unwrap_or(end)),
         SeekTo::Offset(offset) if (start..=end).contains(&offset) => Ok(offset),
         SeekTo::Offset(offset) => {
             let Place { topic, index } = place;
@@ -209,9 +212,9 @@ async fn offset_of(client: &Client, place: &Place, to: SeekTo) -> Result<u64, Re
     }
 }
 
-async fn locate(client: &Client, place: &Place, sought: Sought) -> Result<Option<u64>, RequestErrorV2> {
-    let request = Ask::Locate { place: place.clone(), belief: Belief::default(), sought };
-    let Told::Located { offset, .. } = ask(client, request).await? else { unreachable!("it was asked for") };
+async fn locate(client: &Client, place: &Place, sought: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
+    let request = Command::Locate { place: place.clone(), belief: ExpectedLeader::default(), sought };
+    let CommandResult::Located { offset, .. } = ask(client, request).await? else { unreachable!("it was asked for") };
     Ok(offset)
 }
 
@@ -219,11 +222,11 @@ async fn locate(client: &Client, place: &Place, sought: Sought) -> Result<Option
 /// leaves the group with some of its commits, and the client without a reply.
 async fn delete(client: &Client, group: &Arc<str>) -> Result<Response, RequestErrorV2> {
     for batch in 0..DELETE_BATCHES_MAX {
-        match ask_group(client, group, GroupAsk::Forget(None)).await {
+        match ask_group(client, group, GroupCommand::Forget(None)).await {
             Err(error) if batch > 0 && error.is(Code::NoGroup) => return Ok(Response::Deleted),
             result => result?,
         };
-        ask_group(client, group, GroupAsk::Settle).await?;
+        ask_group(client, group, GroupCommand::Settle).await?;
     }
     let name = group_commit::shown_name(group);
     Err(refusal(Code::GroupBusy, format!("group {name} keeps committing; stop its consumers first")))
@@ -251,16 +254,16 @@ impl Scope {
 }
 
 async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErrorV2> {
-    let request = Ask::Topics(Some(Vec::from([topic.into()])));
-    let Told::Cluster(mut cluster) = ask(client, request).await? else { unreachable!("it was asked for") };
+    let request = Command::Topics(Some(Vec::from([topic.into()])));
+    let CommandResult::Cluster(mut cluster) = ask(client, request).await? else { unreachable!("it was asked for") };
     let (_, view) = cluster.topics.remove(0);
     view.map(|view| view.partitions).map_err(|error| refusal(error.code, error.sentence))
 }
 
-async fn ask_group(client: &Client, group: &Arc<str>, request: GroupAsk) -> Result<Told, RequestErrorV2> {
-    match ask(client, Ask::Group(group.clone(), request)).await? {
-        Told::Refused(Refusal::NoGroup) => Err(no_group(group)),
-        Told::Refused(Refusal::HasMembers) => {
+async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> Result<CommandResult, RequestErrorV2> {
+    match ask(client, Command::Group(group.clone(), request)).await? {
+        CommandResult::Refused(Refusal::NoGroup) => Err(no_group(group)),
+        CommandResult::Refused(Refusal::HasMembers) => {
             let message = format!(
                 "group {} has members; stop its consumers first (one that was killed stays for its session.timeout.ms)",
                 group_commit::shown_name(group)
@@ -271,10 +274,12 @@ async fn ask_group(client: &Client, group: &Arc<str>, request: GroupAsk) -> Resu
     }
 }
 
-async fn ask(client: &Client, request: Ask) -> Result<Told, RequestErrorV2> {
-    let Reply::Called(called) = client.call(Request::Call(Call::new(request))).await? else { return Ok(Told::Done) };
+async fn ask(client: &Client, request: Command) -> Result<CommandResult, RequestErrorV2> {
+    let Reply::Called(called) = client.call(Request::Call(Call::new(request))).await? else {
+        return Ok(CommandResult::Done);
+    };
     match *called.0 {
-        Told::Refused(Refusal::Loading) => {
+        CommandResult::Refused(Refusal::Loading) => {
             Err(refusal(Code::Starting, "the commits of Kafka's groups are still being read; try again"))
         }
         told => Ok(told),

@@ -25,12 +25,12 @@ mod request;
 pub(crate) mod script;
 
 pub use crate::format::percent;
-pub(crate) use call::{
-    Ask, Belief, Cluster, Commit, Contents, GroupAsk, GroupState, GroupView, Join as JoinGroup, MemberView, Place,
-    QueueContents, Refusal, Slice, Sought, Told, TopicView, Who,
-};
 pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset};
 pub use call::{Call, Called};
+pub(crate) use call::{
+    Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GroupCommand, GroupState, GroupView,
+    Join as JoinGroup, MemberView, OffsetQuery, Place, QueueContents, Refusal, Slice, TopicView, Who,
+};
 pub use compound::{Compound, Join};
 pub use failed::REDRIVE_QUEUE;
 pub use features::Features;

@@ -4,7 +4,7 @@ use crate::effect::FileRange;
 use crate::error::RequestError;
 use crate::format::frame::Salt;
 use crate::metric::Measured;
-use crate::protocol::{ByLevel, Called, Level, Messages, Told};
+use crate::protocol::{ByLevel, Called, CommandResult, Level, Messages};
 use crate::queue_settings::QueueSettings;
 use crate::settings::{Definition, Origin};
 use alloc::boxed::Box;
@@ -413,7 +413,7 @@ pub struct Hello {
 }
 
 impl Reply {
-    pub(crate) fn told(told: Told) -> Reply {
+    pub(crate) fn told(told: CommandResult) -> Reply {
         Reply::Called(Called(Box::new(told)))
     }
 

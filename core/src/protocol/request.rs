@@ -5,7 +5,7 @@ use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError, RequestErrorV2};
 use crate::event::RECEIVED_BYTES_MAX;
 use crate::format::layout;
-use crate::protocol::{Ask, Call, Content, Level, Publish, TopicRef, TopicRequest};
+use crate::protocol::{Call, Command, Content, Level, Publish, TopicRef, TopicRequest};
 use crate::queue_settings::{QueueChange, QueueSettings};
 use crate::secret::Secret;
 use crate::settings::{Change, Settings};
@@ -141,12 +141,12 @@ impl Request {
             }
             Request::Confirm { offsets, .. } | Request::Cancel { offsets, .. } => 8 * offsets.len() as u64,
             Request::Call(call) => match call.ask() {
-                Ask::Append(_, publish, _) | Ask::Republish(publish) => match &publish.content {
+                Command::Append(_, publish, _) | Command::Republish(publish) => match &publish.content {
                     Content::Message { value, .. } => value.len() as u64,
                     Content::Batch(batch) | Content::Single(batch) => batch.size() as u64,
                 },
-                Ask::Partitioned(TopicRequest::At { request, .. }) => request.memory(),
-                Ask::Await { places, .. } => 256 * places.len() as u64,
+                Command::Partitioned(TopicRequest::At { request, .. }) => request.memory(),
+                Command::Await { places, .. } => 256 * places.len() as u64,
                 _ => 0,
             },
             Request::Claim { claim, .. } => 8 * claim.only.len() as u64,
@@ -624,7 +624,7 @@ pub(crate) fn name_of(topic: &TopicRef) -> &str {
 impl Request {
     pub(crate) fn for_topic(&self) -> Option<&TopicRequest> {
         let Request::Call(call) = self else { return None };
-        if let Ask::Partitioned(request) = call.ask() { Some(request) } else { None }
+        if let Command::Partitioned(request) = call.ask() { Some(request) } else { None }
     }
 
     fn without_positions(&self) -> &Request {

@@ -10,7 +10,7 @@ use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
 use crate::format::{group_commit, layout};
 use crate::operation::{Caller, Principal};
-use crate::protocol::{GroupAsk, Request, SeekTo, name_of};
+use crate::protocol::{GroupCommand, Request, SeekTo, name_of};
 use crate::topic::Topics;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -149,15 +149,15 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
 }
 
 /// Tells the operator who has reset one of Kafka's groups, or deleted its commits.
-pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, ask: &GroupAsk) {
+pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, ask: &GroupCommand) {
     let group = || ("group", FieldValue::Text(group_commit::shown_name(group)));
     let mut fields = match ask {
-        GroupAsk::Reset(commits) => {
+        GroupCommand::Reset(commits) => {
             let topic = commits.first().map_or("", |commit| &*commit.place.topic);
             let to: Vec<String> = commits.iter().map(|it| format!("{}:{}", it.place.index, it.offset)).collect();
             Vec::from([("action", text("KAFKARESET")), ("topic", text(topic)), group(), ("to", text(&to.join(",")))])
         }
-        GroupAsk::Forget(places) => {
+        GroupCommand::Forget(places) => {
             let mut fields = Vec::from([("action", text("KAFKADELETE")), group()]);
             fields.extend(places.as_ref().map(|places| ("partitions", FieldValue::Number(places.len() as u64))));
             fields

@@ -2,7 +2,7 @@
 
 use crate::access::{Right, Rights};
 use crate::format::group_commit;
-use crate::protocol::{Ask, GroupAsk, Request, Sought, TopicRef, TopicRequest, name_of};
+use crate::protocol::{Command, GroupCommand, OffsetQuery, Request, TopicRef, TopicRequest, name_of};
 use crate::topic::Topics;
 
 /// What a client lacks for a request. A topic has the name that the request gives it: to show that it is a partition
@@ -80,13 +80,13 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, rights: &Rights) 
 }
 
 /// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
-fn check_call<'a>(topics: &Topics, ask: &'a Ask, rights: &Rights) -> Result<(), Missing<'a>> {
+fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<(), Missing<'a>> {
     let may = |right, topic: &'a str| need(rights.allow(right, topic), Missing::Topic(right, topic));
     let may_for_log = |right, log: &'a TopicRef| {
         need(rights.allow(right, topics.topic_of(name_of(log))), Missing::Topic(right, name_of(log)))
     };
     match ask {
-        Ask::Partitioned(request) => match request {
+        Command::Partitioned(request) => match request {
             TopicRequest::Partitions(topic) => may_for_log(Right::Observe, topic),
             TopicRequest::At { request, .. } => check(topics, request, rights),
             TopicRequest::AwaitDeletion { topic, .. } => may(Right::Manage, topic),
@@ -96,36 +96,38 @@ fn check_call<'a>(topics: &Topics, ask: &'a Ask, rights: &Rights) -> Result<(), 
             }
         },
         // Lists have only what the client may see.
-        Ask::Topics(_) | Ask::Groups | Ask::Producer => Ok(()),
+        Command::Topics(_) | Command::Groups | Command::Producer => Ok(()),
         // Without `--auto-create on`, the second of these is checked again.
-        Ask::Ensure(topic) => may(Right::Publish, topic).or_else(|_| may(Right::Manage, topic)),
-        Ask::Contents { topic, .. } => {
+        Command::Ensure(topic) => may(Right::Publish, topic).or_else(|_| may(Right::Manage, topic)),
+        Command::Contents { topic, .. } => {
             need(rights.allow(Right::Observe, topics.topic_of(topic)), Missing::Topic(Right::Observe, topic))
         }
-        Ask::May(right, topic) => may(*right, topic),
-        Ask::Append(place, ..) => may(Right::Publish, &place.topic),
-        Ask::Republish(publish) => may_for_log(Right::Publish, &publish.topic),
-        Ask::Slice { place, .. } | Ask::Locate { place, sought: Sought::Time(_) | Sought::Latest, .. } => {
+        Command::May(right, topic) => may(*right, topic),
+        Command::Append(place, ..) => may(Right::Publish, &place.topic),
+        Command::Republish(publish) => may_for_log(Right::Publish, &publish.topic),
+        Command::Slice { place, .. }
+        | Command::Locate { place, sought: OffsetQuery::Time(_) | OffsetQuery::Latest, .. } => {
             may(Right::Consume, &place.topic)
         }
-        Ask::Locate { place, .. } => may(Right::Observe, &place.topic),
-        Ask::Await { places, .. } => places.iter().try_for_each(|(place, _)| may(Right::Consume, &place.topic)),
-        Ask::Purge(place, _) => may(Right::Manage, &place.topic),
-        Ask::Group(group, ask) => {
+        Command::Locate { place, .. } => may(Right::Observe, &place.topic),
+        Command::Await { places, .. } => places.iter().try_for_each(|(place, _)| may(Right::Consume, &place.topic)),
+        Command::Purge(place, _) => may(Right::Manage, &place.topic),
+        Command::Group(group, ask) => {
             let may_for_group =
                 |right| need(rights.allow(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group));
             match ask {
-                GroupAsk::Describe | GroupAsk::Report(_) | GroupAsk::Settle | GroupAsk::Committed => {
+                GroupCommand::Describe | GroupCommand::Report(_) | GroupCommand::Settle | GroupCommand::Committed => {
                     may_for_group(Right::Observe)
                 }
-                GroupAsk::Join(_) | GroupAsk::Sync { .. } | GroupAsk::Heartbeat(_) | GroupAsk::Leave(_) => {
-                    may_for_group(Right::Consume)
-                }
-                GroupAsk::Commit(_, offsets) | GroupAsk::Reset(offsets) => {
+                GroupCommand::Join(_)
+                | GroupCommand::Sync { .. }
+                | GroupCommand::Heartbeat(_)
+                | GroupCommand::Leave(_) => may_for_group(Right::Consume),
+                GroupCommand::Commit(_, offsets) | GroupCommand::Reset(offsets) => {
                     may_for_group(Right::Consume)?;
                     offsets.iter().try_for_each(|commit| may(Right::Consume, &commit.place.topic))
                 }
-                GroupAsk::Forget(_) => may_for_group(Right::Manage),
+                GroupCommand::Forget(_) => may_for_group(Right::Manage),
             }
         }
     }

@@ -5,7 +5,7 @@ use super::failure::*;
 use super::produce::no_transactions;
 use super::wire::{Reader, Writer};
 use crate::format::{layout, names};
-use crate::protocol::{Ask, Cluster, Reply, Request, TopicView};
+use crate::protocol::{Cluster, Command, Reply, Request, TopicView};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
@@ -70,7 +70,7 @@ pub(super) async fn metadata(x: &mut Exchange) -> Option<()> {
 async fn find_or_create(x: &Exchange, name: &str, creates: bool) -> Outcome<TopicView> {
     let found = match x.topic(name).await {
         Err(failure) if creates && failure.code == UNKNOWN_TOPIC_OR_PARTITION && name != layout::KAFKA_COMMITS => {
-            match x.ask(Ask::Ensure(new_topic(name)?)).await {
+            match x.ask(Command::Ensure(new_topic(name)?)).await {
                 // It goes on asking until somebody else has created the topic.
                 Err(refusal) if refusal.code == TOPIC_AUTHORIZATION_FAILED => Err(failure),
                 created => created.and(x.topic(name).await),

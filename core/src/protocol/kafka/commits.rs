@@ -5,7 +5,7 @@ use super::failure::*;
 use super::groups::{ask, who};
 use super::wire::{ByPartition, Reader};
 use crate::format::names;
-use crate::protocol::{Commit, GroupAsk, Place, Told};
+use crate::protocol::{CommandResult, Commit, GroupCommand, Place};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -48,7 +48,11 @@ pub(super) async fn offset_commit(x: &mut Exchange) -> Option<()> {
             commits.push(Commit { place, offset, leader_epoch, metadata: metadata.into() });
         }
     }
-    let stored = if commits.is_empty() { Ok(Told::Done) } else { ask(x, &group, GroupAsk::Commit(who, commits)).await };
+    let stored = if commits.is_empty() {
+        Ok(CommandResult::Done)
+    } else {
+        ask(x, &group, GroupCommand::Commit(who, commits)).await
+    };
     x.response.when(version >= 3, |w| w.throttle()).partitions(found, |w, result| w.code(&result.and(stored.clone())));
     Some(())
 }
@@ -78,8 +82,9 @@ impl Committed {
 }
 
 async fn committed(x: &Exchange, group: &str) -> Outcome<Committed> {
-    ask(x, group, GroupAsk::Settle).await?;
-    let Told::Committed { commits, unreadable, set_aside } = ask(x, group, GroupAsk::Committed).await? else {
+    ask(x, group, GroupCommand::Settle).await?;
+    let CommandResult::Committed { commits, unreadable, set_aside } = ask(x, group, GroupCommand::Committed).await?
+    else {
         unreachable!("they were asked for")
     };
     let readable = commits.into_iter().map(|commit| (commit.place.clone(), Some(commit)));
@@ -122,8 +127,8 @@ pub(super) async fn offset_fetch(x: &mut Exchange) -> Option<()> {
 }
 
 async fn forget(x: &Exchange, group: &str, places: Option<Vec<Place>>) -> Outcome {
-    ask(x, group, GroupAsk::Settle).await?;
-    ask(x, group, GroupAsk::Forget(places.clone())).await?;
+    ask(x, group, GroupCommand::Settle).await?;
+    ask(x, group, GroupCommand::Forget(places.clone())).await?;
     // One batch may have been too small for all of them.
     let places = places.map(BTreeSet::from_iter);
     let left = committed(x, group)

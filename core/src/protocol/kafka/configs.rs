@@ -3,7 +3,7 @@
 use super::exchange::{Exchange, told};
 use super::failure::*;
 use super::wire::Reader;
-use crate::protocol::{Request, Told};
+use crate::protocol::{CommandResult, Request};
 use crate::settings::{Change, Origin, Setting, SettingV2};
 use alloc::boxed::Box;
 use alloc::format;
@@ -107,7 +107,7 @@ fn fixed(name: &'static str, value: &str) -> Described {
 
 pub(super) async fn of_topic(x: &Exchange, name: &str) -> Outcome<Vec<Described>> {
     let request = Request::Settings { topic: Some((*x.topic(name).await?.0).into()) };
-    let Told::Settings(settings) = told(x.run(request, Failure::of_topic).await?) else {
+    let CommandResult::Settings(settings) = told(x.run(request, Failure::of_topic).await?) else {
         unreachable!("they were asked for")
     };
     let mapped = MAPPED.iter().map(|&(name, setting, form)| {

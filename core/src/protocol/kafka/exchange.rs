@@ -7,7 +7,7 @@ use crate::budget::meter;
 use crate::error::RequestErrorV2;
 use crate::format::names;
 use crate::protocol::script::Client;
-use crate::protocol::{Ask, Call, Cluster, Level, Place, Reply, Request, Told, TopicView};
+use crate::protocol::{Call, Cluster, Command, CommandResult, Level, Place, Reply, Request, TopicView};
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::rc::Rc;
@@ -111,7 +111,7 @@ impl Exchange {
     }
 
     /// Runs a request about a topic.
-    pub(super) async fn ask(&self, ask: Ask) -> Outcome<Told> {
+    pub(super) async fn ask(&self, ask: Command) -> Outcome<CommandResult> {
         self.run(Request::Call(Call::new(ask)), Failure::of_topic).await.map(told)
     }
 
@@ -119,12 +119,14 @@ impl Exchange {
     pub(super) async fn authorize(&self, right: Right, name: &str) -> Outcome<Arc<str>> {
         self.next_entry().await;
         let topic = topic(name)?;
-        self.ask(Ask::May(right, topic.clone())).await.map(|_| topic)
+        self.ask(Command::May(right, topic.clone())).await.map(|_| topic)
     }
 
     /// The topics with these escaped names, or all.
     pub(super) async fn cluster(&self, topics: Option<Vec<Arc<str>>>) -> Outcome<Cluster> {
-        let Told::Cluster(cluster) = self.ask(Ask::Topics(topics)).await? else { unreachable!("it was asked for") };
+        let CommandResult::Cluster(cluster) = self.ask(Command::Topics(topics)).await? else {
+            unreachable!("it was asked for")
+        };
         Ok(cluster)
     }
 
@@ -147,8 +149,8 @@ impl Exchange {
     }
 }
 
-pub(super) fn told(reply: Reply) -> Told {
-    if let Reply::Called(called) = reply { *called.0 } else { Told::Done }
+pub(super) fn told(reply: Reply) -> CommandResult {
+    if let Reply::Called(called) = reply { *called.0 } else { CommandResult::Done }
 }
 
 /// The escaped form of a name.

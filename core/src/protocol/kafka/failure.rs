@@ -2,7 +2,7 @@
 
 use super::wire::Writer;
 use crate::error::{Code, RequestErrorV2};
-use crate::protocol::{Level, Refusal, Reply, Told};
+use crate::protocol::{CommandResult, Level, Refusal, Reply};
 use alloc::format;
 use alloc::rc::Rc;
 
@@ -142,7 +142,7 @@ pub(super) fn checked(
 ) -> Outcome<Reply> {
     match result.map_err(of_error)? {
         Reply::Called(called) => match *called.0 {
-            Told::Refused(refusal) => Err(Failure::of(refusal)),
+            CommandResult::Refused(refusal) => Err(Failure::of(refusal)),
             told => Ok(Reply::told(told)),
         },
         reply => Ok(reply),

@@ -5,7 +5,7 @@ use super::failure::*;
 use super::records::{self, Room};
 use super::wire::{ByPartition, Reader};
 use crate::budget::meter;
-use crate::protocol::{Ask, Belief, Place, Slice, Sought, Told};
+use crate::protocol::{Command, CommandResult, ExpectedLeader, OffsetQuery, Place, Slice};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -49,7 +49,7 @@ pub(super) async fn fetch(x: &mut Exchange) -> Option<()> {
         x.response.out.truncate(begin);
         let places = places.into_iter().collect();
         // An error shows again in the partitions.
-        let _ = x.ask(Ask::Await { places, wait_ms: wait_ms as u64 }).await;
+        let _ = x.ask(Command::Await { places, wait_ms: wait_ms as u64 }).await;
         respond(x, &wanted, &topics, max_bytes).await;
     }
     Some(())
@@ -103,7 +103,7 @@ async fn respond(
     for (Wanted { name, id, partitions }, topic) in wanted.iter().zip(topics) {
         if let Some(id) = id { x.response.uuid(*id) } else { x.response.string(name) }.length(partitions.len());
         for &(index, leader_epoch, offset, bytes_max) in partitions {
-            let (place, belief) = (place(topic, index), Belief { topic_id: *id, leader_epoch });
+            let (place, belief) = (place(topic, index), ExpectedLeader { topic_id: *id, leader_epoch });
             let room = Room { bytes: (bytes_max.max(1) as usize).min(limit.saturating_sub(used)), is_first };
             // A negative offset is out of range too.
             let slice = slice(x, place.clone(), belief, offset as u64, room.bytes as u64).await;
@@ -143,9 +143,15 @@ async fn respond(
     waiting
 }
 
-async fn slice(x: &Exchange, place: Outcome<Place>, belief: Belief, offset: u64, bytes_max: u64) -> Outcome<Slice> {
-    match x.ask(Ask::Slice { place: place?, belief, offset, bytes_max }).await {
-        Ok(Told::Slice(slice)) => Ok(slice),
+async fn slice(
+    x: &Exchange,
+    place: Outcome<Place>,
+    belief: ExpectedLeader,
+    offset: u64,
+    bytes_max: u64,
+) -> Outcome<Slice> {
+    match x.ask(Command::Slice { place: place?, belief, offset, bytes_max }).await {
+        Ok(CommandResult::Slice(slice)) => Ok(slice),
         Ok(_) => unreachable!("a slice was asked for"),
         Err(failure) => {
             if [UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION].contains(&failure.code) {
@@ -159,17 +165,20 @@ async fn slice(x: &Exchange, place: Outcome<Place>, belief: Belief, offset: u64,
 /// An offset, the time of its message, and the leader epoch. Each is -1 if there is none.
 type Located = (i64, i64, i32);
 
-async fn locate(x: &Exchange, topics: ByPartition<(Option<u32>, Sought)>) -> ByPartition<(Sought, Outcome<Located>)> {
+async fn locate(
+    x: &Exchange,
+    topics: ByPartition<(Option<u32>, OffsetQuery)>,
+) -> ByPartition<(OffsetQuery, Outcome<Located>)> {
     let mut found = Vec::new();
     for (name, partitions) in topics {
         let (escaped, mut results) = (topic(&name), Vec::new());
         x.next_entry().await;
         for (index, (leader_epoch, sought)) in partitions {
             x.next_entry().await;
-            let belief = Belief { topic_id: None, leader_epoch };
-            let told = async { x.ask(Ask::Locate { place: place(&escaped, index)?, belief, sought }).await }.await;
+            let belief = ExpectedLeader { topic_id: None, leader_epoch };
+            let told = async { x.ask(Command::Locate { place: place(&escaped, index)?, belief, sought }).await }.await;
             let located = told.map(|told| match told {
-                Told::Located { offset: Some(offset), time_ms, leader_epoch } => {
+                CommandResult::Located { offset: Some(offset), time_ms, leader_epoch } => {
                     (offset as i64, time_ms.unwrap_or(-1), leader_epoch as i32)
                 }
                 _ => (-1, -1, -1),
@@ -189,10 +198,10 @@ pub(super) async fn list_offsets(x: &mut Exchange) -> Option<()> {
     let topics = x.request.partitions(|r| {
         let leader_epoch = epoch(r, version >= 4)?;
         let sought = match r.i64()? {
-            -1 => Sought::End,
-            -2 => Sought::Start,
-            -3 => Sought::Latest,
-            time_ms => Sought::Time(time_ms),
+            -1 => OffsetQuery::End,
+            -2 => OffsetQuery::Start,
+            -3 => OffsetQuery::Latest,
+            time_ms => OffsetQuery::Time(time_ms),
         };
         Some((leader_epoch, sought))
     })?;
@@ -207,12 +216,12 @@ pub(super) async fn list_offsets(x: &mut Exchange) -> Option<()> {
 /// A consumer asks this when the leader epoch has changed. If it has read behind the answer, those offsets name other messages now.
 pub(super) async fn offset_for_leader_epoch(x: &mut Exchange) -> Option<()> {
     x.request.skip(if x.version >= 3 { 4 } else { 0 })?;
-    let topics = x.request.partitions(|r| Some((epoch(r, true)?, Sought::EndOfEpoch(r.i32()?.max(0) as u32))))?;
+    let topics = x.request.partitions(|r| Some((epoch(r, true)?, OffsetQuery::EndOfEpoch(r.i32()?.max(0) as u32))))?;
     let found = locate(x, topics).await;
     x.response.throttle().structs(found, |w, (name, partitions)| {
         w.string(&name).structs(partitions, |w, (index, (sought, located))| {
             let (end, _, current) = located.clone().unwrap_or((-1, -1, -1));
-            let Sought::EndOfEpoch(asked) = sought else { unreachable!("it was asked for") };
+            let OffsetQuery::EndOfEpoch(asked) = sought else { unreachable!("it was asked for") };
             w.code(&located).i32(index).i32(current.min(asked as i32)).i64(end)
         })
     });

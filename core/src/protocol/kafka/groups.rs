@@ -7,7 +7,8 @@ use super::failure::*;
 use super::wire::Reader;
 use crate::budget::meter;
 use crate::protocol::{
-    Ask, AssignedPartitions, Call, GroupAsk, GroupState, GroupView, JoinGroup, Reply, Request, Told, Who,
+    AssignedPartitions, Call, Command, CommandResult, GroupCommand, GroupState, GroupView, JoinGroup, Reply, Request,
+    Who,
 };
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -21,12 +22,12 @@ const SESSION_MS: RangeInclusive<i32> = 100..=30 * 60_000;
 const PROTOCOLS_MAX: usize = 32;
 
 /// Runs a request about a group.
-pub(super) async fn ask(x: &Exchange, group: &str, ask: GroupAsk) -> Outcome<Told> {
+pub(super) async fn ask(x: &Exchange, group: &str, ask: GroupCommand) -> Outcome<CommandResult> {
     x.next_entry().await;
     if !GROUP_NAME_BYTES.contains(&group.len()) {
         return Err(Failure::new(INVALID_GROUP_ID, ""));
     }
-    match x.run(Request::Call(Call::new(Ask::Group(group.into(), ask))), Failure::of_group).await? {
+    match x.run(Request::Call(Call::new(Command::Group(group.into(), ask))), Failure::of_group).await? {
         Reply::Published { level, .. } if level < x.safest => Err(Failure::of_level(COORDINATOR_NOT_AVAILABLE, level)),
         reply => Ok(told(reply)),
     }
@@ -38,8 +39,8 @@ pub(super) fn who(r: &mut Reader, has_instance: bool) -> Option<Who> {
     Some(Who { generation, member, instance: if has_instance { r.nullable_string()? } else { None } })
 }
 
-fn view_in(told: &Outcome<Told>) -> Option<&GroupView> {
-    if let Ok(Told::Group(view)) = told { Some(view) } else { None }
+fn view_in(told: &Outcome<CommandResult>) -> Option<&GroupView> {
+    if let Ok(CommandResult::Group(view)) = told { Some(view) } else { None }
 }
 
 pub(super) async fn join_group(x: &mut Exchange) -> Option<()> {
@@ -69,7 +70,7 @@ pub(super) async fn join_group(x: &mut Exchange) -> Option<()> {
             takes_id_first: version >= 4,
             can_skip_assignment: version >= 9,
         };
-        ask(x, &group, GroupAsk::Join(join)).await
+        ask(x, &group, GroupCommand::Join(join)).await
     };
     let member =
         joined.clone().err().filter(|it| it.code == MEMBER_ID_REQUIRED).map_or(member, |it| (*it.sentence).into());
@@ -94,9 +95,11 @@ pub(super) async fn sync_group(x: &mut Exchange) -> Option<()> {
     let (kind, protocol) = if version >= 5 { (r.nullable_string()?, r.nullable_string()?) } else { (None, None) };
     let assignments = r.structs(|r| Some((r.string()?, r.bytes()?)))?;
     let topics = assigned_topics(x, &assignments).await;
-    let synced = ask(x, &group, GroupAsk::Sync { who, kind, protocol, assignments, topics }).await;
+    let synced = ask(x, &group, GroupCommand::Sync { who, kind, protocol, assignments, topics }).await;
     let (kind, protocol, assignment) = match &synced {
-        Ok(Told::Assignment { kind, protocol, assignment }) => (Some(&kind[..]), Some(&protocol[..]), &assignment[..]),
+        Ok(CommandResult::Assignment { kind, protocol, assignment }) => {
+            (Some(&kind[..]), Some(&protocol[..]), &assignment[..])
+        }
         _ => (None, None, &[][..]),
     };
     let w = x.response.when(version >= 1, |w| w.throttle()).code(&synced);
@@ -123,7 +126,7 @@ async fn assigned_topics(x: &mut Exchange, assignments: &[(String, Bytes)]) -> A
 
 pub(super) async fn heartbeat(x: &mut Exchange) -> Option<()> {
     let (group, who) = (x.request.string()?, who(&mut x.request, x.version >= 3)?);
-    let heard = ask(x, &group, GroupAsk::Heartbeat(who)).await;
+    let heard = ask(x, &group, GroupCommand::Heartbeat(who)).await;
     x.response.when(x.version >= 1, |w| w.throttle()).code(&heard);
     Some(())
 }
@@ -139,7 +142,7 @@ pub(super) async fn leave_group(x: &mut Exchange) -> Option<()> {
     let mut results = Vec::new();
     for (member, instance) in members {
         let who = Who { member, instance, generation: -1 };
-        results.push((who.clone(), ask(x, &group, GroupAsk::Leave(who)).await));
+        results.push((who.clone(), ask(x, &group, GroupCommand::Leave(who)).await));
     }
     let is_of_all = |failure: &Failure| version < 3 || ![UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID].contains(&failure.code);
     let of_all = results.iter().find_map(|(_, left)| left.clone().err().filter(is_of_all));
@@ -164,7 +167,7 @@ pub(super) async fn describe_groups(x: &mut Exchange) -> Option<()> {
     let (version, groups) = (x.version, BTreeSet::from_iter(x.request.array(Reader::string)?));
     x.response.when(version >= 1, |w| w.throttle()).length(groups.len());
     for group in groups {
-        let described = ask(x, &group, GroupAsk::Describe).await;
+        let described = ask(x, &group, GroupCommand::Describe).await;
         let view = view_in(&described).cloned().unwrap_or_default();
         let state = if described.is_ok() { state_name(view.state) } else { "" };
         let w = x.response.code(&described).string(&group).string(state).string(&view.kind).string(&view.protocol);
@@ -181,9 +184,9 @@ pub(super) async fn list_groups(x: &mut Exchange) -> Option<()> {
     let version = x.version;
     let states = if version >= 4 { x.request.array(Reader::string)? } else { Vec::new() };
     let states: BTreeSet<String> = states.iter().map(|state| state.to_ascii_lowercase()).collect();
-    let listed = x.run(Request::Call(Call::new(Ask::Groups)), Failure::of_group).await.map(told);
+    let listed = x.run(Request::Call(Call::new(Command::Groups)), Failure::of_group).await.map(told);
     let mut groups: Vec<&GroupView> =
-        if let Ok(Told::Groups(groups)) = &listed { groups.iter().collect() } else { Vec::new() };
+        if let Ok(CommandResult::Groups(groups)) = &listed { groups.iter().collect() } else { Vec::new() };
     groups.retain(|group| states.is_empty() || states.contains(&state_name(group.state).to_ascii_lowercase()));
     let w = x.response.when(version >= 1, |w| w.throttle()).code(&listed);
     w.structs(groups, |w, group| {

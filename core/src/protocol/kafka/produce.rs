@@ -7,7 +7,7 @@ use super::wire::{ByPartition, Reader};
 use crate::access::Right;
 use crate::budget::meter;
 use crate::error::RequestErrorV2;
-use crate::protocol::{Ask, Call, Content, Level, Place, Publish, Refusal, Reply, Request, Told};
+use crate::protocol::{Call, Command, CommandResult, Content, Level, Place, Publish, Refusal, Reply, Request};
 use alloc::vec::Vec;
 
 /// The most refused batches that a connection remembers. With more it is closed, and the client sends all again in order.
@@ -95,7 +95,7 @@ async fn prepare(
     place: Outcome<Place>,
     bytes: &[u8],
     deadline_ms: u64,
-) -> Outcome<Ask> {
+) -> Outcome<Command> {
     let (level, place) = (level.clone()?, place?);
     part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
     let produced = Produced::parse(bytes)?;
@@ -110,7 +110,7 @@ async fn prepare(
     let content = Content::Batch(produced.convert(&x.client, x.memory()).await?);
     x.client.keep_only(x.memory());
     let wait_ms = deadline_ms.saturating_sub(x.client.now_ms());
-    Ok(Ask::Append(place, Publish { topic: None, level, id: produced.id, content }, wait_ms))
+    Ok(Command::Append(place, Publish { topic: None, level, id: produced.id, content }, wait_ms))
 }
 
 fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {
@@ -143,13 +143,16 @@ fn finish(x: &mut Exchange, part: &mut Part, result: Outcome<u64>) {
 pub(super) async fn init_producer_id(x: &mut Exchange) -> Option<()> {
     let id = match x.request.nullable_string()? {
         Some(_) => Err(no_transactions(x)),
-        None => x.ask(Ask::Producer).await.map_err(|failure| match failure.code {
+        None => x.ask(Command::Producer).await.map_err(|failure| match failure.code {
             TOPIC_AUTHORIZATION_FAILED => Failure { code: CLUSTER_AUTHORIZATION_FAILED, ..failure },
             _ => Failure { code: COORDINATOR_LOAD_IN_PROGRESS, ..failure },
         }),
     };
-    let (number, epoch) =
-        if let Ok(Told::Producer(random)) = id { ((random >> (64 - PRODUCER_BITS)) as i64, 0) } else { (-1, -1) };
+    let (number, epoch) = if let Ok(CommandResult::Producer(random)) = id {
+        ((random >> (64 - PRODUCER_BITS)) as i64, 0)
+    } else {
+        (-1, -1)
+    };
     x.response.throttle().code(&id).i64(number).i16(epoch);
     Some(())
 }

@@ -6,7 +6,7 @@ use super::failure::*;
 use super::wire::Reader;
 use crate::access::Right;
 use crate::format::names;
-use crate::protocol::{Ask, Call, Reply, Request};
+use crate::protocol::{Call, Command, Reply, Request};
 use crate::settings::{Change, SETTINGS, Setting, Settings};
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -143,7 +143,7 @@ pub(super) async fn delete_records(x: &mut Exchange) -> Option<()> {
         for (index, before) in partitions {
             x.next_entry().await;
             let purge = async {
-                let ask = Ask::Purge(place(&escaped, index)?, (before != -1).then_some(before as u64));
+                let ask = Command::Purge(place(&escaped, index)?, (before != -1).then_some(before as u64));
                 x.run(Request::Call(Call::new(ask)), Failure::of_topic).await
             };
             let purged = purge.await;

@@ -6,7 +6,7 @@ use crate::format::layout;
 use crate::format::message::{Message, Nulls};
 use crate::metric::{Decimal, Histogram, Value};
 use crate::protocol::{Codec, Label, TopicReply, TopicStatus};
-use crate::protocol::{Item, LEVELS, Level, PendingState, Reply, Told, WaitingState, percent};
+use crate::protocol::{CommandResult, Item, LEVELS, Level, PendingState, Reply, WaitingState, percent};
 use crate::settings::Origin;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -163,13 +163,13 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             }
             return encode_end(out, messages.len() as u64);
         }
-        Reply::Called(called) if let Told::Settings(settings) = &*called.0 => {
+        Reply::Called(called) if let CommandResult::Settings(settings) = &*called.0 => {
             for (row, value, origin) in settings {
                 setting(out, row.name, &row.show(*value), *origin);
             }
             return encode_end(out, settings.len() as u64);
         }
-        Reply::Called(called) if let Told::Partitioned(TopicReply::Partitions { logs, .. }) = &*called.0 => {
+        Reply::Called(called) if let CommandResult::Partitioned(TopicReply::Partitions { logs, .. }) = &*called.0 => {
             for log in logs {
                 text(out, "PARTITION name=", &log.name);
                 number(out, " index=", log.index);
@@ -177,7 +177,7 @@ pub fn encode_reply(out: &mut Vec<u8>, reply: &Reply) {
             }
             return encode_end(out, logs.len() as u64);
         }
-        Reply::Called(called) if let Told::Partitioned(TopicReply::Topics(topics)) = &*called.0 => {
+        Reply::Called(called) if let CommandResult::Partitioned(TopicReply::Topics(topics)) = &*called.0 => {
             for (status, set) in topics {
                 topic_line(out, status);
                 if let Some(set) = set {

@@ -5,7 +5,7 @@ use super::quote::quoted;
 use super::words::{Verb, Words, parse_number};
 use crate::error::{Code, RequestError};
 use crate::protocol::kafka::{GROUP_NAME_BYTES, state_name};
-use crate::protocol::kafka_groups::{Command, Report, Response, Target};
+use crate::protocol::kafka_groups::{GroupRequest, Report, Response, Target};
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
@@ -25,18 +25,18 @@ pub(super) static VERBS: [Verb; 3] = [
 ];
 
 /// `None`: it is another verb.
-pub(in crate::protocol) fn read(name: &[u8], rest: &[u8]) -> Option<Result<Command, RequestError>> {
+pub(in crate::protocol) fn read(name: &[u8], rest: &[u8]) -> Option<Result<GroupRequest, RequestError>> {
     VERBS.iter().find(|verb| verb.is(name)).map(|verb| command(&mut Words { verb, rest }))
 }
 
-fn command(words: &mut Words<'_>) -> Result<Command, RequestError> {
+fn command(words: &mut Words<'_>) -> Result<GroupRequest, RequestError> {
     let command = match words.verb.name {
-        "KAFKAGROUPS" => Command::List {
+        "KAFKAGROUPS" => GroupRequest::List {
             topic: if words.is_at_topic() { Some(words.named_topic()?) } else { None },
             group: if words.clone().next().is_some() { Some(group(words)?) } else { None },
         },
-        "KAFKARESET" => Command::Reset { topic: words.named_topic()?, group: group(words)?, to: target(words)? },
-        _ => Command::Delete { group: group(words)? },
+        "KAFKARESET" => GroupRequest::Reset { topic: words.named_topic()?, group: group(words)?, to: target(words)? },
+        _ => GroupRequest::Delete { group: group(words)? },
     };
     words.end()?;
     Ok(command)

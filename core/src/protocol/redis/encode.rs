@@ -4,7 +4,7 @@ use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::message::Message;
 use crate::format::{layout, names};
 use crate::protocol::line;
-use crate::protocol::{Item, Level, Reply, Told, percent};
+use crate::protocol::{CommandResult, Item, Level, Reply, percent};
 use alloc::vec::Vec;
 
 /// Appends values in the form that both versions of the protocol have.
@@ -135,7 +135,9 @@ impl Dialect {
                 messages.for_each(|item| self.item(out, item, *meta));
             }
             Reply::Authenticated { .. } if self.greets => self.greet(out),
-            Reply::Called(called) if matches!(*called.0, Told::Settings(_) | Told::Partitioned(_)) => {
+            Reply::Called(called)
+                if matches!(*called.0, CommandResult::Settings(_) | CommandResult::Partitioned(_)) =>
+            {
                 self.array_of_maps(out, reply)
             }
             Reply::Created { .. }

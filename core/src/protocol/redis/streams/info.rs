@@ -11,7 +11,8 @@ use crate::protocol::line::quoted;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
 use crate::protocol::{
-    ConsumerStatus, Contents, QueueStatus, Reply, Request, Told, TopicReply, TopicRequest, TopicStatus, name_of,
+    CommandResult, ConsumerStatus, Contents, QueueStatus, Reply, Request, TopicReply, TopicRequest, TopicStatus,
+    name_of,
 };
 use alloc::format;
 use alloc::vec::Vec;
@@ -35,7 +36,7 @@ async fn check_has_all_dead_letters(run: &Run, key: &Key) -> Result<(), RequestE
     }
     let request = TopicRequest::Partitions(key.topic.clone()).into();
     if let Some(Reply::Called(called)) = unless(Code::NoTopic, run.client.call(request).await)?
-        && let Told::Partitioned(TopicReply::Partitions { logs, .. }) = &*called.0
+        && let CommandResult::Partitioned(TopicReply::Partitions { logs, .. }) = &*called.0
         && let Some(other) = logs.iter().find(|log| log.name != name)
     {
         let (name, other) = (unescape(name), unescape(&other.name));
