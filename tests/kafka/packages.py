@@ -19,7 +19,6 @@ FRANZ = "1.22.3"
 KAFKA = "4.4.0"
 KAFKAJS = "2.2.4"
 ARTIFACTS = [f"org.apache.kafka:{name}:{KAFKA}" for name in ("kafka_2.13", "kafka-tools", "kafka-streams", "connect-runtime", "connect-json")]
-ARTIFACTS += [f"org.apache.kafka:connect-mirror:{KAFKA}"]
 # Kafka's artifacts bring no logger, and without one a failed case would not say why.
 ARTIFACTS += ["org.slf4j:slf4j-simple:1.7.36"]
 
