@@ -14,7 +14,8 @@ use crate::log::defaults;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partition, Partitions, leader_epoch};
 use crate::protocol::{
-    Awaited, Cluster, Command, CommandResult, ExpectedLeader, GroupCommand, Place, Refusal, Request, TopicView, name_of,
+    Awaited, Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Place, Refusal, Request,
+    TopicView, name_of,
 };
 use crate::session::{audit_kafka_group, audit_request};
 use crate::units::Offset;
@@ -49,6 +50,15 @@ impl Calls<'_> {
                 Ok(Outcome::told(CommandResult::Producer(random as u64)))
             }
             Command::May(..) => Ok(Outcome::told(CommandResult::Done)),
+            Command::Rights(name) => {
+                let may = |right| cx.allows(&op.caller, right, name);
+                Ok(Outcome::told(CommandResult::Rights(GrantedRights {
+                    publish: may(Right::Publish),
+                    consume: may(Right::Consume),
+                    manage: may(Right::Manage),
+                    observe: may(Right::Observe),
+                })))
+            }
             Command::Republish(publish) => {
                 let name = name_of(&publish.topic);
                 let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
@@ -61,13 +71,15 @@ impl Calls<'_> {
                 let (id, appended) = (partition.id(), partition.append(cx, op, batch));
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
-            Command::Slice { place, belief, offset, bytes_max } => match outdated(cx, partitions, place, *belief)? {
+            Command::Slice { place, expected, offset, bytes_max } => {
+                match outdated(cx, partitions, place, *expected)? {
+                    Some(refusal) => Ok(Outcome::told(CommandResult::Refused(refusal))),
+                    None => partitions.at(place)?.slice(cx, op, Offset(*offset), *bytes_max),
+                }
+            }
+            Command::Locate { place, expected, query } => match outdated(cx, partitions, place, *expected)? {
                 Some(refusal) => Ok(Outcome::told(CommandResult::Refused(refusal))),
-                None => partitions.at(place)?.slice(cx, op, Offset(*offset), *bytes_max),
-            },
-            Command::Locate { place, belief, sought } => match outdated(cx, partitions, place, *belief)? {
-                Some(refusal) => Ok(Outcome::told(CommandResult::Refused(refusal))),
-                None => partitions.at(place)?.seek_offset(cx, op, *sought),
+                None => partitions.at(place)?.seek_offset(cx, op, *query),
             },
             Command::Await { places, wait_ms } => {
                 cx.io.spend(places.len() as u64 * meter::TOPIC);
@@ -133,12 +145,12 @@ fn outdated(
     cx: &Context,
     partitions: &Partitions,
     place: &Place,
-    belief: ExpectedLeader,
+    expected: ExpectedLeader,
 ) -> Result<Option<Refusal>, RequestError> {
-    if belief.topic_id.is_some() && belief.topic_id != Some(id_of(partitions.topic(&place.topic)?)) {
+    if expected.topic_id.is_some() && expected.topic_id != Some(id_of(partitions.topic(&place.topic)?)) {
         return Ok(Some(Refusal::OtherTopicId));
     }
-    Ok(belief.leader_epoch.and_then(|epoch| match epoch.cmp(&leader_epoch(cx)) {
+    Ok(expected.leader_epoch.and_then(|epoch| match epoch.cmp(&leader_epoch(cx)) {
         Ordering::Less => Some(Refusal::OldLeaderEpoch),
         Ordering::Equal => None,
         Ordering::Greater => Some(Refusal::LaterLeaderEpoch),

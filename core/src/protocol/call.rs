@@ -36,7 +36,7 @@ impl Call {
     /// The nearest verb of the line protocol, and the topic that it names.
     pub(crate) fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
         match self.ask() {
-            Command::Topics(_) => ("TOPICS", None),
+            Command::Topics(_) | Command::Rights(_) => ("TOPICS", None),
             Command::Partitioned(request) => request.verb_and_topic(),
             Command::Ensure(topic) => ("CREATE", Some(topic)),
             Command::Contents { topic, .. } => ("STATUS", Some(topic)),
@@ -65,7 +65,7 @@ pub(crate) struct Place {
     pub(crate) index: u32,
 }
 
-/// What a client believes of a partition. A request is refused if that is out of date.
+/// What a client expects of a partition. A request is refused if that is out of date.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct ExpectedLeader {
     pub(crate) topic_id: Option<u128>,
@@ -89,6 +89,8 @@ pub(crate) enum Command {
     Producer,
     /// Does nothing but check a right for a topic.
     May(Right, Arc<str>),
+    /// The client's own rights for this escaped name. For the empty name: those that it has for all topics.
+    Rights(Arc<str>),
     /// A publish that waits for room, and that has to be the next one of its producer. If there are too few copies for
     /// its level, it waits for them for so many milliseconds. Then nothing is stored, and the reply is one without
     /// messages.
@@ -98,7 +100,7 @@ pub(crate) enum Command {
     /// The marks of a partition, and its messages from an offset on. There is at least one, unless `bytes_max` is 0.
     Slice {
         place: Place,
-        belief: ExpectedLeader,
+        expected: ExpectedLeader,
         offset: u64,
         bytes_max: u64,
     },
@@ -109,8 +111,8 @@ pub(crate) enum Command {
     },
     Locate {
         place: Place,
-        belief: ExpectedLeader,
-        sought: OffsetQuery,
+        expected: ExpectedLeader,
+        query: OffsetQuery,
     },
     /// Removes the messages below an offset. `None`: all that are visible.
     Purge(Place, Option<u64>),
@@ -217,6 +219,7 @@ pub(crate) enum CommandResult {
     Partitioned(TopicReply),
     Contents(Contents),
     Producer(u64),
+    Rights(GrantedRights),
     Slice(Slice),
     /// `time_ms`: that of the message, if one was sought.
     Located {
@@ -334,6 +337,14 @@ pub(crate) struct Cluster {
     pub(crate) leader_epoch: u32,
     /// By their escaped names.
     pub(crate) topics: Vec<(Arc<str>, Result<TopicView, RequestError>)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct GrantedRights {
+    pub(crate) publish: bool,
+    pub(crate) consume: bool,
+    pub(crate) manage: bool,
+    pub(crate) observe: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -212,8 +212,8 @@ async fn offset_of(client: &Client, place: &Place, to: SeekTo) -> Result<u64, Re
     }
 }
 
-async fn locate(client: &Client, place: &Place, sought: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
-    let request = Command::Locate { place: place.clone(), belief: ExpectedLeader::default(), sought };
+async fn locate(client: &Client, place: &Place, query: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
+    let request = Command::Locate { place: place.clone(), expected: ExpectedLeader::default(), query };
     let CommandResult::Located { offset, .. } = ask(client, request).await? else { unreachable!("it was asked for") };
     Ok(offset)
 }

@@ -28,8 +28,8 @@ pub use crate::format::percent;
 pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset};
 pub use call::{Call, Called};
 pub(crate) use call::{
-    Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GroupCommand, GroupState, GroupView,
-    Join as JoinGroup, MemberView, OffsetQuery, Place, QueueContents, Refusal, Slice, TopicView, Who,
+    Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,
+    GroupView, Join as JoinGroup, MemberView, OffsetQuery, Place, QueueContents, Refusal, Slice, TopicView, Who,
 };
 pub use compound::{Compound, Join};
 pub use failed::REDRIVE_QUEUE;

@@ -96,7 +96,7 @@ fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<
             }
         },
         // Lists have only what the client may see.
-        Command::Topics(_) | Command::Groups | Command::Producer => Ok(()),
+        Command::Topics(_) | Command::Groups | Command::Producer | Command::Rights(_) => Ok(()),
         // Without `--auto-create on`, the second of these is checked again.
         Command::Ensure(topic) => may(Right::Publish, topic).or_else(|_| may(Right::Manage, topic)),
         Command::Contents { topic, .. } => {
@@ -106,7 +106,7 @@ fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<
         Command::Append(place, ..) => may(Right::Publish, &place.topic),
         Command::Republish(publish) => may_for_log(Right::Publish, &publish.topic),
         Command::Slice { place, .. }
-        | Command::Locate { place, sought: OffsetQuery::Time(_) | OffsetQuery::Latest, .. } => {
+        | Command::Locate { place, query: OffsetQuery::Time(_) | OffsetQuery::Latest, .. } => {
             may(Right::Consume, &place.topic)
         }
         Command::Locate { place, .. } => may(Right::Observe, &place.topic),

@@ -149,7 +149,8 @@ static TABLE: [Row; 30] = [
     ("OffsetDelete", 47, 0, 0, 99,
         "group:str topics:[ name:str partitions:[ index:i32 ] ]",
         "error:i16 throttle:i32 topics:[ name:str partitions:[ index:i32 error:i16 ] ]"),
-    ("DescribeCluster", 60, 0, 0, 0,
-        "operations:i8",
-        "throttle:i32 error:i16 message:str? cluster:str controller:i32 brokers:[ node:i32 host:str port:i32 rack:str? ] operations:i32"),
+    ("DescribeCluster", 60, 0, 2, 0,
+        "operations:i8 endpoint@1:i8 fenced@2:i8",
+        "throttle:i32 error:i16 message:str? endpoint@1:i8 cluster:str controller:i32
+         brokers:[ node:i32 host:str port:i32 rack:str? fenced@2:i8 ] operations:i32"),
 ];

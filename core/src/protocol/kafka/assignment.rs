@@ -1,6 +1,6 @@
 //! What the leader of a group of consumers assigns to a member.
 
-use super::wire::Reader;
+use super::decode::{Decode, Reader};
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -21,19 +21,27 @@ impl Assignment {
     pub(in crate::protocol) fn parse(bytes: &Bytes) -> Assignment {
         const INDEX_BYTES: usize = 16;
         let mut reader = Reader::new(bytes.clone());
-        let _version = reader.i16();
-        let topics = reader.structs(topic).unwrap_or_default();
+        let _version = reader.read::<i16>();
+        let topics: Vec<AssignedTopic> = reader.read().unwrap_or_default();
+        let topics = Vec::from_iter(topics.into_iter().map(|topic| (topic.name, topic.indexes)));
         let indexes: usize = topics.iter().map(|(_, indexes)| indexes.len()).sum();
         Assignment { topics, memory: reader.memory() + indexes * INDEX_BYTES }
     }
 }
 
-fn topic(reader: &mut Reader) -> Option<(String, Vec<u32>)> {
-    let (name, count) = (reader.string()?, usize::try_from(reader.i32()?).ok()?);
-    let mut indexes = Vec::new();
-    for _ in 0..count.min(PARTITIONS_MAX) {
-        indexes.extend(u32::try_from(reader.i32()?));
+struct AssignedTopic {
+    name: String,
+    indexes: Vec<u32>,
+}
+
+impl Decode for AssignedTopic {
+    fn decode(reader: &mut Reader) -> Option<AssignedTopic> {
+        let (name, count) = (reader.read()?, usize::try_from(reader.read::<i32>()?).ok()?);
+        let mut indexes = Vec::new();
+        for _ in 0..count.min(PARTITIONS_MAX) {
+            indexes.extend(u32::try_from(reader.read::<i32>()?));
+        }
+        reader.skip(count.saturating_sub(PARTITIONS_MAX) * size_of::<i32>())?;
+        Some(AssignedTopic { name, indexes })
     }
-    reader.skip(count.saturating_sub(PARTITIONS_MAX) * size_of::<i32>())?;
-    Some((name, indexes))
 }

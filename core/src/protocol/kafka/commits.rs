@@ -1,66 +1,34 @@
-//! The offsets that groups commit: OffsetCommit, OffsetFetch, OffsetDelete and DeleteGroups.
+//! What the requests about committed offsets share.
 
-use super::exchange::Exchange;
-use super::failure::*;
-use super::groups::{ask, who};
-use super::wire::{ByPartition, Reader};
+use super::groups::group_command;
+use super::prelude::*;
 use crate::format::names;
-use crate::protocol::{CommandResult, Commit, GroupCommand, Place};
+use crate::protocol::{CommandResult, Commit, GroupCommand, Place, TopicView};
 use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::string::String;
-use alloc::vec::Vec;
+use alloc::sync::Arc;
 
-const METADATA_BYTES_MAX: usize = 4096;
-
-/// Finds the partitions that exist, and that the client may consume. Each of the others gets its error.
-async fn find<T>(x: &Exchange, topics: ByPartition<T>) -> ByPartition<Outcome<(Place, T)>> {
-    let mut found = Vec::new();
-    for (name, partitions) in topics {
-        let topic = x.topic(&name).await.map_err(|failure| match failure.code {
-            NOT_LEADER_OR_FOLLOWER => Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure },
-            INVALID_TOPIC => Failure { code: UNKNOWN_TOPIC_OR_PARTITION, ..failure },
-            _ => failure,
-        });
-        let place = |index: i32| match topic.clone()? {
-            (_, view) if !view.may_consume => Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, "")),
-            (topic, view) if (index as u32) < view.partitions => Ok(Place { topic, index: index as u32 }),
-            _ => Err(Failure::new(UNKNOWN_TOPIC_OR_PARTITION, "")),
-        };
-        let partitions = partitions.into_iter().map(|(index, it)| (index, place(index).map(|place| (place, it))));
-        found.push((name, partitions.collect()));
-    }
-    found
+/// The escaped name and the state of a topic that exists, and that the client may consume.
+pub(super) async fn consumable_topic(exchange: &Exchange, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+    let (escaped, view) = exchange.topic(name).await.map_err(|failure| match failure.code {
+        NOT_LEADER_OR_FOLLOWER => Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure },
+        INVALID_TOPIC => Failure { code: UNKNOWN_TOPIC_OR_PARTITION, ..failure },
+        _ => failure,
+    })?;
+    if view.may_consume { Ok((escaped, view)) } else { Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, "")) }
 }
 
-pub(super) async fn offset_commit(x: &mut Exchange) -> Option<()> {
-    let (version, r) = (x.version, &mut x.request);
-    let (group, who) = (r.string()?, who(r, version >= 7)?);
-    // For how long to keep it. The broker's setting decides that.
-    r.skip(if version <= 4 { 8 } else { 0 })?;
-    let topics =
-        r.partitions(|r| Some((r.i64()?, if version >= 6 { r.i32()?.try_into().ok() } else { None }, r.string()?)))?;
-    let (mut found, mut commits) = (find(x, topics).await, Vec::new());
-    for (_, result) in found.iter_mut().flat_map(|(_, partitions)| partitions) {
-        let Ok((place, (offset, leader_epoch, metadata))) = result.clone() else { continue };
-        if metadata.len() > METADATA_BYTES_MAX {
-            *result = Err(Failure::new(OFFSET_METADATA_TOO_LARGE, ""));
-        } else {
-            commits.push(Commit { place, offset, leader_epoch, metadata: metadata.into() });
-        }
+/// A partition of a [`consumable_topic`].
+pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: i32) -> Outcome<Place> {
+    match topic.clone()? {
+        (topic, view) if (index as u32) < view.partitions => Ok(Place { topic, index: index as u32 }),
+        _ => Err(Failure::new(UNKNOWN_TOPIC_OR_PARTITION, "")),
     }
-    let stored = if commits.is_empty() {
-        Ok(CommandResult::Done)
-    } else {
-        ask(x, &group, GroupCommand::Commit(who, commits)).await
-    };
-    x.response.when(version >= 3, |w| w.throttle()).partitions(found, |w, result| w.code(&result.and(stored.clone())));
-    Some(())
 }
 
 /// The commits of a group.
-struct Committed {
+pub(super) struct Committed {
     /// By the names that clients use. `None`: there is a commit, but its partition is not served.
-    topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>>,
+    pub(super) topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>>,
     /// The folders of the logs that are set aside.
     set_aside: BTreeSet<String>,
 }
@@ -68,7 +36,7 @@ struct Committed {
 impl Committed {
     /// Fails for a partition that is not served. A consumer that is told of no commit begins at the start or the end,
     /// and may skip messages (P6).
-    fn get(&self, topic: &str, index: i32) -> Outcome<Option<&Commit>> {
+    pub(super) fn get(&self, topic: &str, index: i32) -> Outcome<Option<&Commit>> {
         let is_set_aside = |name: &str| self.set_aside.contains(&*names::folder(name));
         let escaped = names::escape(topic);
         match self.topics.get(topic).and_then(|commits| commits.get(&index)) {
@@ -81,9 +49,10 @@ impl Committed {
     }
 }
 
-async fn committed(x: &Exchange, group: &str) -> Outcome<Committed> {
-    ask(x, group, GroupCommand::Settle).await?;
-    let CommandResult::Committed { commits, unreadable, set_aside } = ask(x, group, GroupCommand::Committed).await?
+pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Committed> {
+    group_command(exchange, group, GroupCommand::Settle).await?;
+    let CommandResult::Committed { commits, unreadable, set_aside } =
+        group_command(exchange, group, GroupCommand::Committed).await?
     else {
         unreachable!("they were asked for")
     };
@@ -95,43 +64,12 @@ async fn committed(x: &Exchange, group: &str) -> Outcome<Committed> {
     Ok(Committed { topics, set_aside: set_aside.into_iter().collect() })
 }
 
-/// No leader epoch is returned. A commit is never safer than the messages before it, so a takeover can't leave one behind the log.
-pub(super) async fn offset_fetch(x: &mut Exchange) -> Option<()> {
-    let version = x.version;
-    let group =
-        |r: &mut Reader| Some((r.string()?, r.nullable_structs(|r| Some((r.string()?, r.array(Reader::i32)?)))?));
-    let groups = if version >= 8 { x.request.structs(group)? } else { Vec::from([group(&mut x.request)?]) };
-    let groups = BTreeMap::from_iter(groups);
-    x.response.when(version >= 3, |w| w.throttle()).when(version >= 8, |w| w.length(groups.len()));
-    for (group, wanted) in groups {
-        let known = committed(x, &group).await;
-        let mut topics: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
-        let all = known.iter().flat_map(|known| &known.topics);
-        let all = all.map(|(name, commits)| (name.clone(), commits.keys().copied().collect()));
-        for (name, indexes) in
-            wanted.unwrap_or_else(|| all.collect()).into_iter().filter(|_| version < 2 || known.is_ok())
-        {
-            topics.entry(name).or_default().extend::<Vec<i32>>(indexes);
-        }
-        let w = x.response.when(version >= 8, |w| w.string(&group)).structs(topics, |w, (name, indexes)| {
-            w.string(&name).structs(indexes, |w, index| {
-                let found = known.as_ref().map_err(Failure::clone).and_then(|known| known.get(&name, index));
-                let commit = found.clone().unwrap_or_default();
-                w.i32(index).i64(commit.map_or(-1, |it| it.offset)).when(version >= 5, |w| w.i32(-1));
-                w.string(&String::from_utf8_lossy(commit.map_or(&[], |it| &it.metadata))).code(&found)
-            })
-        });
-        w.when(version >= 2, |w| w.code(&known)).when(version >= 8, |w| w.tags());
-    }
-    Some(())
-}
-
-async fn forget(x: &Exchange, group: &str, places: Option<Vec<Place>>) -> Outcome {
-    ask(x, group, GroupCommand::Settle).await?;
-    ask(x, group, GroupCommand::Forget(places.clone())).await?;
+pub(super) async fn forget(exchange: &Exchange, group: &str, places: Option<Vec<Place>>) -> Outcome {
+    group_command(exchange, group, GroupCommand::Settle).await?;
+    group_command(exchange, group, GroupCommand::Forget(places.clone())).await?;
     // One batch may have been too small for all of them.
     let places = places.map(BTreeSet::from_iter);
-    let left = committed(x, group)
+    let left = committed(exchange, group)
         .await?
         .topics
         .into_values()
@@ -139,25 +77,4 @@ async fn forget(x: &Exchange, group: &str, places: Option<Vec<Place>>) -> Outcom
         .flatten()
         .any(|it| places.as_ref().is_none_or(|all| all.contains(&it.place)));
     if left { Err(Failure::new(COORDINATOR_LOAD_IN_PROGRESS, "")) } else { Ok(()) }
-}
-
-pub(super) async fn offset_delete(x: &mut Exchange) -> Option<()> {
-    let (group, topics) = (x.request.string()?, x.request.partitions(|_| Some(()))?);
-    let mut found = find(x, topics).await;
-    let places =
-        found.iter().flat_map(|(_, partitions)| partitions).filter_map(|(_, it)| Some(it.as_ref().ok()?.0.clone()));
-    let deleted = forget(x, &group, Some(places.collect())).await;
-    found.retain(|_| deleted.is_ok());
-    x.response.code(&deleted).throttle().partitions(found, |w, result| w.code(&result));
-    Some(())
-}
-
-pub(super) async fn delete_groups(x: &mut Exchange) -> Option<()> {
-    let groups = BTreeSet::from_iter(x.request.array(Reader::string)?);
-    x.response.throttle().length(groups.len());
-    for group in groups {
-        let deleted = forget(x, &group, None).await;
-        x.response.string(&group).code(&deleted).tags();
-    }
-    Some(())
 }

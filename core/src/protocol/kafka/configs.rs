@@ -1,17 +1,16 @@
-//! Kafka's names for the settings of a topic, and DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
+//! Kafka's names for the settings of a topic, and what the requests about them share.
 
-use super::exchange::{Exchange, told};
-use super::failure::*;
-use super::wire::Reader;
+use super::exchange::command_result;
+use super::prelude::*;
+use crate::access::Right;
 use crate::protocol::{CommandResult, Request};
-use crate::settings::{Change, Origin, Setting, SettingV2};
-use alloc::boxed::Box;
+use crate::settings::{Change, Origin, SETTINGS, Setting, SettingV2};
 use alloc::format;
-use alloc::string::{String, ToString};
-use alloc::vec::Vec;
+use alloc::string::ToString;
 
-const TOPIC: i8 = 2;
-const BROKER: i8 = 4;
+/// Types of resources.
+pub(super) const TOPIC: i8 = 2;
+pub(super) const BROKER: i8 = 4;
 
 /// How Kafka writes the value of a setting.
 #[derive(Clone, Copy)]
@@ -88,7 +87,7 @@ pub(super) fn add(change: &mut Change, name: &str, text: Option<&str>) -> Outcom
     if change.add(*setting, value.transpose()?) { Ok(()) } else { Err(wrong("is given twice")) }
 }
 
-/// A config as clients are told it.
+/// A config as responses describe it.
 pub(super) struct Described {
     pub(super) name: &'static str,
     pub(super) value: String,
@@ -101,13 +100,13 @@ const SET_FOR_TOPIC: i8 = 1;
 const SET_FOR_BROKER: i8 = 4;
 const DEFAULT: i8 = 5;
 
-fn fixed(name: &'static str, value: &str) -> Described {
+pub(super) fn fixed(name: &'static str, value: &str) -> Described {
     Described { name, value: value.into(), is_read_only: true, source: DEFAULT }
 }
 
-pub(super) async fn of_topic(x: &Exchange, name: &str) -> Outcome<Vec<Described>> {
-    let request = Request::Settings { topic: Some((*x.topic(name).await?.0).into()) };
-    let CommandResult::Settings(settings) = told(x.run(request, Failure::of_topic).await?) else {
+pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<Described>> {
+    let request = Request::Settings { topic: Some((*exchange.topic(name).await?.0).into()) };
+    let CommandResult::Settings(settings) = command_result(exchange.run(request, Failure::of_topic).await?) else {
         unreachable!("they were asked for")
     };
     let mapped = MAPPED.iter().map(|&(name, setting, form)| {
@@ -115,7 +114,7 @@ pub(super) async fn of_topic(x: &Exchange, name: &str) -> Outcome<Vec<Described>
         let value = match form {
             Form::Policy => POLICIES[value as usize].into(),
             Form::Bound(off) if value == 0 => off.to_string(),
-            _ if value == 0 && setting == Setting::MaxMessageBytes.into() => x.message_bytes_max.to_string(),
+            _ if value == 0 && setting == Setting::MaxMessageBytes.into() => exchange.message_bytes_max.to_string(),
             _ => value.to_string(),
         };
         let source = match origin {
@@ -131,65 +130,59 @@ pub(super) async fn of_topic(x: &Exchange, name: &str) -> Outcome<Vec<Described>
         .collect())
 }
 
-fn only_topics() -> Failure {
+pub(super) fn only_topics() -> Failure {
     Failure::new(
         INVALID_REQUEST,
         "only topics have configs here; plimsoll config show lists the settings of the broker",
     )
 }
 
-pub(super) async fn describe_configs(x: &mut Exchange) -> Option<()> {
-    let version = x.version;
-    let resources = x.request.structs(|r| Some((r.i8()?, r.string()?, r.array(Reader::string)?)))?;
-    x.response.throttle().length(resources.len());
-    for (kind, name, keys) in resources {
-        x.next_entry().await;
-        let described = match kind {
-            TOPIC => of_topic(x, &name).await,
-            // Tools look for these before they offer to do something.
-            BROKER => Ok(Vec::from([fixed("default.replication.factor", "1"), fixed("delete.topic.enable", "true")])),
-            _ => Err(only_topics()),
-        };
-        let configs: Vec<&Described> =
-            described.iter().flatten().filter(|it| keys.is_empty() || keys.iter().any(|key| key == it.name)).collect();
-        let w =
-            x.response.code(&described).sentence(&described).i8(kind).string(&name).structs(configs, |w, config| {
-                w.string(config.name).string(&config.value).bool(config.is_read_only).i8(config.source).bool(false);
-                // It is its own only synonym, and has no type and no documentation.
-                w.structs([config], |w, it| w.string(it.name).string(&it.value).i8(it.source));
-                w.when(version >= 3, |w| w.i8(0).nullable_string(None))
-            });
-        w.tags();
-    }
-    Some(())
+pub(super) fn partition_count(count: i32, least: u32) -> Outcome<u64> {
+    let max = SETTINGS[Setting::Partitions as usize].max;
+    let count = u64::try_from(count).ok().filter(|count| (least.into()..=max).contains(count));
+    count.ok_or_else(|| Failure::new(INVALID_PARTITIONS, format!("the number of partitions must be {least} to {max}")))
 }
 
-/// Without `is_incremental`, the configs that a request leaves out get their defaults.
-pub(super) async fn alter_configs(x: &mut Exchange, is_incremental: bool) -> Option<()> {
-    let config = |r: &mut Reader| Some((r.string()?, if is_incremental { r.i8()? } else { 0 }, r.nullable_string()?));
-    let resources = x.request.structs(|r| Some((r.i8()?, r.string()?, r.structs(config)?)))?;
-    let only_checks = x.request.bool()?;
-    x.response.throttle().length(resources.len());
-    for (kind, name, mut configs) in resources {
-        x.next_entry().await;
-        let left_out =
-            MAPPED.iter().filter(|(known, ..)| !is_incremental && configs.iter().all(|(name, ..)| name != known));
-        configs.extend(left_out.map(|(name, ..)| (String::from(*name), 0, None)).collect::<Vec<_>>());
-        let altered = if kind == TOPIC { alter(x, &name, configs, only_checks).await } else { Err(only_topics()) };
-        x.response.code(&altered).sentence(&altered).i8(kind).string(&name).tags();
-    }
-    Some(())
+/// A change of one config.
+pub(super) struct Alteration {
+    pub(super) name: String,
+    pub(super) operation: i8,
+    pub(super) value: Option<String>,
 }
 
-async fn alter(x: &Exchange, name: &str, configs: Vec<(String, i8, Option<String>)>, only_checks: bool) -> Outcome {
-    x.authorize(crate::access::Right::Manage, name).await?;
-    let (policy, mut change) = (of_topic(x, name).await?.remove(0), Change::default());
-    for (config, operation, value) in configs {
+/// The operations of an [`Alteration`].
+pub(super) const SET: i8 = 0;
+const DELETE: i8 = 1;
+const APPEND: i8 = 2;
+const SUBTRACT: i8 = 3;
+
+/// Gives the configs that are not named their defaults.
+pub(super) fn delete_others(alterations: &mut Vec<Alteration>) {
+    for (name, ..) in &MAPPED {
+        if alterations.iter().all(|alteration| alteration.name != *name) {
+            alterations.push(Alteration { name: (*name).into(), operation: DELETE, value: None });
+        }
+    }
+}
+
+pub(super) async fn alter(
+    exchange: &Exchange,
+    resource_type: i8,
+    name: &str,
+    alterations: Vec<Alteration>,
+    validate_only: bool,
+) -> Outcome {
+    if resource_type != TOPIC {
+        return Err(only_topics());
+    }
+    exchange.authorize(Right::Manage, name).await?;
+    let (policy, mut change) = (of_topic(exchange, name).await?.remove(0), Change::default());
+    for Alteration { name: config, operation, value } in alterations {
         let value = match (operation, value) {
-            (0, value) => value,
-            (1, _) => None,
-            (2, Some(more)) if config == policy.name => Some(format!("{},{more}", policy.value)),
-            (3, Some(less)) if config == policy.name => Some(
+            (SET, value) => value,
+            (DELETE, _) => None,
+            (APPEND, Some(more)) if config == policy.name => Some(format!("{},{more}", policy.value)),
+            (SUBTRACT, Some(less)) if config == policy.name => Some(
                 policy
                     .value
                     .split(',')
@@ -201,8 +194,12 @@ async fn alter(x: &Exchange, name: &str, configs: Vec<(String, i8, Option<String
         };
         add(&mut change, &config, value.as_deref())?;
     }
-    if !only_checks && !change.is_empty() {
-        x.run(Request::Alter { topic: (*x.topic(name).await?.0).into(), change: Box::new(change) }, Failure::of_topic)
+    if !validate_only && !change.is_empty() {
+        exchange
+            .run(
+                Request::Alter { topic: (*exchange.topic(name).await?.0).into(), change: Box::new(change) },
+                Failure::of_topic,
+            )
             .await?;
     }
     Ok(())

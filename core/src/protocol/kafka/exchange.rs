@@ -1,13 +1,15 @@
 //! One request of a Kafka client while it runs, and what its connection remembers between requests.
 
+use super::decode::Reader;
+use super::encode::Writer;
 use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
-use super::wire::{Reader, Writer};
 use crate::access::Right;
 use crate::budget::meter;
 use crate::error::RequestErrorV2;
 use crate::format::names;
 use crate::protocol::script::Client;
 use crate::protocol::{Call, Cluster, Command, CommandResult, Level, Place, Reply, Request, TopicView};
+use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::rc::Rc;
@@ -15,6 +17,8 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
+use core::ops::RangeInclusive;
+use core::pin::Pin;
 
 /// The only broker of the cluster.
 pub(super) const NODE: i32 = 1;
@@ -23,6 +27,25 @@ pub(super) const NODE: i32 = 1;
 const MAP_ENTRY_BYTES: usize = 128;
 /// Less [work](crate::budget::meter) than this is not worth a pause.
 const PAUSE_WORK_MIN: u64 = 256;
+
+/// A kind of request.
+pub(super) struct Api {
+    pub(super) key: i16,
+    /// Those that are offered.
+    pub(super) versions: RangeInclusive<i16>,
+    /// The first version that has varints and tagged fields.
+    pub(super) flexible_from: Option<i16>,
+    pub(super) handle: fn(&mut Exchange) -> Handling<'_>,
+}
+
+impl Api {
+    pub(super) fn is_flexible(&self, version: i16) -> bool {
+        self.flexible_from.is_some_and(|first| version >= first)
+    }
+}
+
+/// Reads a request and writes its response. `None` closes the connection without a response.
+type Handling<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
 
 /// What a connection remembers.
 #[derive(Default)]
@@ -67,16 +90,18 @@ pub(super) enum Sasl {
     Bare,
 }
 
-/// A request, and its response as far as that is written. Whoever runs it returns `None` to close the connection without a response.
+/// A request, and its response as far as that is written.
 pub(super) struct Exchange {
     pub(super) client: Client,
     pub(super) connection: Rc<RefCell<Connection>>,
+    /// All requests that are served.
+    pub(super) apis: &'static [Api],
     pub(super) version: i16,
     pub(super) client_id: String,
     pub(super) request: Reader,
     pub(super) response: Writer,
     /// The memory of the bytes of the request, and of anything else that neither `request` nor `response` counts.
-    pub(super) bytes: usize,
+    pub(super) kept_bytes: usize,
     /// How many steps were taken for entries, and for how many of them and of the entries themselves it has paused.
     pub(super) steps: Cell<u64>,
     pub(super) paused_for: Cell<u64>,
@@ -89,7 +114,7 @@ pub(super) struct Exchange {
 impl Exchange {
     /// All that the request makes the broker hold now (P13).
     pub(super) fn memory(&self) -> usize {
-        self.bytes + self.request.memory() + self.response.out.capacity()
+        self.kept_bytes + self.request.memory() + self.response.out.capacity()
     }
 
     /// Counts its memory and its work, and lets other clients have their turns (P13). A loop over the entries of a
@@ -110,21 +135,21 @@ impl Exchange {
         checked(self.client.call(request).await, of_error)
     }
 
-    /// Runs a request about a topic.
-    pub(super) async fn ask(&self, ask: Command) -> Outcome<CommandResult> {
-        self.run(Request::Call(Call::new(ask)), Failure::of_topic).await.map(told)
+    /// Runs a command about a topic.
+    pub(super) async fn command(&self, command: Command) -> Outcome<CommandResult> {
+        self.run(Request::Call(Call::new(command)), Failure::of_topic).await.map(command_result)
     }
 
     /// The escaped name of a topic for which the client has this right. It need not exist.
     pub(super) async fn authorize(&self, right: Right, name: &str) -> Outcome<Arc<str>> {
         self.next_entry().await;
         let topic = topic(name)?;
-        self.ask(Command::May(right, topic.clone())).await.map(|_| topic)
+        self.command(Command::May(right, topic.clone())).await.map(|_| topic)
     }
 
     /// The topics with these escaped names, or all.
     pub(super) async fn cluster(&self, topics: Option<Vec<Arc<str>>>) -> Outcome<Cluster> {
-        let CommandResult::Cluster(cluster) = self.ask(Command::Topics(topics)).await? else {
+        let CommandResult::Cluster(cluster) = self.command(Command::Topics(topics)).await? else {
             unreachable!("it was asked for")
         };
         Ok(cluster)
@@ -149,7 +174,7 @@ impl Exchange {
     }
 }
 
-pub(super) fn told(reply: Reply) -> CommandResult {
+pub(super) fn command_result(reply: Reply) -> CommandResult {
     if let Reply::Called(called) = reply { *called.0 } else { CommandResult::Done }
 }
 

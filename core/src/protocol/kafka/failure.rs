@@ -1,6 +1,5 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
-use super::wire::Writer;
 use crate::error::{Code, RequestErrorV2};
 use crate::protocol::{CommandResult, Level, Refusal, Reply};
 use alloc::format;
@@ -56,20 +55,22 @@ pub(super) const MEMBER_ID_REQUIRED: i16 = 79;
 pub(super) const FENCED_INSTANCE_ID: i16 = 82;
 pub(super) const INVALID_RECORD: i16 = 87;
 pub(super) const UNKNOWN_TOPIC_ID: i16 = 100;
+pub(super) const MISMATCHED_ENDPOINT_TYPE: i16 = 114;
+pub(super) const UNSUPPORTED_ENDPOINT_TYPE: i16 = 115;
 
-/// An error as Kafka's clients get it. Only some responses have room for the sentence.
+/// An error as Kafka's clients get it. Only some responses have room for the message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Failure {
     pub(super) code: i16,
     /// Shared, because thousands of partitions of a request can have the same (P13).
-    pub(super) sentence: Rc<str>,
+    pub(super) message: Rc<str>,
 }
 
 pub(super) type Outcome<T = ()> = Result<T, Failure>;
 
 impl Failure {
-    pub(super) fn new(code: i16, sentence: impl Into<Rc<str>>) -> Failure {
-        Failure { code, sentence: sentence.into() }
+    pub(super) fn new(code: i16, message: impl Into<Rc<str>>) -> Failure {
+        Failure { code, message: message.into() }
     }
 
     /// For a request about a topic.
@@ -105,9 +106,9 @@ impl Failure {
         Failure::new(code, error.sentence)
     }
 
-    /// For [`Refusal::IdRequired`] the sentence is the id.
+    /// For [`Refusal::IdRequired`] the message is the id.
     pub(super) fn of(refusal: Refusal) -> Failure {
-        let (code, sentence) = match refusal {
+        let (code, message) = match refusal {
             Refusal::OutOfOrder => (OUT_OF_ORDER_SEQUENCE_NUMBER, "an earlier batch of this producer is missing"),
             Refusal::OldProducerEpoch => (INVALID_PRODUCER_EPOCH, "this producer has a later epoch"),
             Refusal::NoDedup => {
@@ -126,7 +127,7 @@ impl Failure {
             Refusal::HasMembers => (NON_EMPTY_GROUP, ""),
             Refusal::NoGroup => (GROUP_ID_NOT_FOUND, ""),
         };
-        Failure::new(code, sentence)
+        Failure::new(code, message)
     }
 
     /// A response can't name a lower level than was asked for.
@@ -143,18 +144,24 @@ pub(super) fn checked(
     match result.map_err(of_error)? {
         Reply::Called(called) => match *called.0 {
             CommandResult::Refused(refusal) => Err(Failure::of(refusal)),
-            told => Ok(Reply::told(told)),
+            result => Ok(Reply::told(result)),
         },
         reply => Ok(reply),
     }
 }
 
-impl Writer {
-    pub(super) fn code<T>(&mut self, outcome: &Outcome<T>) -> &mut Writer {
-        self.i16(outcome.as_ref().map_or_else(|failure| failure.code, |_| 0))
+/// The fields in which a response reports an outcome.
+pub(super) trait ErrorFields {
+    fn error_code(&self) -> i16;
+    fn error_message(&self) -> Option<&str>;
+}
+
+impl<T> ErrorFields for Outcome<T> {
+    fn error_code(&self) -> i16 {
+        self.as_ref().map_or_else(|failure| failure.code, |_| 0)
     }
 
-    pub(super) fn sentence<T>(&mut self, outcome: &Outcome<T>) -> &mut Writer {
-        self.nullable_string(outcome.as_ref().err().map(|failure| &failure.sentence[..]))
+    fn error_message(&self) -> Option<&str> {
+        self.as_ref().err().map(|failure| &failure.message[..])
     }
 }

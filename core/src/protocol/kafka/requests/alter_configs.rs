@@ -1,0 +1,63 @@
+//! AlterConfigs replaces the configs of topics: those that it leaves out get their defaults.
+
+use crate::protocol::kafka::configs;
+use crate::protocol::kafka::configs::Alteration;
+use crate::protocol::kafka::prelude::*;
+
+pub(super) const API: Api =
+    Api { key: 33, versions: 0..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
+
+request! {
+    struct AlterConfigsRequest {
+        resources: Vec<ResourceRequest>,
+        validate_only: bool,
+    }
+
+    struct ResourceRequest {
+        resource_type: i8,
+        resource_name: String,
+        configs: Vec<Config>,
+    }
+
+    struct Config {
+        name: String,
+        value: Option<String>,
+    }
+}
+
+response! {
+    struct AlterConfigsResponse<'a> {
+        throttle_time_ms: i32,
+        responses: Streamed<ResourceResponse<'a>>,
+    }
+
+    struct ResourceResponse<'a> {
+        error_code: i16,
+        error_message: Option<&'a str>,
+        resource_type: i8,
+        resource_name: &'a str,
+    }
+}
+
+async fn handle(exchange: &mut Exchange) -> Option<()> {
+    let request: AlterConfigsRequest = exchange.request.read()?;
+    exchange
+        .response
+        .write(&AlterConfigsResponse { responses: Streamed::new(request.resources.len()), ..Default::default() });
+    for ResourceRequest { resource_type, resource_name, configs } in request.resources {
+        exchange.next_entry().await;
+        let mut alterations = Vec::new();
+        for config in configs {
+            alterations.push(Alteration { name: config.name, operation: configs::SET, value: config.value });
+        }
+        configs::delete_others(&mut alterations);
+        let altered = configs::alter(exchange, resource_type, &resource_name, alterations, request.validate_only).await;
+        exchange.response.write(&ResourceResponse {
+            error_code: altered.error_code(),
+            error_message: altered.error_message(),
+            resource_type,
+            resource_name: &resource_name,
+        });
+    }
+    Some(())
+}

@@ -1,0 +1,73 @@
+//! One file for each request: its versions, its fields, those of its response, and its logic.
+
+mod alter_configs;
+mod api_versions;
+mod consumer_group_heartbeat;
+mod create_partitions;
+mod create_topics;
+mod delete_groups;
+mod delete_records;
+mod delete_topics;
+mod describe_acls;
+mod describe_cluster;
+mod describe_configs;
+mod describe_groups;
+mod describe_log_dirs;
+mod fetch;
+mod find_coordinator;
+mod heartbeat;
+mod incremental_alter_configs;
+mod init_producer_id;
+mod join_group;
+mod leave_group;
+mod list_groups;
+mod list_offsets;
+mod metadata;
+mod offset_commit;
+mod offset_delete;
+mod offset_fetch;
+mod offset_for_leader_epoch;
+mod produce;
+mod sasl_authenticate;
+mod sasl_handshake;
+mod sync_group;
+
+use super::exchange::Api;
+
+pub(super) const PRODUCE: i16 = produce::API.key;
+pub(super) const API_VERSIONS: i16 = api_versions::API.key;
+
+/// The requests that are served, in the order of their keys.
+pub(super) static APIS: &[Api] = &[
+    produce::API,
+    fetch::API,
+    list_offsets::API,
+    metadata::API,
+    offset_commit::API,
+    offset_fetch::API,
+    find_coordinator::API,
+    join_group::API,
+    heartbeat::API,
+    leave_group::API,
+    sync_group::API,
+    describe_groups::API,
+    list_groups::API,
+    sasl_handshake::API,
+    api_versions::API,
+    create_topics::API,
+    delete_topics::API,
+    delete_records::API,
+    init_producer_id::API,
+    offset_for_leader_epoch::API,
+    describe_acls::API,
+    describe_configs::API,
+    alter_configs::API,
+    describe_log_dirs::API,
+    sasl_authenticate::API,
+    create_partitions::API,
+    delete_groups::API,
+    incremental_alter_configs::API,
+    offset_delete::API,
+    describe_cluster::API,
+    consumer_group_heartbeat::API,
+];

@@ -1,0 +1,196 @@
+//! Produce appends a batch to each of some partitions. All are begun before the first result is waited for, so they
+//! share a force.
+//!
+//! Versions below 3 are answered with an error. Older versions of librdkafka compress only if version 0 is offered.
+
+use crate::access::Right;
+use crate::budget::meter;
+use crate::error::RequestErrorV2;
+use crate::protocol::kafka::decode::SharedBytes;
+use crate::protocol::kafka::exchange::{place, topic};
+use crate::protocol::kafka::prelude::*;
+use crate::protocol::kafka::records::{Produced, id_in};
+use crate::protocol::{Call, Command, Content, Level, Place, Publish, Refusal, Reply, Request};
+
+pub(super) const API: Api =
+    Api { key: 0, versions: 0..=9, flexible_from: Some(9), handle: |exchange| Box::pin(handle(exchange)) };
+
+/// The most refused batches that a connection remembers. With more it is closed, and the client sends all again in order.
+const REFUSED_MAX: usize = 4096;
+
+request! {
+    struct ProduceRequest {
+        transactional_id: Option<String> [3..],
+        acks: i16,
+        timeout_ms: i32,
+        topic_data: Vec<TopicData>,
+    }
+
+    struct TopicData {
+        name: String,
+        partition_data: Vec<PartitionData>,
+    }
+
+    struct PartitionData {
+        index: i32,
+        records: SharedBytes,
+    }
+}
+
+response! {
+    struct ProduceResponse<'a> {
+        responses: Streamed<TopicResponse<'a>>,
+        throttle_time_ms: i32 [1..],
+    }
+
+    struct TopicResponse<'a> {
+        name: &'a str,
+        partition_responses: Streamed<PartitionResponse<'a>>,
+    }
+
+    struct PartitionResponse<'a> {
+        index: i32,
+        error_code: i16,
+        base_offset: i64,
+        log_append_time_ms: i64 [2..] = -1,
+        log_start_offset: i64 [5..] = -1,
+        record_errors: &'a [RecordError<'a>] [8..],
+        error_message: Option<&'a str> [8..],
+    }
+
+    struct RecordError<'a> {
+        batch_index: i32,
+        batch_index_error_message: Option<&'a str>,
+    }
+}
+
+async fn handle(exchange: &mut Exchange) -> Option<()> {
+    let mut request: ProduceRequest = exchange.request.read()?;
+    exchange.request.drop_rest();
+    let request_bytes = exchange.kept_bytes;
+    let deadline_ms = exchange.client.now_ms() + request.timeout_ms.max(0) as u64;
+    let level = match request.acks {
+        _ if exchange.version < 3 => Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "")),
+        0 => Ok(Level::Accepted),
+        -1 => Ok(exchange.safest),
+        1 => Ok(Level::Durable),
+        _ => Err(Failure::new(INVALID_REQUIRED_ACKS, "acks must be 0, 1 or all")),
+    };
+    let mut parts: Vec<Part> = Vec::new();
+    for TopicData { name, partition_data } in &mut request.topic_data {
+        // The right comes first, so that a stranger can't have batches unpacked.
+        let (allowed, escaped) = (exchange.authorize(Right::Publish, name).await, topic(name));
+        let level = allowed.and(level.clone());
+        for PartitionData { index, records } in partition_data {
+            // The bytes of the request are freed with its last batch.
+            let SharedBytes(bytes) = core::mem::take(records);
+            exchange.next_entry().await;
+            parts.push(Part { order: None, result: None });
+            let number = parts.len();
+            match prepare(exchange, &mut parts[number - 1], &level, place(&escaped, *index), &bytes, deadline_ms).await
+            {
+                Ok(append) => exchange.client.begin(number as u32, Request::Call(Call::new(append))).await,
+                Err(failure) => finish(exchange, &mut parts[number - 1], Err(failure)),
+            }
+            while let Some((number, reply)) = exchange.client.finished() {
+                finish(exchange, &mut parts[number as usize - 1], offset_in(reply, &level));
+            }
+            exchange.client.pause(2 * meter::bytes(bytes.len().min(1 << 20))).await;
+        }
+    }
+    exchange.kept_bytes -= request_bytes;
+    exchange.client.keep_only(exchange.memory());
+    for _ in 0..parts.iter().filter(|part| part.result.is_none()).count() {
+        let (number, reply) = exchange.client.next().await;
+        finish(exchange, &mut parts[number as usize - 1], offset_in(reply, &level));
+        exchange.next_entry().await;
+    }
+    if request.acks == 0 {
+        // There is no response, so only a closed connection tells of an error.
+        exchange.response.out.clear();
+        return parts.iter().all(|part| matches!(part.result, Some(Ok(_)))).then_some(());
+    }
+
+    exchange
+        .response
+        .write(&ProduceResponse { responses: Streamed::new(request.topic_data.len()), ..Default::default() });
+    let mut results = parts.into_iter().filter_map(|part| part.result);
+    for topic in &request.topic_data {
+        exchange.next_entry().await;
+        exchange.response.write(&TopicResponse {
+            name: &topic.name,
+            partition_responses: Streamed::new(topic.partition_data.len()),
+        });
+        for partition in &topic.partition_data {
+            exchange.next_entry().await;
+            let result = results.next().expect("all were waited for");
+            exchange.response.write(&PartitionResponse {
+                index: partition.index,
+                error_code: result.error_code(),
+                error_message: result.error_message(),
+                base_offset: result.as_ref().map_or(-1, |offset| *offset as i64),
+                ..Default::default()
+            });
+        }
+    }
+    Some(())
+}
+
+/// The batch for one partition.
+struct Part {
+    /// For an idempotent producer: the key in `Connection::refused`, and the sequence.
+    order: Option<((Place, u64), u32)>,
+    /// The first offset. `None`: it has no result yet.
+    result: Option<Outcome<u64>>,
+}
+
+async fn prepare(
+    exchange: &Exchange,
+    part: &mut Part,
+    level: &Outcome<Level>,
+    place: Outcome<Place>,
+    bytes: &[u8],
+    deadline_ms: u64,
+) -> Outcome<Command> {
+    let (level, place) = (level.clone()?, place?);
+    part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
+    let produced = Produced::parse(bytes)?;
+    // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second must not overtake it.
+    if let Some((key, sequence)) = &part.order {
+        let refused = &mut exchange.connection.borrow_mut().refused;
+        if refused.get(key).is_some_and(|first| first < sequence) {
+            return Err(Failure::of(Refusal::OutOfOrder));
+        }
+        refused.remove(key);
+    }
+    let content = Content::Batch(produced.convert(&exchange.client, exchange.memory()).await?);
+    exchange.client.keep_only(exchange.memory());
+    let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
+    Ok(Command::Append(place, Publish { topic: None, level, id: produced.id, content }, wait_ms))
+}
+
+fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {
+    match checked(reply, Failure::of_topic)? {
+        Reply::Published { offset, level, .. } if wanted.as_ref().is_ok_and(|wanted| level >= *wanted) => Ok(offset),
+        Reply::Published { level, .. } => Err(Failure::of_level(NOT_ENOUGH_REPLICAS_AFTER_APPEND, level)),
+        Reply::Messages { .. } => {
+            Err(Failure::new(NOT_ENOUGH_REPLICAS, "there are too few copies; nothing was stored"))
+        }
+        _ => unreachable!("it was a publish"),
+    }
+}
+
+fn finish(exchange: &mut Exchange, part: &mut Part, result: Outcome<u64>) {
+    // The log itself knows the producers to which it gives the other errors.
+    let is_unknown = |failure: &Failure| {
+        ![NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH]
+            .contains(&failure.code)
+    };
+    if let Some((key, sequence)) = part.order.take().filter(|_| result.as_ref().is_err_and(is_unknown)) {
+        let connection = &mut *exchange.connection.borrow_mut();
+        connection.refused.entry(key).or_insert(sequence);
+        connection.is_ended |= connection.refused.len() > REFUSED_MAX;
+    }
+    exchange.kept_bytes += result.as_ref().err().map_or(0, |failure| failure.message.len());
+    part.result = Some(result);
+}
