@@ -24,6 +24,7 @@ mod http_api;
 mod http_partitions;
 mod http_proxy;
 mod http_released;
+mod import_kcat;
 mod inputs;
 mod kept_directories;
 mod like_redis;

@@ -1,10 +1,11 @@
-//! `plimsoll import`: publishes the lines that `plimsoll export` has written.
+//! `plimsoll import`: publishes the lines that `plimsoll export` or `kcat -J` has written.
 //!
 //! A line says where its message comes from: the number of a log, and the offset there. That does not identify the message, because a
 //! broker that takes over uses offsets again. So a line is left out only if the topic has a message with the same content
 //! (`import/topic.rs`).
 
 mod ids;
+mod kcat;
 mod line;
 pub(super) mod reader;
 mod replaced;
@@ -39,17 +40,21 @@ const LINE_BYTES_MAX: u64 = 6 * PAYLOAD_BYTES_CEILING as u64 + (1 << 20);
 Examples:
   plimsoll import --topic orders orders.jsonl
   plimsoll export --topic a | plimsoll import --topic b
+  kcat -C -b kafka:9092 -t orders -e -q -J | plimsoll import --topic orders
   echo '{\"key\":\"17\",\"value\":\"paid\"}' | plimsoll import --topic orders
 
 The messages get new offsets, each in the partition of its key. Key, headers and value stay as they are. The time of \
 a message is kept as the time that its publisher chose (`sent`), unless it has such a time.
 
-If an import was interrupted, run it again: messages that the topic has already are left out. They are found by the log and the \
-offset in each line, and compared with it. A line without these two is published each time. Run one import into a topic at a time.
+A record from kcat keeps its partition, so create the topic with as many partitions as it has in Kafka. A topic with one \
+partition takes all records.
+
+If an import was interrupted, run it again: messages that the topic has already are left out. They are found by the log (from \
+kcat: topic and partition) and the offset in each line, and compared with it. A line without these is published each time. Run one import into a topic at a time.
 
 Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {
-    /// One JSON object on each line, as from `export` or `consume --format json` [default: standard input]
+    /// One JSON object on each line, as from `export`, `consume --format json` or `kcat -J` [default: standard input]
     #[arg(value_name = "FILE")]
     file: Option<PathBuf>,
     /// How safe a message must be before the broker replies
@@ -59,6 +64,9 @@ pub(crate) struct Args {
     /// fast that its queue is full
     #[arg(long, value_name = "N", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=1000))]
     in_flight: u32,
+    /// Put each record from kcat into the partition of its key, instead of the one that it had in Kafka
+    #[arg(long)]
+    by_key: bool,
     /// Print the summary on standard error as one JSON object
     #[arg(long)]
     json: bool,
@@ -104,8 +112,9 @@ fn import(args: &Args) -> Result<i32, Failure> {
     // With --json standard error has one object.
     let bar = if args.json { ProgressBar::hidden() } else { progress::begin("import", Unit::Bytes, size) };
     let publisher = Publisher::new(client, Some(&name), args.level.level(), args.in_flight as usize, false);
-    let topic = Topic::new(publisher, logs, compacted, bar.clone());
-    let mut import = Import { topic, letters_of, payload_bytes_max, without_origin: 0, line: 0 };
+    let topic = Topic::new(publisher, args.level.level(), logs, compacted, bar.clone());
+    let keeps_partitions = has_partitions && !args.by_key;
+    let mut import = Import { topic, keeps_partitions, letters_of, payload_bytes_max, without_origin: 0, line: 0 };
     let stopped = import.lines(BufReader::with_capacity(1 << 20, bar.wrap_read(input))).err();
     let Import { mut topic, without_origin, line, .. } = import;
     // This waits for the messages before a wrong line.
@@ -222,6 +231,8 @@ fn explain_missing_log(client: &mut Client, topic: &str, error: Error) -> Failur
 
 struct Import {
     topic: Topic,
+    /// Whether a record from kcat goes to the partition that it had in Kafka.
+    keeps_partitions: bool,
     /// The topic with several partitions whose dead letters are the target, if there is one.
     letters_of: Option<String>,
     payload_bytes_max: u64,
@@ -248,7 +259,10 @@ impl Import {
     }
 
     fn publish(&mut self, line: &[u8]) -> Result<(), Failure> {
-        let line = Line::parse(self.line, line).map_err(Failure::Usage)?;
+        let mut line = Line::parse(self.line, line).map_err(Failure::Usage)?;
+        if !self.keeps_partitions {
+            line.target = None;
+        }
         if self.topic.has(&line)? || self.topic.has_replaced(&line)? {
             return Ok(());
         }

@@ -1,7 +1,8 @@
-//! Parses a line of input: a message as `export`, `consume --format json` or the HTTP API writes it.
+//! Parses a line of input: a message as `export`, `consume --format json`, the HTTP API or `kcat -J` writes it.
 
 use super::super::record::Content;
 use super::ids::{Id, Origin};
+use super::kcat;
 use crate::json::{Headers, Nulls, Payload};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -16,6 +17,8 @@ pub(super) struct Line {
     pub(super) origin: Option<Origin>,
     /// `None`: its source is a single log.
     pub(super) partition: Option<u32>,
+    /// The partition that must get it. `None`: its key decides.
+    pub(super) target: Option<u32>,
     pub(super) time_ms: Option<i64>,
     pub(super) sent_ms: Option<i64>,
     pub(super) id: Option<Id>,
@@ -25,7 +28,10 @@ pub(super) struct Line {
 impl Line {
     /// The error says what is wrong, without the line's number.
     pub(super) fn parse(number: u64, text: &[u8]) -> Result<Line, String> {
-        let fields = Fields::parse(text)?;
+        let fields = match Fields::parse(text) {
+            Err(_) if kcat::is_record(text) => return Line::parse_kcat(number, text),
+            fields => fields?,
+        };
         let value = bytes("value", fields.value, fields.value_base64, fields.value_hex)?;
         let content = Content {
             key: bytes("key", fields.key, fields.key_base64, fields.key_hex)?,
@@ -38,12 +44,35 @@ impl Line {
             number,
             origin: fields.log.zip(fields.offset).map(|(log, offset)| Origin { log, offset }),
             partition: fields.partition,
+            target: None,
             time_ms: fields.time,
             sent_ms: fields.sent.or(fields.time),
             id: id.and_then(|(producer, sequence)| producer.parse().ok().zip(sequence.parse().ok())),
             content,
         })
     }
+
+    fn parse_kcat(number: u64, text: &[u8]) -> Result<Line, String> {
+        let record: kcat::Record = serde_json::from_slice(text)
+            .map_err(|error| format!("{}; give whole lines as kcat -J prints them without -s", describe(&error)))?;
+        Ok(Line {
+            number,
+            origin: Some(record.origin()),
+            partition: Some(record.partition),
+            // Kafka's producers choose the partition, and not all by the same hash of the key.
+            target: Some(record.partition),
+            // They also choose the time, so it does not tell where to search for an earlier import.
+            time_ms: None,
+            sent_ms: record.ts,
+            id: None,
+            content: record.into_content()?,
+        })
+    }
+}
+
+/// The library counts lines within the one that it was given.
+fn describe(error: &serde_json::Error) -> String {
+    error.to_string().replace(" at line 1 column ", " at column ")
 }
 
 #[derive(Deserialize)]
@@ -82,11 +111,11 @@ impl Fields<'_> {
         match text.trim_start().chars().next() {
             Some('{') => {}
             Some('[') => return Err(format!("{FORM}, and no array; jq -c '.[]' converts one")),
+            Some('%') => return Err(format!("{FORM}; if this is a notice of kcat, run that with -q")),
             _ => return Err(format!("{FORM}; for lines of plain text use plimsoll pub")),
         }
         serde_json::from_str(text).map_err(|error| {
-            // The library counts lines within this one.
-            let message = error.to_string().replace(" at line 1 column ", " at column ");
+            let message = describe(&error);
             if error.is_data() { message } else { format!("{message}; {FORM}") }
         })
     }
@@ -158,6 +187,14 @@ mod tests {
             (r#"{"value":"x","headers":[{"name":"a"}]}"#, "header \"a\" has no value"),
             (r#"{"value":"x","headers":"a"}"#, "headers must look like"),
             (r#"{"value":"x","offset":-1}"#, "invalid value: integer `-1`"),
+            ("% Reached end of topic t [0] at offset 3", "run that with -q"),
+            (r#"{"topic":"t","value":"x"}"#, "unknown field `topic`"),
+            (r#"{"topic":"t","payload":"x"}"#, "missing field `partition`"),
+            (r#"{"topic":"t","partition":0,"offset":0,"payload":"x"#, "give whole lines"),
+            (r#"{"topic":"t","partition":0,"offset":0,"payload":{"a":1}}"#, "without -s"),
+            (r#"{"topic":"t","partition":0,"offset":0,"payload":null,"payload_error":"x"}"#, "without -s"),
+            (r#"{"topic":"t","partition":0,"offset":0,"payload":"x","headers":["a"]}"#, "in turn"),
+            (r#"{"topic":"t","partition":0,"offset":0,"payload":"x","headers":[null,"a"]}"#, "in turn"),
         ] {
             let error = Line::parse(1, line.as_bytes()).err().unwrap();
             assert!(error.contains(expected) && !error.contains("line 1"), "{line}: {error}");

@@ -6,8 +6,8 @@
 //! 2. Under the id that an import gives it.
 //! 3. Under its producer's id, again only in this very log: the producer got no reply, and repeated it to the new broker.
 //!
-//! The broker chooses the partition of each message. Earlier imports are looked for in all partitions, because the
-//! topic may have grown since.
+//! The broker chooses the partition of a message, unless its line has a target. Earlier imports are looked for in all
+//! partitions, because the topic may have grown since.
 
 use super::super::failure::Failure;
 use super::super::positions::Ranges;
@@ -17,8 +17,10 @@ use super::line::Line;
 use super::reader::Reader;
 use super::replaced::{Compacted, compaction_key};
 use indicatif::ProgressBar;
+use plimsoll_client::wire::encode_publish_with_nulls;
 use plimsoll_client::{Error, Level, Position, Publication, Publisher, TopicStatus};
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU32;
 
 /// The most runs of producers' ids that are kept. A producer repeats its publishes as soon as it has found the new broker.
 const REPEATED_RUNS_MAX: usize = 1_000_000;
@@ -48,6 +50,8 @@ struct InFlight {
 
 pub(super) struct Topic {
     reader: Reader,
+    /// That of the publisher.
+    level: Level,
     /// The partitions, as they were before the import.
     logs: Vec<TopicStatus>,
     compacted: Option<Compacted>,
@@ -78,12 +82,14 @@ pub(super) struct Topic {
 impl Topic {
     pub(super) fn new(
         publisher: Publisher,
+        level: Level,
         logs: Vec<TopicStatus>,
         compacted: Option<Compacted>,
         bar: ProgressBar,
     ) -> Topic {
         Topic {
             reader: Reader::new(publisher.with_receipts(), &logs, bar),
+            level,
             compacted,
             summary: Summary::default(),
             ends: (0..).zip(logs.iter().map(|log| log.next)).collect(),
@@ -293,12 +299,28 @@ impl Topic {
         let Content { key, headers, value, nulls } = &line.content;
         let id = origin.map(|origin| origin.id(variant));
         self.reader.publisher.label(line.number);
-        self.reader
-            .publisher
-            .push_with_nulls(&Publication { value, key: key.as_deref(), headers, sent_ms: line.sent_ms, id }, nulls)?;
+        let message = Publication { value, key: key.as_deref(), headers, sent_ms: line.sent_ms, id };
+        if let Some(partition) = line.target {
+            let mut request = Vec::new();
+            encode_publish_with_nulls(&mut request, Some(self.name_of(partition)?), self.level, &message, nulls)?;
+            self.reader.publisher.push_encoded(&request, NonZeroU32::MIN)?;
+        } else {
+            self.reader.publisher.push_with_nulls(&message, nulls)?;
+        }
         self.origins_in_flight.extend(origin);
         self.in_flight.insert(line.number, InFlight { line, variant, was_removed });
         Ok(())
+    }
+
+    fn name_of(&self, partition: u32) -> Result<&str, Failure> {
+        match self.logs.get(partition as usize) {
+            Some(log) => Ok(&log.topic),
+            None => Err(Failure::Refused(format!(
+                "the record is of partition {partition}, but the topic has only {} partitions; add more with \
+                 `plimsoll topic alter --partitions`, or import into an empty topic with --by-key",
+                self.logs.len()
+            ))),
+        }
     }
 
     /// The broker remembers the ids of removed messages too, and answers `OK` with the old offset. Then nothing was stored.

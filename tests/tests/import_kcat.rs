@@ -1,0 +1,111 @@
+//! `plimsoll import` with what `kcat -J` 1.7.1 printed for a topic of Kafka 4.4 that has three partitions.
+
+use crate::export::run;
+use plimsoll_client::{Client, Delivered, Options};
+use plimsoll_tests::broker::Broker;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const INPUT: &[u8] = include_bytes!("../data/inputs/import-from-kcat.jsonl");
+const TIME_MS: i64 = 1_767_225_600_000;
+
+#[test]
+fn a_record_keeps_its_partition_bytes_nulls_and_time() {
+    let shop = Shop::new("--partitions 3");
+    assert_eq!(shop.import("", INPUT), (6, 0));
+    let first = json!({
+        "key": "anna",
+        "headers": [{"name": "source", "value": "shop"}],
+        "value": r#"{"city":"Köln"}"#,
+        "sent": TIME_MS,
+    });
+    let tombstone = json!({"key": "anna", "value": "", "nulls": {"value": true}, "sent": TIME_MS + 1});
+    assert_eq!(shop.messages("shop#0"), [first, tombstone]);
+    let same = json!({"value": "same", "sent": TIME_MS});
+    assert_eq!(shop.messages("shop#2"), [same.clone(), same, json!({"key": "", "value": "", "sent": 1})]);
+
+    let mut client = Client::connect(shop.broker.address(), Options::default()).unwrap();
+    let batch = client.read(Some("shop#1"), 0, 1, true).unwrap();
+    let Some(Delivered::Message(binary)) = batch.iter().next() else { panic!("partition 1 is empty") };
+    let all: Vec<u8> = (0..=255).collect();
+    assert_eq!((binary.key().as_deref(), binary.value), (Some(&all[..]), &all[..]));
+    let headers: Vec<_> = binary.decoded_headers().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
+    assert_eq!(headers, [(b"a".to_vec(), all), (b"a".to_vec(), vec![]), ("ü b".as_bytes().to_vec(), vec![])]);
+    assert_eq!(binary.nulls().headers, [2]);
+}
+
+#[test]
+fn a_repetition_stores_only_what_is_missing() {
+    // Without remembered ids, only the search can find the record whose time is in the year 2100.
+    for flags in ["--partitions 1", "--partitions 3 --dedup-sequences off", "--partitions 3 --compact yes"] {
+        let shop = Shop::new(flags);
+        let (code, _, error) = shop.run("import @shop", &INPUT[..INPUT.len() - 5]);
+        assert!(code == 2 && error.contains("line 6: ") && error.contains("5 messages imported"), "{error}");
+        assert_eq!(shop.import("", INPUT), (1, 5));
+        assert_eq!(shop.import("", &INPUT.repeat(2)), (0, 12));
+        // Later releases must find these messages by the same ids.
+        assert!(shop.run("export @shop", b"").1.contains(r#""id":"5595261326351501:1""#));
+        // Another topic, and the same one after it was created again.
+        for (topic, ts) in [("other", TIME_MS), ("shop", TIME_MS + 9)] {
+            let line = json!({"topic": topic, "partition": 2, "offset": 0, "ts": ts, "key": null, "payload": "same"});
+            assert_eq!(shop.import("", line.to_string().as_bytes()), (1, 0));
+        }
+    }
+}
+
+#[test]
+fn a_missing_partition_stops_the_import_until_the_topic_has_grown() {
+    let shop = Shop::new("--partitions 2");
+    let (code, _, error) = shop.run("import @shop", INPUT);
+    let expected = "line 4: the record is of partition 2, but the topic has only 2 partitions";
+    assert!(code == 1 && error.contains(expected), "{error}");
+    assert_eq!(shop.run("topic alter shop --partitions 3", b"").0, 0);
+    assert_eq!(shop.import("", INPUT), (3, 3));
+}
+
+#[test]
+fn by_key_ignores_the_old_partitions() {
+    assert_eq!(Shop::new("--partitions 2").import("--by-key", INPUT), (6, 0));
+    let shop = Shop::new("--partitions 3");
+    assert_eq!(shop.import("--by-key", INPUT), (6, 0));
+    assert_eq!(shop.messages("shop#1").iter().filter(|message| message["key"] == "anna").count(), 2);
+}
+
+/// A broker with the topic `shop`.
+struct Shop {
+    broker: Broker,
+    _data: TempDir,
+}
+
+impl Shop {
+    fn new(flags: &str) -> Shop {
+        let data = tempfile::tempdir().unwrap();
+        let shop = Shop { broker: Broker::start(data.path(), &[]), _data: data };
+        let (code, _, error) = shop.run(&format!("topic create shop {flags}"), b"");
+        assert_eq!(code, 0, "{error}");
+        shop
+    }
+
+    fn run(&self, command: &str, input: &[u8]) -> (i32, String, String) {
+        run(self.broker.address(), &command.split_whitespace().collect::<Vec<_>>(), input)
+    }
+
+    /// How many messages were stored, and how many left out.
+    fn import(&self, flags: &str, input: &[u8]) -> (u64, u64) {
+        let (code, _, error) = self.run(&format!("import @shop --json {flags}"), input);
+        assert_eq!(code, 0, "{error}");
+        let summary: Value = serde_json::from_str(&error).unwrap();
+        (summary["stored"].as_u64().unwrap(), summary["leftOut"].as_u64().unwrap())
+    }
+
+    /// An export, without the fields that the import or the broker has added.
+    fn messages(&self, partition: &str) -> Vec<Value> {
+        let mut messages = Vec::new();
+        for line in self.run(&format!("export @{partition}"), b"").1.lines() {
+            let mut fields: serde_json::Map<String, Value> = serde_json::from_str(line).unwrap();
+            fields.retain(|name, _| !["partition", "offset", "time", "id", "log"].contains(&name.as_str()));
+            messages.push(Value::Object(fields));
+        }
+        messages
+    }
+}
