@@ -17,10 +17,12 @@ TARGET = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent.parent / "target"))
 CONFLUENT = "2.16.2"
 FRANZ = "1.22.3"
 KAFKA = "4.4.0"
+MIRROR_MAKER = "4.3.2"
 KAFKAJS = "2.2.4"
 ARTIFACTS = [f"org.apache.kafka:{name}:{KAFKA}" for name in ("kafka_2.13", "kafka-tools", "kafka-streams", "connect-runtime", "connect-json")]
 # Kafka's artifacts bring no logger, and without one a failed case would not say why.
-ARTIFACTS += ["org.slf4j:slf4j-simple:1.7.36"]
+LOGGER = "org.slf4j:slf4j-simple:1.7.36"
+ARTIFACTS += [LOGGER]
 
 # The tests run short programs, so a fast start counts for more than fast code.
 LIGHT = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"]
@@ -48,10 +50,21 @@ def kafkajs() -> Path:
 
 def jars() -> Path:
     """The directory with Kafka's broker, clients and tools."""
+    return maven("jars", KAFKA, ARTIFACTS)
+
+
+def mirror_maker() -> Path:
+    """The directory with MirrorMaker, and the libraries of its own version."""
+    names = ("connect-mirror", "connect-mirror-client", "connect-runtime")
+    artifacts = [f"org.apache.kafka:{name}:{MIRROR_MAKER}" for name in names]
+    return maven("mirror-maker", MIRROR_MAKER, [*artifacts, "net.sourceforge.argparse4j:argparse4j:0.7.0", LOGGER])
+
+
+def maven(name: str, version: str, artifacts: list[str]) -> Path:
     dependency = "<dependency><groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version></dependency>"
     pom = ("<project><modelVersion>4.0.0</modelVersion><groupId>t</groupId><artifactId>t</artifactId><version>1</version><dependencies>"
-           + "".join(dependency.format(*artifact.split(":")) for artifact in ARTIFACTS) + "</dependencies></project>")
-    return installed("jars", KAFKA, None, {"pom.xml": pom}, ["mvn -q -B dependency:copy-dependencies -DoutputDirectory=jars"]) / "jars"
+           + "".join(dependency.format(*artifact.split(":")) for artifact in artifacts) + "</dependencies></project>")
+    return installed(name, version, None, {"pom.xml": pom}, ["mvn -q -B dependency:copy-dependencies -DoutputDirectory=jars"]) / "jars"
 
 
 def java_programs(source: Path = HERE / "Programs.java") -> Path:
@@ -63,9 +76,9 @@ def connector() -> Path:
     return java_programs(HERE / "Numbers.java")
 
 
-def java(main: str, *arguments: str, classes: Path | None = None, options: list[str] = LIGHT) -> list[str]:
+def java(main: str, *arguments: str, classes: Path | None = None, options: list[str] = LIGHT, libraries: Path | None = None) -> list[str]:
     """The command that runs a class. What the JVM and its libraries unpack goes to the working directory."""
-    path = f"{jars()}/*" + (f":{classes}" if classes else "")
+    path = f"{libraries or jars()}/*" + (f":{classes}" if classes else "")
     quiet = ["-XX:-UsePerfData", "-Djava.io.tmpdir=.", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"]
     return ["java", *quiet, *options, "-cp", path, main, *arguments]
 

@@ -33,7 +33,9 @@ fn blocks_of(page: &Path) -> Vec<Block> {
 /// The file of the repository that a block shows.
 fn file_of(block: &Block) -> Option<PathBuf> {
     let (language, path) = block.info.split_once(' ')?;
-    ["python", "rust", "java", "go", "javascript", "sh", "yaml"].contains(&language).then(|| workspace().join(path))
+    ["python", "rust", "java", "go", "javascript", "sh", "yaml", "properties"]
+        .contains(&language)
+        .then(|| workspace().join(path))
 }
 
 #[test]
