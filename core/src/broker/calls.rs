@@ -110,6 +110,17 @@ impl Calls<'_> {
             {
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
+            Command::Group(name, GroupCommand::AwaitStored) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
+                if !coordinator.has_to_store(cx, name) {
+                    return Ok(Outcome::told(CommandResult::Done));
+                }
+                let mut outcome =
+                    catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")?;
+                if let Outcome::Wait(wait) = &mut outcome {
+                    wait.deadline = Some(coordinator.store_deadline(cx, name));
+                }
+                Ok(outcome)
+            }
             Command::Group(name, ask) => {
                 let outcome = coordinator.run(cx, partitions, op, name, ask).or_else(|why| {
                     let id = partitions.named(layout::KAFKA_COMMITS).map(Partition::id).unwrap_or_default();

@@ -6,10 +6,12 @@ use crate::config::{ConfigV2, ReloadV2};
 use crate::context::Phase;
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
+use crate::coordinator::Origin;
 use crate::copies::start::start;
 use crate::effect::{Effect, FieldValue, Halt, IoError, IoErrorKind};
 use crate::format::copies_file::Membership;
-use crate::io::Progress;
+use crate::heal::aside::next_folder;
+use crate::io::{Io, Progress};
 use crate::log::history::Recorder;
 use crate::maintenance::replication::Replication;
 use crate::partition::Partition;
@@ -18,6 +20,7 @@ use crate::recovery::start::{Role, Started, StartedLog};
 use crate::units::Instant;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
+use alloc::string::String;
 use alloc::vec::Vec;
 
 /// If a stop takes longer than this, the broker halts: for example because a full disk blocks its last writes. The
@@ -29,7 +32,7 @@ const STOP_MS_MAX: u64 = 5_000;
 const START_REPORT_MS: u64 = 1_000;
 
 /// The result of recovery.
-pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>), Halt>;
+pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin), Halt>;
 
 /// A new configuration. See [`EventV2::Reconfigure`](crate::event::EventV2::Reconfigure).
 pub(super) struct Wanted {
@@ -43,6 +46,8 @@ pub(super) struct Wanted {
 pub(super) struct Lifecycle {
     /// What `copies.toml` said at the start.
     pub(super) membership: Membership,
+    /// The path of the directory that was chosen among copies.
+    pub(super) primary: String,
     begun: Instant,
     start_timer: Option<Instant>,
     start_result: StartResult,
@@ -76,8 +81,19 @@ impl Broker {
         cx.timers.reset(&mut lifecycle.start_timer, Some(cx.now().after_ms(START_REPORT_MS)), Timer::Start);
         let (config, indexes, membership) = (cx.config.clone(), cx.indexes.clone(), lifecycle.membership);
         let copies = self.replication.as_ref().map(Replication::copies);
-        let recover = |io| async move { Ended::Start(Box::new(start(io, config, indexes, membership, copies).await)) };
-        self.tasks.spawn(cx, None, recover);
+        let primary = core::mem::take(&mut lifecycle.primary);
+        let recover = async move |io: Io| -> Recovery {
+            let (started, recorder) = start(io.clone(), config, indexes, membership, copies).await?;
+            let mut origin = Origin::default();
+            if membership.run > 0 {
+                (origin.set, origin.primary) = (membership.set, primary);
+            } else if started.has_damaged {
+                // A repair by another user can leave a folder that the broker may not read.
+                origin.next_repair = next_folder(&io).await.unwrap_or_else(|error| error.detail);
+            }
+            Ok((started, recorder, origin))
+        };
+        self.tasks.spawn(cx, None, |io| async move { Ended::Start(Box::new(recover(io).await)) });
     }
 
     /// The start's timer has fired: reports the progress, and answers the requests that have waited.
@@ -97,8 +113,8 @@ impl Broker {
 
     pub(super) fn started(&mut self, recovery: Recovery) {
         let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
-        let started;
-        (started, cx.recorder) = match recovery {
+        let (started, origin);
+        (started, cx.recorder, origin) = match recovery {
             Ok(recovered) => recovered,
             Err(halt) => return cx.halt_with(halt),
         };
@@ -125,7 +141,7 @@ impl Broker {
         }
         partitions.all_mut().for_each(|partition| partition.started(cx));
         self.commit_log.open(cx, partitions, started.kept);
-        self.coordinator.started(cx, partitions);
+        self.coordinator.started(cx, partitions, &origin);
         cx.notify(Notice::TopicsChanged);
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));

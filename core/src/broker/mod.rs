@@ -124,6 +124,7 @@ impl Broker {
     pub fn serve_from(&mut self, choice: &Choice) {
         self.cx.io.go_on_from(choice.last);
         self.lifecycle.membership = choice.membership;
+        self.lifecycle.primary = choice.name.clone();
         self.replication = Replication::new(&mut self.cx, choice);
     }
 

@@ -7,9 +7,13 @@
 //! A static member that comes back within its session takes its old place without a rebalance, and the process before it is fenced.
 //! Clients leave it to their leader to notice new partitions. So a leader that comes back is told that it is the
 //! leader, and that it must not assign (KIP-814).
+//!
+//! A start restores a group as stable. That generation can be outdated (`generations.rs`), so clients may have ids and
+//! generation numbers that the group does not know: see [`Standing`].
 
 use crate::context::Context;
 use crate::error::RequestError;
+use crate::format::group_members::{StoredGeneration, StoredMember};
 use crate::log::create::new_log_id;
 use crate::operation::Operation;
 use crate::protocol::{
@@ -38,11 +42,15 @@ pub(super) struct Group {
     generation: i32,
     /// When it began, by the wall clock.
     generation_ms: i64,
+    /// The protocol type of its members, or of the last one.
+    kind: String,
     protocol: String,
     leader: String,
     members: BTreeMap<String, Member>,
     /// The ids that were given to clients which have not joined with them yet, each with the end of its session.
     expected: BTreeMap<String, Instant>,
+    /// See [`Group::take_change`].
+    has_changed: bool,
 }
 
 struct Member {
@@ -54,6 +62,21 @@ struct Member {
     waiting: Option<Ticket>,
     /// When it is removed, unless it waits or is heard of.
     expires: Instant,
+    /// The id that its instance had before, or empty.
+    replaced: String,
+    standing: Standing,
+}
+
+/// What this process knows of a member.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    /// Only the disk tells of it. Another process may have replaced it since, so it fences only its own predecessor.
+    Restored,
+    /// It was heard of, and knows the generation.
+    Present,
+    /// It is static, and a generation has begun without it. If it names that number, it means a generation that a
+    /// crash has lost, and has other partitions.
+    Absent,
 }
 
 impl Member {
@@ -84,8 +107,13 @@ impl Group {
     }
 
     pub(super) fn memory(&self) -> u64 {
-        let members: usize = self.members.values().map(|it| bytes_of(&it.join) + it.assignment.len()).sum();
-        if self.len() == 0 { 0 } else { GROUP_BYTES + (members + self.expected.len() * MEMBER_BYTES) as u64 }
+        let members: usize =
+            self.members.values().map(|it| bytes_of(&it.join) + it.assignment.len() + it.replaced.len()).sum();
+        if self.len() == 0 {
+            0
+        } else {
+            GROUP_BYTES + (self.kind.len() + members + self.expected.len() * MEMBER_BYTES) as u64
+        }
     }
 
     /// Whether a member joins again with about what it had. So a full memory does not break up a group.
@@ -120,8 +148,97 @@ impl Group {
         }
     }
 
-    fn kind(&self) -> &str {
-        self.members.values().next().map_or("", |member| &member.join.kind)
+    pub(super) fn kind(&self) -> &str {
+        &self.kind
+    }
+
+    pub(super) fn has_members(&self) -> bool {
+        !self.members.is_empty()
+    }
+
+    pub(super) fn is_stable(&self) -> bool {
+        self.state == GroupState::Stable
+    }
+
+    /// What each member has told for the group's protocol, or else for its own favourite.
+    pub(super) fn subscriptions(&self) -> impl Iterator<Item = &Bytes> {
+        self.members.values().map(|member| member.metadata(&self.protocol).unwrap_or(&member.join.protocols[0].1))
+    }
+
+    // ---- restarts ----
+
+    /// Whether, since the last call, a member was removed or replaced, a generation has begun, or its leader has
+    /// assigned. A join alone fences nobody, and its client repeats it after a restart.
+    pub(super) fn take_change(&mut self) -> bool {
+        core::mem::take(&mut self.has_changed)
+    }
+
+    /// The shortest timeout of any member.
+    pub(super) fn timeout_ms_min(&self) -> Option<u64> {
+        self.members.values().map(|member| member.join.session_ms.min(member.join.rebalance_ms)).min()
+    }
+
+    /// Without lineage and topics.
+    pub(super) fn to_stored(&self) -> StoredGeneration {
+        let member = |(id, member): (&String, &Member)| StoredMember {
+            id: id.clone(),
+            client: member.join.client.clone(),
+            host: member.host.clone(),
+            session_ms: member.join.session_ms,
+            rebalance_ms: member.join.rebalance_ms,
+            assignment: member.assignment.clone(),
+            instance: member.join.who.instance.clone(),
+            replaced: member.replaced.clone(),
+            protocols: member.join.protocols.clone(),
+        };
+        StoredGeneration {
+            number: self.generation,
+            began_ms: self.generation_ms,
+            kind: self.kind.clone(),
+            protocol: self.protocol.clone(),
+            leader: self.leader.clone(),
+            members: self.members.iter().map(member).collect(),
+            ..StoredGeneration::default()
+        }
+    }
+
+    /// Call [`Group::begin_sessions`] when it is served.
+    pub(super) fn restore(stored: StoredGeneration) -> Group {
+        let StoredGeneration { number, began_ms, kind, protocol, leader, .. } = stored;
+        let mut members = BTreeMap::new();
+        for member in stored.members {
+            let StoredMember { id, client, host, session_ms, rebalance_ms, assignment, instance, replaced, protocols } =
+                member;
+            let join = Join {
+                who: Who { instance, ..Who::default() },
+                client,
+                session_ms,
+                rebalance_ms,
+                kind: kind.clone(),
+                protocols,
+                takes_id_first: false,
+                can_skip_assignment: false,
+            };
+            let (expires, standing) = (Instant::default(), Standing::Restored);
+            members.insert(id, Member { join, host, assignment, waiting: None, expires, replaced, standing });
+        }
+        let state = GroupState::Stable;
+        Group {
+            state,
+            generation: number,
+            generation_ms: began_ms,
+            kind,
+            protocol,
+            leader,
+            members,
+            ..Group::default()
+        }
+    }
+
+    pub(super) fn begin_sessions(&mut self, cx: &Context) {
+        for member in self.members.values_mut() {
+            member.heard(cx);
+        }
     }
 
     // ---- joining ----
@@ -151,8 +268,17 @@ impl Group {
             return Err(Refusal::IdRequired(id));
         }
         self.expected.remove(&id);
+        self.kind = join.kind.clone();
         let host = format!("/{}", op.caller.address());
-        let mut member = Member { join: join.clone(), host, assignment: Bytes::new(), waiting: None, expires };
+        let mut member = Member {
+            join: join.clone(),
+            host,
+            assignment: Bytes::new(),
+            waiting: None,
+            expires,
+            replaced: String::new(),
+            standing: Standing::Present,
+        };
         let (leader, mut goes_on) = (self.leader.clone(), false);
         if let Some((before, mut old)) = before.and_then(|id| self.members.remove_entry(&id)) {
             old.answer(cx, |_| {
@@ -171,6 +297,8 @@ impl Group {
                 _ => false,
             };
             member.assignment = old.assignment;
+            member.replaced = if is_new { before.clone() } else { old.replaced };
+            self.has_changed |= is_new;
             if before == leader {
                 self.leader = id.clone();
             }
@@ -201,7 +329,12 @@ impl Group {
     fn member(&mut self, who: &Who) -> Result<&mut Member, Refusal> {
         match who.instance.as_deref().map(|instance| self.id_of(instance)) {
             Some(None) => Err(Refusal::UnknownMember),
-            Some(Some(id)) if *id != who.member => Err(Refusal::FencedInstance),
+            Some(Some(id)) if *id != who.member => {
+                let holder = &self.members[id];
+                // A fenced client ends for good, and an unknown one joins again.
+                let may_be_newer = holder.standing == Standing::Restored && holder.replaced != who.member;
+                Err(if may_be_newer { Refusal::UnknownMember } else { Refusal::FencedInstance })
+            }
             _ => self.members.get_mut(&who.member).ok_or(Refusal::UnknownMember),
         }
     }
@@ -210,9 +343,10 @@ impl Group {
     fn current(&mut self, cx: &Context, who: &Who) -> Result<&mut Member, Refusal> {
         let generation = self.generation;
         let member = self.member(who)?;
-        if who.generation != generation {
+        if who.generation != generation || member.standing == Standing::Absent {
             return Err(Refusal::OldGeneration);
         }
+        member.standing = Standing::Present;
         member.heard(cx);
         Ok(member)
     }
@@ -242,6 +376,7 @@ impl Group {
 
     /// Step 2. A static member that has not joined keeps its place until its session ends.
     fn complete(&mut self, cx: &mut Context) {
+        self.has_changed = true;
         self.members.retain(|_, member| member.waiting.is_some() || member.join.who.instance.is_some());
         self.until = Some(cx.now().after_ms(self.rebalance_ms().max(1)));
         let joined = || self.members.iter().filter(|(_, member)| member.waiting.is_some()).map(|(id, _)| id);
@@ -257,6 +392,9 @@ impl Group {
         self.members.values_mut().for_each(|member| member.assignment = Bytes::new());
         let views = [self.view(false), self.view(true)];
         for (id, member) in &mut self.members {
+            if member.waiting.is_none() {
+                member.standing = Standing::Absent;
+            }
             member.answer(cx, |_| {
                 CommandResult::Group(GroupView { member: id.clone(), ..views[usize::from(*id == self.leader)].clone() })
             });
@@ -315,6 +453,7 @@ impl Group {
                 self.members.get_mut(id).into_iter().for_each(|member| member.assignment = assignment.clone());
             }
             (self.state, self.until) = (GroupState::Stable, None);
+            self.has_changed = true;
             self.members.values_mut().for_each(|member| member.answer(cx, told));
         }
         Ok(None)
@@ -349,6 +488,7 @@ impl Group {
         let who = Who { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
         self.member(&who)?.answer(cx, |_| CommandResult::Refused(Refusal::UnknownMember));
         self.members.remove(&who.member);
+        self.has_changed = true;
         self.prepare(cx, 0);
         self.complete_if_joined(cx);
         Ok(Some(CommandResult::Done))
@@ -365,6 +505,7 @@ impl Group {
             return self.complete(cx);
         }
         if self.members.len() < before || has_not_assigned {
+            self.has_changed = true;
             self.prepare(cx, 1);
         }
         self.complete_if_joined(cx);

@@ -3,8 +3,12 @@
 //! A run that a repair has given up may have had all that was known of some group. So the group [`LOST_GROUP`] is
 //! registered for each topic with `retain-consumed`, and holds its retention until the operator deletes that group.
 //! This is not needed if the run is exactly the commit that a registration has announced: that group holds it itself.
+//! Such a run may also have ended any generation before it, so those are not restored (P23).
 
-use super::store::{Store, place_of};
+use super::group::Group;
+use super::store::{Store, memory_of, place_of};
+use crate::budget::account::Part;
+use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
@@ -12,14 +16,16 @@ use crate::context::tasks::Tasks;
 use crate::effect::FieldValue;
 use crate::error::RequestError;
 use crate::format::group_commit::{CommitKey, CommitValue, GroupCommit, LOST_GROUP, parse_loss};
+use crate::format::group_members::{StoredGeneration, group_of};
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::message::Message;
 use crate::io::{Home, PartitionId, TaskId};
 use crate::log::LogHandle;
 use crate::log::read::{self, Delivered, Hint, Wanted};
 use crate::partition::Partitions;
-use crate::protocol::Item;
+use crate::protocol::{AssignedPartitions, Item};
 use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
@@ -37,19 +43,40 @@ pub(super) struct Load {
     announced: Range<u64>,
     /// The lost runs that no earlier start has acted on, each with whether it was announced.
     losses: Vec<(Range<u64>, bool)>,
+    lineage: u64,
+    /// The groups whose last message so far is a generation. `None`: it is not restored.
+    generations: BTreeMap<Arc<str>, Option<Restored>>,
+    memory: Part,
+}
+
+/// A group with the members that it had before the start.
+pub(super) struct Restored {
+    pub(super) group: Group,
+    pub(super) topics: AssignedPartitions,
+    bytes: u64,
 }
 
 impl Load {
-    pub(super) fn new() -> Load {
+    pub(super) fn new(cx: &Context) -> Load {
         let tasks = Tasks::new(Home::Coordinator);
-        Load { tasks, damage: None, ends: BTreeMap::new(), announced: 0..0, losses: Vec::new() }
+        Load {
+            tasks,
+            damage: None,
+            ends: BTreeMap::new(),
+            announced: 0..0,
+            losses: Vec::new(),
+            lineage: 0,
+            generations: BTreeMap::new(),
+            memory: cx.memory.part(Use::State),
+        }
     }
 
     pub(super) fn is_done(&self, partitions: &Partitions) -> Result<bool, RequestError> {
         self.damage.clone().map_or(Ok(!partitions.awaits_commits()), Err)
     }
 
-    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &mut Partitions, lineage: u64) {
+        self.lineage = lineage;
         if let Some(partition) = partitions.named(KAFKA_COMMITS) {
             self.ends = partitions.iter().map(|it| (it.id(), it.log().durable().0)).collect();
             self.read(cx, partition.log(), 0, None, 0);
@@ -99,6 +126,12 @@ impl Load {
         None
     }
 
+    /// Call this when all is read.
+    pub(super) fn take_generations(&mut self) -> BTreeMap<Arc<str>, Option<Restored>> {
+        self.memory.set(0);
+        core::mem::take(&mut self.generations)
+    }
+
     fn read(&mut self, cx: &mut Context, log: &LogHandle, next: u64, hint: Option<Hint>, after_ns: u64) {
         let wanted =
             Wanted { next, limit: log.durable().0, messages_max: u64::MAX, bytes_max: cx.io.scaled(READ_BYTES), hint };
@@ -114,6 +147,32 @@ impl Load {
     fn take_lost_run(&mut self, run: Range<u64>) {
         let is_announced = run == self.announced;
         self.losses.push((run, is_announced));
+        for restored in self.generations.values_mut() {
+            *restored = None;
+        }
+        self.memory.set(0);
+    }
+
+    fn take_generation(&mut self, cx: &Context, name: Arc<str>, message: &Message<'_>) {
+        if let Some(Some(before)) = self.generations.remove(&name) {
+            self.memory.set(self.memory.bytes() - before.bytes);
+        }
+        if message.is_null() {
+            return;
+        }
+        cx.io.spend(meter::bytes(message.value.len()));
+        let mut restored = None;
+        if let Some(mut stored) = StoredGeneration::parse(message.value)
+            && stored.lineage == self.lineage
+            && !cx.memory.is_full(Use::State)
+        {
+            let topics = core::mem::take(&mut stored.topics);
+            let group = Group::restore(stored);
+            let bytes = group.memory() + memory_of(&name, &topics) as u64;
+            self.memory.set(self.memory.bytes() + bytes);
+            restored = Some(Restored { group, topics, bytes });
+        }
+        self.generations.insert(name, restored);
     }
 
     fn take_message(
@@ -127,6 +186,8 @@ impl Load {
         let Some(mut commit) = GroupCommit::parse(message) else {
             if let Some(loss) = parse_loss(message) {
                 self.losses.retain(|(run, _)| *run != loss);
+            } else if let Some(name) = group_of(message) {
+                self.take_generation(cx, name, message);
             }
             return;
         };

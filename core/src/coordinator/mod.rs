@@ -4,20 +4,26 @@
 //! |---|---|
 //! | this one | finds the group of an operation, and keeps the time and the memory of all |
 //! | `group.rs` | the members of one group, and its rebalances |
+//! | `generations.rs` | writes the members, so that they survive a restart |
+//! | `lineage.rs` | tells a restart from a restore, a repair and a takeover |
+//! | `emptied.rs` | the groups that have just lost their last member |
 //! | `store.rs` | writes the commits, and gives them to the partitions |
 //! | `index.rs` | which commits each group has |
-//! | `load.rs` | reads the commits after a start |
+//! | `load.rs` | reads the commits and the members after a start |
 //! | `upkeep.rs` | deletes the commits of deleted topics and of expired groups |
-//!
-//! Members live only in memory. After a restart none is known, so they join again, and a commit of an earlier generation is refused.
 //!
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
 
+mod emptied;
+mod generations;
 mod group;
 mod index;
+mod lineage;
 mod load;
 mod store;
 mod upkeep;
+
+pub(crate) use lineage::Origin;
 
 use crate::access::Right;
 use crate::budget::account::Part;
@@ -25,18 +31,32 @@ use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::context::timers::Timer;
+use crate::error::RequestError;
 use crate::format::group_commit::shown_name;
+use crate::format::layout::KAFKA_COMMITS;
+use crate::format::names;
 use crate::io::{LogKey, TaskId};
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::partition::{NotPublished, Partitions};
-use crate::protocol::{CommandResult, GroupCommand, GroupState, GroupView, Refusal};
+use crate::protocol::{CommandResult, Commit, GroupCommand, GroupState, GroupView, Place, Refusal, subscribed_topics};
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
+use alloc::vec::Vec;
+use emptied::Emptied;
+use generations::Generations;
 use group::Group;
-use load::Load;
-use store::Store;
+use load::{Load, Restored};
+use store::{Store, own_partition};
 use upkeep::Upkeep;
+
+/// A member waits at most so long until its generation is stored.
+const STORE_WAIT_MS_MAX: u64 = 2_000;
+/// When generations are written for which no member waits: after a change, and while the log takes none.
+const WRITE_SOON_MS: u64 = 10;
+const WRITE_RETRY_MS: u64 = 250;
+/// The most groups that are written in one go (P13).
+const WRITES_MAX: usize = 64;
 
 /// See the module.
 pub(crate) struct Coordinator {
@@ -45,6 +65,8 @@ pub(crate) struct Coordinator {
     deadlines: BTreeSet<(Instant, Arc<str>)>,
     timer: Option<Instant>,
     memory: Part,
+    emptied: Emptied,
+    generations: Generations,
     store: Store,
     load: Load,
     upkeep: Upkeep,
@@ -57,22 +79,41 @@ impl Coordinator {
             deadlines: BTreeSet::new(),
             timer: None,
             memory: cx.memory.part(Use::State),
+            emptied: Emptied::new(cx),
+            generations: Generations::new(cx),
             store: Store::new(cx),
-            load: Load::new(),
+            load: Load::new(cx),
             upkeep: Upkeep::default(),
         }
     }
 
     /// The broker is ready: begins to read the commits.
-    pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions) {
-        self.load.begin(cx, partitions);
+    pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
+        self.generations.lineage = origin.lineage(cx);
+        self.load.begin(cx, partitions, self.generations.lineage);
         self.upkeep.is_loading = partitions.awaits_commits();
     }
 
     pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
         if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, task) {
             self.upkeep.loaded(cx, &self.store, losses);
+            self.restore_members(cx, partitions);
         }
+    }
+
+    /// Sessions begin only now, because no heartbeat was accepted before.
+    fn restore_members(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        for (name, restored) in self.load.take_generations() {
+            self.generations.found(&name);
+            if let Some(Restored { mut group, topics, .. }) = restored {
+                group.begin_sessions(cx);
+                self.change(cx, partitions, &name, |new, _| *new = group);
+                self.store.restore_assigned(cx, partitions, &name, topics);
+            } else {
+                self.generations.changed(&name, false);
+            }
+        }
+        self.write_generations_in(cx, WRITE_SOON_MS);
     }
 
     /// The durable watermark of some log has moved.
@@ -92,6 +133,7 @@ impl Coordinator {
     /// Some topic may be new.
     pub(crate) fn topics_changed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         self.store.topics_changed(cx, partitions);
+        self.write_generations_in(cx, WRITE_SOON_MS);
     }
 
     /// The broker has new settings.
@@ -101,7 +143,7 @@ impl Coordinator {
 
     /// `is_deleting`: the deletion of some topic is not durable yet.
     pub(crate) fn commits_timer(&mut self, cx: &mut Context, partitions: &mut Partitions, is_deleting: bool) {
-        self.upkeep.timer_fired(cx, partitions, &mut self.store, &self.groups, is_deleting);
+        self.upkeep.timer_fired(cx, partitions, &mut self.store, &self.groups, &self.generations, is_deleting);
     }
 
     /// The broker stops, so those who wait for other members wait in vain.
@@ -115,7 +157,10 @@ impl Coordinator {
         while let Some((_, name)) = self.deadlines.first().filter(|(at, _)| *at <= cx.now()).cloned() {
             self.change(cx, partitions, &name, |group, cx| group.expire(cx));
         }
-        cx.timers.reset(&mut self.timer, self.deadlines.first().map(|(at, _)| *at), Timer::Members);
+        self.emptied.expire(cx);
+        let next = self.deadlines.first().map(|(at, _)| *at).into_iter().chain(self.emptied.deadline()).min();
+        cx.timers.reset(&mut self.timer, next, Timer::Members);
+        self.write_generations(cx, partitions);
     }
 
     pub(crate) fn run(
@@ -154,6 +199,7 @@ impl Coordinator {
             }
             GroupCommand::Heartbeat(who) => self.change(cx, partitions, name, |group, cx| group.heartbeat(cx, who)),
             GroupCommand::Leave(who) => self.change(cx, partitions, name, |group, cx| group.leave(cx, who)),
+            GroupCommand::AwaitStored => return Ok(self.await_stored(cx, partitions, op, name)),
             GroupCommand::Describe => Ok(Some(CommandResult::Group(self.describe(name)))),
             GroupCommand::Report(topic) => {
                 let offsets = self.store.offsets(cx, partitions, op, name, topic.as_ref());
@@ -161,41 +207,184 @@ impl Coordinator {
             }
             GroupCommand::Commit(who, commits) => {
                 match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who)) {
-                    Ok(()) => return self.store.commit(cx, partitions, op, name, commits),
+                    Ok(()) => return self.commit(cx, partitions, op, name, commits),
                     Err(refusal) => Err(refusal),
                 }
             }
             GroupCommand::Settle => return Ok(self.store.settle(cx, op)),
             GroupCommand::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
-            GroupCommand::Forget(_) | GroupCommand::Reset(_) if self.groups.contains_key(name) => {
-                Err(Refusal::HasMembers)
-            }
-            GroupCommand::Reset(commits) => return self.store.commit(cx, partitions, op, name, commits),
-            GroupCommand::Forget(places) => return self.store.forget(cx, partitions, op, name, places.as_deref()),
+            GroupCommand::Reset(_) if self.group(name).is_some_and(Group::has_members) => Err(Refusal::HasMembers),
+            GroupCommand::Reset(commits) => return self.commit(cx, partitions, op, name, commits),
+            GroupCommand::Forget(places) => return self.forget(cx, partitions, op, name, places.as_deref()),
         };
         result.map_or_else(refused, |told| Ok(told.map_or(Outcome::BLOCKING, Outcome::told)))
+    }
+
+    fn group(&self, name: &str) -> Option<&Group> {
+        self.groups.get(name).map(|(group, ..)| group)
+    }
+
+    fn exists(&self, name: &str) -> bool {
+        self.groups.contains_key(name)
+            || self.store.index.active_ms(name).is_some()
+            || self.emptied.kind_of(name).is_some()
+    }
+
+    // ---- commits ----
+
+    fn commit(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &Arc<str>,
+        commits: &[Commit],
+    ) -> Result<Outcome, NotPublished> {
+        match self.revoke_outdated(cx, partitions, name)? {
+            Some(wait) => Ok(wait),
+            None => self.store.commit(cx, partitions, op, name, commits),
+        }
+    }
+
+    /// Deletes these commits, or the group.
+    fn forget(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &Arc<str>,
+        places: Option<&[Place]>,
+    ) -> Result<Outcome, NotPublished> {
+        if !self.exists(name) {
+            return Ok(Outcome::told(CommandResult::Refused(Refusal::NoGroup)));
+        }
+        if let Some(group) = self.group(name).filter(|group| group.has_members()) {
+            let Some(places) = places.filter(|_| group.kind() == "consumer") else {
+                return Ok(Outcome::told(CommandResult::Refused(Refusal::HasMembers)));
+            };
+            let subscribed = subscribed_among(cx, group, places);
+            if !subscribed.is_empty() {
+                return Ok(Outcome::told(CommandResult::Subscribed(subscribed)));
+            }
+        }
+        if let Some(wait) = self.revoke_outdated(cx, partitions, name)? {
+            return Ok(wait);
+        }
+        let outcome = self.store.forget(cx, partitions, op, name, places)?;
+        if places.is_none() && !matches!(outcome, Outcome::Wait(_)) {
+            // It can have ids with which nobody has joined yet.
+            self.change(cx, partitions, name, |group, _| *group = Group::default());
+            self.emptied.remove(name);
+        }
+        Ok(outcome)
+    }
+
+    // ---- stored generations (P23) ----
+
+    /// Must precede each change to the commits of a group. Returns a wait if that is not possible yet.
+    fn revoke_outdated(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        name: &Arc<str>,
+    ) -> Result<Option<Outcome>, NotPublished> {
+        let is_done = self.generations.revoke(cx, partitions, &mut self.store, name).map_err(NotPublished::Refused)?;
+        Ok((!is_done).then(|| Outcome::wait([Cause::Room(own_partition(partitions).log().key())])))
+    }
+
+    /// Whether the group needs the topic of the commits for its generation.
+    pub(crate) fn has_to_store(&self, cx: &Context, name: &str) -> bool {
+        self.generations.is_due(cx, name)
+    }
+
+    /// Until when a member may wait for the disk. It sends no heartbeats meanwhile, and must not time out.
+    pub(crate) fn store_deadline(&self, cx: &Context, name: &str) -> Instant {
+        let timeout_ms = self.group(name).and_then(Group::timeout_ms_min).unwrap_or(u64::MAX);
+        cx.now().after_ms(STORE_WAIT_MS_MAX.min(timeout_ms / 4))
+    }
+
+    fn await_stored(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &Arc<str>,
+    ) -> Outcome {
+        let log = own_partition(partitions).log().clone();
+        let mut causes = Vec::from([Cause::Durable(log.key().partition)]);
+        self.generations.drop_durable(log.durable());
+        if self.generations.claim(name, op.id) {
+            match self.write_generation(cx, partitions, name) {
+                Ok(true) => {}
+                Ok(false) => causes.push(Cause::Room(log.key())),
+                // The timer tries again.
+                Err(_) => return Outcome::told(CommandResult::Done),
+            }
+        }
+        let is_pending = self.generations.is_due(cx, name) || self.generations.is_in_flight(cx, name);
+        if !is_pending || !log.has_space() {
+            return Outcome::told(CommandResult::Done);
+        }
+        let deadline = op.deadline.or_else(|| Some(self.store_deadline(cx, name)));
+        Outcome::Wait(Wait { causes, deadline, request: None })
+    }
+
+    /// A broker that stops writes nothing: it refuses heartbeats, so sessions end though their members are alive.
+    fn write_generations(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        let Some(partition) = partitions.named(KAFKA_COMMITS).filter(|_| cx.is_serving()) else { return };
+        self.generations.drop_durable(partition.log().durable());
+        for _ in 0..WRITES_MAX {
+            let due = self.generations.next_due(cx);
+            if due.is_none_or(|name| self.write_generation(cx, partitions, &name) != Ok(true)) {
+                return self.write_generations_in(cx, WRITE_RETRY_MS);
+            }
+        }
+        self.write_generations_in(cx, WRITE_SOON_MS);
+    }
+
+    fn write_generations_in(&mut self, cx: &mut Context, ms: u64) {
+        if !self.generations.is_idle() && cx.is_serving() {
+            cx.timers.advance(&mut self.timer, cx.now().after_ms(ms), Timer::Members);
+        }
+    }
+
+    fn write_generation(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        name: &Arc<str>,
+    ) -> Result<bool, RequestError> {
+        let group = self.groups.get(name).map(|(group, ..)| group);
+        self.generations.write(cx, partitions, &mut self.store, name, group)
+    }
+
+    // ---- groups ----
+
+    fn without_members(&self, name: &str) -> GroupView {
+        let kind = self.emptied.kind_of(name).unwrap_or("consumer").into();
+        GroupView { name: name.into(), state: GroupState::Empty, kind, ..GroupView::default() }
     }
 
     fn describe(&self, name: &Arc<str>) -> GroupView {
         match self.groups.get(name) {
             Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
-            None if self.store.index.active_ms(name).is_some() => without_members(name),
+            None if self.exists(name) => self.without_members(name),
             None => GroupView { name: name.clone(), ..GroupView::default() },
         }
     }
 
-    /// All groups that have members or commits, as far as the client may see them.
+    /// All groups, as far as the client may see them.
     pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
         if !self.load.is_done(partitions)? {
             return Ok(Outcome::told(CommandResult::Refused(Refusal::Loading)));
         }
         let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
-        names.extend(self.store.index.groups().map(|name| &**name));
+        names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
         cx.io.spend(names.len() as u64 * meter::TOPIC);
         names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
         let view = |name: &str| match self.groups.get(name) {
             Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
-            None => without_members(name),
+            None => self.without_members(name),
         };
         Ok(Outcome::told(CommandResult::Groups(names.into_iter().map(view).collect())))
     }
@@ -209,7 +398,7 @@ impl Coordinator {
         change: impl FnOnce(&mut Group, &mut Context) -> T,
     ) -> T {
         let (group, deadline, memory) = self.groups.entry(name.clone()).or_default();
-        let had_members = deadline.is_some();
+        let had_members = group.has_members();
         let result = change(group, cx);
         cx.io.spend(group.len() as u64 * meter::PENDING);
         if let Some(before) = core::mem::replace(deadline, group.deadline()) {
@@ -217,6 +406,15 @@ impl Coordinator {
         }
         let before = core::mem::replace(memory, group.memory());
         self.memory.set(self.memory.bytes() + *memory - before);
+        let (has_changed, is_emptied) = (group.take_change(), had_members && !group.has_members());
+        if has_changed {
+            self.generations.changed(name, group.is_stable());
+        }
+        if is_emptied {
+            self.emptied.insert(cx, name, group.kind());
+            self.store.index.touch(name, cx.io.now().wall_ms);
+            self.store.set_assigned(cx, partitions, name, BTreeMap::new());
+        }
         match *deadline {
             Some(at) => {
                 self.deadlines.insert((at, name.clone()));
@@ -224,16 +422,26 @@ impl Coordinator {
             }
             None => {
                 self.groups.remove(name);
-                if had_members {
-                    self.store.index.touch(name, cx.io.now().wall_ms);
-                    self.store.set_assigned(cx, partitions, name, BTreeMap::new());
-                }
             }
+        }
+        if let Some(at) = self.emptied.deadline() {
+            cx.timers.advance(&mut self.timer, at, Timer::Members);
+        }
+        if has_changed {
+            self.write_generations_in(cx, WRITE_SOON_MS);
         }
         result
     }
 }
 
-fn without_members(name: &str) -> GroupView {
-    GroupView { name: name.into(), state: GroupState::Empty, kind: "consumer".into(), ..GroupView::default() }
+/// The topics of these partitions to which a member subscribes. A subscription that can't be read stands for all.
+fn subscribed_among(cx: &Context, group: &Group, places: &[Place]) -> BTreeSet<Arc<str>> {
+    let named: BTreeSet<Arc<str>> = places.iter().map(|place| place.topic.clone()).collect();
+    let mut subscribed = BTreeSet::new();
+    for subscription in group.subscriptions() {
+        let Some(topics) = subscribed_topics(subscription) else { return named };
+        cx.io.spend(topics.len() as u64 * meter::TOPIC);
+        subscribed.extend(topics.iter().filter_map(|topic| named.get(&*names::escape(topic)).cloned()));
+    }
+    subscribed
 }

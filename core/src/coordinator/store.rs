@@ -3,7 +3,7 @@
 //!
 //! What is on disk if the power fails:
 //!
-//! 1. The topic is created by the first commit. Before that there is none, and nothing was answered.
+//! 1. The topic is created by the first commit or assignment. Before that no commit was answered.
 //! 2. Before its first commit in a topic, a group is registered for that topic, in a batch of its own. So the group is
 //!    still known if a repair gives up the commit. A registration alone only holds retention back.
 //! 3. All partitions of a commit are one batch: it is there as a whole, or not at all (P2).
@@ -28,9 +28,7 @@ use crate::log::LogHandle;
 use crate::log::commit::Answer;
 use crate::operation::{Cause, Operation, Outcome, Output};
 use crate::partition::{NotPublished, Partition, Partitions};
-use crate::protocol::{
-    AssignedPartitions, CommandResult, Commit, Content, GroupOffset, Level, Place, Publish, Refusal, Reply,
-};
+use crate::protocol::{AssignedPartitions, CommandResult, Commit, Content, GroupOffset, Level, Place, Publish, Reply};
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
@@ -167,9 +165,6 @@ impl Store {
         group: &Arc<str>,
         places: Option<&[Place]>,
     ) -> Result<Outcome, NotPublished> {
-        if self.index.active_ms(group).is_none() {
-            return Ok(Outcome::told(CommandResult::Refused(Refusal::NoGroup)));
-        }
         let places: Option<BTreeSet<&Place>> = places.map(BTreeSet::from_iter);
         let topics: Option<BTreeSet<&str>> = places.as_ref().map(|all| all.iter().map(|it| &*it.topic).collect());
         let is_named = |key: &CommitKey| match key.partition {
@@ -413,6 +408,28 @@ impl Store {
         self.recount(cx, partitions);
     }
 
+    /// The same after a start. A topic that was deleted since the assignment may still be created again.
+    pub(super) fn restore_assigned(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        group: &Arc<str>,
+        topics: AssignedPartitions,
+    ) {
+        let (served, missing): (AssignedPartitions, _) =
+            topics.into_iter().partition(|(topic, _)| partitions.topic(topic).is_ok());
+        self.assigned_bytes += memory_of(group, &missing);
+        self.set_assigned(cx, partitions, group, served);
+        for (topic, indexes) in missing {
+            self.dangling.insert((group.clone(), topic.clone()));
+            self.assigned.entry(group.clone()).or_default().insert(topic, indexes);
+        }
+    }
+
+    pub(super) fn assigned_to(&self, group: &str) -> AssignedPartitions {
+        self.assigned.get(group).cloned().unwrap_or_default()
+    }
+
     /// Adds a group to those of a topic, or removes it.
     fn update_topic_groups(&mut self, partitions: &mut Partitions, group: &Arc<str>, topic: &Arc<str>) {
         let Ok(first) = partitions.topic(topic) else { return };
@@ -478,7 +495,7 @@ pub(super) fn place_of(key: &CommitKey) -> Place {
 }
 
 /// With what the partitions keep for it (P13).
-fn memory_of(group: &str, assigned: &AssignedPartitions) -> usize {
+pub(super) fn memory_of(group: &str, assigned: &AssignedPartitions) -> usize {
     assigned.iter().map(|(topic, indexes)| (2 + indexes.len()) * KEY_BYTES + topic.len() + group.len()).sum()
 }
 
@@ -493,7 +510,7 @@ fn set_held(cx: &Context, partitions: &mut Partitions, group: &Arc<str>, assigne
     }
 }
 
-fn own_partition(partitions: &mut Partitions) -> &mut Partition {
+pub(super) fn own_partition(partitions: &mut Partitions) -> &mut Partition {
     partitions.named_mut(KAFKA_COMMITS).expect("it was created for the first commit")
 }
 

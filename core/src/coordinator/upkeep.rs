@@ -2,9 +2,10 @@
 //! has expired, and what a start has corrected. It writes one small batch at a time (P13).
 //!
 //! A group expires when it has had neither a member nor a commit for `--kafka-group-expiry`. The time of its last
-//! message survives a restart, but its members don't. So a message is written again now and then for a group that has
+//! message survives a restart, but not when it last had members. So a message is written again now and then for a group that has
 //! members and commits nothing.
 
+use super::generations::Generations;
 use super::store::{CommitBatch, Store, place_of};
 use crate::budget::meter;
 use crate::context::Context;
@@ -72,6 +73,7 @@ impl Upkeep {
         partitions: &mut Partitions,
         store: &mut Store,
         with_members: &BTreeMap<Arc<str>, T>,
+        generations: &Generations,
         is_deleting: bool,
     ) {
         self.timer = None;
@@ -90,7 +92,7 @@ impl Upkeep {
         self.losses[..losses].iter().for_each(|run| push_loss(&mut batch.batch, run));
         let mut expired = Vec::new();
         if batch.batch.count() == 0 {
-            (batch, expired) = self.expired(cx, store, with_members);
+            (batch, expired) = self.expired(cx, store, with_members, generations);
         }
         if batch.batch.count() == 0 {
             return self.arm(cx, store);
@@ -129,12 +131,15 @@ impl Upkeep {
         cx: &Context,
         store: &Store,
         with_members: &BTreeMap<Arc<str>, T>,
+        generations: &Generations,
     ) -> (CommitBatch, Vec<Arc<str>>) {
         let (expiry_ms, mut batch, mut groups) = (cx.config.kafka_group_expiry_ms, CommitBatch::default(), Vec::new());
         if expiry_ms == 0 || cx.now().ms_since(self.loaded) < expiry_ms.min(REJOIN_MS) {
             return (batch, groups);
         }
         let idle = store.index.idle_since(cx.io.now().wall_ms.saturating_sub_unsigned(expiry_ms));
+        // Otherwise a restart could bring back members without their commits (P23).
+        let idle = idle.filter(|group| !generations.is_outdated(group));
         for group in idle.filter(|group| !with_members.contains_key(*group) && !store.is_committing(group)) {
             for key in store.index.of_group(group) {
                 if batch.batch.count() == BATCH_MAX {

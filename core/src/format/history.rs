@@ -22,6 +22,9 @@ const REMOVALS_MAX: usize = 1024;
 /// 2026-01-01. Epoch numbers follow the seconds since then, so they also grow when an old backup is restored.
 const ORIGIN_S: i64 = 1_767_225_600;
 
+/// The `broken_run` of the last epoch of a restored backup. No run has this number, so earlier releases ignore it.
+pub(crate) const RESTORED: u64 = u64::MAX;
+
 /// The time from one start or repair to the next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Epoch {
@@ -103,6 +106,12 @@ impl History {
 
     pub(crate) fn epoch_mut(&mut self) -> &mut Epoch {
         self.epochs.last_mut().expect("a history has an epoch")
+    }
+
+    /// The id of the last epoch at which a restore or a repair may have lost messages, or before which nothing is known.
+    pub(crate) fn last_break(&self) -> Option<LogId> {
+        let is_break = |epoch: &&Epoch| epoch.number == 0 || epoch.is_repair || epoch.broken_run == RESTORED;
+        self.epochs.iter().rfind(is_break).map(|epoch| epoch.id)
     }
 
     /// Begins the epoch of a repair. `logs`: those that it has changed, as for [`History::begin_epoch`].

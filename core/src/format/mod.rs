@@ -9,6 +9,7 @@ pub mod commit_record;
 pub mod copies_file;
 pub mod frame;
 pub(crate) mod group_commit;
+pub(crate) mod group_members;
 pub(crate) mod history;
 pub mod job;
 pub mod journal;
@@ -28,3 +29,11 @@ pub mod sidecar;
 pub(crate) mod staged_list;
 pub mod topic_file;
 pub mod watermark;
+
+/// What a restore makes of a backup's file [`layout::HISTORY`], so that a start knows of the restore. `None`: the file
+/// is damaged.
+pub fn restored_history(file: &[u8]) -> Option<alloc::string::String> {
+    let mut restored = history::History::parse(file)?;
+    restored.epoch_mut().broken_run = history::RESTORED;
+    Some(restored.render())
+}

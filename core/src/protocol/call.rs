@@ -147,6 +147,8 @@ pub(crate) enum GroupCommand {
     },
     Heartbeat(Who),
     Leave(Who),
+    /// Waits for a short time until a restart would find the members as they are now. Its result says nothing.
+    AwaitStored,
     Describe,
     /// Describes it, with its offsets in the topic with this escaped name, or in all.
     Report(Option<Arc<str>>),
@@ -233,6 +235,8 @@ pub(crate) enum CommandResult {
     Group(GroupView),
     /// The offsets are sorted by partition.
     GroupReport(GroupView, Vec<GroupOffset>),
+    /// No commit was deleted, because members read the topics with these escaped names.
+    Subscribed(BTreeSet<Arc<str>>),
     Assignment {
         kind: String,
         protocol: String,

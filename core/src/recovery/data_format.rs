@@ -31,6 +31,8 @@ impl fmt::Display for Refusal {
 pub(crate) struct DataDirectory {
     /// The snapshot of a backup that was interrupted is in it.
     pub(crate) has_snapshot: bool,
+    /// A repair or a heal has kept files in it.
+    pub(crate) has_damaged: bool,
     pub(crate) has_history: bool,
     /// No version without a commit log starts in it.
     pub(crate) names_commit_log: bool,
@@ -61,10 +63,17 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
             Ok(()) => {
                 if entries.iter().any(|entry| entry.is_dir && entry.name == layout::TOPICS) {
                     let has_snapshot = entries.iter().any(|entry| entry.name == layout::SNAPSHOT);
+                    let has_damaged = entries.iter().any(|entry| entry.is_dir && entry.name == layout::DAMAGED);
                     let (has_history, names_commit_log) =
                         (topic_file::has_history(&bytes), topic_file::names_commit_log(&bytes));
                     let has_staged_heal = topic_file::has_staged_heal(&bytes);
-                    return Ok(Some(DataDirectory { has_snapshot, has_history, names_commit_log, has_staged_heal }));
+                    return Ok(Some(DataDirectory {
+                        has_snapshot,
+                        has_damaged,
+                        has_history,
+                        names_commit_log,
+                        has_staged_heal,
+                    }));
                 }
                 Err(Refusal(format!(
                     "{} is there but the directory {} is missing; restore it from a backup",

@@ -45,6 +45,8 @@ pub(crate) struct Started {
     pub(crate) reserve_bytes: u64,
     /// The format of the directory says that it keeps a history.
     pub(crate) has_history: bool,
+    /// A repair or a heal has kept files in it.
+    pub(crate) has_damaged: bool,
     /// How many logs had a torn tail.
     pub(crate) torn_tails: u64,
 }
@@ -134,7 +136,8 @@ pub(crate) async fn start(
         logs.push(made.map_err(|trouble| halt(trouble, "making topic default"))?);
     }
     let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
-    Ok(Started { logs, topics, quarantined, kept, ballast, reserve_bytes, has_history, torn_tails })
+    let has_damaged = found.is_some_and(|found| found.has_damaged);
+    Ok(Started { logs, topics, quarantined, kept, ballast, reserve_bytes, has_history, has_damaged, torn_tails })
 }
 
 /// Lets each work queue go on behind the sequences that its dead letters and their retries have (P6).

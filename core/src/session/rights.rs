@@ -122,6 +122,7 @@ fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<
                 GroupCommand::Join(_)
                 | GroupCommand::Sync { .. }
                 | GroupCommand::Heartbeat(_)
+                | GroupCommand::AwaitStored
                 | GroupCommand::Leave(_) => may_for_group(Right::Consume),
                 GroupCommand::Commit(_, offsets) | GroupCommand::Reset(offsets) => {
                     may_for_group(Right::Consume)?;

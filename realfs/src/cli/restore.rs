@@ -9,8 +9,8 @@ use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
 use crate::owner::Owner;
 use crate::server::Directory;
-use plimsoll_core::format::layout;
 use plimsoll_core::format::topic_file::{check_data_format, render_format_with_history};
+use plimsoll_core::format::{layout, restored_history};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -65,6 +65,12 @@ fn restore(args: &Args) -> Result<(), Failure> {
         let written =
             fs::write(&format, render_format_with_history()).and_then(|()| fs::File::open(&format)?.sync_all());
         written.map_err(cannot("write", &format))?;
+    }
+    // The members of Kafka's groups have read on since the backup, so they have to join again (P23).
+    let history = growing.join(layout::HISTORY);
+    if let Some(restored) = fs::read(&history).ok().and_then(|file| restored_history(&file)) {
+        let written = fs::write(&history, restored).and_then(|()| fs::File::open(&history)?.sync_all());
+        written.map_err(cannot("write", &history))?;
     }
     for name in [layout::TOPICS, layout::FORMAT] {
         fs::rename(growing.join(name), dir.join(name)).map_err(cannot("rename", &growing))?;

@@ -29,7 +29,13 @@ pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
             (has_history, has_history || topic_file::names_commit_log(&text))
         }
     };
-    let directory = DataDirectory { has_snapshot: false, has_history, names_commit_log, has_staged_heal: false };
+    let directory = DataDirectory {
+        has_snapshot: false,
+        has_damaged: false,
+        has_history,
+        names_commit_log,
+        has_staged_heal: false,
+    };
     Ok(Format { text, is_hurt, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
 }
 

@@ -1,0 +1,35 @@
+//! The lineage is a number that a restart keeps, and that changes whenever the logs may have lost what members have
+//! read or committed. A start takes only generations of its own lineage (P23). Other members join again, and so ask
+//! for their commits again.
+//!
+//! | after | this differs |
+//! |---|---|
+//! | a restore, or a repair with copies | the last break in the history |
+//! | a repair without copies, which keeps no history | the folder that the next repair would take |
+//! | a takeover from a store | the id of the set of copies |
+//! | a takeover by another directory | the path of the primary |
+//!
+//! All of these are durable before READY, so a crash can't bring back what a start has rejected.
+
+use crate::context::Context;
+use crate::format::frame::LogId;
+use alloc::string::String;
+use siphasher::sip::SipHasher24;
+
+/// What a start knows of its directory, beside the history.
+#[derive(Default)]
+pub(crate) struct Origin {
+    /// Both are empty if the directory never had copies.
+    pub(crate) set: LogId,
+    pub(crate) primary: String,
+    /// Empty with copies, and before the first repair.
+    pub(crate) next_repair: String,
+}
+
+impl Origin {
+    pub(super) fn lineage(&self, cx: &Context) -> u64 {
+        let last_break = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break()).unwrap_or_default();
+        let parts = [&last_break[..], &self.set[..], self.primary.as_bytes(), self.next_repair.as_bytes()];
+        SipHasher24::new().hash(&parts.concat())
+    }
+}
