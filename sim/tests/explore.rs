@@ -38,6 +38,7 @@ fn seeds_with_kafka_keep_the_promises() {
         "tombstones removed",
         "rebalances among several members",
         "members timed out",
+        "members kept by restarts",
         "commits taken",
         "commits of an old generation",
     ];
@@ -55,6 +56,7 @@ fn many_seeds_keep_p18_with_kafka() {
     let subjects = [
         "takeovers",
         "takeovers behind an answered commit",
+        "members ended by takeovers",
         "batches with too few copies",
         "batches repeated",
         "consumers that had read what is lost",

@@ -94,7 +94,7 @@ fn stored_keys(k: &mut Kafka) -> Vec<String> {
 }
 
 /// Stops the broker, and flips a bit of each of these texts in the segments of a topic.
-fn damaged(mut k: Kafka, topic: &str, texts: &[&str]) -> NaiveDisk {
+pub(crate) fn damaged(mut k: Kafka, topic: &str, texts: &[&str]) -> NaiveDisk {
     k.h.stop();
     let mut disk = k.h.disk;
     for text in texts {

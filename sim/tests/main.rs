@@ -30,6 +30,7 @@ mod jobs;
 mod kafka;
 mod kafka_client;
 mod kafka_commits;
+mod kafka_members;
 mod kafka_compression;
 mod kafka_limits;
 mod limits;

@@ -189,6 +189,7 @@ impl Group {
             assignment: member.assignment.clone(),
             instance: member.join.who.instance.clone(),
             replaced: member.replaced.clone(),
+is_absent: member.standing == Standing::Absent,
             protocols: member.join.protocols.clone(),
         };
         StoredGeneration {
@@ -207,19 +208,14 @@ impl Group {
         let StoredGeneration { number, began_ms, kind, protocol, leader, .. } = stored;
         let mut members = BTreeMap::new();
         for member in stored.members {
-            let StoredMember { id, client, host, session_ms, rebalance_ms, assignment, instance, replaced, protocols } =
-                member;
-            let join = Join {
-                who: Who { instance, ..Who::default() },
-                client,
-                session_ms,
-                rebalance_ms,
-                kind: kind.clone(),
-                protocols,
+let StoredMember { id, host, assignment, replaced, .. } = member;
+let join = Join {
+who: Who { instance: member.instance, ..Who::default() }, client: member.client, session_ms: member.session_ms, rebalance_ms: member.rebalance_ms, kind: kind.clone(), protocols: member.protocols,
                 takes_id_first: false,
                 can_skip_assignment: false,
             };
-            let (expires, standing) = (Instant::default(), Standing::Restored);
+            let standing = if member.is_absent { Standing::Absent } else { Standing::Restored };
+let expires = Instant::default();
             members.insert(id, Member { join, host, assignment, waiting: None, expires, replaced, standing });
         }
         let state = GroupState::Stable;
@@ -298,7 +294,7 @@ impl Group {
             };
             member.assignment = old.assignment;
             member.replaced = if is_new { before.clone() } else { old.replaced };
-            self.has_changed |= is_new;
+            self.has_changed |= is_new || old.standing == Standing::Absent;
             if before == leader {
                 self.leader = id.clone();
             }

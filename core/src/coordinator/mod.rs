@@ -30,6 +30,7 @@ use crate::budget::account::Part;
 use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
+use crate::context::notice::Notice;
 use crate::context::timers::Timer;
 use crate::error::RequestError;
 use crate::format::group_commit::shown_name;
@@ -50,6 +51,8 @@ use load::{Load, Restored};
 use store::{Store, own_partition};
 use upkeep::Upkeep;
 
+/// For so long after READY, members wait until the groups are read. Some clients give up their id at any error.
+const LOAD_WAIT_MS: u64 = 3_000;
 /// A member waits at most so long until its generation is stored.
 const STORE_WAIT_MS_MAX: u64 = 2_000;
 /// When generations are written for which no member waits: after a change, and while the log takes none.
@@ -69,6 +72,7 @@ pub(crate) struct Coordinator {
     generations: Generations,
     store: Store,
     load: Load,
+    load_wait_end: Instant,
     upkeep: Upkeep,
 }
 
@@ -83,6 +87,7 @@ impl Coordinator {
             generations: Generations::new(cx),
             store: Store::new(cx),
             load: Load::new(cx),
+load_wait_end: Instant::default(),
             upkeep: Upkeep::default(),
         }
     }
@@ -90,6 +95,7 @@ impl Coordinator {
     /// The broker is ready: begins to read the commits.
     pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
         self.generations.lineage = origin.lineage(cx);
+self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
         self.load.begin(cx, partitions, self.generations.lineage);
         self.upkeep.is_loading = partitions.awaits_commits();
     }
@@ -98,6 +104,7 @@ impl Coordinator {
         if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, task) {
             self.upkeep.loaded(cx, &self.store, losses);
             self.restore_members(cx, partitions);
+cx.notify(Notice::Wake(load_cause()));
         }
     }
 
@@ -154,6 +161,9 @@ impl Coordinator {
 
     pub(crate) fn timer_fired(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         self.timer = None;
+if partitions.awaits_commits() {
+cx.notify(Notice::Wake(load_cause()));
+}
         while let Some((_, name)) = self.deadlines.first().filter(|(at, _)| *at <= cx.now()).cloned() {
             self.change(cx, partitions, &name, |group, cx| group.expire(cx));
         }
@@ -173,6 +183,10 @@ impl Coordinator {
     ) -> Result<Outcome, NotPublished> {
         let refused = |refusal| Ok(Outcome::told(CommandResult::Refused(refusal)));
         if !self.load.is_done(partitions).map_err(NotPublished::Refused)? {
+            if cx.now() < self.load_wait_end && is_of_member(ask) {
+                cx.timers.advance(&mut self.timer, self.load_wait_end, Timer::Members);
+                return Ok(Outcome::wait([load_cause()]));
+            }
             return refused(Refusal::Loading);
         }
         let result = match ask {
@@ -431,6 +445,18 @@ impl Coordinator {
             self.write_generations_in(cx, WRITE_SOON_MS);
         }
         result
+    }
+}
+
+fn load_cause() -> Cause {
+    Cause::Topic(KAFKA_COMMITS.into())
+}
+
+fn is_of_member(command: &GroupCommand) -> bool {
+    match command {
+        GroupCommand::Join(_) | GroupCommand::Sync { .. } | GroupCommand::Heartbeat(_) | GroupCommand::Leave(_) => true,
+        GroupCommand::Commit(who, _) => who.generation >= 0,
+        _ => false,
     }
 }
 

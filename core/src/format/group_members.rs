@@ -7,10 +7,11 @@
 //! topic <name> <partition>...
 //! member <id> <client> <host> <session ms> <rebalance ms> <assignment>
 //! instance <name> <replaced id>
+//! absent
 //! protocol <name> <metadata>
 //! ```
 //!
-//! The last two belong to the member before them. Earlier releases skip the message, because the key of a commit has
+//! The last three belong to the member before them. Earlier releases skip the message, because the key of a commit has
 //! three words. A value with any other line counts as null.
 
 use super::message::{Batch, Head, Message, Nulls};
@@ -50,6 +51,8 @@ pub(crate) struct StoredMember {
     pub(crate) instance: Option<String>,
     /// The id that its instance had before, or empty.
     pub(crate) replaced: String,
+    /// The generation has begun without it.
+    pub(crate) is_absent: bool,
     pub(crate) protocols: Vec<(String, Bytes)>,
 }
 
@@ -88,6 +91,9 @@ impl StoredGeneration {
             if let Some(instance) = &member.instance {
                 push_line(&mut out, "instance", &[instance, &member.replaced]);
             }
+if member.is_absent {
+out.extend_from_slice(b"absent\n");
+}
             for (name, metadata) in &member.protocols {
                 push_line(&mut out, "protocol", &[name.as_bytes(), &metadata[..]]);
             }
@@ -129,6 +135,7 @@ impl StoredGeneration {
                     let member = stored.members.last_mut()?;
                     (member.instance, member.replaced) = (Some(text(name)?), text(replaced)?);
                 }
+["absent"] => stored.members.last_mut()?.is_absent = true,
                 ["protocol", name, metadata] => {
                     stored.members.last_mut()?.protocols.push((text(name)?, bytes(metadata)?));
                 }
@@ -166,7 +173,7 @@ mod tests {
     use proptest::prelude::*;
 
     const VALUE: &str = "generation 7 3 1000 consumer range a-1\ntopic a%3Ab 0 2\n\
-        member a-1 my%20app /::1 45000 300000 %00%01\ninstance one a-0\nprotocol range \n";
+        member a-1 my%20app /::1 45000 300000 %00%01\ninstance one a-0\nabsent\nprotocol range \n";
 
     #[test]
     fn a_generation_is_written_as_the_format_says() {

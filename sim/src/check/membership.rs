@@ -1,5 +1,6 @@
 //! A generation has one leader, and each member gets what that has given it. So no partition has two owners. A
-//! member of an earlier generation can't commit (P5).
+//! member of an earlier generation can't commit (P5). A start restores no generation after which another has
+//! committed (P23).
 
 use crate::history::call::{Membership, Outcome, Refusal, SESSION_MS};
 use crate::history::{History, Sent, SoleMember};
@@ -12,6 +13,8 @@ pub(super) fn answered(history: &mut History, sent: &Sent, member: &Membership, 
                 return broken("P5", format!("only the leader gets the members, and is among them: {outcome:?}"));
             }
             history.generation = Some(membership.generation.clone());
+let now = history.tick();
+history.generations_told.insert(membership.generation.clone(), now);
         }
         Outcome::Assigned(logs) => {
             if history.assignments.get(member) != Some(logs) {
@@ -35,12 +38,22 @@ pub(super) fn answered(history: &mut History, sent: &Sent, member: &Membership, 
 }
 
 pub(super) fn committed(history: &mut History, sent: &Sent, member: &Membership, outcome: &Outcome) -> Check {
-    if sent.generation.as_ref() == Some(&member.generation) {
+    let is_current = sent.generation.as_ref() == Some(&member.generation);
+    if outcome.refusal().is_some() {
+        if !is_current {
+            history.count("commits of an old generation");
+        }
         return Ok(());
     }
-    if outcome.refusal().is_none() {
+    let told = history.generations_told.get(&member.generation).copied().unwrap_or(0);
+    if sent.generation.is_none() {
+        if told < history.process.fenced_before {
+            return broken("P23", format!("{member:?} commits after a restart, though a later generation has"));
+        }
+        history.count("commits of a restored generation");
+    } else if !is_current {
         return broken("P5", format!("{member:?} commits, and the group is at {:?}", sent.generation));
     }
-    history.count("commits of an old generation");
+    history.newest_committer = history.newest_committer.max(told);
     Ok(())
 }

@@ -8,7 +8,7 @@
 //! | P2, P16: one message for each offset, one offset for each message | `offsets.rs` |
 //! | P3, P4, P5, P18: a reply is as safe as it says | `durability.rs` |
 //! | P4: leader epochs | `epochs.rs` |
-//! | P5: generations of a group | `membership.rs` |
+//! | P5, P23: generations of a group | `membership.rs` |
 //! | P6: readers miss nothing | `reading.rs` |
 //! | P11, P13, P14: each refusal has a cause | `refusals.rs` |
 //! | P12, P20: what may be removed, and that it stays away | `removal.rs` |

@@ -6,7 +6,7 @@ use crate::disk::{Options, SimDisk};
 use crate::feature::{Feature, Hazard};
 use crate::machine::Store;
 use plimsoll_core::effect::{Effect, FileId};
-use plimsoll_core::format::layout;
+use plimsoll_core::format::{layout, restored_history};
 use plimsoll_core::format::topic_file::render_format_with_history;
 
 impl World {
@@ -38,7 +38,11 @@ impl World {
             let effects = match content {
                 None => vec![Effect::MakeDir { path }],
                 Some(bytes) => {
-                    let bytes = if path == layout::FORMAT { render_format_with_history().into() } else { bytes.into() };
+                    let bytes = match &path[..] {
+layout::FORMAT => render_format_with_history().into(),
+layout::HISTORY => restored_history(&bytes).expect("the broker has written it").into(),
+_ => bytes.into(),
+};
                     vec![
                         Effect::Create { file, path },
                         Effect::Write { file, position: 0, bytes },

@@ -4,7 +4,7 @@
 use super::state::{Flow, MILLIS, PROGRESS_MS, World, fail};
 use crate::check::{queues, space};
 use crate::clients::{KAFKA, LINE, REDIS};
-use crate::feature::{Feature, Hazard};
+use crate::feature::Feature;
 use crate::history::call::{Call, Group, LogOp, Operation, Outcome, Queue, QueueOp, Reader};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
@@ -73,11 +73,8 @@ impl World {
         }
         self.copies_are_equal()?;
         self.stranded_messages_are_safe()?;
-        // This loss is no fault that the seed has drawn.
-        let meetings = self.history.meetings.clone();
-        self.crash(Hazard::PowerLoss);
-        self.history.meetings = meetings;
-        self.serve()
+self.lose_power_in_calm()?;
+self.resident_returns()
     }
 
     /// Repeats an attempt until it names no obstacle, which has to be in time (P22).

@@ -107,6 +107,7 @@ impl World {
     pub(super) fn forget_process(&mut self) {
         self.process = Process::default();
         self.history.process = Circumstances { started: self.history.tick(), ..Circumstances::default() };
+        self.history.process.fenced_before = self.history.newest_committer;
         (self.history.generation, self.history.sole_member) = (None, None);
     }
 
@@ -246,6 +247,11 @@ impl World {
         let dropped = survival::started(&mut self.history, self.machine.disk(primary), survival)?;
         if survival.is_lossy() {
             self.clients_go_back(survival);
+            self.resident_must_rejoin();
+        }
+        // A start without room gives up the history.
+        if self.history.process.was_full && self.plan.has_copies() {
+            self.resident_may_rejoin();
         }
         self.copies.stranded.retain(|(disk, _)| *disk != primary);
         if let Some(home) = home.filter(|home| *home != primary) {

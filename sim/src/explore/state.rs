@@ -1,6 +1,7 @@
 //! Everything that exists in a run.
 
 use super::havoc::Extent;
+use super::resident::Resident;
 use super::plan::{Plan, Preset};
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
@@ -61,6 +62,7 @@ pub(super) struct World {
     pub(super) machines: u8,
     pub(super) standby: Option<Machine>,
     pub(super) backup: Option<Backup>,
+    pub(super) resident: Option<Resident>,
     pub(super) process: Process,
     pub(super) copies: Copies,
     /// What the next process must have, if that does not follow from its directory.
@@ -170,6 +172,7 @@ impl World {
             machines: 0,
             standby: None,
             backup: None,
+resident: None,
             process: Process::default(),
             copies: Copies::default(),
             expected: Some(Survival::DURABLE),

@@ -37,6 +37,10 @@ pub(crate) struct History {
     pub(crate) ids_forgotten: Moment,
     /// The generation that a member was told last by this process.
     pub(crate) generation: Option<Generation>,
+    /// When each generation was last told to a member, by any process.
+    pub(crate) generations_told: BTreeMap<Generation, Moment>,
+    /// That moment for the newest generation with an answered commit.
+    pub(crate) newest_committer: Moment,
     pub(crate) sole_member: Option<SoleMember>,
     /// What the leaders have given to each member.
     pub(crate) assignments: BTreeMap<Membership, Vec<usize>>,
@@ -78,6 +82,8 @@ pub(crate) struct Circumstances {
     /// The last moment at which enough copies counted for `REPLICATED`. `Moment::MAX`: they do now.
     pub(crate) had_copies: Moment,
     pub(crate) started: Moment,
+    /// A generation that was last told before this moment must not be restored, because a later one has committed.
+    pub(crate) fenced_before: Moment,
     /// The last moment at which a copy was given up.
     pub(crate) lost_copy: Moment,
 }

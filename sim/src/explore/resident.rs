@@ -1,0 +1,114 @@
+//! A static member with a long session, which joins before the faults and is heard of again after them. Restarts must
+//! have kept its generation, and a restore or a takeover must have ended it (P23).
+
+use super::state::{Flow, MILLIS, World, fail};
+use crate::feature::{Feature, Hazard};
+use crate::kafka::codes::{COORDINATOR_LOAD_IN_PROGRESS, FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID};
+use crate::kafka::wire::Parts;
+use serde_json::{Value, json};
+
+const SESSION_MS: u64 = 30 * 60_000;
+const ASSIGNMENT: &str = "its share";
+
+pub(super) struct Resident {
+    /// A request with its id and its generation.
+    request: Value,
+    joined_ns: u64,
+    expected: Expected,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expected {
+    Member,
+    Unknown,
+    Either,
+}
+
+impl World {
+    pub(super) fn resident_joins(&mut self) -> Flow {
+        if self.plan.features.contains(&Feature::KafkaGroups) && self.dice.percent("a member stays", 40) {
+            let (joined_ns, request) = (self.now_ns(), self.join_as_resident()?);
+            self.resident = Some(Resident { request, joined_ns, expected: Expected::Member });
+        }
+        Ok(())
+    }
+
+    /// A process is ready on a backup, or on another directory than the last one.
+    pub(super) fn resident_must_rejoin(&mut self) {
+        if let Some(resident) = &mut self.resident {
+            // A second takeover can return to the first directory, which has lost nothing of its own.
+            let is_first = resident.expected == Expected::Member;
+            resident.expected = if is_first { Expected::Unknown } else { Expected::Either };
+        }
+    }
+
+    /// A repair has run, or the history may be lost.
+    pub(super) fn resident_may_rejoin(&mut self) {
+        if let Some(resident) = &mut self.resident {
+            resident.expected = Expected::Either;
+        }
+    }
+
+    /// The faults are over. It is then replaced and leaves, each time just before a power loss.
+    pub(super) fn resident_returns(&mut self) -> Flow {
+        let Some(Resident { request, joined_ns, expected }) = self.resident.take() else { return Ok(()) };
+        if expected == Expected::Member && self.now_ns() < joined_ns + SESSION_MS * MILLIS {
+            self.sync_gets(&request, 0, "a member after nothing but restarts")?;
+            self.history.count("members kept by restarts");
+        } else if expected == Expected::Unknown {
+            self.sync_gets(&request, UNKNOWN_MEMBER_ID, "a member after a restore or a takeover")?;
+            self.history.count("members ended by takeovers");
+        }
+        // With little memory a start need not restore it.
+        if self.machine.config.memory_bytes > 0 || !self.dice.percent("the member is replaced", 40) {
+            return Ok(());
+        }
+        self.recover_fully()?;
+        let (replaced, mut successor) = (self.join_as_resident()?, self.join_as_resident()?);
+        self.lose_power_in_calm()?;
+        self.sync_gets(&replaced, FENCED_INSTANCE_ID, "a member that was replaced")?;
+        self.sync_gets(&successor, 0, "its successor")?;
+        successor["members"] = json!([{"member": successor["member"]}]);
+        self.ask_kafka("LeaveGroup", 4, &successor)?;
+        self.lose_power_in_calm()?;
+        self.sync_gets(&successor, UNKNOWN_MEMBER_ID, "a member that has left")
+    }
+
+    /// This loss is no fault that the seed has drawn.
+    pub(super) fn lose_power_in_calm(&mut self) -> Flow {
+        let meetings = self.history.meetings.clone();
+        self.crash(Hazard::PowerLoss);
+        self.history.meetings = meetings;
+        self.serve()
+    }
+
+    fn join_as_resident(&mut self) -> Flow<Value> {
+        let mut request = json!({
+            "group": "resident", "instance": "one", "session": SESSION_MS, "rebalance": SESSION_MS, "kind": "test",
+            "protocol": "any", "protocols": [{"name": "any", "metadata": ""}],
+        });
+        let joined = self.ask_coordinator("JoinGroup", &request)?;
+        (request["member"], request["generation"]) = (joined["member"].clone(), joined["generation"].clone());
+        let mut sync = request.clone();
+        sync["assignments"] = json!([{"member": joined["member"], "assignment": ASSIGNMENT}]);
+        self.sync_gets(&sync, 0, "a member that has joined")?;
+        Ok(request)
+    }
+
+    fn sync_gets(&mut self, request: &Value, error: i64, who: &str) -> Flow {
+        let reply = self.ask_coordinator("SyncGroup", request)?;
+        if reply.int("error") != error || (error == 0 && reply.text("assignment") != ASSIGNMENT) {
+            return fail("P23", format!("{who} should get the code {error}, and is answered {reply}"));
+        }
+        Ok(())
+    }
+
+    fn ask_coordinator(&mut self, name: &str, request: &Value) -> Flow<Value> {
+        let mut reply = Value::Null;
+        self.eventually(|world| {
+            reply = world.ask_kafka(name, 5, request)?;
+            Ok((reply.int("error") == COORDINATOR_LOAD_IN_PROGRESS).then(|| "the groups are not loaded".into()))
+        })?;
+        Ok(reply)
+    }
+}

@@ -1,0 +1,303 @@
+//! What a restart leaves of the members of Kafka's groups (P23), and what operators can delete beside them.
+
+use crate::common::{HUNDRED, in_place, is_log_io, plain, publish, run_tool, small};
+use crate::kafka_client::{Kafka, at, only_partition, request};
+use crate::kafka_commits::damaged;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
+use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
+use plimsoll_core::format::restored_history;
+use plimsoll_core::format::topic_file::render_format_with_history;
+use plimsoll_core::recovery::repair::Repairer;
+use plimsoll_sim::kafka::codes::*;
+use plimsoll_sim::kafka::wire::{Parts, from_bytes};
+use serde_json::{Value, json};
+
+const NON_EMPTY_GROUP: i64 = 68;
+const GROUP_ID_NOT_FOUND: i64 = 69;
+const GROUP_SUBSCRIBED_TO_TOPIC: i64 = 86;
+
+const SESSION_MS: u64 = 9000;
+const REBALANCE_MS: u64 = 4000;
+/// Version 0, the topic `t` or its partition 0, and no user data.
+const SUBSCRIPTION: &[u8] = b"\0\0\0\0\0\x01\0\x01t\xff\xff\xff\xff";
+const ASSIGNMENT: &[u8] = b"\0\0\0\0\0\x01\0\x01t\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
+
+/// The fields of all requests of a static member of the group `g`, before it has an id.
+fn newcomer(instance: &str) -> Value {
+    json!({"group": "g", "instance": instance, "session": SESSION_MS, "rebalance": REBALANCE_MS, "kind": "consumer",
+        "protocol": "range", "protocols": [{"name": "range", "metadata": from_bytes(SUBSCRIPTION)}]})
+}
+
+/// The same after this response to its join. As the leader it takes the partition itself.
+#[track_caller]
+fn joined(mut member: Value, response: &Value) -> Value {
+    assert_eq!(response.int("error"), 0);
+    (member["member"], member["generation"]) = (response["member"].clone(), response["generation"].clone());
+    member["assignments"] = json!([{"member": response["member"], "assignment": from_bytes(ASSIGNMENT)}]);
+    member["members"] = json!([{"member": response["member"]}]);
+    member
+}
+
+#[track_caller]
+fn error(k: &mut Kafka, name: &str, member: &Value) -> i64 {
+    k.call(name, member.clone()).int("error")
+}
+
+/// For a request that is answered only after this time.
+#[track_caller]
+fn call_slowly(k: &mut Kafka, name: &str, member: &Value, wait_ms: u64) -> Value {
+    k.h.send(k.client, &request(name, member));
+    assert!(k.responses(k.client).is_empty());
+    k.h.advance_ms(wait_ms);
+    k.responses(k.client).remove(0)
+}
+
+#[track_caller]
+fn join(k: &mut Kafka, member: Value) -> Value {
+    let member = joined(member.clone(), &k.call("JoinGroup", member));
+    assert_eq!(error(k, "SyncGroup", &member), 0);
+    member
+}
+
+/// Returns the leader and the follower of the next generation, which have not synced yet.
+fn join_both(k: &mut Kafka, leader: Value, follower: Value) -> (Value, Value) {
+    let other = k.h.connect();
+    k.h.send(other, &request("JoinGroup", &follower));
+    (joined(leader.clone(), &k.call("JoinGroup", leader)), joined(follower, &k.responses(other)[0]))
+}
+
+fn with_member(config: Config) -> (Kafka, Value) {
+    let mut k = Kafka::new(config);
+    k.expect("CREATE @t", "CREATED t");
+    let member = join(&mut k, newcomer("a"));
+    (k, member)
+}
+
+fn with_two_members() -> (Kafka, Value, Value) {
+    let (mut k, a) = with_member(plain());
+    let (a, b) = join_both(&mut k, a, newcomer("b"));
+    assert_eq!(error(&mut k, "SyncGroup", &a), 0);
+    (k, a, b)
+}
+
+fn commit(k: &mut Kafka, member: &Value, topic: &str) -> i64 {
+    let mut body = member.clone();
+    body["topics"] = at((topic, 0), json!({"offset": 0}))["topics"].take();
+    only_partition(&k.call("OffsetCommit", body)).int("error")
+}
+
+fn describe(k: &mut Kafka) -> Value {
+    k.call("DescribeGroups", json!({"groups": ["g"]})).list("groups")[0].clone()
+}
+
+fn delete(k: &mut Kafka) -> i64 {
+    k.call("DeleteGroups", json!({"groups": ["g"]})).list("groups")[0].int("error")
+}
+
+#[test]
+fn p23_a_restart_keeps_the_generation_and_begins_the_sessions_anew() {
+    let (mut k, a, b) = with_two_members();
+    let before = describe(&mut k);
+    for stops in [false, true, false] {
+        k.h.advance_ms(SESSION_MS - 1);
+        if stops {
+            k.h.stop();
+        }
+        k.restart();
+        assert_eq!(describe(&mut k), before);
+    }
+    assert_eq!(join(&mut k, b.clone()), b, "a follower that joins again gets its generation");
+    k.restart();
+    k.h.advance_ms(SESSION_MS - 1);
+    assert_eq!([error(&mut k, "Heartbeat", &a), commit(&mut k, &a, "t")], [0, 0]);
+    k.h.advance_ms(100);
+    assert_eq!(error(&mut k, "Heartbeat", &a), REBALANCE_IN_PROGRESS);
+    k.restart();
+    assert_eq!(commit(&mut k, &b, "t"), UNKNOWN_MEMBER_ID);
+}
+
+#[test]
+fn p23_a_member_waits_for_a_time_while_the_groups_are_loaded() {
+    for is_slow in [false, true] {
+        let (mut k, a) = with_member(plain());
+        k.h.kill(plain());
+        k.h.hold(|effect, path| matches!(effect, Effect::Read { .. }) && path.contains(KAFKA_COMMITS));
+        k.h.start();
+        LOADING
+        k.client = k.h.connect();
+        if is_slow {
+            assert_eq!(call_slowly(&mut k, "Heartbeat", &a, 2 * SESSION_MS).int("error"), COORDINATOR_LOAD_IN_PROGRESS);
+        } else {
+            k.h.send(k.client, &request("Heartbeat", &a));
+        }
+        k.h.release();
+        k.h.run();
+        let response = if is_slow { k.call("Heartbeat", a) } else { k.responses(k.client).remove(0) };
+        assert_eq!(response.int("error"), 0);
+    }
+}
+
+#[test]
+fn p12_restored_members_hold_their_topic_also_if_it_is_created_again() {
+    let (mut k, _) = with_member(plain());
+    k.restart();
+    assert!(k.line("METRICS").contains(" held=1"));
+    k.expect("DELETE @t", "DELETED…");
+    k.restart();
+    k.expect("CREATE @t", "CREATED t");
+    assert!(k.line("METRICS").contains(" held=1"));
+}
+
+#[test]
+fn p23_a_replaced_instance_stays_fenced_and_a_successor_that_was_not_stored_joins_again() {
+    let (mut k, first) = with_member(plain());
+    let second = join(&mut k, newcomer("a"));
+    k.h.hold(is_log_io);
+    let third = joined(newcomer("a"), &call_slowly(&mut k, "JoinGroup", &newcomer("a"), REBALANCE_MS / 4));
+    let mut k = Kafka::on(k.h.disk, plain());
+    assert_eq!([commit(&mut k, &first, "t"), commit(&mut k, &third, "t")], [FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID]);
+    assert_eq!(join(&mut k, newcomer("a"))["generation"], second["generation"]);
+    assert_eq!(commit(&mut k, &second, "t"), FENCED_INSTANCE_ID);
+}
+
+#[test]
+fn p23_a_hanging_disk_stops_no_rebalance_and_the_lost_generation_is_not_taken_for_the_next() {
+    let (mut k, a, mut b) = with_two_members();
+    k.h.hold(is_log_io);
+    b["protocols"][0]["metadata"] = "another subscription".into();
+    let (a, b) = join_both(&mut k, a, b);
+    assert_eq!(call_slowly(&mut k, "SyncGroup", &a, REBALANCE_MS / 4).int("error"), 0);
+    let mut k = Kafka::on(k.h.disk, plain());
+    assert_eq!(commit(&mut k, &a, "t"), ILLEGAL_GENERATION);
+    assert_eq!(call_slowly(&mut k, "JoinGroup", &a, REBALANCE_MS)["generation"], b["generation"]);
+    assert_eq!(error(&mut k, "SyncGroup", &a), 0);
+    for _ in 0..2 {
+        assert_eq!([commit(&mut k, &a, "t"), commit(&mut k, &b, "t")], [0, ILLEGAL_GENERATION]);
+        k.restart();
+    }
+}
+
+/// Crash story: the member that came back.
+#[test]
+fn p23_a_removed_member_never_comes_back_after_a_later_commit() {
+    let (mut k, a) = with_member(plain());
+    k.h.advance_ms(SESSION_MS);
+    assert_eq!(k.commit(("t", 0), json!({"offset": 5})), 0);
+    k.restart();
+    assert_eq!((commit(&mut k, &a, "t"), k.committed(("t", 0))), (UNKNOWN_MEMBER_ID, Ok(5)));
+}
+
+#[test]
+fn p11_on_a_full_disk_groups_rebalance_and_commit_and_are_stored_later() {
+    for makes_room in [false, true] {
+        let (mut k, first) = with_member(Config { space_ahead: 512, ballast_bytes: 4096, ..plain() });
+        k.h.disk.set_capacity(Some(k.h.disk.used()));
+        k.expect("CREATE @u", "ERR DISK_FULL …");
+        // Together these generations are larger than the ballast.
+        let last = (0..40).fold(first.clone(), |member, _| join(&mut k, member));
+        assert_eq!(commit(&mut k, &last, "t"), 0);
+        k.h.disk.set_capacity(None);
+        k.h.advance_ms(if makes_room { 3000 } else { 0 });
+        k.restart();
+        let expected = if makes_room { [ILLEGAL_GENERATION, 0] } else { [UNKNOWN_MEMBER_ID; 2] };
+        assert_eq!([commit(&mut k, &first, "t"), commit(&mut k, &last, "t")], expected);
+    }
+}
+
+#[test]
+fn p13_old_generations_are_compacted_and_one_that_is_too_large_is_not_stored() {
+    let (mut k, first) = with_member(small());
+    let stored = (0..40).fold(first, |member, _| join(&mut k, member));
+    k.h.advance_ms(5000);
+    assert!(k.offsets((KAFKA_COMMITS, 0)).len() < 10);
+    let mut large = stored.clone();
+    large["protocols"][0]["metadata"] = "%".repeat(400_000).into();
+    let large = join(&mut k, large);
+    k.restart();
+    assert_eq!([commit(&mut k, &stored, "t"), commit(&mut k, &large, "t")], [UNKNOWN_MEMBER_ID; 2]);
+}
+
+#[test]
+fn p23_members_join_again_after_each_restore() {
+    let (mut k, mut member) = with_member(plain());
+    for _ in 0..3 {
+        k.restart();
+        assert_eq!(error(&mut k, "Heartbeat", &member), 0);
+        let mut disk = k.h.disk;
+        disk.put(layout::FORMAT, render_format_with_history().as_bytes());
+        if let Some(history) = disk.files().get(layout::HISTORY) {
+            disk.put(layout::HISTORY, restored_history(history).unwrap().as_bytes());
+        }
+        k = Kafka::on(disk, plain());
+        // Before the first start has written a tombstone.
+        k.restart();
+        assert_eq!(error(&mut k, "Heartbeat", &member), UNKNOWN_MEMBER_ID);
+        member = join(&mut k, newcomer("a"));
+    }
+}
+
+#[test]
+fn p23_members_join_again_after_each_repair() {
+    let (mut k, mut member) = with_member(plain());
+    publish(&mut k.h, "t", 0, 3);
+    for _ in 0..2 {
+        k.restart();
+        assert_eq!(error(&mut k, "Heartbeat", &member), 0);
+        let mut disk = damaged(k, "t", &[HUNDRED]);
+        run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
+        k = Kafka::on(disk, plain());
+        k.restart();
+        assert_eq!(error(&mut k, "Heartbeat", &member), UNKNOWN_MEMBER_ID);
+        member = join(&mut k, newcomer("a"));
+    }
+}
+
+#[test]
+fn a_group_without_commits_is_known_for_a_time_after_its_last_member() {
+    for end in ["deletion", "time", "restart"] {
+        let (mut k, member) = with_member(plain());
+        assert_eq!([delete(&mut k), error(&mut k, "LeaveGroup", &member)], [NON_EMPTY_GROUP, 0]);
+        assert_eq!(describe(&mut k).text("state"), "Empty");
+        assert_eq!(k.call("ListGroups", json!({})).list("groups").len(), 1);
+        match end {
+            "deletion" => assert_eq!(delete(&mut k), 0),
+            "time" => k.h.advance_ms(600_000),
+            _ => k.restart(),
+        }
+        assert_eq!((delete(&mut k), describe(&mut k).text("state")), (GROUP_ID_NOT_FOUND, "Dead"), "{end}");
+    }
+}
+
+#[test]
+fn p13_empty_groups_leave_the_memory_to_others() {
+    let mut k = Kafka::new(Config { memory_bytes: 1 << 20, ..plain() });
+    for number in 0..100 {
+        let mut member = newcomer("a");
+        member["group"] = format!("{number:01000}").into();
+        let member = join(&mut k, member);
+        assert_eq!(error(&mut k, "LeaveGroup", &member), 0);
+    }
+    assert!((1..20).contains(&k.call("ListGroups", json!({})).list("groups").len()));
+}
+
+#[test]
+fn the_commits_of_a_live_group_can_be_deleted_in_topics_that_it_does_not_read() {
+    for (kind, subscription, of_group, of_topics, left) in [
+        ("consumer", SUBSCRIPTION, 0, vec![GROUP_SUBSCRIBED_TO_TOPIC, 0], -1),
+        ("consumer", &b"?"[..], 0, vec![GROUP_SUBSCRIBED_TO_TOPIC; 2], 0),
+        ("connect", SUBSCRIPTION, NON_EMPTY_GROUP, vec![], 0),
+    ] {
+        let (mut k, mut member) = (Kafka::new(plain()), newcomer("a"));
+        k.expect("CREATE @t\nCREATE @u", "CREATED t | CREATED u");
+        (member["kind"], member["protocols"][0]["metadata"]) = (kind.into(), from_bytes(subscription));
+        let member = join(&mut k, member);
+        assert_eq!([commit(&mut k, &member, "t"), commit(&mut k, &member, "u")], [0, 0]);
+        k.restart();
+        let topics = ["t", "u"].map(|name| json!({"name": name, "partitions": [{"index": 0}]}));
+        let response = k.call("OffsetDelete", json!({"group": "g", "topics": topics}));
+        assert_eq!(response.int("error"), of_group);
+        assert_eq!(Vec::from_iter(response.partitions().map(|it| it.int("error"))), of_topics);
+        assert_eq!([k.committed(("t", 0)), k.committed(("u", 0))], [Ok(0), Ok(left)]);
+    }
+}
