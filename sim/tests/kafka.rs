@@ -211,18 +211,8 @@ fn p12_retention_of_what_is_consumed_respects_commits_also_before_they_are_loade
     let kept = k.line("READ @t 0 12");
     assert!(kept.starts_with("GAP 0 ") && kept.contains("MSG 4 "), "{kept}");
 
-    // The start itself reads the topic of the commits too, so only what follows it is held back.
-    k.h.kill(k.config.clone());
-    k.h.effects.clear();
-    k.h.stop_before(|_, _| true);
-    k.h.start();
-    k.h.go_on();
-    while !k.h.effects.iter().any(|(_, effect)| matches!(effect, Effect::Report(report) if report.name == "READY")) {
-        assert!(k.h.step());
-    }
-    k.h.hold(|effect, path| matches!(effect, Effect::Read { .. }) && path.contains(KAFKA_COMMITS));
+    k.restart_without_loading();
     k.h.advance_ms(2000);
-    k.client = k.h.connect();
     assert_eq!(k.committed(T), Err(COORDINATOR_LOAD_IN_PROGRESS));
     k.expect("SEEK @t native end", "SOUGHT 12");
     k.h.advance_ms(2000);

@@ -2,7 +2,8 @@
 
 use crate::common::{self, started};
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::effect::{ConnectionId, Effect};
+use plimsoll_core::format::layout::KAFKA_COMMITS;
 use plimsoll_sim::harness::{Harness, NaiveDisk};
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::wire::{self, Parts};
@@ -60,6 +61,26 @@ impl Kafka {
     pub(crate) fn restart(&mut self) {
         self.h.kill_and_restart(self.config.clone());
         assert_eq!(self.h.halted, None);
+        self.client = self.h.connect();
+    }
+
+    /// The groups are loaded only after [`Harness::release`].
+    pub(crate) fn restart_without_loading(&mut self) {
+        // The start itself reads the topic of the commits too, so only what follows it is held back.
+        self.h.kill(self.config.clone());
+        self.h.effects.clear();
+        self.h.stop_before(|_, _| true);
+        self.h.start();
+        self.h.go_on();
+        while !self
+            .h
+            .effects
+            .iter()
+            .any(|(_, effect)| matches!(effect, Effect::Report(report) if report.name == "READY"))
+        {
+            assert!(self.h.step());
+        }
+        self.h.hold(|effect, path| matches!(effect, Effect::Read { .. }) && path.contains(KAFKA_COMMITS));
         self.client = self.h.connect();
     }
 

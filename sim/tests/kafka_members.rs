@@ -4,7 +4,6 @@ use crate::common::{HUNDRED, in_place, is_log_io, plain, publish, run_tool, smal
 use crate::kafka_client::{Kafka, at, only_partition, request};
 use crate::kafka_commits::damaged;
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::Effect;
 use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
 use plimsoll_core::format::restored_history;
 use plimsoll_core::format::topic_file::render_format_with_history;
@@ -121,11 +120,7 @@ fn p23_a_restart_keeps_the_generation_and_begins_the_sessions_anew() {
 fn p23_a_member_waits_for_a_time_while_the_groups_are_loaded() {
     for is_slow in [false, true] {
         let (mut k, a) = with_member(plain());
-        k.h.kill(plain());
-        k.h.hold(|effect, path| matches!(effect, Effect::Read { .. }) && path.contains(KAFKA_COMMITS));
-        k.h.start();
-        LOADING
-        k.client = k.h.connect();
+        k.restart_without_loading();
         if is_slow {
             assert_eq!(call_slowly(&mut k, "Heartbeat", &a, 2 * SESSION_MS).int("error"), COORDINATOR_LOAD_IN_PROGRESS);
         } else {
@@ -153,9 +148,10 @@ fn p12_restored_members_hold_their_topic_also_if_it_is_created_again() {
 fn p23_a_replaced_instance_stays_fenced_and_a_successor_that_was_not_stored_joins_again() {
     let (mut k, first) = with_member(plain());
     let second = join(&mut k, newcomer("a"));
+    let durable = k.h.disk.clone();
     k.h.hold(is_log_io);
     let third = joined(newcomer("a"), &call_slowly(&mut k, "JoinGroup", &newcomer("a"), REBALANCE_MS / 4));
-    let mut k = Kafka::on(k.h.disk, plain());
+    let mut k = Kafka::on(durable, plain());
     assert_eq!([commit(&mut k, &first, "t"), commit(&mut k, &third, "t")], [FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID]);
     assert_eq!(join(&mut k, newcomer("a"))["generation"], second["generation"]);
     assert_eq!(commit(&mut k, &second, "t"), FENCED_INSTANCE_ID);
@@ -164,11 +160,12 @@ fn p23_a_replaced_instance_stays_fenced_and_a_successor_that_was_not_stored_join
 #[test]
 fn p23_a_hanging_disk_stops_no_rebalance_and_the_lost_generation_is_not_taken_for_the_next() {
     let (mut k, a, mut b) = with_two_members();
+    let durable = k.h.disk.clone();
     k.h.hold(is_log_io);
     b["protocols"][0]["metadata"] = "another subscription".into();
     let (a, b) = join_both(&mut k, a, b);
     assert_eq!(call_slowly(&mut k, "SyncGroup", &a, REBALANCE_MS / 4).int("error"), 0);
-    let mut k = Kafka::on(k.h.disk, plain());
+    let mut k = Kafka::on(durable, plain());
     assert_eq!(commit(&mut k, &a, "t"), ILLEGAL_GENERATION);
     assert_eq!(call_slowly(&mut k, "JoinGroup", &a, REBALANCE_MS)["generation"], b["generation"]);
     assert_eq!(error(&mut k, "SyncGroup", &a), 0);

@@ -189,7 +189,7 @@ impl Group {
             assignment: member.assignment.clone(),
             instance: member.join.who.instance.clone(),
             replaced: member.replaced.clone(),
-is_absent: member.standing == Standing::Absent,
+            is_absent: member.standing == Standing::Absent,
             protocols: member.join.protocols.clone(),
         };
         StoredGeneration {
@@ -208,14 +208,19 @@ is_absent: member.standing == Standing::Absent,
         let StoredGeneration { number, began_ms, kind, protocol, leader, .. } = stored;
         let mut members = BTreeMap::new();
         for member in stored.members {
-let StoredMember { id, host, assignment, replaced, .. } = member;
-let join = Join {
-who: Who { instance: member.instance, ..Who::default() }, client: member.client, session_ms: member.session_ms, rebalance_ms: member.rebalance_ms, kind: kind.clone(), protocols: member.protocols,
+            let StoredMember { id, host, assignment, replaced, .. } = member;
+            let join = Join {
+                who: Who { instance: member.instance, ..Who::default() },
+                client: member.client,
+                session_ms: member.session_ms,
+                rebalance_ms: member.rebalance_ms,
+                kind: kind.clone(),
+                protocols: member.protocols,
                 takes_id_first: false,
                 can_skip_assignment: false,
             };
             let standing = if member.is_absent { Standing::Absent } else { Standing::Restored };
-let expires = Instant::default();
+            let expires = Instant::default();
             members.insert(id, Member { join, host, assignment, waiting: None, expires, replaced, standing });
         }
         let state = GroupState::Stable;

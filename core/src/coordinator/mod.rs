@@ -87,7 +87,7 @@ impl Coordinator {
             generations: Generations::new(cx),
             store: Store::new(cx),
             load: Load::new(cx),
-load_wait_end: Instant::default(),
+            load_wait_end: Instant::default(),
             upkeep: Upkeep::default(),
         }
     }
@@ -95,7 +95,7 @@ load_wait_end: Instant::default(),
     /// The broker is ready: begins to read the commits.
     pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
         self.generations.lineage = origin.lineage(cx);
-self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
+        self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
         self.load.begin(cx, partitions, self.generations.lineage);
         self.upkeep.is_loading = partitions.awaits_commits();
     }
@@ -104,7 +104,7 @@ self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
         if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, task) {
             self.upkeep.loaded(cx, &self.store, losses);
             self.restore_members(cx, partitions);
-cx.notify(Notice::Wake(load_cause()));
+            cx.notify(Notice::Wake(load_cause()));
         }
     }
 
@@ -161,9 +161,9 @@ cx.notify(Notice::Wake(load_cause()));
 
     pub(crate) fn timer_fired(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         self.timer = None;
-if partitions.awaits_commits() {
-cx.notify(Notice::Wake(load_cause()));
-}
+        if partitions.awaits_commits() {
+            cx.notify(Notice::Wake(load_cause()));
+        }
         while let Some((_, name)) = self.deadlines.first().filter(|(at, _)| *at <= cx.now()).cloned() {
             self.change(cx, partitions, &name, |group, cx| group.expire(cx));
         }

@@ -91,9 +91,9 @@ impl StoredGeneration {
             if let Some(instance) = &member.instance {
                 push_line(&mut out, "instance", &[instance, &member.replaced]);
             }
-if member.is_absent {
-out.extend_from_slice(b"absent\n");
-}
+            if member.is_absent {
+                out.extend_from_slice(b"absent\n");
+            }
             for (name, metadata) in &member.protocols {
                 push_line(&mut out, "protocol", &[name.as_bytes(), &metadata[..]]);
             }
@@ -135,7 +135,7 @@ out.extend_from_slice(b"absent\n");
                     let member = stored.members.last_mut()?;
                     (member.instance, member.replaced) = (Some(text(name)?), text(replaced)?);
                 }
-["absent"] => stored.members.last_mut()?.is_absent = true,
+                ["absent"] => stored.members.last_mut()?.is_absent = true,
                 ["protocol", name, metadata] => {
                     stored.members.last_mut()?.protocols.push((text(name)?, bytes(metadata)?));
                 }

@@ -13,8 +13,8 @@ pub(super) fn answered(history: &mut History, sent: &Sent, member: &Membership, 
                 return broken("P5", format!("only the leader gets the members, and is among them: {outcome:?}"));
             }
             history.generation = Some(membership.generation.clone());
-let now = history.tick();
-history.generations_told.insert(membership.generation.clone(), now);
+            let rank = history.generations_told.values().max().map_or(1, |last| last + 1);
+            history.generations_told.insert(membership.generation.clone(), rank);
         }
         Outcome::Assigned(logs) => {
             if history.assignments.get(member) != Some(logs) {

@@ -6,8 +6,8 @@ use crate::disk::{Options, SimDisk};
 use crate::feature::{Feature, Hazard};
 use crate::machine::Store;
 use plimsoll_core::effect::{Effect, FileId};
-use plimsoll_core::format::{layout, restored_history};
 use plimsoll_core::format::topic_file::render_format_with_history;
+use plimsoll_core::format::{layout, restored_history};
 
 impl World {
     pub(super) fn back_up(&mut self) -> Flow {
@@ -39,10 +39,10 @@ impl World {
                 None => vec![Effect::MakeDir { path }],
                 Some(bytes) => {
                     let bytes = match &path[..] {
-layout::FORMAT => render_format_with_history().into(),
-layout::HISTORY => restored_history(&bytes).expect("the broker has written it").into(),
-_ => bytes.into(),
-};
+                        layout::FORMAT => render_format_with_history().into(),
+                        layout::HISTORY => restored_history(&bytes).expect("the broker has written it").into(),
+                        _ => bytes.into(),
+                    };
                     vec![
                         Effect::Create { file, path },
                         Effect::Write { file, position: 0, bytes },

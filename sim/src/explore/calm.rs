@@ -73,8 +73,8 @@ impl World {
         }
         self.copies_are_equal()?;
         self.stranded_messages_are_safe()?;
-self.lose_power_in_calm()?;
-self.resident_returns()
+        self.lose_power_in_calm()?;
+        self.resident_returns()
     }
 
     /// Repeats an attempt until it names no obstacle, which has to be in time (P22).

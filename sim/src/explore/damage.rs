@@ -34,7 +34,7 @@ impl World {
         let Some(log) = logs.get(self.dice.below("log", logs.len())).copied() else { return Ok(()) };
         self.is_calm = true;
         if self.plan.has_copies() && !self.dice.percent("the copies are stale", 30) {
-self.resident_may_rejoin();
+            self.resident_may_rejoin();
             self.havoc()?;
         } else {
             // The checkers read the disk when a broker is ready, so that must have healed all of it.
@@ -202,7 +202,7 @@ self.resident_may_rejoin();
 
     /// `plimsoll repair --in-place` on the primary, with all copies.
     pub(super) fn repair(&mut self) -> Flow {
-self.resident_may_rejoin();
+        self.resident_may_rejoin();
         self.make_room();
         let (primary, copies) = (self.primary(), self.other_places());
         if let Some(effects) =

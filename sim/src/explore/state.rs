@@ -1,8 +1,8 @@
 //! Everything that exists in a run.
 
 use super::havoc::Extent;
-use super::resident::Resident;
 use super::plan::{Plan, Preset};
+use super::resident::Resident;
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
@@ -172,7 +172,7 @@ impl World {
             machines: 0,
             standby: None,
             backup: None,
-resident: None,
+            resident: None,
             process: Process::default(),
             copies: Copies::default(),
             expected: Some(Survival::DURABLE),

@@ -37,10 +37,10 @@ pub(crate) struct History {
     pub(crate) ids_forgotten: Moment,
     /// The generation that a member was told last by this process.
     pub(crate) generation: Option<Generation>,
-    /// When each generation was last told to a member, by any process.
-    pub(crate) generations_told: BTreeMap<Generation, Moment>,
-    /// That moment for the newest generation with an answered commit.
-    pub(crate) newest_committer: Moment,
+    /// The rank of each generation, by when any process has last told it to a member.
+    pub(crate) generations_told: BTreeMap<Generation, u64>,
+    /// The rank of the newest generation with an answered commit.
+    pub(crate) newest_committer: u64,
     pub(crate) sole_member: Option<SoleMember>,
     /// What the leaders have given to each member.
     pub(crate) assignments: BTreeMap<Membership, Vec<usize>>,
@@ -82,8 +82,8 @@ pub(crate) struct Circumstances {
     /// The last moment at which enough copies counted for `REPLICATED`. `Moment::MAX`: they do now.
     pub(crate) had_copies: Moment,
     pub(crate) started: Moment,
-    /// A generation that was last told before this moment must not be restored, because a later one has committed.
-    pub(crate) fenced_before: Moment,
+    /// A generation of a lower rank must not be restored, because a later one has committed.
+    pub(crate) fenced_before: u64,
     /// The last moment at which a copy was given up.
     pub(crate) lost_copy: Moment,
 }
