@@ -35,6 +35,7 @@ pub use compound::{Compound, Join};
 pub use failed::REDRIVE_QUEUE;
 pub use features::Features;
 pub use input::{Body, BodyReader, Input};
+pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};
 pub use messages::{Item, Messages};
 pub(crate) use partitioned::{FanOut, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest};

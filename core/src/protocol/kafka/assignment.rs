@@ -1,4 +1,4 @@
-//! What the leader of a group of consumers assigns to a member.
+//! What the leader of a group of consumers assigns to a member, and what a member subscribes to.
 
 use super::decode::{Decode, Reader};
 use alloc::string::String;
@@ -27,6 +27,13 @@ impl Assignment {
         let indexes: usize = topics.iter().map(|(_, indexes)| indexes.len()).sum();
         Assignment { topics, memory: reader.memory() + indexes * INDEX_BYTES }
     }
+}
+
+/// The names of the topics, not escaped. `None`: the bytes don't have the form that consumers use.
+pub(crate) fn subscribed_topics(subscription: &Bytes) -> Option<Vec<String>> {
+    let mut reader = Reader::new(subscription.clone());
+    let _version: i16 = reader.read()?;
+    reader.read()
 }
 
 struct AssignedTopic {

@@ -64,9 +64,20 @@ pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Commi
     Ok(Committed { topics, set_aside: set_aside.into_iter().collect() })
 }
 
-pub(super) async fn forget(exchange: &Exchange, group: &str, places: Option<Vec<Place>>) -> Outcome {
+/// Deletes these commits, or the group. Returns the topics that were left out because members subscribe to them.
+pub(super) async fn forget(
+    exchange: &Exchange,
+    group: &str,
+    mut places: Option<Vec<Place>>,
+) -> Outcome<BTreeSet<Arc<str>>> {
     group_command(exchange, group, GroupCommand::Settle).await?;
-    group_command(exchange, group, GroupCommand::Forget(places.clone())).await?;
+    let mut subscribed = BTreeSet::new();
+    while let CommandResult::Subscribed(topics) =
+        group_command(exchange, group, GroupCommand::Forget(places.clone())).await?
+    {
+        places.get_or_insert_default().retain(|place| !topics.contains(&place.topic));
+        subscribed.extend(topics);
+    }
     // One batch may have been too small for all of them.
     let places = places.map(BTreeSet::from_iter);
     let left = committed(exchange, group)
@@ -76,5 +87,5 @@ pub(super) async fn forget(exchange: &Exchange, group: &str, places: Option<Vec<
         .flat_map(BTreeMap::into_values)
         .flatten()
         .any(|it| places.as_ref().is_none_or(|all| all.contains(&it.place)));
-    if left { Err(Failure::new(COORDINATOR_LOAD_IN_PROGRESS, "")) } else { Ok(()) }
+    if left { Err(Failure::new(COORDINATOR_LOAD_IN_PROGRESS, "")) } else { Ok(subscribed) }
 }

@@ -53,6 +53,7 @@ pub(super) const UNKNOWN_LEADER_EPOCH: i16 = 75;
 pub(super) const UNSUPPORTED_COMPRESSION_TYPE: i16 = 76;
 pub(super) const MEMBER_ID_REQUIRED: i16 = 79;
 pub(super) const FENCED_INSTANCE_ID: i16 = 82;
+pub(super) const GROUP_SUBSCRIBED_TO_TOPIC: i16 = 86;
 pub(super) const INVALID_RECORD: i16 = 87;
 pub(super) const UNKNOWN_TOPIC_ID: i16 = 100;
 pub(super) const MISMATCHED_ENDPOINT_TYPE: i16 = 114;

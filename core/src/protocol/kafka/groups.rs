@@ -22,6 +22,11 @@ pub(super) async fn group_command(exchange: &Exchange, group: &str, command: Gro
     }
 }
 
+/// Delays a response until a restart can't undo its change to the members (P23). The change holds even if that fails.
+pub(super) async fn await_stored(exchange: &Exchange, group: &str) {
+    let _ = group_command(exchange, group, GroupCommand::AwaitStored).await;
+}
+
 pub(super) fn view_in(result: &Outcome<CommandResult>) -> Option<&GroupView> {
     if let Ok(CommandResult::Group(view)) = result { Some(view) } else { None }
 }

@@ -25,6 +25,7 @@ mod unpack;
 mod wire;
 
 pub(super) use assignment::Assignment;
+pub(crate) use assignment::subscribed_topics;
 pub(super) use groups::{GROUP_NAME_BYTES, state_name};
 
 use crate::error::{Code, RequestError};

@@ -1,16 +1,17 @@
 //! JoinGroup makes a client a member of the next generation of a group.
 
-use crate::protocol::kafka::groups::{group_command, view_in};
+use crate::protocol::kafka::groups::{await_stored, group_command, view_in};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{CommandResult, GroupCommand, JoinGroup, Who};
+use crate::protocol::{CommandResult, GroupCommand, GroupState, JoinGroup, Who};
 use bytes::Bytes;
 use core::ops::RangeInclusive;
 
 pub(super) const API: Api =
     Api { key: 11, versions: 0..=9, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
 
-/// Kafka allows no less than 6 s unless it is told to.
 const SESSION_MS: RangeInclusive<i32> = 100..=30 * 60_000;
+/// Kafka allows no shorter session unless it is told to.
+const KAFKA_SESSION_MS_MIN: i32 = 6_000;
 const PROTOCOLS_MAX: usize = 32;
 
 request! {
@@ -87,7 +88,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<CommandResult> {
-    if !SESSION_MS.contains(&request.session_timeout_ms) {
+    // A join without protocols fails in any case, so it gets the error that Kafka would find first.
+    let is_short_for_kafka = request.protocols.is_empty() && request.session_timeout_ms < KAFKA_SESSION_MS_MIN;
+    if is_short_for_kafka || !SESSION_MS.contains(&request.session_timeout_ms) {
         return Err(Failure::new(INVALID_SESSION_TIMEOUT, ""));
     }
     if request.protocols.len() > PROTOCOLS_MAX {
@@ -104,5 +107,10 @@ async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<Command
         takes_id_first: exchange.version >= 4,
         can_skip_assignment: exchange.version >= 9,
     };
-    group_command(exchange, &request.group_id, GroupCommand::Join(join)).await
+    let joined = group_command(exchange, &request.group_id, GroupCommand::Join(join)).await;
+    // A static member may have taken the place of its predecessor.
+    if view_in(&joined).is_some_and(|view| view.state == GroupState::Stable) {
+        await_stored(exchange, &request.group_id).await;
+    }
+    joined
 }

@@ -1,6 +1,6 @@
 //! LeaveGroup removes members from a group.
 
-use crate::protocol::kafka::groups::group_command;
+use crate::protocol::kafka::groups::{await_stored, group_command};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::{GroupCommand, Who};
 
@@ -54,6 +54,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             group_instance_id: group_instance_id.as_deref(),
             error_code: left.error_code(),
         });
+    }
+    if members.iter().any(|member| member.error_code == 0) {
+        await_stored(exchange, &request.group_id).await;
     }
     exchange.response.write(&LeaveGroupResponse { error_code, members: &members, ..Default::default() });
     Some(())

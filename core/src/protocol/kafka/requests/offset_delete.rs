@@ -1,5 +1,6 @@
 //! OffsetDelete deletes a group's commits in some partitions.
 
+use crate::format::names;
 use crate::protocol::kafka::commits::{consumable_topic, existing_partition, forget};
 use crate::protocol::kafka::prelude::*;
 
@@ -51,10 +52,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             places.extend(place);
         }
     }
-    if let Err(failure) = forget(exchange, &request.group_id, Some(places)).await {
-        exchange.response.write(&OffsetDeleteResponse { error_code: failure.code, ..Default::default() });
+    let deleted = forget(exchange, &request.group_id, Some(places)).await;
+    let Ok(subscribed) = &deleted else {
+        exchange.response.write(&OffsetDeleteResponse { error_code: deleted.error_code(), ..Default::default() });
         return Some(());
-    }
+    };
 
     exchange
         .response
@@ -64,7 +66,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         exchange
             .response
             .write(&TopicResponse { name: &topic.name, partitions: Streamed::new(topic.partitions.len()) });
+        let is_subscribed = subscribed.contains(&*names::escape(&topic.name));
         for (partition, error_code) in topic.partitions.iter().zip(&mut error_codes) {
+            let error_code = if error_code == 0 && is_subscribed { GROUP_SUBSCRIBED_TO_TOPIC } else { error_code };
             exchange.response.write(&PartitionResponse { partition_index: partition.partition_index, error_code });
         }
     }

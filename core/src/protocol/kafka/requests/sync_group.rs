@@ -3,7 +3,7 @@
 use crate::budget::meter;
 use crate::protocol::kafka::assignment::Assignment;
 use crate::protocol::kafka::exchange::topic;
-use crate::protocol::kafka::groups::group_command;
+use crate::protocol::kafka::groups::{await_stored, group_command};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::{AssignedPartitions, CommandResult, GroupCommand, Who};
 use bytes::Bytes;
@@ -46,6 +46,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let sync =
         GroupCommand::Sync { who, kind: request.protocol_type, protocol: request.protocol_name, assignments, topics };
     let synced = group_command(exchange, &request.group_id, sync).await;
+    if synced.is_ok() {
+        await_stored(exchange, &request.group_id).await;
+    }
     let response = match &synced {
         Ok(CommandResult::Assignment { kind, protocol, assignment }) => SyncGroupResponse {
             protocol_type: Some(kind),
