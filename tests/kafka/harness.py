@@ -33,18 +33,19 @@ def plimsoll(*arguments: str, stdin: str = "") -> str:
 
 
 class Broker:
-    def __init__(self, *flags: str) -> None:
-        self.flags, self.port = flags, free_port()
+    def __init__(self, *flags: str, port: int | None = None, directory: Path = Path()) -> None:
+        self.flags, self.port, self.directory = flags, port or free_port(), directory
         self.address = f"127.0.0.1:{self.port}"
         self.start()
 
     def start(self) -> None:
-        with open("broker.log", "ab") as log:
+        log_path = self.directory / "broker.log"
+        with open(log_path, "ab") as log:
             begin = log.tell()
             command = [os.environ["PLIMSOLL_BIN"], "serve", "--data", "data", "--listen", self.address, "--http", "off", *self.flags]
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
-        until("the broker is ready", lambda: self.process.poll() is not None or b"READY " in Path("broker.log").read_bytes()[begin:])
-        assert self.process.poll() is None, "the broker did not start"
+            self.process = subprocess.Popen(command, cwd=self.directory, stdout=log, stderr=log)
+        until("the broker is ready", lambda: self.process.poll() is not None or b"READY " in log_path.read_bytes()[begin:])
+        assert self.process.poll() is None, f"the broker did not start: {log_path.read_text()[-500:]}"
 
     def kill(self) -> None:
         assert self.process.poll() is None, "the broker has ended by itself"
@@ -54,10 +55,11 @@ class Broker:
     def lines(self, request: str) -> list[str]:
         """The reply in the line protocol. The operator's socket needs no TLS and no password."""
         with socket.socket(socket.AF_UNIX) as connection, connection.makefile() as replies:
-            connection.connect("data/socket")
+            connection.connect(str(self.directory / "data/socket"))
             connection.sendall(f"{request}\n".encode())
             lines = [replies.readline()]
-            while request.startswith(("READ", "GROUPS", "SETTINGS", "TOPICS")) and lines[-1] and not lines[-1].startswith(("END", "ERR")):
+            is_list = request.startswith(("READ", "GROUPS", "KAFKAGROUPS", "SETTINGS", "TOPICS"))
+            while is_list and lines[-1] and not lines[-1].startswith(("END", "ERR")):
                 lines.append(replies.readline())
         assert lines[-1] and not lines[-1].startswith("ERR"), f"{request}: {lines[-1]!r}"
         return [line.removesuffix("\n") for line in lines]
@@ -76,9 +78,6 @@ class Broker:
 def committed(port: int, group: str, topic: str, partitions: int) -> dict[int, int]:
     """Asks with OffsetFetch 1. A client library would go to the advertised address, which may be closed."""
 
-    def string(text: str) -> bytes:
-        return struct.pack(">h", len(text)) + text.encode()
-
     def ask() -> dict[int, int] | None:
         request = struct.pack(">hhi", 9, 1, 0) + string("test") + string(group) + struct.pack(">i", 1) + string(topic)
         request += struct.pack(f">{partitions + 1}i", partitions, *range(partitions))
@@ -95,3 +94,8 @@ def committed(port: int, group: str, topic: str, partitions: int) -> dict[int, i
             return offsets
 
     return until("the commits are loaded", ask)
+
+
+def string(text: str) -> bytes:
+    """ASCII text in Kafka's protocol."""
+    return struct.pack(">h", len(text)) + text.encode()

@@ -18,7 +18,11 @@ CONFLUENT = "2.16.2"
 FRANZ = "1.22.3"
 KAFKA = "4.4.0"
 MIRROR_MAKER = "4.3.2"
+KAFKA_GO = "0.4.51"
+KAFKA_PYTHON_2 = "2.3.3"
+KAFKA_PYTHON_3 = "3.0.13"
 KAFKAJS = "2.2.4"
+SARAMA = "1.62.0"
 ARTIFACTS = [f"org.apache.kafka:{name}:{KAFKA}" for name in ("kafka_2.13", "kafka-tools", "kafka-streams", "connect-runtime", "connect-json")]
 # Kafka's artifacts bring no logger, and without one a failed case would not say why.
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
@@ -42,10 +46,35 @@ def franz(program: str = "group", folder: Path = HERE) -> Path:
     return installed(f"franz-go-{program}", FRANZ, folder / f"{program}.go", {}, commands) / program
 
 
-def kafkajs() -> Path:
-    """The directory with KafkaJS and the manual's program for it."""
+def kafka_go() -> Path:
+    return go_program("kafka_go_client", KAFKA_GO, f"github.com/segmentio/kafka-go@v{KAFKA_GO}")
+
+
+def sarama() -> Path:
+    return go_program("sarama_client", SARAMA, f"github.com/IBM/sarama@v{SARAMA} github.com/xdg-go/scram@v1.4.1")
+
+
+def go_program(name: str, version: str, modules: str) -> Path:
+    commands = [f"go mod init {name}", f"go get {modules}", f"go build -o {name} {name}.go"]
+    return installed(name, version, HERE / f"{name}.go", {}, commands) / name
+
+
+def go_tests(package: str, version: str) -> Path:
+    """The program with the tests of a package."""
+    commands = ["go mod init suite", f"go get -t {package}@v{version}", f"go test -vet=off -c -o tests {package}"]
+    return installed("-".join([*package.split("/")[2:], "tests"]), version, None, {}, commands) / "tests"
+
+
+def kafka_python(version: str) -> Path:
+    """A Python that has this version of kafka-python."""
+    commands = ["python3 -m venv v", f"v/bin/pip install -q kafka-python=={version}"]
+    return installed(f"kafka-python-{version}", version, None, {}, commands) / "v/bin/python"
+
+
+def kafkajs(source: Path = EXAMPLES / "orders.mjs") -> Path:
+    """The directory with KafkaJS and a program for it."""
     commands = [f"npm install --silent --no-audit --no-fund kafkajs@{KAFKAJS}"]
-    return installed("kafkajs", KAFKAJS, EXAMPLES / "orders.mjs", {"package.json": "{}"}, commands)
+    return installed(f"kafkajs-{source.stem}", KAFKAJS, source, {"package.json": "{}"}, commands)
 
 
 def jars() -> Path:

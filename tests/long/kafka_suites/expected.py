@@ -1,0 +1,55 @@
+"""The tests that do not pass, each with its reason. A name includes the subtests below it."""
+
+from __future__ import annotations
+
+from enum import Enum
+from typing import NamedTuple
+
+
+class Reason(Enum):
+    # `run` checks that the table "What is refused" in docs/kafka.md has the entry's words.
+    REFUSED = "refused"
+    NOT_YET = "not built yet"
+    # `run --kafka` checks this.
+    AS_ON_KAFKA = "as on one Kafka node"
+
+
+class Expected(NamedTuple):
+    outcome: str
+    reason: Reason
+    words: str
+
+
+def entries(outcome: str, reason: Reason, words: str, *tests: str) -> dict[str, Expected]:
+    return dict.fromkeys(tests, Expected(outcome, reason, words))
+
+
+FRANZ_GO = {
+    **entries("FAIL", Reason.NOT_YET, "transactions", "TestTxnEtl"),
+    **entries("FAIL", Reason.NOT_YET, "fetches of compressed batches", "TestConsumeMaxDecompressBatchBytes", "TestPooling"),
+    **entries(
+        "SKIP", Reason.NOT_YET, "the new consumer protocol (KIP-848)",
+        "Test848RegexBrokerResolves", "TestGroupETL/range/848", "TestGroupETL/sticky/848", "TestGroupSimple/848",
+    ),
+    **entries(
+        "SKIP", Reason.NOT_YET, "share groups",
+        "TestConsumeRegexShareSkipsInternal", "TestShareGroup", "TestShareGroupAckOnClose", "TestShareGroupETL",
+        "TestShareGroupOffsetsAdmin",
+    ),
+    **entries("FAIL", Reason.REFUSED, "OAuth", "TestOAuthAuth"),
+    **entries("SKIP", Reason.AS_ON_KAFKA, "the broker advertises Produce 2", "TestIssueProduceBrokerTooOldFailsRecords"),
+}
+KAFKA_GO = {
+    **entries("FAIL", Reason.NOT_YET, "transactions", "TestClientFindCoordinator"),
+    **entries("FAIL", Reason.REFUSED, "ACLs", "TestClientCreateACLs", "TestClientDeleteACLs", "TestClientDescribeACLs"),
+    **entries("FAIL", Reason.REFUSED, "quotas", "TestClientAlterClientQuotas"),
+    **entries(
+        "SKIP", Reason.AS_ON_KAFKA, "the test skips itself from Kafka 3 on",
+        "TestClientAddOffsetsToTxn", "TestClientAddPartitionsToTxn", "TestClientInitProducerId", "TestClientTxnOffsetCommit",
+    ),
+    **entries(
+        "SKIP", Reason.AS_ON_KAFKA, "the test always skips itself",
+        "TestConsumerGroupWithMissingTopic", "TestReadTruncatedMessages",
+    ),
+}
+EXPECTED = {"franz-go": FRANZ_GO, "kafka-go": KAFKA_GO}
