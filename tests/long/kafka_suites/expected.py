@@ -5,6 +5,8 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
+from selection import RUN_ALONE
+
 
 class Reason(Enum):
     # `run` checks that the table "What is refused" in docs/kafka.md has the entry's words.
@@ -37,12 +39,32 @@ FRANZ_GO = {
         "TestShareGroupOffsetsAdmin",
     ),
     **entries("FAIL", Reason.REFUSED, "OAuth", "TestOAuthAuth"),
+    **entries("FAIL", Reason.REFUSED, "__consumer_offsets", "TestConsumeRegex"),
     **entries("SKIP", Reason.AS_ON_KAFKA, "the broker advertises Produce 2", "TestIssueProduceBrokerTooOldFailsRecords"),
 }
 KAFKA_GO = {
     **entries("FAIL", Reason.NOT_YET, "transactions", "TestClientFindCoordinator"),
     **entries("FAIL", Reason.REFUSED, "ACLs", "TestClientCreateACLs", "TestClientDeleteACLs", "TestClientDescribeACLs"),
     **entries("FAIL", Reason.REFUSED, "quotas", "TestClientAlterClientQuotas"),
+    **entries("FAIL", Reason.REFUSED, "leader election", "TestClientElectLeaders"),
+    **entries(
+        "FAIL", Reason.REFUSED, "reassignment",
+        "TestClientAlterPartitionReassignments", "TestClientAlterPartitionReassignmentsMultiTopics",
+        "TestClientListPartitionReassignments",
+    ),
+    **entries(
+        "FAIL", Reason.REFUSED, "SCRAM credentials",
+        "TestAlterUserScramCredentials", "TestDescribeUserScramCredentials",
+    ),
+    # It signs in and writes at one port, and then deletes the topic at the other. Here those are two brokers.
+    **entries("FAIL", Reason.REFUSED, "without a sign-in", "TestWriter/writing_a_message_with_SASL_Plain_authentication"),
+    # They look for the deleted topic with a request that creates it again, and expect it to be missing in the response.
+    **entries(
+        "FAIL", Reason.REFUSED, "delayed auto-creation",
+        "TestConn/test_delete_topics", "TestConn/test_delete_topics_with_an_invalid_topic",
+    ),
+    **entries("FAIL", Reason.AS_ON_KAFKA, "the test needs segments of 200 bytes", "TestReaderReadCompactedMessage"),
+    **entries("FAIL", Reason.AS_ON_KAFKA, "the test's own helper calls a nil function", *RUN_ALONE),
     **entries(
         "SKIP", Reason.AS_ON_KAFKA, "the test skips itself from Kafka 3 on",
         "TestClientAddOffsetsToTxn", "TestClientAddPartitionsToTxn", "TestClientInitProducerId", "TestClientTxnOffsetCommit",

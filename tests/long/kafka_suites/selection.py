@@ -20,7 +20,13 @@ class Package(NamedTuple):
 
 # This subtest dials localhost:9999, and expects no broker there. Also left out are kafka-go's TestErrorCannotConnect*,
 # which judge no broker either, and TestDialerResolver, which names example.com and port 80.
-NEVER_RUN = "^TestWriter$/^running_out_of_max_attempts_should_return_an_error$"
+NEVER_RUN = ["TestWriter/running_out_of_max_attempts_should_return_an_error"]
+# These subtests panic, which would end their siblings. Each gets a process of its own.
+RUN_ALONE = [
+    "TestReaderConsumerGroup/consumer_group_commits_on_close",
+    "TestReaderConsumerGroup/verify_offset_committed",
+    "TestReaderConsumerGroup/verify_offset_committed_when_using_interval_committer",
+]
 
 FRANZ_GO_PACKAGES = [
     Package(
