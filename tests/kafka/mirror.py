@@ -54,12 +54,15 @@ def test_guide() -> None:
     broker = Broker("--users", "users", "--tls-cert", "cert.pem", "--tls-key", "key.pem", "--auto-create", "off")
     sign_in = {"sasl.mechanism": "PLAIN", "sasl.username": "mirror", "sasl.password": "correct horse"}
     ours = Cluster(broker.address, {"security.protocol": "SASL_SSL", "ssl.ca.location": "cert.pem", **sign_in})
+    # What the guide says to add for users, and for records above 1 MiB.
+    added = example("sign-in") + "".join(f"{name}.producer.max.request.size = 2000000\n" for name in ("kafka", "plimsoll"))
 
     with real_kafka() as old:
         old.fill()
+        old.produce_large("orders")
         old.commit_end("billing", "orders")
         old.transact("orders", commit=False)
-        with mirror_maker(example("move-in") + example("sign-in"), old, ours):
+        with mirror_maker(example("move-in") + added, old, ours):
             await_topics(old, ours)
             broker.kill()
             broker.start()
@@ -67,12 +70,12 @@ def test_guide() -> None:
         equal(set(old.topics()) - {"__consumer_offsets", "__transaction_state"}, set(TOPICS))
     equal(ours.configs("plain")["retention.ms"], str(7 * DAY_MS))
     leftovers = sorted(set(ours.topics()) - {*TOPICS, "default", "__kafka_commits"})
-    assert all(name.endswith(".internal") or name == "heartbeats" for name in leftovers), leftovers
+    assert all(name.endswith(".internal") for name in leftovers), leftovers
     for name in leftovers:
         broker.lines(f"DELETE @{name}")
 
     plimsoll("pub", "--address", "unix:data/socket", "--key", "17", "from another protocol")
-    with real_kafka() as new, mirror_maker(example("move-out") + example("sign-in"), new, ours):
+    with real_kafka() as new, mirror_maker(example("move-out") + added, new, ours):
         await_topics(ours, new)
         cut_over(ours, new)
         eventually(lambda: new.records("default"), ours.records("default"))
@@ -176,6 +179,12 @@ class Cluster:
                              on_delivery=lambda error, _: errors.append(error))
         producer.flush(120)
         equal(errors, [None] * RECORDS)
+
+    def produce_large(self, topic: str) -> None:
+        producer, errors = Producer({**self.settings, "message.max.bytes": 2_000_000}), []
+        producer.produce(topic, bytes(1_500_000), partition=PARTITIONS - 1, on_delivery=lambda error, _: errors.append(error))
+        producer.flush(120)
+        equal(errors, [None])
 
     def transact(self, topic: str, commit: bool) -> None:
         producer = Producer({**self.settings, "transactional.id": "shop"})
