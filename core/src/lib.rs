@@ -28,6 +28,7 @@ pub mod format;
 pub mod group;
 mod heal;
 mod io;
+mod kafka_configs;
 pub mod log;
 mod maintenance;
 pub mod metric;

@@ -44,17 +44,38 @@ pub(super) fn make_room_for_topic(
     partitions: &Partitions,
     creating: usize,
 ) -> Result<bool, RequestError> {
+    match over_total_with_topic(cx, creating) {
+        Some(over) => make_room(cx, partitions, &over).map(|()| false),
+        None => Ok(true),
+    }
+}
+
+/// Fails where [`make_room_for_topic`] would, and removes nothing.
+pub(super) fn check_room_for_topic(cx: &Context, partitions: &Partitions, creating: usize) -> Result<(), RequestError> {
+    over_total_with_topic(cx, creating).map_or(Ok(()), |over| choose_oldest(partitions, &over).map(drop))
+}
+
+fn over_total_with_topic(cx: &Context, creating: usize) -> Option<OverTotal> {
     let (capacity, size) = (cx.config.total_capacity_bytes, capacity::new_topic(&cx.config));
     let bytes = cx.disk.used.bytes() + creating as u64 * size;
     if capacity == 0 || size == 0 || bytes + size <= capacity {
-        return Ok(true);
+        return None;
     }
-    make_room(cx, partitions, &OverTotal { bytes, capacity, size }).map(|()| false)
+    Some(OverTotal { bytes, capacity, size })
 }
 
 /// Starts to remove the oldest segments until there is room. Removals that are already running count. Fails if so much
 /// can't be freed; then nothing is removed.
 fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTotal) -> Result<(), RequestError> {
+    for (log, at) in choose_oldest(partitions, over)? {
+        log.borrow_mut().drop_through(at);
+        cx.pump_soon(log.key());
+    }
+    Ok(())
+}
+
+/// The segments that have to go, each as its log and its index there.
+fn choose_oldest(partitions: &Partitions, over: &OverTotal) -> Result<Vec<(LogHandle, usize)>, RequestError> {
     let bytes = over.bytes_too_many().ok_or_else(|| over.refusal())?;
     // For each topic: the oldest segment that would remain, and its size. Sorted by age.
     let mut fronts = BTreeMap::new();
@@ -77,9 +98,5 @@ fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTotal) -> Res
         fronts.extend(front(&log, at + 1));
         chosen.push((log, at));
     }
-    for (log, at) in chosen {
-        log.borrow_mut().drop_through(at);
-        cx.pump_soon(log.key());
-    }
-    Ok(())
+    Ok(chosen)
 }

@@ -4,6 +4,7 @@
 
 use crate::format::frame::LogId;
 use crate::format::{layout, names};
+use crate::kafka_configs::KafkaConfigs;
 use crate::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting, QueueSettings};
 use crate::settings::{Change, DefinitionV2, SETTINGS_V2, Setting, SettingV2, Settings};
 use alloc::collections::BTreeSet;
@@ -60,6 +61,10 @@ const PARTITION: &str = "partition";
 const TOPIC_BEGINS: &str = "topic_begins";
 const PENDING_SETTINGS: &str = "pending_settings";
 
+/// The key of the table of Kafka's configs, and the feature of a file that has it.
+const KAFKA_CONFIGS: &str = "kafka_configs";
+const KAFKA_CONFIGS_FEATURE: &str = "kafka-configs";
+
 /// The content of `topic.toml` or `queue.toml`, without what ties it to other partitions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TopicToml {
@@ -98,6 +103,7 @@ pub(crate) struct TopicTomlV2 {
     pub(crate) topic_begins: Option<Arc<[u64]>>,
     /// For `orders.dead`: the names of its settings that the dead-letter logs of the partitions may not have yet.
     pub(crate) pending_settings: BTreeSet<String>,
+    pub(crate) kafka_configs: KafkaConfigs,
 }
 
 /// Which partition of which topic a log is.
@@ -173,6 +179,15 @@ impl TopicTomlV2 {
         change
     }
 
+    pub(crate) fn change_settings(&mut self, change: &Change) {
+        self.settings = change.apply(self.settings);
+        self.kafka_configs = self.kafka_configs.after(change);
+    }
+
+    pub(crate) fn settings_in_force(&self) -> Settings {
+        self.kafka_configs.in_force(&self.settings)
+    }
+
     pub(crate) fn topic_id(&self) -> LogId {
         self.partition.map_or(self.log_id, |of| of.topic_id)
     }
@@ -216,12 +231,18 @@ impl TopicTomlV2 {
         if !self.pending_settings.is_empty() {
             text.push_str(&format!("{PENDING_SETTINGS} = {:?}\n", Vec::from_iter(&self.pending_settings)));
         }
+        for (name, value) in self.kafka_configs.iter() {
+            text.push_str(&format!("{KAFKA_CONFIGS}.{name:?} = {value:?}\n"));
+        }
         let note = format!(
             "# A Plimsoll topic. Do not edit while a broker runs; who edits it takes out the line {CHECKSUM}.\n"
         );
         let mut features: Vec<&str> = self.settings.iter_v2().filter_map(|(row, _)| feature_of(row)).collect();
         if self.partition.is_some() || self.topic_begins.is_some() || !self.pending_settings.is_empty() {
             features.push(PARTITIONS);
+        }
+        if !self.kafka_configs.is_empty() {
+            features.push(KAFKA_CONFIGS_FEATURE);
         }
         if features.is_empty() { render_with_checksum(&note, &text) } else { render_listing(&note, &text, &features) }
     }
@@ -231,10 +252,11 @@ impl TopicTomlV2 {
         let queue_keys = QUEUE_SETTINGS.each_ref().map(queue_key);
         let known: Vec<&str> = ["log_id", "created_ms", PAUSED, BEGINS, NAME]
             .into_iter()
-            .chain([TOPIC_ID, PARTITION, TOPIC_BEGINS, PENDING_SETTINGS])
+            .chain([TOPIC_ID, PARTITION, TOPIC_BEGINS, PENDING_SETTINGS, KAFKA_CONFIGS])
             .chain(names.iter().chain(&queue_keys).map(String::as_str))
             .collect();
-        let features: Vec<&str> = SETTINGS_V2.iter().filter_map(feature_of).chain([PARTITIONS]).collect();
+        let features: Vec<&str> =
+            SETTINGS_V2.iter().filter_map(feature_of).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE]).collect();
         let keys = Keys::parse(file)?;
         let keys = if keys.get(FEATURES).is_ok() && keys.integer("format")? == FORMAT_WITH_FEATURES {
             keys.with_features(file, &known, &features)?
@@ -262,6 +284,7 @@ impl TopicTomlV2 {
             partition: keys.partition()?,
             topic_begins: keys.offsets(TOPIC_BEGINS)?,
             pending_settings: keys.groups(PENDING_SETTINGS)?,
+            kafka_configs: keys.kafka_configs()?,
             name,
             queue,
             log_id: keys.log_id("log_id")?,
@@ -479,6 +502,18 @@ impl<'a> Keys<'a> {
         let index = u32::try_from(self.integer(PARTITION)?).ok().filter(|index| u64::from(*index) < count_max);
         let index = index.ok_or_else(|| damaged(format!("{PARTITION} is out of range")))?;
         Ok(Some(PartitionOf { topic_id: self.log_id(TOPIC_ID)?, index }))
+    }
+
+    fn kafka_configs(&self) -> Result<KafkaConfigs, FileError> {
+        let Some(value) = self.0.get(KAFKA_CONFIGS) else { return Ok(KafkaConfigs::default()) };
+        let malformed = || damaged(format!("{KAFKA_CONFIGS} is no table of strings"));
+        let DeValue::Table(table) = value.get_ref() else { return Err(malformed()) };
+        let mut pairs: Vec<(&str, &str)> = Vec::new();
+        for (name, value) in table {
+            let DeValue::String(text) = value.get_ref() else { return Err(malformed()) };
+            pairs.push((name.get_ref(), text));
+        }
+        KafkaConfigs::parse(&pairs).map_err(damaged)
     }
 
     /// An optional list of offsets.

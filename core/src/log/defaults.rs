@@ -6,6 +6,7 @@
 
 use crate::config::Config;
 use crate::format::layout;
+use crate::kafka_configs::BrokerDefaults;
 use crate::settings::{Policy, Setting, Settings};
 
 /// The deduplication window of a dead-letter topic, in messages of one queue. A crash can only repeat the moves since
@@ -30,6 +31,11 @@ pub(crate) fn of_topic(name: &str, config: &Config) -> Settings {
     } else {
         config.topic_defaults
     }
+}
+
+/// The same for Kafka's configs.
+pub(crate) fn for_kafka(name: &str, config: &Config) -> BrokerDefaults {
+    BrokerDefaults { settings: of_topic(name, config), message_bytes_max: config.payload_bytes_max }
 }
 
 /// The settings of the topic with the commits of Kafka's groups, whatever the defaults of the broker are.

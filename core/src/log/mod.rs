@@ -260,7 +260,7 @@ pub(crate) struct Parts {
 impl Parts {
     /// For a topic, or for the commit log.
     pub(crate) fn of_topic(io: Io, config: &Rc<ConfigV2>, indexes: &Indexes, name: &str, toml: &TopicTomlV2) -> Parts {
-        let policy = defaults::policy(name, &toml.settings, config);
+        let policy = defaults::policy(name, &toml.settings_in_force(), config);
         Parts {
             io,
             config: config.clone(),

@@ -112,7 +112,8 @@ impl Partition {
     /// For a log that was just created, or found at the start. `groups`: what their offset files say.
     pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicTomlV2, groups: Vec<(String, u64)>) -> Partition {
         let (key, name) = (cx.new_log_key(None), String::from(log.borrow().name()));
-        let (driver, policy) = (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings, &cx.config));
+        let (driver, policy) =
+            (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings_in_force(), &cx.config));
         let (log, waiters) = (driver.log().clone(), Waiters::default());
         let topic = Topic { name, log, toml, policy, waiters, delivered: 0, part: None, is_growing: false };
         let mut disk = Part::default();
@@ -125,7 +126,7 @@ impl Partition {
             awaits_commits: false,
             queues: Queues::new(&topic),
             reads: Reads::new(&topic),
-            alterations: Alterations::new(&topic),
+            alterations: Alterations::new(cx, &topic),
             memory: cx.memory.part(Use::State),
             disk,
             topic,
@@ -388,7 +389,9 @@ impl Partition {
 
     fn altered(&mut self, cx: &mut Context, alteration: Alteration) {
         match alteration {
-            Alteration::Settings(_) | Alteration::PendingSettings(_) => self.reconfigure(cx),
+            Alteration::Settings(_) | Alteration::PendingSettings(..) | Alteration::KafkaConfigs(_) => {
+                self.reconfigure(cx)
+            }
             Alteration::CopyOfSettings => return,
             Alteration::Pause { pauses: true, .. } => {}
             Alteration::Pause { group, pauses: false } => {
@@ -404,7 +407,7 @@ impl Partition {
     /// Applies the topic's settings, and those of the broker, to its logs.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
         let visible = self.log().visible_level();
-        self.topic.policy = defaults::policy(self.name(), self.topic.settings(), &cx.config);
+        self.topic.policy = defaults::policy(self.name(), &self.topic.settings_in_force(), &cx.config);
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
         for queue in self.queues.all_mut() {

@@ -30,7 +30,7 @@ impl Partition {
 
     /// What its own file says about its topic.
     pub(crate) fn description(&self) -> Description {
-        Description { id: self.toml().topic_id(), name: self.topic_name().into(), settings: self.toml().settings }
+        Description::of(self.topic_name(), self.toml())
     }
 
     /// If it was found by the name of a topic with several partitions: their number.
@@ -88,6 +88,11 @@ impl Partitions {
         let one = self.named(name).ok_or_else(|| self.missing(name))?;
         let message = format!("{0}#{1} is only a partition; name its topic, {0}", one.topic_name(), one.index());
         Err(RequestError::new(Code::BadName, message))
+    }
+
+    /// Partition 0 of the topic with this name, whose file decides its settings.
+    pub(crate) fn first_of(&self, name: &str) -> Result<&Partition, RequestError> {
+        Some(self.topic(name)?).filter(|it| it.index() == 0).ok_or_else(|| self.missing(name))
     }
 
     /// A partition by its topic and its index.

@@ -2,6 +2,8 @@
 
 use super::Partition;
 use super::topic::Topic;
+use crate::budget::account::Part;
+use crate::budget::memory::Use;
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
@@ -9,9 +11,10 @@ use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::format::topic_file::{PartitionOf, TopicTomlV2};
 use crate::io::{Home, Io, TaskId};
+use crate::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
 use crate::log::{SharedLog, Trouble, clean, defaults, files};
 use crate::operation::Outcome;
-use crate::protocol::{CommandResult, Level, Reply, Ticket};
+use crate::protocol::{CommandResult, Level, Refusal, Reply, Ticket};
 use crate::settings::{Change, Setting, SettingV2, Settings, all_effective};
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -24,7 +27,9 @@ use bytes::Bytes;
 pub(super) enum Alteration {
     Settings(Box<Change>),
     /// The same, and exactly these settings become [pending](TopicTomlV2::pending_settings).
-    PendingSettings(Box<Change>),
+    /// Configs, if there are any, replace those of the log.
+    PendingSettings(Box<Change>, Option<KafkaConfigs>),
+    KafkaConfigs(ConfigChange),
     /// A partition other than the first stores the settings that its topic has now.
     CopyOfSettings,
     /// A paused group gets no messages, whoever asks, also after a restart. What its consumers have already, they can
@@ -40,9 +45,19 @@ pub(super) struct Alterations {
     /// The first one is being stored. One without an operation is for the catalogue.
     queue: VecDeque<(Alteration, Option<Ticket>)>,
     tasks: Tasks<Result<TopicTomlV2, Trouble>>,
+    /// What Kafka's configs take. Partition 0 counts them for all.
+    memory: Part,
 }
 
 impl Partition {
+    pub(crate) fn config(&self) -> TopicConfig {
+        self.topic.config()
+    }
+
+    pub(crate) fn alter_configs(&mut self, cx: &mut Context, operation: Ticket, change: ConfigChange) -> Outcome {
+        self.alterations.push(cx, &self.topic, operation, Alteration::KafkaConfigs(change))
+    }
+
     /// Changes its settings for the catalogue. [`Notice::SettingsStored`] follows.
     pub(crate) fn store_settings(&mut self, cx: &mut Context, change: Change) {
         self.alterations.queue.push_back((Alteration::Settings(Box::new(change)), None));
@@ -50,8 +65,8 @@ impl Partition {
     }
 
     /// The same, and notes that other logs have to make this change too. An empty one removes the note.
-    pub(crate) fn store_pending_settings(&mut self, cx: &mut Context, change: Change) {
-        self.alterations.queue.push_back((Alteration::PendingSettings(Box::new(change)), None));
+    pub(crate) fn store_pending_settings(&mut self, cx: &mut Context, change: Change, configs: Option<KafkaConfigs>) {
+        self.alterations.queue.push_back((Alteration::PendingSettings(Box::new(change), configs), None));
         self.alterations.store_next(cx, &self.topic);
     }
 
@@ -63,8 +78,15 @@ impl Partition {
 }
 
 impl Alterations {
-    pub(super) fn new(topic: &Topic) -> Alterations {
-        Alterations { queue: VecDeque::new(), tasks: Tasks::new(Home::Log(topic.log.key())) }
+    pub(super) fn new(cx: &Context, topic: &Topic) -> Alterations {
+        let tasks = Tasks::new(Home::Log(topic.log.key()));
+        let mut alterations = Alterations { queue: VecDeque::new(), tasks, memory: cx.memory.part(Use::State) };
+        alterations.count_memory(&topic.toml);
+        alterations
+    }
+
+    fn count_memory(&mut self, toml: &TopicTomlV2) {
+        self.memory.set(if toml.index() == 0 { toml.kafka_configs.memory() } else { 0 });
     }
 
     pub(super) fn are_settled(&self) -> bool {
@@ -85,25 +107,20 @@ impl Alterations {
     }
 
     fn store_next(&mut self, cx: &mut Context, topic: &Topic) {
-        let Some((alteration, operation)) = self.queue.front().filter(|_| self.tasks.is_empty()) else { return };
-        let (log, mut toml) = (topic.log.shared(), topic.toml.clone());
-        match alteration {
-            Alteration::Settings(change) => {
-                toml.settings = change.apply(toml.settings);
-                // Only the catalogue knows that all partitions are there.
-                if operation.is_none() && toml.settings.partitions() > 1 {
-                    toml.partition = Some(PartitionOf { topic_id: toml.topic_id(), index: 0 });
+        while let Some((alteration, operation)) = self.queue.front().filter(|_| self.tasks.is_empty()) {
+            match alteration.apply(cx, topic, operation.is_none()) {
+                Ok(toml) => {
+                    let log = topic.log.shared();
+                    self.tasks.spawn(cx, None, |io| store(io, log, toml));
+                    return;
+                }
+                Err(refusal) => {
+                    let operation = operation.expect("only clients change configs");
+                    cx.outbox.answer(operation, Reply::told(CommandResult::Refused(refusal)));
+                    self.queue.pop_front();
                 }
             }
-            Alteration::PendingSettings(change) => {
-                toml.settings = change.apply(toml.settings);
-                toml.pending_settings = change.names().map(String::from).collect();
-            }
-            Alteration::CopyOfSettings => toml.settings = *topic.settings(),
-            Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
-            Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),
         }
-        self.tasks.spawn(cx, None, |io| store(io, log, toml));
     }
 
     /// Continues a task, if it is this one's. Returns the change that is stored now, and that the caller has to apply.
@@ -113,6 +130,7 @@ impl Alterations {
         let (name, is_stored) = (topic.name.clone(), result.is_ok());
         let result = match result {
             Ok(toml) => {
+                self.count_memory(&toml);
                 topic.toml = toml;
                 Ok(())
             }
@@ -122,7 +140,11 @@ impl Alterations {
             (_, _, Alteration::CopyOfSettings) => cx.notify(Notice::SettingsCopied),
             (None, result, _) => cx.notify(Notice::SettingsStored(topic.id(), result)),
             (Some(operation), Err(error), _) => cx.outbox.refuse(operation, error),
-            (Some(operation), Ok(()), Alteration::Settings(_) | Alteration::PendingSettings(_)) => {
+            (
+                Some(operation),
+                Ok(()),
+                Alteration::Settings(_) | Alteration::PendingSettings(..) | Alteration::KafkaConfigs(_),
+            ) => {
                 cx.notify(Notice::Altered(name.clone()));
                 cx.outbox.answer(operation, Reply::Altered { topic: name });
             }
@@ -136,6 +158,36 @@ impl Alterations {
         cx.pump_soon(topic.log.key());
         self.store_next(cx, topic);
         is_stored.then_some(alteration)
+    }
+}
+
+impl Alteration {
+    /// The file afterwards. Configs are checked again, because the changes before them can have made them invalid.
+    fn apply(&self, cx: &Context, topic: &Topic, is_for_catalogue: bool) -> Result<TopicTomlV2, Refusal> {
+        let mut toml = topic.toml.clone();
+        match self {
+            Alteration::Settings(change) => {
+                toml.change_settings(change);
+                // Only the catalogue knows that all partitions are there.
+                if is_for_catalogue && toml.settings.partitions() > 1 {
+                    toml.partition = Some(PartitionOf { topic_id: toml.topic_id(), index: 0 });
+                }
+            }
+            Alteration::PendingSettings(change, configs) => {
+                toml.change_settings(change);
+                toml.kafka_configs = configs.clone().unwrap_or(toml.kafka_configs);
+                toml.pending_settings = change.names().map(String::from).collect();
+            }
+            Alteration::KafkaConfigs(change) => {
+                let defaults = defaults::for_kafka(&topic.name, &cx.config);
+                let after = change.apply(&topic.config(), &defaults).map_err(Refusal::InvalidConfig)?;
+                (toml.settings, toml.kafka_configs) = (after.settings, after.kafka);
+            }
+            Alteration::CopyOfSettings => toml = topic.current_toml(),
+            Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
+            Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),
+        }
+        Ok(toml)
     }
 }
 
@@ -172,7 +224,7 @@ pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<Re
 /// The reply to SETTINGS.
 pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
     Reply::told(CommandResult::Settings(
-        all_effective(topic.settings(), &defaults::of_topic(&topic.name, &cx.config)).into(),
+        all_effective(&topic.settings_in_force(), &defaults::of_topic(&topic.name, &cx.config)).into(),
     ))
 }
 

@@ -7,6 +7,7 @@ use crate::error::{Code, RequestError};
 use crate::format::topic_file::TopicTomlV2;
 use crate::format::{layout, names};
 use crate::io::PartitionId;
+use crate::kafka_configs::{KafkaConfigs, TopicConfig};
 use crate::log::LogHandle;
 use crate::operation::{Cause, Waiters};
 use crate::settings::{Policy, Setting, Settings};
@@ -55,6 +56,24 @@ impl Topic {
     /// What its topic was told.
     pub(super) fn settings(&self) -> &Settings {
         self.part.as_ref().filter(|part| part.index > 0).map_or(&self.toml.settings, |part| &part.topic.settings)
+    }
+
+    pub(super) fn kafka_configs(&self) -> &KafkaConfigs {
+        let other = self.part.as_ref().filter(|part| part.index > 0);
+        other.map_or(&self.toml.kafka_configs, |part| &part.topic.kafka_configs)
+    }
+
+    pub(super) fn config(&self) -> TopicConfig {
+        TopicConfig { settings: *self.settings(), kafka: self.kafka_configs().clone() }
+    }
+
+    pub(super) fn settings_in_force(&self) -> Settings {
+        self.kafka_configs().in_force(self.settings())
+    }
+
+    /// Its file with all that its topic was told, even if its own copy of that is not stored yet.
+    pub(super) fn current_toml(&self) -> TopicTomlV2 {
+        TopicTomlV2 { settings: *self.settings(), kafka_configs: self.kafka_configs().clone(), ..self.toml.clone() }
     }
 
     /// The escaped name of its folder.

@@ -3,7 +3,6 @@
 use super::Partition;
 use crate::context::Context;
 use crate::format::offset_file::encode_offset;
-use crate::format::topic_file::TopicTomlV2;
 use crate::heal::small::SmallFile;
 use crate::io::LogKey;
 use crate::log::pack::{self, Keep};
@@ -92,8 +91,7 @@ impl Partition {
     pub(crate) fn pictures(&self) -> impl Iterator<Item = Picture> {
         let committed = self.group_files().map(|(name, committed)| (name.clone(), committed.0)).collect();
         let journals = self.queues.by_name().map(|queue| queue.log().borrow().picture(None, Vec::new()));
-        // Its own copy of the topic's settings may not be stored yet.
-        let toml = TopicTomlV2 { settings: *self.topic.settings(), ..self.topic.toml.clone() };
+        let toml = self.topic.current_toml();
         [self.log().borrow().picture(Some(toml.render()), committed)].into_iter().chain(journals)
     }
 

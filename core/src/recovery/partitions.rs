@@ -68,7 +68,10 @@ fn finish_dead_letter_change(findings: &mut DirectoryFindings, topic: &Descripti
         return;
     }
     for log in topic.dead_letter_logs() {
-        update(findings, &names::folder(&log), |own| TopicTomlV2 { settings: change.apply(own.settings), ..own });
+        update(findings, &names::folder(&log), |mut own| {
+            own.change_settings(&change);
+            own
+        });
     }
 }
 

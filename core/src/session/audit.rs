@@ -142,7 +142,16 @@ pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
         _ => return,
     };
     let (verb, topic) = request.verb_and_topic();
-    let mut fields = Vec::from([("action", text(verb)), ("topic", text(topic.unwrap_or_default()))]);
+    report_change(cx, caller, verb, topic.unwrap_or_default(), details);
+}
+
+/// Tells the operator who has changed Kafka's configs of a topic.
+pub(crate) fn audit_configs(cx: &Context, caller: &Caller, topic: &str, change: &str) {
+    report_change(cx, caller, "ALTER", topic, Vec::from([("settings", text(change))]));
+}
+
+fn report_change(cx: &Context, caller: &Caller, verb: &str, topic: &str, details: Vec<(&'static str, FieldValue)>) {
+    let mut fields = Vec::from([("action", text(verb)), ("topic", text(topic))]);
     fields.extend(details);
     fields.extend([("user", text(caller.principal().name())), ("peer", text(caller.peer()))]);
     cx.report("AUDIT", fields);

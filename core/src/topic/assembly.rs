@@ -194,7 +194,7 @@ fn describe(name: &str, first: Option<&TopicTomlV2>, claims: &[Claim<'_>], all: 
     let source = match first {
         Some(first) if first.index() > 0 => return None,
         Some(first) if witnesses.clone().all(|claim| claim.index < first.settings.partitions()) => {
-            return Some(Description { id: first.topic_id(), name: name.into(), settings: first.settings });
+            return Some(Description::of(name, first));
         }
         _ => newest?.toml,
     };
@@ -207,7 +207,8 @@ fn describe(name: &str, first: Option<&TopicTomlV2>, claims: &[Claim<'_>], all: 
     while ours.contains_key(&count) {
         count += 1;
     }
-    Some(Description { id, name: name.into(), settings: source.settings.with(Setting::Partitions, count.into()) })
+    let settings = source.settings.with(Setting::Partitions, count.into());
+    Some(Description { settings, ..Description::of(name, source) })
 }
 
 fn check(description: Description, first: Option<&TopicTomlV2>, folders: &Folders<'_>) -> FoundTopic {

@@ -15,6 +15,7 @@ use crate::format::frame::LogId;
 use crate::format::topic_file::{PartitionOf, TopicTomlV2};
 use crate::format::{layout, names};
 use crate::io::PartitionId;
+use crate::kafka_configs::KafkaConfigs;
 use crate::settings::Settings;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;
@@ -36,9 +37,20 @@ pub(crate) struct Description {
     pub(crate) name: String,
     /// They include the number of partitions.
     pub(crate) settings: Settings,
+    pub(crate) kafka_configs: KafkaConfigs,
 }
 
 impl Description {
+    /// What the file of a partition says about the topic with this escaped name.
+    pub(crate) fn of(name: &str, toml: &TopicTomlV2) -> Description {
+        Description {
+            id: toml.topic_id(),
+            name: name.into(),
+            settings: toml.settings,
+            kafka_configs: toml.kafka_configs.clone(),
+        }
+    }
+
     pub(crate) fn count(&self) -> u32 {
         self.settings.partitions()
     }
@@ -61,7 +73,8 @@ impl Description {
     /// What the `topic.toml` of a partition has to say. `own` has what belongs to the partition alone.
     pub(crate) fn toml(&self, index: u32, own: TopicTomlV2) -> TopicTomlV2 {
         let partition = Some(PartitionOf { topic_id: self.id, index });
-        TopicTomlV2 { partition, settings: self.settings, ..own }.named(&self.stored_name(index))
+        let kafka_configs = self.kafka_configs.clone();
+        TopicTomlV2 { partition, settings: self.settings, kafka_configs, ..own }.named(&self.stored_name(index))
     }
 }
 

@@ -15,6 +15,7 @@ use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::error::{Code, RequestError};
 use crate::format::{layout, names};
+use crate::kafka_configs::KafkaConfigs;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::Partitions;
 use crate::protocol::{Reply, Ticket};
@@ -28,6 +29,8 @@ pub(super) struct DeadLetterChange {
     /// Escaped: `orders.dead`.
     name: String,
     change: Change,
+    /// Only `orders.dead` itself stores these, in step 1.
+    kafka_configs: Option<KafkaConfigs>,
     /// `None`: it finishes an interrupted change.
     answer: Option<(Ticket, Reply)>,
     maker: String,
@@ -44,7 +47,8 @@ impl Catalogue {
         partitions: &Partitions,
         op: &Operation,
         name: &str,
-        (change, reply): (Change, Reply),
+        (change, kafka_configs): (Change, Option<KafkaConfigs>),
+        reply: Reply,
     ) -> HandlerResult {
         check_undamaged(partitions, name)?;
         let maker = String::from(op.caller.address());
@@ -54,6 +58,7 @@ impl Catalogue {
         self.dead_letter_changes.push(DeadLetterChange {
             name: name.into(),
             change,
+            kafka_configs,
             answer: Some((op.id, reply)),
             maker,
             is_committed: false,
@@ -76,6 +81,7 @@ impl Catalogue {
             self.dead_letter_changes.push(DeadLetterChange {
                 name: name.into(),
                 change,
+                kafka_configs: None,
                 answer: None,
                 maker: String::new(),
                 is_committed: true,
@@ -100,7 +106,7 @@ impl Catalogue {
             partitions.named_mut(&log).expect("just found").store_settings(cx, job.change);
             job.running = Some(names::folder(&log).into());
         } else if let Some(log) = partitions.named_mut(&job.name).filter(|it| !it.toml().pending_settings.is_empty()) {
-            log.store_pending_settings(cx, Change::default());
+            log.store_pending_settings(cx, Change::default(), None);
         } else {
             job.finish(cx);
             return true;
@@ -112,10 +118,11 @@ impl Catalogue {
     /// Begins step 1.
     fn commit_dead_letters(&mut self, cx: &mut Context, partitions: &mut Partitions, job: &DeadLetterChange) {
         if let Some(log) = partitions.named_mut(&job.name) {
-            return log.store_pending_settings(cx, job.change);
+            return log.store_pending_settings(cx, job.change, job.kafka_configs.clone());
         }
         let mut toml = new_toml(cx, partitions, &job.name);
         toml.settings = job.change.apply(Settings::NONE);
+        toml.kafka_configs = job.kafka_configs.clone().unwrap_or_default();
         toml.pending_settings = job.change.names().map(String::from).collect();
         self.create_log(cx, &names::folder(&job.name), toml, &job.maker);
     }

@@ -88,19 +88,13 @@ impl Catalogue {
         let count_before = alter.as_ref().map_or(0, |alter| alter.count_before);
         let (mut folders, mut to_create) = (Vec::new(), VecDeque::new());
         for index in 0..topic.count() {
-            let name = names::partition(&topic.name, index);
-            let folder = String::from(names::folder(&name));
+            let folder = String::from(names::folder(&names::partition(&topic.name, index)));
             if let Some(cause) = self.busy_with(&folder) {
                 return Ok(Some(cause));
             }
-            if partitions.quarantined().contains_key(&folder) {
-                return Err(partitions.missing(&name));
-            }
-            if partitions.named(&name).is_none() {
+            if lacks_partition(partitions, &topic.name, index, count_before)? {
                 to_create.extend((index > 0).then_some(index));
                 folders.push(folder);
-            } else if index >= count_before || count_before == 1 {
-                return Err(name_is_taken(&topic.name, &name));
             }
         }
         if !self.make_room(cx, partitions, to_create.len() + usize::from(alter.is_none()), maker)? {
@@ -142,6 +136,7 @@ impl Catalogue {
             Step::Draining => {
                 if let (Some(alter), Some(first)) = (&growth.alter, partitions.named(&key)) {
                     growth.topic.settings = alter.change.apply(first.toml().settings);
+                    growth.topic.kafka_configs = first.toml().kafka_configs.after(&alter.change);
                 }
                 (growth.template, growth.step) = (partitions.template(cx, &key), Step::Creating);
             }
@@ -276,6 +271,24 @@ impl NewPartition {
         partition.add_paused_groups(cx);
         Some(partition)
     }
+}
+
+/// Whether no log has the name of this partition yet. Fails if a damaged one has it, or one that is not the topic's.
+pub(super) fn lacks_partition(
+    partitions: &Partitions,
+    topic: &str,
+    index: u32,
+    count_before: u32,
+) -> Result<bool, RequestError> {
+    let name = names::partition(topic, index);
+    if partitions.quarantined().contains_key(&*names::folder(&name)) {
+        return Err(partitions.missing(&name));
+    }
+    let exists = partitions.named(&name).is_some();
+    if exists && (index >= count_before || count_before == 1) {
+        return Err(name_is_taken(topic, &name));
+    }
+    Ok(!exists)
 }
 
 fn name_is_taken(topic: &str, name: &str) -> RequestError {

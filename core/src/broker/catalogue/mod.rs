@@ -4,6 +4,7 @@
 mod dead_letters;
 mod deletion;
 mod growth;
+mod kafka;
 mod settings;
 
 use super::capacity;
@@ -19,6 +20,7 @@ use crate::format::layout::{self, LogName};
 use crate::format::names;
 use crate::format::topic_file::TopicTomlV2;
 use crate::io::{Home, PartitionId, TaskId};
+use crate::kafka_configs::TopicConfig;
 use crate::log::admit::only_for_commits;
 use crate::log::create::{self, new_log_id};
 use crate::log::{Log, Parts, Trouble};
@@ -145,8 +147,10 @@ impl Catalogue {
         partitions: &Partitions,
         op: &Operation,
         name: &str,
-        settings: Settings,
+        config: impl Into<TopicConfig>,
     ) -> HandlerResult {
+        let config: TopicConfig = config.into();
+        let settings = config.settings;
         check_settings(cx, name, &settings)?;
         if let Some(wait) = self.settle_dead_letters(partitions, name)? {
             return Ok(wait);
@@ -155,6 +159,7 @@ impl Catalogue {
             let [its, wanted] = [partition.toml().settings, settings];
             let count = settings.get(Setting::Partitions).unwrap_or(partition.count().into());
             its.with(Setting::Partitions, partition.count().into()) == wanted.with(Setting::Partitions, count)
+                && (config.kafka.is_empty() || config.kafka == partition.toml().kafka_configs)
         };
         match partitions.named(name) {
             None if partitions.topics().with_dead_letters(name).is_some() => {
@@ -162,10 +167,11 @@ impl Catalogue {
                 for (row, value) in settings.iter_v2() {
                     change.add(row.setting, Some(value));
                 }
-                self.change_dead_letters(cx, partitions, op, name, (change, Reply::Created { topic: name.into() }))
+                let reply = Reply::Created { topic: name.into() };
+                self.change_dead_letters(cx, partitions, op, name, (change, Some(config.kafka)), reply)
             }
-            None => self.begin_topic(cx, partitions, name, settings, op.caller.address()),
-            Some(partition) if are_its(partition) || settings == Settings::NONE => {
+            None => self.begin_topic(cx, partitions, name, config, op.caller.address()),
+            Some(partition) if are_its(partition) || config == TopicConfig::default() => {
                 Ok(Outcome::Done(Reply::Created { topic: name.into() }))
             }
             Some(_) => Ok(Outcome::Refused(RequestErrorV2::new(
@@ -181,23 +187,13 @@ impl Catalogue {
         cx: &mut Context,
         partitions: &Partitions,
         name: &str,
-        mut settings: Settings,
+        config: impl Into<TopicConfig>,
         maker: &str,
     ) -> HandlerResult {
-        if name == layout::KAFKA_COMMITS {
-            return Err(only_for_commits());
-        }
-        // Its messages must not begin anew by mistake, and nobody would read those behind the last partition.
-        if partitions.topics().addressed(name).is_some() {
-            return Err(partitions.missing(name));
-        }
-        let usual = cx.config.topic_defaults.partitions();
-        let is_plain = !layout::is_of_dead_letters(name) && names::split_partition(name).is_none();
-        if settings.get(Setting::Partitions).is_none() && usual > 1 && is_plain {
-            settings.set(Setting::Partitions, Some(usual.into()));
-        }
+        let TopicConfig { settings, kafka } = config.into();
+        let settings = settings_of_new(cx, partitions, name, settings)?;
         if settings.partitions() == 1 {
-            return self.begin_creation(cx, partitions, name, settings, maker);
+            return self.begin_creation(cx, partitions, name, TopicConfig { settings, kafka }, maker);
         }
         let folder = &*names::folder(name);
         if partitions.quarantined().contains_key(folder) {
@@ -206,7 +202,8 @@ impl Catalogue {
         if let Some(cause) = self.busy_with(folder) {
             return Ok(Outcome::wait([cause]));
         }
-        let topic = Description { id: new_log_id(&cx.io, &cx.config, folder), name: name.into(), settings };
+        let id = new_log_id(&cx.io, &cx.config, folder);
+        let topic = Description { id, name: name.into(), settings, kafka_configs: kafka };
         let obstacle = self.begin_growth(cx, partitions, topic, maker, None)?;
         Ok(Outcome::wait([obstacle.unwrap_or_else(|| Cause::Topic(folder.into()))]))
     }
@@ -227,10 +224,9 @@ impl Catalogue {
         if partitions.topics().with_dead_letters(name).is_some() {
             check_settings(cx, name, &told)?;
             let reply = Reply::Altered { topic: folder.into() };
-            return self.change_dead_letters(cx, partitions, op, name, (*change, reply)).map(Some);
+            return self.change_dead_letters(cx, partitions, op, name, (*change, None), reply).map(Some);
         }
-        let first =
-            Some(partitions.topic(name)?).filter(|it| it.index() == 0).ok_or_else(|| partitions.missing(name))?;
+        let first = partitions.first_of(name)?;
         check_settings(cx, name, &told)?;
         if let Some(cause) = self.busy_with(folder) {
             return Ok(Some(Outcome::wait([cause])));
@@ -266,7 +262,7 @@ impl Catalogue {
         cx: &mut Context,
         partitions: &Partitions,
         name: &str,
-        settings: Settings,
+        config: impl Into<TopicConfig>,
         maker: &str,
     ) -> HandlerResult {
         let (full_name, name) = (name, &*names::folder(name));
@@ -284,7 +280,8 @@ impl Catalogue {
         } else if !self.make_room(cx, partitions, 1, maker)? {
             return Ok(Outcome::wait([Cause::Capacity]));
         }
-        let toml = TopicTomlV2 { settings, ..new_toml(cx, partitions, full_name) };
+        let TopicConfig { settings, kafka } = config.into();
+        let toml = TopicTomlV2 { settings, kafka_configs: kafka, ..new_toml(cx, partitions, full_name) };
         self.create_log(cx, name, toml, maker);
         Ok(Outcome::wait([Cause::Topic(name.into())]))
     }
@@ -366,6 +363,28 @@ impl Catalogue {
         }
         self.arm_age(cx, partitions);
     }
+}
+
+/// The settings of a client's new topic, with its number of partitions. Fails if the name is not for clients.
+fn settings_of_new(
+    cx: &Context,
+    partitions: &Partitions,
+    name: &str,
+    mut settings: Settings,
+) -> Result<Settings, RequestError> {
+    if name == layout::KAFKA_COMMITS {
+        return Err(only_for_commits());
+    }
+    // Its messages must not begin anew by mistake, and nobody would read those behind the last partition.
+    if partitions.topics().addressed(name).is_some() {
+        return Err(partitions.missing(name));
+    }
+    let usual = cx.config.topic_defaults.partitions();
+    let is_plain = !layout::is_of_dead_letters(name) && names::split_partition(name).is_none();
+    if settings.get(Setting::Partitions).is_none() && usual > 1 && is_plain {
+        settings.set(Setting::Partitions, Some(usual.into()));
+    }
+    Ok(settings)
 }
 
 /// The file of a new log with this escaped name, without settings.

@@ -79,7 +79,7 @@ impl Survey<'_> {
             let is_stray = |index: &u32| strays.contains(&*names::folder(&names::partition(name, *index)));
             let count = 1 + (1..).take_while(is_stray).count() as u64;
             let settings = Settings::keeping_all().with(Setting::Partitions, count);
-            topics.push(Description { id: first.toml.log_id, name: name.into(), settings });
+            topics.push(Description { id: first.toml.log_id, settings, ..Description::of(name, &first.toml) });
         }
         topics
     }

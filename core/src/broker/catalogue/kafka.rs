@@ -1,0 +1,135 @@
+//! Creates, describes and changes topics in Kafka's terms. A request that only validates passes the same checks.
+
+use super::growth::lacks_partition;
+use super::{Catalogue, settings_of_new};
+use crate::broker::capacity;
+use crate::budget::memory::Use;
+use crate::budget::meter;
+use crate::context::Context;
+use crate::error::RequestError;
+use crate::format::{layout, names};
+use crate::kafka_configs::{ConfigChange, TopicConfig};
+use crate::log::admit::only_for_commits;
+use crate::log::defaults;
+use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::partition::{Partitions, check_settings};
+use crate::protocol::{CommandResult, Refusal, Reply, TopicCommand};
+use crate::session::audit_configs;
+use crate::settings::{Setting, Settings};
+use alloc::string::String;
+
+/// The [work](meter) of going through all configs of a topic.
+const CONFIGS_WORK: u64 = 16 * meter::REQUEST;
+
+impl Catalogue {
+    pub(in crate::broker) fn run(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &str,
+        command: &TopicCommand,
+    ) -> HandlerResult {
+        cx.io.spend(CONFIGS_WORK);
+        match command {
+            TopicCommand::Describe => Ok(described(cx, name, &partitions.topic(name)?.config())),
+            _ if name == layout::KAFKA_COMMITS => Err(only_for_commits()),
+            TopicCommand::Create { count, change, dry_run } => {
+                let mut settings = Settings::NONE;
+                settings.set(Setting::Partitions, count.map(u64::from));
+                let mut config = match change.apply(&settings.into(), &defaults::for_kafka(name, &cx.config)) {
+                    Ok(config) => config,
+                    Err(reason) => return Ok(invalid(reason)),
+                };
+                let Some(dry_run) = dry_run else { return self.create(cx, partitions, op, name, config) };
+                check_settings(cx, name, &config.settings)?;
+                config.settings = settings_of_new(cx, partitions, name, config.settings)?;
+                let new = count_new(cx, partitions, name, 0, config.settings.partitions())?;
+                self.check_room(cx, partitions, new + dry_run.earlier_partitions, op.caller.address())?;
+                Ok(described(cx, name, &config))
+            }
+            TopicCommand::CheckGrowth { count, dry_run } => {
+                check_settings(cx, name, &Settings::NONE.with(Setting::Partitions, (*count).into()))?;
+                let new = count_new(cx, partitions, name, partitions.first_of(name)?.count(), *count)?;
+                self.check_room(cx, partitions, new + dry_run.earlier_partitions, op.caller.address())?;
+                Ok(Outcome::told(CommandResult::Done))
+            }
+            TopicCommand::Alter { change, validate_only } => {
+                self.alter_configs(cx, partitions, op, name, change, *validate_only)
+            }
+        }
+    }
+
+    fn alter_configs(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &str,
+        change: &ConfigChange,
+        validate_only: bool,
+    ) -> HandlerResult {
+        if let Some(wait) = self.settle_dead_letters(partitions, name)? {
+            return Ok(wait);
+        }
+        let before = partitions.first_of(name)?.config();
+        if let Some(cause) = self.busy_with(&names::folder(name)) {
+            return Ok(Outcome::wait([cause]));
+        }
+        let after = match change.apply(&before, &defaults::for_kafka(name, &cx.config)) {
+            Ok(after) => after,
+            Err(reason) => return Ok(invalid(reason)),
+        };
+        let covers_other_logs = partitions.topics().with_dead_letters(name).is_some();
+        // MirrorMaker sets the same values again and again, and each time would rewrite a file in every partition.
+        if validate_only || (after == before && !covers_other_logs) {
+            return Ok(Outcome::told(CommandResult::Done));
+        }
+        let shown = change.show(&before, &after);
+        let outcome = if covers_other_logs {
+            let change = (change.of_settings(&after), Some(after.kafka));
+            self.change_dead_letters(cx, partitions, op, name, change, Reply::told(CommandResult::Done))?
+        } else {
+            partitions.named_mut(name).expect("just found").alter_configs(cx, op.id, change.clone())
+        };
+        audit_configs(cx, &op.caller, name, &shown);
+        Ok(outcome)
+    }
+
+    /// Fails where [`Catalogue::make_room`] would, and removes nothing.
+    fn check_room(&self, cx: &Context, partitions: &Partitions, new: usize, maker: &str) -> Result<(), RequestError> {
+        self.check_quotas(cx, partitions.len() + self.creating.len(), new, maker)?;
+        cx.memory.check(Use::State)?;
+        capacity::check_room_for_topic(cx, partitions, (self.creating.len() + new).saturating_sub(1))
+    }
+}
+
+/// How many logs a topic needs to have `count` partitions. Fails if one of their names is not free.
+fn count_new(
+    cx: &Context,
+    partitions: &Partitions,
+    topic: &str,
+    count_before: u32,
+    count: u32,
+) -> Result<usize, RequestError> {
+    if partitions.quarantined().contains_key(&*names::folder(topic)) {
+        return Err(partitions.missing(topic));
+    }
+    cx.io.spend(u64::from(count) * meter::TOPIC);
+    let mut new = usize::from(count_before == 0);
+    if count > 1 {
+        for index in 0..count {
+            new += usize::from(lacks_partition(partitions, topic, index, count_before)? && index > 0);
+        }
+    }
+    Ok(new)
+}
+
+fn described(cx: &Context, name: &str, config: &TopicConfig) -> Outcome {
+    let configs = config.describe(&defaults::for_kafka(name, &cx.config));
+    Outcome::told(CommandResult::Configs { partitions: config.settings.partitions(), configs })
+}
+
+fn invalid(reason: String) -> Outcome {
+    Outcome::told(CommandResult::Refused(Refusal::InvalidConfig(reason)))
+}
