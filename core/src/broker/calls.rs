@@ -65,10 +65,14 @@ impl Calls<'_> {
                 let (id, published) = (partition.id(), partition.publish(cx, op, publish));
                 published.or_else(|why| not_published(cx, partitions, id, why))
             }
-            Command::Append(place, batch, _) => {
+            Command::Topic(topic, command) => catalogue.run(cx, partitions, op, topic, command),
+            Command::ProduceRules(topic) => {
+                Ok(Outcome::told(CommandResult::ProduceRules(partitions.topic(topic).map(Partition::produce_rules))))
+            }
+            Command::Append(place, batch, options) => {
                 cx.can_reach(batch.level)?;
                 let partition = partitions.at(place)?;
-                let (id, appended) = (partition.id(), partition.append(cx, op, batch));
+                let (id, appended) = (partition.id(), partition.append(cx, op, batch, options));
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
             Command::Slice { place, expected, offset, bytes_max } => {

@@ -189,16 +189,16 @@ impl Broker {
         {
             return creation;
         }
-        if let Command::Append(place, batch, wait_ms) = ask
+        if let Command::Append(place, batch, options) = ask
             && self.lacks_copies_for(place, batch)?
         {
             let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \
                          copy back, or lower --copies-needed";
             self.cx.limits.refused(&self.cx.io, Limit::Copies, error);
-            if *wait_ms == 0 || op.caller.has_ended() {
+            if options.wait_ms == 0 || op.caller.has_ended() {
                 return Ok(Outcome::Done(Reply::nothing()));
             }
-            let deadline = Some(self.cx.now().after_ms(*wait_ms));
+            let deadline = Some(self.cx.now().after_ms(options.wait_ms));
             return Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }));
         }
         let Broker { cx, partitions, catalogue, coordinator, .. } = self;

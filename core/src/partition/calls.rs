@@ -8,7 +8,9 @@ use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::read::{self, Wanted};
 use crate::log::sent;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{CommandResult, Content, Level, Messages, OffsetQuery, Publish, Slice};
+use crate::protocol::{
+    AppendOptions, CommandResult, Content, Level, Messages, OffsetQuery, ProduceRules, Publish, Slice,
+};
 use crate::units::Offset;
 
 /// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
@@ -17,16 +19,30 @@ pub(crate) fn leader_epoch(cx: &Context) -> u32 {
 }
 
 impl Partition {
+    pub(crate) fn produce_rules(&self) -> ProduceRules {
+        ProduceRules { message_bytes_max: self.message_bytes_max(), records: self.topic.kafka_configs().record_rules() }
+    }
+
     /// See [`Command::Append`](crate::protocol::Command::Append).
     pub(crate) fn append(
         &mut self,
         cx: &mut Context,
         op: &Operation,
         batch: &Publish,
+        options: &AppendOptions,
     ) -> Result<Outcome, NotPublished> {
         let refusal = self.log().borrow().out_of_order(batch);
         if let Some(refusal) = refusal {
             return Ok(Outcome::told(CommandResult::Refused(refusal)));
+        }
+        if let Some(refusal) = &options.refusal_if_new
+            && self.log().borrow().known(batch).is_none()
+        {
+            return Ok(Outcome::told(CommandResult::Refused(refusal.clone())));
+        }
+        if let Some(time_ms) = &options.append_time_ms {
+            // A batch that has to wait comes here again, so the last value is that of its frame.
+            time_ms.set(self.log().borrow().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms));
         }
         let outcome = publish::publish(cx, self.log(), op, batch, Sender::Patient(op.id.connection));
         if let Some((producer, _)) = batch.id {
@@ -74,6 +90,7 @@ impl Partition {
             messages: Messages::default(),
             reply_bytes_max,
             delivered: self.commits.delivered.clone(),
+            uses_append_time: self.topic.kafka_configs().record_rules().uses_append_time,
         };
         if offset >= visible || bytes_max == 0 {
             return Ok(Outcome::told(CommandResult::Slice(slice)));

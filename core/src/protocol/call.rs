@@ -5,6 +5,7 @@ use super::script::Client;
 use super::{Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
 use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
+use crate::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
 use crate::settings::{DefinitionV2, Origin};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -13,6 +14,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use bytes::Bytes;
+use core::cell::Cell;
 use core::sync::atomic::{AtomicU64, Ordering};
 
 /// A request that only the broker's own codecs make.
@@ -40,8 +42,11 @@ impl Call {
             Command::Partitioned(request) => request.verb_and_topic(),
             Command::Ensure(topic) => ("CREATE", Some(topic)),
             Command::Contents { topic, .. } => ("STATUS", Some(topic)),
+            Command::Topic(topic, TopicCommand::Describe) => ("SETTINGS", Some(topic)),
+            Command::Topic(topic, TopicCommand::Create { .. }) => ("CREATE", Some(topic)),
+            Command::Topic(topic, _) => ("ALTER", Some(topic)),
             Command::Producer => ("PUB", None),
-            Command::May(Right::Publish, topic) => ("PUB", Some(topic)),
+            Command::ProduceRules(topic) => ("PUB", Some(topic)),
             Command::May(_, topic) => ("ALTER", Some(topic)),
             Command::Append(place, ..) => ("PUB", Some(&place.topic)),
             Command::Republish(publish) => ("PUB", Some(name_of(&publish.topic))),
@@ -91,10 +96,12 @@ pub(crate) enum Command {
     May(Right, Arc<str>),
     /// The client's own rights for this escaped name. For the empty name: those that it has for all topics.
     Rights(Arc<str>),
-    /// A publish that waits for room, and that has to be the next one of its producer. If there are too few copies for
-    /// its level, it waits for them for so many milliseconds. Then nothing is stored, and the reply is one without
-    /// messages.
-    Append(Place, Publish, u64),
+    /// For the topic with this escaped name.
+    Topic(Arc<str>, TopicCommand),
+    /// Checks the right to publish to a topic, and asks what its batches have to be like.
+    ProduceRules(Arc<str>),
+    /// A publish that waits for room, and that has to be the next one of its producer.
+    Append(Place, Publish, AppendOptions),
     /// Publishes a dead letter again in the log from which it came, also if its topic has grown meanwhile.
     Republish(Publish),
     /// The marks of a partition, and its messages from an offset on. There is at least one, unless `bytes_max` is 0.
@@ -119,6 +126,51 @@ pub(crate) enum Command {
     /// Lists the groups.
     Groups,
     Group(Arc<str>, GroupCommand),
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum TopicCommand {
+    Describe,
+    /// Without a count it gets the default number of partitions. A dry run describes what it would be.
+    Create {
+        count: Option<u32>,
+        change: ConfigChange,
+        dry_run: Option<DryRun>,
+    },
+    /// Fails if it can't have so many partitions.
+    CheckGrowth {
+        count: u32,
+        dry_run: DryRun,
+    },
+    Alter {
+        change: ConfigChange,
+        validate_only: bool,
+    },
+}
+
+/// A request that only validates.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct DryRun {
+    /// What its earlier entries would have created. They count towards the limits.
+    pub(crate) earlier_partitions: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ProduceRules {
+    /// 0: the topic has no limit of its own.
+    pub(crate) message_bytes_max: u32,
+    pub(crate) records: RecordRules,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct AppendOptions {
+    /// How long it waits if there are too few copies for its level. Then nothing is stored, and the reply is one
+    /// without messages.
+    pub(crate) wait_ms: u64,
+    /// The result unless the batch is stored already. A repeat must not be told that nothing was stored (P16).
+    pub(crate) refusal_if_new: Option<Refusal>,
+    /// Gets the broker's time of the batch, for which [`Reply::Published`] has no field.
+    pub(crate) append_time_ms: Option<Rc<Cell<i64>>>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -221,6 +273,12 @@ pub(crate) enum CommandResult {
     Partitioned(TopicReply),
     Contents(Contents),
     Producer(u64),
+    /// The error is that of a topic that is not served.
+    ProduceRules(Result<ProduceRules, RequestError>),
+    Configs {
+        partitions: u32,
+        configs: Vec<DescribedConfig>,
+    },
     Rights(GrantedRights),
     Slice(Slice),
     /// `time_ms`: that of the message, if one was sought.
@@ -315,6 +373,13 @@ pub(crate) enum Refusal {
     OldProducerEpoch,
     /// The topic remembers too few publishes to recognise a repeat.
     NoDedup,
+    /// With the reason.
+    InvalidConfig(String),
+    /// The record with this index in its batch has a time outside the bounds of its topic.
+    InvalidTimestamp {
+        index: usize,
+        time_ms: i64,
+    },
     OldLeaderEpoch,
     /// The client has met a broker that has taken over from this one.
     LaterLeaderEpoch,
@@ -367,6 +432,8 @@ pub(crate) struct Slice {
     /// The size at which the whole reply should end.
     pub(crate) reply_bytes_max: u64,
     pub(crate) delivered: DeliveryCounter,
+    /// The topic has `message.timestamp.type=LogAppendTime`.
+    pub(crate) uses_append_time: bool,
 }
 
 /// How many messages of a partition Kafka's consumers have got. The codec counts them, because only it knows how many

@@ -25,6 +25,7 @@ mod request;
 pub(crate) mod script;
 
 pub use crate::format::percent;
+pub(crate) use call::{AppendOptions, DryRun, ProduceRules, TopicCommand};
 pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset};
 pub use call::{Call, Called};
 pub(crate) use call::{

@@ -112,7 +112,7 @@ impl Client {
         self.0.now.get().monotonic_ns / 1_000_000
     }
 
-    /// Milliseconds since 1970, only to be shown.
+    /// Milliseconds since 1970. It can jump, so no timeout goes by it.
     pub(crate) fn wall_ms(&self) -> u64 {
         self.0.now.get().wall_ms.try_into().unwrap_or(0)
     }

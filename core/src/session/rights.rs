@@ -2,7 +2,7 @@
 
 use crate::access::{Right, Rights};
 use crate::format::group_commit;
-use crate::protocol::{Command, GroupCommand, OffsetQuery, Request, TopicRef, TopicRequest, name_of};
+use crate::protocol::{Command, GroupCommand, OffsetQuery, Request, TopicCommand, TopicRef, TopicRequest, name_of};
 use crate::topic::Topics;
 
 /// What a client lacks for a request. A topic has the name that the request gives it: to show that it is a partition
@@ -103,6 +103,9 @@ fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<
             need(rights.allow(Right::Observe, topics.topic_of(topic)), Missing::Topic(Right::Observe, topic))
         }
         Command::May(right, topic) => may(*right, topic),
+        Command::Topic(topic, TopicCommand::Describe) => may(Right::Observe, topic),
+        Command::Topic(topic, _) => may(Right::Manage, topic),
+        Command::ProduceRules(topic) => may(Right::Publish, topic),
         Command::Append(place, ..) => may(Right::Publish, &place.topic),
         Command::Republish(publish) => may_for_log(Right::Publish, &publish.topic),
         Command::Slice { place, .. }

@@ -1,133 +1,38 @@
-//! Kafka's names for the settings of a topic, and what the requests about them share.
+//! What the requests about the configs of topics share. `kafka_configs/` has the configs themselves.
 
-use super::exchange::command_result;
+use super::duplicates::{self, Occurrence};
 use super::prelude::*;
 use crate::access::Right;
-use crate::protocol::{CommandResult, Request};
-use crate::settings::{Change, Origin, SETTINGS, Setting, SettingV2};
+use crate::kafka_configs::{ConfigChange, DescribedConfig, Edit};
+use crate::protocol::{Command, CommandResult, Refusal, TopicCommand};
+use crate::settings::{Origin, SETTINGS, Setting};
 use alloc::format;
-use alloc::string::ToString;
 
 /// Types of resources.
 pub(super) const TOPIC: i8 = 2;
 pub(super) const BROKER: i8 = 4;
 
-/// How Kafka writes the value of a setting.
-#[derive(Clone, Copy)]
-enum Form {
-    Number,
-    /// A bound, which this number turns off.
-    Bound(i64),
-    /// In the order of the words of [`Setting::Compact`].
-    Policy,
+/// The operations of an [`Alteration`].
+pub(super) const SET: i8 = 0;
+const DELETE: i8 = 1;
+const APPEND: i8 = 2;
+const SUBTRACT: i8 = 3;
+
+/// Kafka's number for who has set a value.
+pub(super) fn source(origin: Origin) -> i8 {
+    match origin {
+        Origin::Topic => 1,
+        Origin::Broker => 4,
+        Origin::Default => 5,
+    }
 }
 
-const POLICIES: [&str; 3] = ["delete", "compact", "compact,delete"];
-
-static MAPPED: [(&str, SettingV2, Form); 8] = [
-    ("cleanup.policy", SettingV2::V1(Setting::Compact), Form::Policy),
-    ("delete.retention.ms", SettingV2::V1(Setting::TombstoneMs), Form::Number),
-    ("max.compaction.lag.ms", SettingV2::CompactMaxLagMs, Form::Bound(i64::MAX)),
-    ("max.message.bytes", SettingV2::V1(Setting::MaxMessageBytes), Form::Number),
-    ("min.compaction.lag.ms", SettingV2::V1(Setting::CompactLagMs), Form::Number),
-    ("retention.bytes", SettingV2::V1(Setting::RetainBytes), Form::Bound(-1)),
-    ("retention.ms", SettingV2::V1(Setting::RetainMs), Form::Bound(-1)),
-    ("segment.ms", SettingV2::V1(Setting::RollMs), Form::Bound(i64::MAX)),
-];
-
-/// What holds for every topic. Only this value is taken.
-static FIXED: [(&str, &str); 1] = [("message.timestamp.type", "CreateTime")];
-
-/// They tune what this broker does otherwise, or does not do. Any value is taken, and none is stored.
-static IGNORED: [&str; 17] = [
-    "compression.gzip.level",
-    "compression.lz4.level",
-    "compression.type",
-    "compression.zstd.level",
-    "file.delete.delay.ms",
-    "flush.messages",
-    "flush.ms",
-    "index.interval.bytes",
-    "message.downconversion.enable",
-    "message.format.version",
-    "min.cleanable.dirty.ratio",
-    "min.insync.replicas",
-    "preallocate",
-    "segment.bytes",
-    "segment.index.bytes",
-    "segment.jitter.ms",
-    "unclean.leader.election.enable",
-];
-
-/// Adds a config to a change. Without a value it gets its default.
-pub(super) fn add(change: &mut Change, name: &str, text: Option<&str>) -> Outcome {
-    let wrong = |why: &str| Failure::new(INVALID_CONFIG, format!("{name} {why}; nothing was changed"));
-    let Some((_, setting, form)) = MAPPED.iter().find(|(known, ..)| *known == name) else {
-        return match FIXED.iter().find(|(known, _)| *known == name) {
-            Some((_, only)) if text.is_some_and(|text| text != *only) => Err(wrong(&format!("can only be {only}"))),
-            None if !IGNORED.contains(&name) => Err(wrong("is not a setting that Plimsoll has")),
-            _ => Ok(()),
-        };
-    };
-    let max = setting.definition().max;
-    let value = text.map(|text| match (form, text.trim().parse::<i64>()) {
-        (Form::Policy, _) => {
-            let mut words: Vec<&str> = text.split(',').map(str::trim).collect();
-            words.sort_unstable();
-            words.dedup();
-            let policy = POLICIES.iter().position(|policy| *policy == words.join(","));
-            policy.map(|at| at as u64).ok_or_else(|| wrong("must be delete, compact or both"))
-        }
-        (Form::Bound(off), Ok(number)) if number == *off => Ok(0),
-        // Here 0 would turn the bound off. More than the largest value is never reached.
-        (Form::Bound(_), Ok(number @ 0..)) => Ok((number as u64).clamp(1, max)),
-        (Form::Number, Ok(number @ 0..)) => Ok((number as u64).min(max)),
-        _ => Err(wrong(&format!("can't be {}", text.escape_debug()))),
-    });
-    if change.add(*setting, value.transpose()?) { Ok(()) } else { Err(wrong("is given twice")) }
-}
-
-/// A config as responses describe it.
-pub(super) struct Described {
-    pub(super) name: &'static str,
-    pub(super) value: String,
-    pub(super) is_read_only: bool,
-    /// Kafka's number for who has set it.
-    pub(super) source: i8,
-}
-
-const SET_FOR_TOPIC: i8 = 1;
-const SET_FOR_BROKER: i8 = 4;
-const DEFAULT: i8 = 5;
-
-pub(super) fn fixed(name: &'static str, value: &str) -> Described {
-    Described { name, value: value.into(), is_read_only: true, source: DEFAULT }
-}
-
-pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<Described>> {
-    let request = Request::Settings { topic: Some((*exchange.topic(name).await?.0).into()) };
-    let CommandResult::Settings(settings) = command_result(exchange.run(request, Failure::of_topic).await?) else {
-        unreachable!("they were asked for")
-    };
-    let mapped = MAPPED.iter().map(|&(name, setting, form)| {
-        let (_, value, origin) = settings[setting.index()];
-        let value = match form {
-            Form::Policy => POLICIES[value as usize].into(),
-            Form::Bound(off) if value == 0 => off.to_string(),
-            _ if value == 0 && setting == Setting::MaxMessageBytes.into() => exchange.message_bytes_max.to_string(),
-            _ => value.to_string(),
-        };
-        let source = match origin {
-            Origin::Topic => SET_FOR_TOPIC,
-            Origin::Broker => SET_FOR_BROKER,
-            Origin::Default => DEFAULT,
-        };
-        Described { name, value, is_read_only: false, source }
-    });
-    Ok(mapped
-        .chain(FIXED.iter().map(|(name, value)| fixed(name, value)))
-        .chain([fixed("min.insync.replicas", "1")])
-        .collect())
+pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<DescribedConfig>> {
+    let (escaped, _) = exchange.topic(name).await?;
+    match exchange.command(Command::Topic(escaped, TopicCommand::Describe)).await? {
+        CommandResult::Configs { configs, .. } => Ok(configs),
+        _ => unreachable!("they were asked for"),
+    }
 }
 
 pub(super) fn only_topics() -> Failure {
@@ -137,10 +42,24 @@ pub(super) fn only_topics() -> Failure {
     )
 }
 
-pub(super) fn partition_count(count: i32, least: u32) -> Outcome<u64> {
-    let max = SETTINGS[Setting::Partitions as usize].max;
-    let count = u64::try_from(count).ok().filter(|count| (least.into()..=max).contains(count));
+pub(super) fn invalid(reason: String) -> Failure {
+    Failure::of(Refusal::InvalidConfig(reason))
+}
+
+pub(super) fn partition_count(count: i32, least: u32) -> Outcome<u32> {
+    let max = SETTINGS[Setting::Partitions as usize].max as u32;
+    let count = u32::try_from(count).ok().filter(|count| (least..=max).contains(count));
     count.ok_or_else(|| Failure::new(INVALID_PARTITIONS, format!("the number of partitions must be {least} to {max}")))
+}
+
+/// What a request wants for one resource.
+pub(super) struct ResourceChange<'a> {
+    pub(super) resource_type: i8,
+    pub(super) name: &'a str,
+    pub(super) occurrence: Occurrence,
+    pub(super) alterations: Vec<Alteration>,
+    /// The configs that are not named get their defaults.
+    pub(super) replaces_all: bool,
 }
 
 /// A change of one config.
@@ -150,57 +69,31 @@ pub(super) struct Alteration {
     pub(super) value: Option<String>,
 }
 
-/// The operations of an [`Alteration`].
-pub(super) const SET: i8 = 0;
-const DELETE: i8 = 1;
-const APPEND: i8 = 2;
-const SUBTRACT: i8 = 3;
-
-/// Gives the configs that are not named their defaults.
-pub(super) fn delete_others(alterations: &mut Vec<Alteration>) {
-    for (name, ..) in &MAPPED {
-        if alterations.iter().all(|alteration| alteration.name != *name) {
-            alterations.push(Alteration { name: (*name).into(), operation: DELETE, value: None });
-        }
-    }
-}
-
-pub(super) async fn alter(
-    exchange: &Exchange,
-    resource_type: i8,
-    name: &str,
-    alterations: Vec<Alteration>,
-    validate_only: bool,
-) -> Outcome {
-    if resource_type != TOPIC {
+pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, validate_only: bool) -> Outcome {
+    resource.occurrence.check("resource")?;
+    if resource.resource_type != TOPIC {
         return Err(only_topics());
     }
-    exchange.authorize(Right::Manage, name).await?;
-    let (policy, mut change) = (of_topic(exchange, name).await?.remove(0), Change::default());
-    for Alteration { name: config, operation, value } in alterations {
-        let value = match (operation, value) {
-            (SET, value) => value,
-            (DELETE, _) => None,
-            (APPEND, Some(more)) if config == policy.name => Some(format!("{},{more}", policy.value)),
-            (SUBTRACT, Some(less)) if config == policy.name => Some(
-                policy
-                    .value
-                    .split(',')
-                    .filter(|word| less.split(',').all(|it| it != *word))
-                    .collect::<Vec<_>>()
-                    .join(","),
-            ),
-            _ => return Err(Failure::new(INVALID_CONFIG, format!("{config} is no list; nothing was changed"))),
+    let escaped = exchange.authorize(Right::Manage, resource.name).await?;
+    for occurrence in duplicates::find(&resource.alterations, |alteration| &alteration.name) {
+        occurrence.check("config")?;
+    }
+    let mut change = if resource.replaces_all { ConfigChange::replacing_all() } else { ConfigChange::default() };
+    for Alteration { name, operation, value } in resource.alterations {
+        exchange.next_entry().await;
+        let edit = match (operation, value) {
+            (DELETE, _) => Edit::Delete,
+            (SET, Some(value)) => Edit::Set(value),
+            (APPEND, Some(items)) => Edit::Append(items),
+            (SUBTRACT, Some(items)) => Edit::Subtract(items),
+            (_, None) => return Err(Failure::new(INVALID_REQUEST, needs_value(&name))),
+            _ => return Err(Failure::new(INVALID_REQUEST, "the operation must be SET, DELETE, APPEND or SUBTRACT")),
         };
-        add(&mut change, &config, value.as_deref())?;
+        change.add(&name, edit).map_err(invalid)?;
     }
-    if !validate_only && !change.is_empty() {
-        exchange
-            .run(
-                Request::Alter { topic: (*exchange.topic(name).await?.0).into(), change: Box::new(change) },
-                Failure::of_topic,
-            )
-            .await?;
-    }
-    Ok(())
+    exchange.command(Command::Topic(escaped, TopicCommand::Alter { change, validate_only })).await.map(drop)
+}
+
+pub(super) fn needs_value(config: &str) -> String {
+    format!("the config {config:.60} needs a value, not null")
 }

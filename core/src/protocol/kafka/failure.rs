@@ -29,12 +29,14 @@ pub(super) const INVALID_COMMIT_OFFSET_SIZE: i16 = 28;
 pub(super) const TOPIC_AUTHORIZATION_FAILED: i16 = 29;
 pub(super) const GROUP_AUTHORIZATION_FAILED: i16 = 30;
 pub(super) const CLUSTER_AUTHORIZATION_FAILED: i16 = 31;
+pub(super) const INVALID_TIMESTAMP: i16 = 32;
 pub(super) const UNSUPPORTED_SASL_MECHANISM: i16 = 33;
 pub(super) const ILLEGAL_SASL_STATE: i16 = 34;
 pub(super) const UNSUPPORTED_VERSION: i16 = 35;
 pub(super) const TOPIC_ALREADY_EXISTS: i16 = 36;
 pub(super) const INVALID_PARTITIONS: i16 = 37;
 pub(super) const INVALID_REPLICATION_FACTOR: i16 = 38;
+pub(super) const INVALID_REPLICA_ASSIGNMENT: i16 = 39;
 pub(super) const INVALID_CONFIG: i16 = 40;
 pub(super) const INVALID_REQUEST: i16 = 42;
 pub(super) const UNSUPPORTED_FOR_MESSAGE_FORMAT: i16 = 43;
@@ -114,6 +116,14 @@ impl Failure {
             Refusal::OldProducerEpoch => (INVALID_PRODUCER_EPOCH, "this producer has a later epoch"),
             Refusal::NoDedup => {
                 (POLICY_VIOLATION, "an idempotent producer needs a topic with dedup-sequences of at least 5")
+            }
+            Refusal::InvalidConfig(reason) => return Failure::new(INVALID_CONFIG, reason + "; nothing was changed"),
+            Refusal::InvalidTimestamp { index, time_ms } => {
+                let message = format!(
+                    "the time {time_ms} of record {index} is further from the broker's than the topic's \
+                     message.timestamp.before.max.ms or after.max.ms allows; nothing of the batch was stored"
+                );
+                return Failure::new(INVALID_TIMESTAMP, message);
             }
             Refusal::OldLeaderEpoch => (FENCED_LEADER_EPOCH, ""),
             Refusal::LaterLeaderEpoch => (UNKNOWN_LEADER_EPOCH, ""),

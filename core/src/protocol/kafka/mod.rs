@@ -11,6 +11,7 @@ mod cluster;
 mod commits;
 mod configs;
 mod decode;
+mod duplicates;
 mod encode;
 mod exchange;
 mod failure;

@@ -6,11 +6,13 @@ use super::wire::{put_varint, varint};
 use crate::budget::meter;
 use crate::format::job::Due;
 use crate::format::message::{Batch, Head, Message, Nulls};
+use crate::kafka_configs::RecordRules;
 use crate::protocol::script::Client;
-use crate::protocol::{Item, Messages};
+use crate::protocol::{Item, Refusal, Slice};
 use alloc::format;
 use alloc::vec::Vec;
 use bytes::{Buf, BufMut};
+use core::ops::RangeInclusive;
 
 const HEAD_BYTES: usize = 61;
 /// The length of a batch counts from here, and its checksum from there.
@@ -18,6 +20,8 @@ const LENGTH_FROM: usize = 12;
 const CHECKED_FROM: usize = 21;
 const PRODUCER_FROM: usize = 43;
 const MAGIC: u8 = 2;
+/// The attribute of a batch whose records all have its highest time, which the broker has given them.
+const LOG_APPEND_TIME: u16 = 8;
 /// The memory for a header of the record that is being converted.
 const HEADER_BYTES: usize = 64;
 /// How many bytes are converted between two pauses.
@@ -31,6 +35,15 @@ pub(super) struct Produced<'a> {
     base_ms: i64,
     count: usize,
     records: &'a [u8],
+    /// See [`unpack::batch_bytes_max`].
+    bytes_max: usize,
+}
+
+/// The messages of a produced batch.
+pub(super) struct Converted {
+    pub(super) batch: Batch,
+    /// For the first record whose time is out of bounds. It may have been within them when it was first sent.
+    pub(super) refusal_if_new: Option<Refusal>,
 }
 
 /// The bits of a producer id. With the epoch and one bit that is always set, they are no id that was made from a text.
@@ -50,12 +63,13 @@ fn invalid(what: &str) -> Failure {
 
 impl<'a> Produced<'a> {
     /// Reads the head of the one batch that a request has for a partition.
-    pub(super) fn parse(bytes: &'a [u8]) -> Outcome<Produced<'a>> {
+    pub(super) fn parse(bytes: &'a [u8], message_bytes_max: u32) -> Outcome<Produced<'a>> {
+        let bytes_max = unpack::batch_bytes_max(message_bytes_max);
         if bytes.get(16).is_some_and(|magic| *magic != MAGIC) {
             return Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "use the format of Kafka 0.11 or later"));
         }
-        if bytes.len() > HEAD_BYTES + unpack::BYTES_MAX {
-            return Err(too_large());
+        if bytes.len() > HEAD_BYTES + bytes_max {
+            return Err(too_large(bytes_max));
         }
         let (mut head, records) = bytes.split_at_checked(HEAD_BYTES).ok_or_else(|| invalid("a batch is missing"))?;
         let (_base, length, _epoch, _magic, checksum) =
@@ -77,33 +91,54 @@ impl<'a> Produced<'a> {
         if producer >= 0 && (producer >> PRODUCER_BITS != 0 || epoch < 0 || sequence < 0) {
             return Err(invalid("the id, the epoch or the sequence of the producer is out of range"));
         }
-        Ok(Produced { id: id_in(bytes), compression: attributes & 7, base_ms, count: count as usize, records })
+        Ok(Produced {
+            id: id_in(bytes),
+            compression: attributes & 7,
+            base_ms,
+            count: count as usize,
+            records,
+            bytes_max,
+        })
     }
 
     /// Its messages. `kept`: the memory that the script has beside them.
-    pub(super) async fn convert(&self, client: &Client, kept: usize) -> Outcome<Batch> {
+    pub(super) async fn convert(&self, client: &Client, kept: usize, rules: &RecordRules) -> Outcome<Converted> {
         let unpacked = match self.compression {
             0 => None,
-            compression => Some(unpack::unpack(client, kept, compression, self.records).await?),
+            compression => Some(unpack::unpack(client, kept, compression, self.records, self.bytes_max).await?),
         };
         let mut rest = unpacked.as_deref().unwrap_or(self.records);
-        let capacity = (rest.len() + 16 * self.count.min(rest.len() / 7)).min(unpack::BYTES_MAX);
+        let capacity = (rest.len() + 16 * self.count.min(rest.len() / 7)).min(self.bytes_max);
         let kept = kept + unpacked.as_ref().map_or(0, Vec::capacity);
         client.keep_only(kept + capacity);
         let (mut batch, mut headers, mut counted) = (Batch::with_capacity(capacity), Vec::new(), 0);
+        let (has_rules, mut refusal_if_new) = (*rules != RecordRules::default(), None);
         for index in 0..self.count {
             let malformed = || invalid(&format!("record {index} is malformed"));
             let mut record = sized(&mut rest).flatten().ok_or_else(malformed)?;
+            let record_bytes = record.len();
             let Record { delta_ms, key, value, nulls } =
                 Record::parse(&mut record, &mut headers).ok_or_else(malformed)?;
             if let Some(expected) = headers.iter().find_map(|(name, value)| Due::default().add(name, value).err()) {
                 return Err(invalid(&format!("a header of record {index} is not {expected}")));
             }
-            let sent_ms = Some(self.base_ms.wrapping_add(delta_ms)).filter(|time_ms| *time_ms != -1);
+            let mut sent_ms = Some(self.base_ms.wrapping_add(delta_ms)).filter(|time_ms| *time_ms != -1);
+            if has_rules {
+                if self.compression != 0 && rules.decompressed_bytes_max.is_some_and(|max| record_bytes > max) {
+                    return Err(invalid(&format!("record {index} exceeds the topic's max.decompressed.message.bytes")));
+                }
+                // A message without a time of its own has that of its frame.
+                sent_ms = sent_ms.filter(|_| !rules.uses_append_time);
+                if let Some(time_ms) = sent_ms
+                    && !allowed_times(rules, client.wall_ms() as i64).contains(&time_ms)
+                {
+                    refusal_if_new.get_or_insert(Refusal::InvalidTimestamp { index, time_ms });
+                }
+            }
             let head = Head { producer: self.id.filter(|_| index == 0), sent_ms, key, headers: &headers };
             batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(value));
-            if batch.size() > unpack::BYTES_MAX {
-                return Err(too_large());
+            if batch.size() > self.bytes_max {
+                return Err(too_large(self.bytes_max));
             }
             if batch.size() - counted >= STEP_BYTES {
                 // Headers take more here than in the request, so the batch can have doubled its buffer.
@@ -112,8 +147,17 @@ impl<'a> Produced<'a> {
                 client.pause(2 * meter::bytes(batch.size() - core::mem::replace(&mut counted, batch.size()))).await;
             }
         }
-        if rest.is_empty() { Ok(batch) } else { Err(invalid("the number of records is wrong")) }
+        if rest.is_empty() {
+            Ok(Converted { batch, refusal_if_new })
+        } else {
+            Err(invalid("the number of records is wrong"))
+        }
     }
+}
+
+fn allowed_times(rules: &RecordRules, now_ms: i64) -> RangeInclusive<i64> {
+    let earliest = rules.before_ms_max.map_or(i64::MIN, |ms| now_ms.saturating_sub(ms));
+    earliest..=rules.after_ms_max.map_or(i64::MAX, |ms| now_ms.saturating_add(ms))
 }
 
 struct Record<'a> {
@@ -173,9 +217,10 @@ pub(super) struct Room {
 /// leads the client across it. Returns the number of records.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
-pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32, room: Room) -> u64 {
+pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, room: Room) -> u64 {
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
+    let &Slice { ref messages, leader_epoch, uses_append_time, .. } = slice;
     let (mut open, mut gap_end): (Option<Building>, _) = (None, None);
     let (begin, mut is_cut, mut count) = (out.len(), false, 0);
     messages.for_each(
@@ -185,15 +230,21 @@ pub(super) fn encode(out: &mut Vec<u8>, messages: &Messages, leader_epoch: u32, 
             Item::Topic(_) => {}
             Item::Gap { next, .. } => gap_end = Some(next),
             Item::Message { offset, message, .. } => {
+                // Messages from before the config was set keep their own times.
+                let has_append_time = uses_append_time && message.sent_ms.is_none();
                 let is_full = |batch: &mut Building| {
-                    out.len() - batch.begin >= BATCH_BYTES || offset - batch.base > i32::MAX as u64
+                    out.len() - batch.begin >= BATCH_BYTES
+                        || offset - batch.base > i32::MAX as u64
+                        || has_append_time != batch.has_append_time
+                        || (has_append_time && message.timestamp_ms != batch.base_ms)
                 };
                 if let Some(full) = open.take_if(is_full) {
                     count += u64::from(full.count);
                     full.finish(out, leader_epoch);
                 }
                 let (end_before, batch_before) = (out.len(), open);
-                open.get_or_insert_with(|| Building::begin(out, offset, message.time_ms())).push(out, offset, &message);
+                let new_batch = || Building { has_append_time, ..Building::begin(out, offset, message.time_ms()) };
+                open.get_or_insert_with(new_batch).push(out, offset, &message);
                 if out.len() - begin > room.bytes && !(room.is_first && end_before == begin) {
                     out.truncate(end_before);
                     (open, gap_end, is_cut) = (batch_before, None, true);
@@ -218,12 +269,21 @@ struct Building {
     base_ms: i64,
     max_ms: i64,
     count: u32,
+    has_append_time: bool,
 }
 
 impl Building {
     fn begin(out: &mut Vec<u8>, base: u64, base_ms: i64) -> Building {
         out.extend_from_slice(&[0; HEAD_BYTES]);
-        Building { begin: out.len() - HEAD_BYTES, base, last: base, base_ms, max_ms: base_ms, count: 0 }
+        Building {
+            begin: out.len() - HEAD_BYTES,
+            base,
+            last: base,
+            base_ms,
+            max_ms: base_ms,
+            count: 0,
+            has_append_time: false,
+        }
     }
 
     #[inline(always)]
@@ -260,8 +320,9 @@ impl Building {
         head.put_u32(length);
         head.put_u32(leader_epoch);
         head.put_u8(MAGIC);
-        // The checksum follows below, and there are no attributes.
-        head.put_bytes(0, 4 + 2);
+        // The checksum follows below.
+        head.put_u32(0);
+        head.put_u16(if self.has_append_time { LOG_APPEND_TIME } else { 0 });
         head.put_u32((self.last - self.base) as u32);
         head.put_i64(self.base_ms);
         head.put_i64(self.max_ms);

@@ -4,31 +4,45 @@
 
 use super::failure::{CORRUPT_MESSAGE, Failure, MESSAGE_TOO_LARGE, Outcome, UNSUPPORTED_COMPRESSION_TYPE};
 use super::wire::varint;
-use crate::format::frame::BATCH_BYTES_CEILING;
+use crate::format::frame::{BATCH_BYTES_CEILING, PAYLOAD_BYTES_CEILING};
 use crate::protocol::script::Client;
 use alloc::boxed::Box;
+use alloc::format;
 use alloc::vec::Vec;
 use miniz_oxide::inflate::TINFLStatus;
 use miniz_oxide::inflate::core::{DecompressorOxide, decompress, inflate_flags};
 use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 
-/// The most bytes of the records of a batch.
-pub(super) const BYTES_MAX: usize = BATCH_BYTES_CEILING as usize;
 /// Roughly how much one step reads or unpacks.
 const STEP_BYTES: usize = 64 << 10;
 /// Unpacking so many bytes is one unit of [work](crate::budget::meter), in the slowest format.
 const BYTES_A_UNIT: usize = 16;
 
-pub(super) fn too_large() -> Failure {
+/// The most bytes of the records of a batch, unpacked and as they are stored, in a topic with this limit for a message.
+pub(super) fn batch_bytes_max(message_bytes_max: u32) -> usize {
+    /// The largest message, with the lengths of a thousand headers. Its dead letter still fits into a frame.
+    const CEILING: usize = PAYLOAD_BYTES_CEILING as usize + (8 << 10);
+    // Producers fill a batch up to the limit, and the smallest records take three times their size in a frame.
+    (3 * message_bytes_max as usize).clamp(BATCH_BYTES_CEILING as usize, CEILING)
+}
+
+pub(super) fn too_large(bytes_max: usize) -> Failure {
+    let mib = bytes_max >> 20;
     Failure::new(
         MESSAGE_TOO_LARGE,
-        "a batch has more than 8 MiB without compression; nothing of it was stored; lower batch.size",
+        format!("a batch has more than {mib} MiB without compression; nothing of it was stored; lower batch.size"),
     )
 }
 
 /// Unpacks the records of a batch. `kept`: the memory that the script has beside them.
-pub(super) async fn unpack(client: &Client, kept: usize, compression: i16, input: &[u8]) -> Outcome<Vec<u8>> {
-    let mut unpacker = Unpacker { client, kept, out: Vec::new(), work: 0, is_too_large: false };
+pub(super) async fn unpack(
+    client: &Client,
+    kept: usize,
+    compression: i16,
+    input: &[u8],
+    bytes_max: usize,
+) -> Outcome<Vec<u8>> {
+    let mut unpacker = Unpacker { client, kept, bytes_max, out: Vec::new(), work: 0, is_too_large: false };
     let unpacked = match compression {
         1 => unpacker.gzip(input).await,
         2 => unpacker.snappy(input).await,
@@ -39,7 +53,7 @@ pub(super) async fn unpack(client: &Client, kept: usize, compression: i16, input
     client.pause((unpacker.work / BYTES_A_UNIT) as u64).await;
     match unpacked {
         Some(()) => Ok(unpacker.out),
-        None if unpacker.is_too_large => Err(too_large()),
+        None if unpacker.is_too_large => Err(too_large(bytes_max)),
         None => Err(Failure::new(CORRUPT_MESSAGE, "a batch can't be unpacked; nothing of it was stored")),
     }
 }
@@ -48,6 +62,7 @@ pub(super) async fn unpack(client: &Client, kept: usize, compression: i16, input
 struct Unpacker<'a> {
     client: &'a Client,
     kept: usize,
+    bytes_max: usize,
     out: Vec<u8>,
     /// The bytes since the last pause.
     work: usize,
@@ -66,7 +81,7 @@ fn little(input: &mut &[u8], bytes: usize) -> Option<usize> {
 
 impl Unpacker<'_> {
     fn check(&mut self, bytes: usize) -> Option<()> {
-        self.is_too_large = bytes > BYTES_MAX;
+        self.is_too_large = bytes > self.bytes_max;
         (!self.is_too_large).then_some(())
     }
 
@@ -200,14 +215,15 @@ impl Unpacker<'_> {
     async fn zstd(&mut self, mut input: &[u8]) -> Option<()> {
         const BLOCK_BYTES: usize = 128 << 10;
         const HEADER_BYTES: usize = 18;
-        /// The code of a window of 8 MiB.
-        const WINDOW: u8 = 13 << 3;
+        // A window that holds the largest batch, and its code.
+        let (window_bytes, widest): (usize, u8) =
+            if self.bytes_max <= 8 << 20 { (8 << 20, 13 << 3) } else { (18 << 20, (14 << 3) + 1) };
         while !input.is_empty() {
             // Encoders that don't know the size ask for a large window. No batch that is taken can use more than the limit.
             let mut header = input[..input.len().min(HEADER_BYTES)].to_vec();
             let [_, _, _, _, flags, window, ..] = &mut header[..] else { return None };
             if *flags & 0x20 == 0 {
-                *window = WINDOW.min(*window);
+                *window = widest.min(*window);
             }
             let (mut decoder, mut rest) = (Box::new(FrameDecoder::new()), &header[..]);
             decoder.init(&mut rest).ok()?;
@@ -218,10 +234,11 @@ impl Unpacker<'_> {
                 let before = self.out.len();
                 self.out.extend(decoder.collect().unwrap_or_default());
                 // With the largest window, any output before the end of the frame is over the limit.
-                let is_wide = header[4] & 0x20 != 0 || header[5] == WINDOW;
-                let held = if is_wide && !decoder.is_finished() && self.out.len() > before { BYTES_MAX } else { 0 };
+                let is_wide = header[4] & 0x20 != 0 || header[5] == widest;
+                let held =
+                    if is_wide && !decoder.is_finished() && self.out.len() > before { self.bytes_max } else { 0 };
                 self.check(self.out.len() + held)?;
-                self.worked(STEP_BYTES / 4, BYTES_MAX.min(decoder.blocks_decoded() * BLOCK_BYTES)).await;
+                self.worked(STEP_BYTES / 4, window_bytes.min(decoder.blocks_decoded() * BLOCK_BYTES)).await;
             }
         }
         Some(())

@@ -1,7 +1,8 @@
 //! AlterConfigs replaces the configs of topics: those that it leaves out get their defaults.
 
 use crate::protocol::kafka::configs;
-use crate::protocol::kafka::configs::Alteration;
+use crate::protocol::kafka::configs::{Alteration, ResourceChange};
+use crate::protocol::kafka::duplicates;
 use crate::protocol::kafka::prelude::*;
 
 pub(super) const API: Api =
@@ -44,14 +45,17 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange
         .response
         .write(&AlterConfigsResponse { responses: Streamed::new(request.resources.len()), ..Default::default() });
-    for ResourceRequest { resource_type, resource_name, configs } in request.resources {
+    let occurrences = duplicates::find(&request.resources, |it| (it.resource_type, &it.resource_name));
+    for (resource, occurrence) in request.resources.into_iter().zip(occurrences) {
+        let ResourceRequest { resource_type, resource_name, configs } = resource;
         exchange.next_entry().await;
         let mut alterations = Vec::new();
         for config in configs {
             alterations.push(Alteration { name: config.name, operation: configs::SET, value: config.value });
         }
-        configs::delete_others(&mut alterations);
-        let altered = configs::alter(exchange, resource_type, &resource_name, alterations, request.validate_only).await;
+        let change =
+            ResourceChange { resource_type, name: &resource_name, occurrence, alterations, replaces_all: true };
+        let altered = configs::alter(exchange, change, request.validate_only).await;
         exchange.response.write(&ResourceResponse {
             error_code: altered.error_code(),
             error_message: altered.error_message(),

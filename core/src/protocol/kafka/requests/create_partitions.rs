@@ -1,9 +1,10 @@
 //! CreatePartitions adds partitions to topics.
 
 use crate::access::Right;
-use crate::protocol::Request;
 use crate::protocol::kafka::configs;
+use crate::protocol::kafka::duplicates::{self, Occurrence};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::{Command, DryRun, Request, TopicCommand};
 use crate::settings::{Change, Setting};
 
 pub(super) const API: Api =
@@ -41,12 +42,16 @@ response! {
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
-    let request: CreatePartitionsRequest = exchange.request.read()?;
+    let mut request: CreatePartitionsRequest = exchange.request.read()?;
+    let occurrences = duplicates::find(&request.topics, |topic| &topic.name);
+    let occurrences = duplicates::remove_later(&mut request.topics, occurrences);
+    let mut dry_run = request.validate_only.then(DryRun::default);
     exchange
         .response
         .write(&CreatePartitionsResponse { results: Streamed::new(request.topics.len()), ..Default::default() });
-    for topic in &request.topics {
-        let grown = grow(exchange, topic, request.validate_only).await;
+    for (topic, occurrence) in request.topics.iter().zip(occurrences) {
+        exchange.next_entry().await;
+        let grown = grow(exchange, topic, occurrence, &mut dry_run).await;
         exchange.response.write(&TopicResponse {
             name: &topic.name,
             error_code: grown.error_code(),
@@ -56,13 +61,27 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn grow(exchange: &Exchange, topic: &TopicRequest, validate_only: bool) -> Outcome {
+async fn grow(
+    exchange: &Exchange,
+    topic: &TopicRequest,
+    occurrence: Occurrence,
+    dry_run: &mut Option<DryRun>,
+) -> Outcome {
+    occurrence.check("topic")?;
     exchange.authorize(Right::Manage, &topic.name).await?;
     let (escaped, view) = exchange.topic(&topic.name).await?;
-    let mut change = Box::<Change>::default();
-    change.add(Setting::Partitions, Some(configs::partition_count(topic.count, view.partitions + 1)?));
-    if !validate_only {
-        exchange.run(Request::Alter { topic: (*escaped).into(), change }, Failure::of_topic).await?;
+    let count = configs::partition_count(topic.count, view.partitions + 1)?;
+    let added = (count - view.partitions) as usize;
+    // Some clients send an empty list for none.
+    if topic.assignments.as_ref().is_some_and(|all| !all.is_empty() && all.len() != added) {
+        return Err(Failure::new(INVALID_REPLICA_ASSIGNMENT, "give one assignment for each new partition, or none"));
     }
-    Ok(())
+    if let Some(dry_run) = dry_run {
+        exchange.command(Command::Topic(escaped, TopicCommand::CheckGrowth { count, dry_run: *dry_run })).await?;
+        dry_run.earlier_partitions += added;
+        return Ok(());
+    }
+    let mut change = Box::<Change>::default();
+    change.add(Setting::Partitions, Some(count.into()));
+    exchange.run(Request::Alter { topic: (*escaped).into(), change }, Failure::of_topic).await.map(drop)
 }

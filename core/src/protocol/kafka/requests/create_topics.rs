@@ -2,11 +2,12 @@
 //! broker.
 
 use crate::access::Right;
-use crate::protocol::Request;
+use crate::kafka_configs::{ConfigChange, DescribedConfig, Edit};
 use crate::protocol::kafka::configs;
-use crate::protocol::kafka::exchange::{new_topic, topic};
+use crate::protocol::kafka::duplicates::{self, Occurrence};
+use crate::protocol::kafka::exchange::new_topic;
 use crate::protocol::kafka::prelude::*;
-use crate::settings::{Change, Setting, Settings};
+use crate::protocol::{Command, CommandResult, DryRun, TopicCommand};
 use alloc::format;
 
 pub(super) const API: Api =
@@ -66,68 +67,103 @@ response! {
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
-    let request: CreateTopicsRequest = exchange.request.read()?;
+    let mut request: CreateTopicsRequest = exchange.request.read()?;
+    let occurrences = duplicates::find(&request.topics, |topic| &topic.name);
+    let occurrences = duplicates::remove_later(&mut request.topics, occurrences);
+    let mut dry_run = request.validate_only.then(DryRun::default);
     exchange
         .response
         .write(&CreateTopicsResponse { topics: Streamed::new(request.topics.len()), ..Default::default() });
-    for mut new in request.topics {
-        if !new.assignments.is_empty() {
-            new.num_partitions = new.assignments.len() as i32;
-        }
-        let created = create(exchange, &new, request.validate_only).await;
-        let view = exchange.topic(&new.name).await.ok().filter(|_| created.is_ok());
-        let described =
-            if view.is_some() { configs::of_topic(exchange, &new.name).await.unwrap_or_default() } else { Vec::new() };
-        let (topic_id, count) =
-            view.map_or((0, new.num_partitions.max(1)), |(_, view)| (view.id, view.partitions as i32));
-        let (num_partitions, replication_factor) = if created.is_ok() { (count, 1) } else { (-1, -1) };
-        let configs = described.iter().map(|config| ConfigResponse {
-            name: config.name,
-            value: Some(&config.value),
-            read_only: config.is_read_only,
-            config_source: config.source,
-            is_sensitive: false,
-        });
-        exchange.response.write(&TopicResponse {
+    for (new, occurrence) in request.topics.iter().zip(occurrences) {
+        exchange.next_entry().await;
+        let created = create(exchange, new, occurrence, dry_run).await;
+        let mut configs = Vec::new();
+        let mut response = TopicResponse {
             name: &new.name,
-            topic_id,
             error_code: created.error_code(),
             error_message: created.error_message(),
-            num_partitions,
-            replication_factor,
-            configs: &Vec::from_iter(configs),
             ..Default::default()
-        });
+        };
+        if let Ok(created) = &created {
+            if let Some(dry_run) = &mut dry_run {
+                dry_run.earlier_partitions += created.partitions as usize;
+            }
+            for config in &created.configs {
+                let (value, origin) = &config.values[0];
+                configs.push(ConfigResponse {
+                    name: config.definition.name,
+                    value: Some(value),
+                    config_source: configs::source(*origin),
+                    ..Default::default()
+                });
+            }
+            response.topic_id = created.id;
+            response.num_partitions = created.partitions as i32;
+            response.replication_factor = 1;
+            response.configs = &configs;
+        }
+        exchange.response.write(&response);
     }
     Some(())
 }
 
-async fn create(exchange: &Exchange, new: &NewTopic, validate_only: bool) -> Outcome {
+/// A topic as it was created, or would be.
+struct Created {
+    /// 0: it does not exist.
+    id: u128,
+    partitions: u32,
+    configs: Vec<DescribedConfig>,
+}
+
+async fn create(
+    exchange: &Exchange,
+    new: &NewTopic,
+    occurrence: Occurrence,
+    dry_run: Option<DryRun>,
+) -> Outcome<Created> {
+    occurrence.check("topic")?;
     exchange.authorize(Right::Manage, &new.name).await?;
-    new_topic(&new.name)?;
+    let escaped = new_topic(&new.name)?;
     let exists = || Failure::new(TOPIC_ALREADY_EXISTS, format!("Topic '{}' already exists.", new.name));
     match exchange.topic(&new.name).await {
         Ok(_) => return Err(exists()),
         Err(failure) if failure.code != UNKNOWN_TOPIC_OR_PARTITION => return Err(failure),
         Err(_) => {}
     }
+    let (count, mut change) = (partition_count(new)?, ConfigChange::default());
+    // As in Kafka, the last of several values counts here.
+    for config in &new.configs {
+        exchange.next_entry().await;
+        let value = config.value.clone().ok_or_else(|| configs::invalid(configs::needs_value(&config.name)))?;
+        change.add(&config.name, Edit::Set(value)).map_err(configs::invalid)?;
+    }
+    match exchange.command(Command::Topic(escaped, TopicCommand::Create { count, change, dry_run })).await {
+        // Another client was faster.
+        Err(failure) if failure.code == POLICY_VIOLATION && exchange.topic(&new.name).await.is_ok() => Err(exists()),
+        Err(failure) => Err(failure),
+        Ok(CommandResult::Configs { partitions, configs }) => Ok(Created { id: 0, partitions, configs }),
+        Ok(_) => {
+            // It was created, even if somebody has deleted it since.
+            let view = exchange.topic(&new.name).await;
+            let (id, partitions) = view.map_or((0, count.unwrap_or(1)), |(_, view)| (view.id, view.partitions));
+            Ok(Created { id, partitions, configs: configs::of_topic(exchange, &new.name).await.unwrap_or_default() })
+        }
+    }
+}
+
+/// `None`: the default. An assignment may name any brokers, such as those of the cluster that the topic comes from.
+fn partition_count(new: &NewTopic) -> Outcome<Option<u32>> {
     if new.replication_factor == 0 || new.replication_factor < -1 {
         return Err(Failure::new(INVALID_REPLICATION_FACTOR, "the replication factor must be at least 1"));
     }
-    let mut change = Change::default();
-    let partitions = (new.num_partitions != -1).then(|| configs::partition_count(new.num_partitions, 1));
-    change.add(Setting::Partitions, partitions.transpose()?);
-    for config in &new.configs {
-        configs::add(&mut change, &config.name, config.value.as_deref())?;
+    if new.assignments.is_empty() {
+        return (new.num_partitions != -1).then(|| configs::partition_count(new.num_partitions, 1)).transpose();
     }
-    if validate_only {
-        return Ok(());
+    let count = configs::partition_count(new.assignments.len() as i32, 1)?;
+    let mut indexes: Vec<i32> = new.assignments.iter().map(|assignment| assignment.partition_index).collect();
+    indexes.sort_unstable();
+    if !indexes.into_iter().eq(0..count as i32) {
+        return Err(Failure::new(INVALID_REPLICA_ASSIGNMENT, "assign each partition once, from 0 on"));
     }
-    let request =
-        Request::Create { topic: (*topic(&new.name)?).into(), settings: Box::new(change.apply(Settings::NONE)) };
-    match exchange.run(request, Failure::of_topic).await {
-        // Another client was faster.
-        Err(failure) if failure.code == POLICY_VIOLATION && exchange.topic(&new.name).await.is_ok() => Err(exists()),
-        created => created.map(drop),
-    }
+    Ok(Some(count))
 }

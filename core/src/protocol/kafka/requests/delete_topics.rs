@@ -2,6 +2,7 @@
 
 use crate::format::names;
 use crate::protocol::Request;
+use crate::protocol::kafka::duplicates::{self, Occurrence};
 use crate::protocol::kafka::exchange::topic;
 use crate::protocol::kafka::prelude::*;
 use alloc::collections::BTreeMap;
@@ -41,14 +42,16 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: DeleteTopicsRequest = exchange.request.read()?;
     let mut topics = request.topics;
     topics.extend(request.topic_names.into_iter().map(|name| TopicRequest { name: Some(name), topic_id: 0 }));
+    let occurrences = duplicates::find(&topics, |topic| topic.name.as_ref().ok_or(topic.topic_id));
+    let occurrences = duplicates::remove_later(&mut topics, occurrences);
     let has_ids = topics.iter().any(|topic| topic.name.is_none());
     let by_id = if has_ids { exchange.topics_by_id().await } else { Ok(BTreeMap::new()) };
     exchange.response.write(&DeleteTopicsResponse { responses: Streamed::new(topics.len()), ..Default::default() });
-    for TopicRequest { name, topic_id } in topics {
+    for (TopicRequest { name, topic_id }, occurrence) in topics.into_iter().zip(occurrences) {
         exchange.next_entry().await;
         let name = name.or_else(|| Some(names::unescape(by_id.as_ref().ok()?.get(&topic_id)?).into()));
         let deleted = match (&name, &by_id) {
-            (Some(name), _) => delete(exchange, name).await,
+            (Some(name), _) => delete(exchange, name, occurrence).await,
             (None, Ok(_)) => Err(Failure::new(UNKNOWN_TOPIC_ID, "no topic has this id")),
             (None, Err(failure)) => Err(failure.clone()),
         };
@@ -62,7 +65,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn delete(exchange: &Exchange, name: &str) -> Outcome {
+async fn delete(exchange: &Exchange, name: &str, occurrence: Occurrence) -> Outcome {
+    occurrence.check("topic")?;
     let request = Request::Delete { topic: (*topic(name)?).into(), group: None };
     exchange.run(request, Failure::of_topic).await.map(drop)
 }

@@ -1,11 +1,20 @@
 //! DescribeConfigs reads the configs of topics, and a few of the broker.
 
+use crate::kafka_configs::{DescribedConfig, Values};
 use crate::protocol::kafka::configs;
-use crate::protocol::kafka::configs::Described;
 use crate::protocol::kafka::prelude::*;
+use crate::settings::Origin;
 
 pub(super) const API: Api =
     Api { key: 32, versions: 1..=4, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
+
+/// The types of configs.
+const BOOLEAN: i8 = 1;
+const STRING: i8 = 2;
+const INT: i8 = 3;
+const LONG: i8 = 5;
+const DOUBLE: i8 = 6;
+const LIST: i8 = 7;
 
 request! {
     struct DescribeConfigsRequest {
@@ -61,35 +70,66 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         .write(&DescribeConfigsResponse { results: Streamed::new(request.resources.len()), ..Default::default() });
     for ResourceRequest { resource_type, resource_name, configuration_keys: keys } in request.resources {
         exchange.next_entry().await;
-        let described = match resource_type {
-            configs::TOPIC => configs::of_topic(exchange, &resource_name).await,
+        let mut described = match resource_type {
+            configs::TOPIC => {
+                configs::of_topic(exchange, &resource_name).await.map(|all| all.into_iter().map(of_topic).collect())
+            }
             // Tools look for these before they offer to do something.
             configs::BROKER => Ok(Vec::from([
-                configs::fixed("default.replication.factor", "1"),
-                configs::fixed("delete.topic.enable", "true"),
+                of_broker("default.replication.factor", INT, "1"),
+                of_broker("delete.topic.enable", BOOLEAN, "true"),
             ])),
             _ => Err(configs::only_topics()),
         };
-        let configs: Vec<&Described> =
-            described.iter().flatten().filter(|it| keys.is_empty() || keys.iter().any(|key| key == it.name)).collect();
+        if let Ok(entries) = &mut described {
+            entries.retain(|entry| keys.is_empty() || keys.iter().any(|key| key == entry.name));
+        }
         exchange.response.write(&ResourceResponse {
             error_code: described.error_code(),
             error_message: described.error_message(),
             resource_type,
             resource_name: &resource_name,
-            configs: Streamed::new(configs.len()),
+            configs: Streamed::new(described.as_ref().map_or(0, Vec::len)),
         });
-        for config in configs {
-            let (name, value) = (config.name, Some(&config.value[..]));
+        for Entry { name, config_type, values } in described.unwrap_or_default() {
+            let mut synonyms = Vec::new();
+            for (value, origin) in &values {
+                synonyms.push(Synonym { name, value: Some(value), source: configs::source(*origin) });
+            }
             exchange.response.write(&Config {
                 name,
-                value,
-                read_only: config.is_read_only,
-                config_source: config.source,
-                synonyms: &[Synonym { name, value, source: config.source }],
+                value: synonyms[0].value,
+                read_only: resource_type == configs::BROKER,
+                config_source: synonyms[0].source,
+                synonyms: if request.include_synonyms { &synonyms } else { &[] },
+                config_type,
                 ..Default::default()
             });
         }
     }
     Some(())
+}
+
+/// A config of any resource.
+struct Entry {
+    name: &'static str,
+    config_type: i8,
+    /// See [`DescribedConfig::values`].
+    values: Vec<(String, Origin)>,
+}
+
+fn of_topic(config: DescribedConfig) -> Entry {
+    let config_type = match config.definition.values {
+        Values::Boolean => BOOLEAN,
+        Values::Word(_) | Values::Version => STRING,
+        Values::Int { .. } | Values::GzipLevel => INT,
+        Values::Long { .. } => LONG,
+        Values::Ratio => DOUBLE,
+        Values::Policies | Values::Replicas => LIST,
+    };
+    Entry { name: config.definition.name, config_type, values: config.values }
+}
+
+fn of_broker(name: &'static str, config_type: i8, value: &str) -> Entry {
+    Entry { name, config_type, values: Vec::from([(value.into(), Origin::Default)]) }
 }

@@ -203,7 +203,7 @@ fn write_partition(exchange: &mut Exchange, partition_index: i32, slice: &Outcom
     let bytes = Cell::new(0);
     let append = |out: &mut Vec<u8>| {
         let begin = out.len();
-        slice.delivered.add(records::encode(out, &slice.messages, slice.leader_epoch, room));
+        slice.delivered.add(records::encode(out, slice, room));
         bytes.set(out.len() - begin);
     };
     let high_watermark = slice.visible.max(slice.start) as i64;

@@ -1,7 +1,8 @@
 //! IncrementalAlterConfigs changes some configs of topics, and keeps the others.
 
 use crate::protocol::kafka::configs;
-use crate::protocol::kafka::configs::Alteration;
+use crate::protocol::kafka::configs::{Alteration, ResourceChange};
+use crate::protocol::kafka::duplicates;
 use crate::protocol::kafka::prelude::*;
 
 pub(super) const API: Api =
@@ -46,13 +47,17 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         responses: Streamed::new(request.resources.len()),
         ..Default::default()
     });
-    for ResourceRequest { resource_type, resource_name, configs } in request.resources {
+    let occurrences = duplicates::find(&request.resources, |it| (it.resource_type, &it.resource_name));
+    for (resource, occurrence) in request.resources.into_iter().zip(occurrences) {
+        let ResourceRequest { resource_type, resource_name, configs } = resource;
         exchange.next_entry().await;
         let mut alterations = Vec::new();
         for config in configs {
             alterations.push(Alteration { name: config.name, operation: config.config_operation, value: config.value });
         }
-        let altered = configs::alter(exchange, resource_type, &resource_name, alterations, request.validate_only).await;
+        let change =
+            ResourceChange { resource_type, name: &resource_name, occurrence, alterations, replaces_all: false };
+        let altered = configs::alter(exchange, change, request.validate_only).await;
         exchange.response.write(&ResourceResponse {
             error_code: altered.error_code(),
             error_message: altered.error_message(),

@@ -3,14 +3,18 @@
 //!
 //! Versions below 3 are answered with an error. Older versions of librdkafka compress only if version 0 is offered.
 
-use crate::access::Right;
 use crate::budget::meter;
 use crate::error::RequestErrorV2;
 use crate::protocol::kafka::decode::SharedBytes;
 use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::kafka::records::{Produced, id_in};
-use crate::protocol::{Call, Command, Content, Level, Place, Publish, Refusal, Reply, Request};
+use crate::protocol::kafka::records::{Converted, Produced, id_in};
+use crate::protocol::{
+    AppendOptions, Call, Command, CommandResult, Content, Level, Place, ProduceRules, Publish, Refusal, Reply, Request,
+};
+use alloc::rc::Rc;
+use alloc::sync::Arc;
+use core::cell::Cell;
 
 pub(super) const API: Api =
     Api { key: 0, versions: 0..=9, flexible_from: Some(9), handle: |exchange| Box::pin(handle(exchange)) };
@@ -79,16 +83,16 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let mut parts: Vec<Part> = Vec::new();
     for TopicData { name, partition_data } in &mut request.topic_data {
         // The right comes first, so that a stranger can't have batches unpacked.
-        let (allowed, escaped) = (exchange.authorize(Right::Publish, name).await, topic(name));
-        let level = allowed.and(level.clone());
+        let escaped = topic(name);
+        let target = target(exchange, &escaped, &level).await;
         for PartitionData { index, records } in partition_data {
             // The bytes of the request are freed with its last batch.
             let SharedBytes(bytes) = core::mem::take(records);
             exchange.next_entry().await;
-            parts.push(Part { order: None, result: None });
+            parts.push(Part { order: None, result: None, append_time_ms: None });
             let number = parts.len();
-            match prepare(exchange, &mut parts[number - 1], &level, place(&escaped, *index), &bytes, deadline_ms).await
-            {
+            let place = place(&escaped, *index);
+            match prepare(exchange, &mut parts[number - 1], &target, place, &bytes, deadline_ms).await {
                 Ok(append) => exchange.client.begin(number as u32, Request::Call(Call::new(append))).await,
                 Err(failure) => finish(exchange, &mut parts[number - 1], Err(failure)),
             }
@@ -114,7 +118,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange
         .response
         .write(&ProduceResponse { responses: Streamed::new(request.topic_data.len()), ..Default::default() });
-    let mut results = parts.into_iter().filter_map(|part| part.result);
+    let mut parts = parts.into_iter();
     for topic in &request.topic_data {
         exchange.next_entry().await;
         exchange.response.write(&TopicResponse {
@@ -123,12 +127,14 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         });
         for partition in &topic.partition_data {
             exchange.next_entry().await;
-            let result = results.next().expect("all were waited for");
+            let part = parts.next().expect("each partition has one");
+            let result = part.result.expect("all were waited for");
             exchange.response.write(&PartitionResponse {
                 index: partition.index,
                 error_code: result.error_code(),
                 error_message: result.error_message(),
                 base_offset: result.as_ref().map_or(-1, |offset| *offset as i64),
+                log_append_time_ms: part.append_time_ms.filter(|_| result.is_ok()).map_or(-1, |time_ms| time_ms.get()),
                 ..Default::default()
             });
         }
@@ -142,19 +148,38 @@ struct Part {
     order: Option<((Place, u64), u32)>,
     /// The first offset. `None`: it has no result yet.
     result: Option<Outcome<u64>>,
+    /// Only in a topic with `LogAppendTime`.
+    append_time_ms: Option<Rc<Cell<i64>>>,
+}
+
+/// A topic to which the client may publish.
+struct Target {
+    level: Level,
+    /// Fails if the topic is not served.
+    rules: Outcome<ProduceRules>,
+}
+
+async fn target(exchange: &Exchange, escaped: &Outcome<Arc<str>>, level: &Outcome<Level>) -> Outcome<Target> {
+    exchange.next_entry().await;
+    let CommandResult::ProduceRules(rules) = exchange.command(Command::ProduceRules(escaped.clone()?)).await? else {
+        unreachable!("they were asked for")
+    };
+    Ok(Target { level: level.clone()?, rules: rules.map_err(Failure::of_topic) })
 }
 
 async fn prepare(
     exchange: &Exchange,
     part: &mut Part,
-    level: &Outcome<Level>,
+    target: &Outcome<Target>,
     place: Outcome<Place>,
     bytes: &[u8],
     deadline_ms: u64,
 ) -> Outcome<Command> {
-    let (level, place) = (level.clone()?, place?);
+    let (target, place) = (target.as_ref().map_err(Failure::clone)?, place?);
     part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
-    let produced = Produced::parse(bytes)?;
+    let rules = target.rules.as_ref().map_err(Failure::clone)?;
+    let own_limit = Some(rules.message_bytes_max).filter(|max| *max > 0);
+    let produced = Produced::parse(bytes, own_limit.unwrap_or(exchange.message_bytes_max))?;
     // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second must not overtake it.
     if let Some((key, sequence)) = &part.order {
         let refused = &mut exchange.connection.borrow_mut().refused;
@@ -163,10 +188,14 @@ async fn prepare(
         }
         refused.remove(key);
     }
-    let content = Content::Batch(produced.convert(&exchange.client, exchange.memory()).await?);
+    let Converted { batch, refusal_if_new } =
+        produced.convert(&exchange.client, exchange.memory(), &rules.records).await?;
     exchange.client.keep_only(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
-    Ok(Command::Append(place, Publish { topic: None, level, id: produced.id, content }, wait_ms))
+    part.append_time_ms = rules.records.uses_append_time.then(Rc::default);
+    let options = AppendOptions { wait_ms, refusal_if_new, append_time_ms: part.append_time_ms.clone() };
+    let publish = Publish { topic: None, level: target.level, id: produced.id, content: Content::Batch(batch) };
+    Ok(Command::Append(place, publish, options))
 }
 
 fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {
