@@ -51,7 +51,7 @@ fn unhex(text: &str) -> Vec<u8> {
 }
 
 /// The checksums are 0, because the broker relies on that of the batch.
-fn pack(compression: i16, plain: &[u8]) -> Vec<u8> {
+pub(crate) fn pack(compression: i16, plain: &[u8]) -> Vec<u8> {
     match compression {
         GZIP => {
             [&b"\x1f\x8b\x08\0\0\0\0\0\0\0"[..], &miniz_oxide::deflate::compress_to_vec(plain, 6), &[0; 8]].concat()

@@ -198,7 +198,7 @@ fn p14_a_request_that_only_validates_needs_the_same_right() {
     let mut k = with_an_observer();
     let altered = |config| json!([{"kind": 2, "name": "default", "configs": [{"config": config, "value": "1"}]}]);
     for (name, list, entries) in [
-        ("CreateTopics", "topics", json!([{"name": "new"}, {"name": "default"}, {"name": "new", "count": 0}])),
+        ("CreateTopics", "topics", json!([{"name": "new"}, {"name": "default"}, {"name": "none", "count": 0}])),
         ("CreatePartitions", "topics", json!([{"name": "default", "count": 2}, {"name": "new", "count": 2}])),
         ("AlterConfigs", "resources", altered("retention.ms")),
         ("IncrementalAlterConfigs", "resources", altered("segment.bytes")),

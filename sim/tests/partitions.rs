@@ -164,22 +164,34 @@ pub(crate) fn start(machine: &mut Machine) {
 /// After `before`, the broker is killed or loses power after each effect of a request. `check` gets the next broker, and whether the
 /// request was answered.
 pub(crate) fn crash_at_every_effect(before: &[&str], line: &str, check: impl Fn(&mut Machine, bool)) {
+    let prepare = |machine: &mut Machine| {
+        before.iter().for_each(|line| assert!(!ask(machine, line).starts_with("ERR"), "{line}"));
+    };
+    crash_at_every_effect_of(prepare, format!("{line}\n").as_bytes(), check);
+}
+
+/// The same for a request in any protocol.
+pub(crate) fn crash_at_every_effect_of(
+    prepare: impl Fn(&mut Machine),
+    request: &[u8],
+    check: impl Fn(&mut Machine, bool),
+) {
     for effects in 0.. {
         let mut is_answered = false;
         for loses_power in [false, true] {
             let (mut machine, mut random) =
                 (Machine::new(plain(), Needed::Majority, 1, &Options::new(&POSIX)), Seeded::new(effects, 0));
             start(&mut machine);
-            before.iter().for_each(|line| assert!(!ask(&mut machine, line).starts_with("ERR"), "{line}"));
+            prepare(&mut machine);
             let client = machine.connect();
-            machine.send(client, &format!("{line}\n"));
+            machine.send_bytes(client, request);
             for _ in 0..effects {
                 match &machine.runnable()[..] {
                     [] => drop(machine.sleep()),
                     all => machine.execute(all[random.below(all.len() as u64) as usize]),
                 }
             }
-            is_answered = machine.take_replies(client).is_some_and(|reply| !reply.is_empty());
+            is_answered = machine.received(client).is_some_and(|reply| !reply.is_empty());
             if loses_power {
                 machine.lose_power(&mut random)
             } else {

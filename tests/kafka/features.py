@@ -211,7 +211,7 @@ def test_admin_configs() -> None:
     equal(send(Producer(at(broker)), "t", large), [0])
     result(alter("cleanup.policy", "APPEND", "compact"))
     equal(code_of(alter("retention.ms", "SET", "soon")), "INVALID_CONFIG")
-    equal(configs(), {"retention.ms": "3600000", "cleanup.policy": "compact,delete"})
+    equal(configs(), {"retention.ms": "3600000", "cleanup.policy": "delete,compact"})
     result(admin.alter_configs([ConfigResource("topic", "t", {"retention.bytes": "100000000"})]))
     equal(configs(), {"retention.bytes": "100000000"})
 

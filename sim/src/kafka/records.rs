@@ -64,17 +64,20 @@ pub struct Fetched {
 
 /// Reads batches without compression. `None`: one is malformed.
 pub fn decode(mut bytes: &[u8]) -> Option<Fetched> {
+    const LOG_APPEND_TIME: i64 = 8;
     let mut fetched = Fetched::default();
     while !bytes.is_empty() {
         let (base, length) = (number(&mut bytes, 8)?, number(&mut bytes, 4)?);
         let rest = &mut bytes.split_off(..length as usize)?;
         let (_epoch, magic, checksum) = (number(rest, 4)?, number(rest, 1)?, number(rest, 4)?);
-        let is_plain = magic == 2 && checksum as u32 == crc32c::crc32c(rest) && number(rest, 2)? == 0;
-        let (last, base_time) = (number(rest, 4)?, number(rest, 8)?);
-        rest.split_off(..8 + 8 + 2 + 4)?;
+        let is_plain = magic == 2 && checksum as u32 == crc32c::crc32c(rest);
+        let attributes = number(rest, 2).filter(|attributes| [0, LOG_APPEND_TIME].contains(attributes))?;
+        let (last, base_time, max_time) = (number(rest, 4)?, number(rest, 8)?, number(rest, 8)?);
+        rest.split_off(..8 + 2 + 4)?;
         for _ in 0..number(rest, 4)? {
             let (delta, record) = record(&sized(rest)??, base_time).filter(|(delta, _)| (0..=last).contains(delta))?;
-            fetched.records.push((base + delta, record));
+            let time = if attributes == LOG_APPEND_TIME { max_time } else { record.time };
+            fetched.records.push((base + delta, Record { time, ..record }));
         }
         fetched.next = Some((is_plain && rest.is_empty()).then_some(base + last + 1)?);
     }

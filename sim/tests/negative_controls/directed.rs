@@ -1,4 +1,4 @@
-//! Bugs of the copies that seeds find too rarely. Each has a story, which returns whether the broker has done right.
+//! Bugs that seeds find too rarely. Each has a story, which returns whether the broker has done right.
 
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
@@ -6,10 +6,13 @@ use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
 use plimsoll_core::planted::Planted;
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
+use plimsoll_sim::kafka::wire;
+use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 4] = [
+pub(super) const STORIES: [(Planted, Story); 5] = [
+    (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
     (Planted::TakeoverUnfinished, a_takeover_finishes_the_exchange),
@@ -46,6 +49,22 @@ fn starts(machine: &mut Machine) -> bool {
 fn wait(machine: &mut Machine, seconds: u64) {
     let until_ns = machine.now().monotonic_ns + seconds * 1_000_000_000;
     assert!(machine.run_until(|machine| machine.now().monotonic_ns > until_ns && machine.runnable().is_empty()));
+}
+
+fn an_answered_config_survives_a_power_loss(planted: Option<Planted>) -> bool {
+    let configs = json!([{"config": "flush.ms", "value": "7"}]);
+    let body = json!({"resources": [{"kind": 2, "name": "default", "configs": configs, "keys": ["flush.ms"]}]});
+    let call = |machine: &mut Machine, name: &str| -> Value {
+        let client = machine.connect();
+        machine.send_bytes(client, &wire::request(wire::api(name), 1, 0, &body));
+        wait(machine, 1);
+        let (_, response) = wire::take(machine.received(client).expect("it is connected")).expect("a response");
+        response["resources"][0].clone()
+    };
+    let (mut machine, _) = serving(planted, 2);
+    assert_eq!(call(&mut machine, "AlterConfigs")["error"], 0);
+    machine.lose_power(&mut Seeded::new(0, 0));
+    starts(&mut machine) && call(&mut machine, "DescribeConfigs")["configs"][0]["value"] == "7"
 }
 
 fn a_stop_waits_for_a_copy_that_is_behind(planted: Option<Planted>) -> bool {
