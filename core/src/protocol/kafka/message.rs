@@ -25,6 +25,8 @@ macro_rules! request {
             $name $fields
         }
         $crate::protocol::kafka::message::derive_decode! { $name $fields }
+        #[cfg(test)]
+        $crate::protocol::kafka::message::derive_encode! { $name $fields }
     )*};
 }
 
@@ -51,6 +53,18 @@ macro_rules! structure {
             #[inline]
             fn default() -> Self {
                 Self { $($field: $crate::protocol::kafka::message::structure!(@default $($default)?),)* }
+            }
+        }
+
+        #[cfg(test)]
+        impl $(<$life>)? $crate::protocol::kafka::sample::Sample for $name $(<$life> where $life: 'static)? {
+            fn sample(sampler: &mut $crate::protocol::kafka::sample::Sampler) -> Self {
+                let mut this = Self::default();
+                $(
+                    let is_in_version = true $(&& matches!(sampler.version, $versions))?;
+                    sampler.field(stringify!($field), &mut this.$field, is_in_version);
+                )*
+                this
             }
         }
     };

@@ -21,6 +21,8 @@ mod offsets;
 mod prelude;
 mod records;
 mod requests;
+#[cfg(test)]
+mod sample;
 mod sasl;
 mod unpack;
 mod wire;

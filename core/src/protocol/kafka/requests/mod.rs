@@ -31,6 +31,8 @@ mod produce;
 mod sasl_authenticate;
 mod sasl_handshake;
 mod sync_group;
+#[cfg(test)]
+mod tests;
 
 use super::exchange::Api;
 
