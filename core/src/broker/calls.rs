@@ -87,18 +87,22 @@ impl Calls<'_> {
             },
             Command::Await { places, wait_ms } => {
                 cx.io.spend(places.len() as u64 * meter::TOPIC);
-                let cause = |(place, offset): &(Place, u64)| {
-                    let partition = partitions.at(place).ok().filter(|it| it.log().start().0 <= *offset)?;
-                    partition.cause_of(cx, &Awaited::Offset(*offset)).ok()?
-                };
-                Ok(match places.iter().map(cause).collect::<Option<Vec<Cause>>>() {
-                    None => Outcome::told(CommandResult::Done),
-                    // A client that has nothing to fetch must not ask again at once.
-                    Some(causes) if causes.is_empty() => {
-                        Outcome::no_messages(&cx.config, cx.now(), [Cause::Nothing], *wait_ms)
+                let (mut causes, mut ready) = (Vec::new(), Vec::new());
+                for (index, (place, offset)) in places.iter().enumerate() {
+                    let partition = partitions.at(place).ok().filter(|it| it.log().start().0 <= *offset);
+                    match partition.map(|partition| partition.cause_of(cx, &Awaited::Offset(*offset))) {
+                        Some(Ok(Some(cause))) => causes.push(cause),
+                        _ => ready.push(index),
                     }
-                    Some(causes) => Outcome::no_messages(&cx.config, cx.now(), causes, *wait_ms),
-                })
+                }
+                if !ready.is_empty() {
+                    return Ok(Outcome::told(CommandResult::Ready(ready)));
+                }
+                // A client that has nothing to fetch must not ask again at once.
+                if causes.is_empty() {
+                    causes.push(Cause::Nothing);
+                }
+                Ok(Outcome::no_messages(&cx.config, cx.now(), causes, *wait_ms))
             }
             Command::Purge(place, _) if &*place.topic == layout::KAFKA_COMMITS => Err(only_for_commits()),
             Command::Purge(place, before) => {

@@ -88,6 +88,7 @@ impl Partition {
             visible: visible.0,
             leader_epoch,
             messages: Messages::default(),
+            next: offset.0,
             reply_bytes_max,
             delivered: self.commits.delivered.clone(),
             uses_append_time: self.topic.kafka_configs().record_rules().uses_append_time,
@@ -113,6 +114,7 @@ impl Partition {
             delivered.messages.gaps().for_each(|gap| highest.note(gap));
             last_gap.set(highest);
             slice.messages = delivered.messages;
+            slice.next = delivered.next;
             delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(CommandResult::Slice(slice)), Err)
         });
         Ok(Outcome::Blocking { reply_bytes: bytes_max })

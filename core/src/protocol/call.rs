@@ -281,6 +281,8 @@ pub(crate) enum CommandResult {
     },
     Rights(GrantedRights),
     Slice(Slice),
+    /// To `Await`: the indexes of the places that have a message or an error.
+    Ready(Vec<usize>),
     /// `time_ms`: that of the message, if one was sought.
     Located {
         offset: Option<u64>,
@@ -429,6 +431,8 @@ pub(crate) struct Slice {
     pub(crate) visible: u64,
     pub(crate) leader_epoch: u32,
     pub(crate) messages: Messages,
+    /// The offset after these messages.
+    pub(crate) next: u64,
     /// The size at which the whole reply should end.
     pub(crate) reply_bytes_max: u64,
     pub(crate) delivered: DeliveryCounter,

@@ -6,7 +6,7 @@ use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::kafka::records;
 use crate::protocol::kafka::records::Room;
-use crate::protocol::{Command, CommandResult, ExpectedLeader, Place, Slice};
+use crate::protocol::{Command, CommandResult, DeliveryCounter, ExpectedLeader, Place, Slice};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use core::cell::Cell;
@@ -93,15 +93,102 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     }
     let names = escaped_names(exchange, &request.topics).await;
     let begin = exchange.response.out.len();
-    let waiting = respond(exchange, &request, &names).await;
-    if let Some(places) = waiting.filter(|_| request.max_wait_ms > 0 && request.min_bytes > 0) {
+    let may_wait = request.max_wait_ms > 0;
+    let mut written = respond(exchange, &request, &names, may_wait).await;
+    if let Some(shortfall) = written.shortfall.take() {
         exchange.response.out.truncate(begin);
-        let places = places.into_iter().collect();
-        // An error shows again in the partitions.
-        let _ = exchange.command(Command::Await { places, wait_ms: request.max_wait_ms as u64 }).await;
-        respond(exchange, &request, &names).await;
+        if !written.deliveries.is_empty() {
+            // A fetch that waits holds no records (P13).
+            exchange.response.out.shrink_to_fit();
+        }
+        wait_for_bytes(exchange, shortfall, request.max_wait_ms as u64).await;
+        written = respond(exchange, &request, &names, false).await;
+    }
+    for (counter, records) in written.deliveries {
+        counter.add(records);
     }
     Some(())
+}
+
+/// What a response has. It may still be dropped for a later one.
+struct Written {
+    /// The number of records of each partition that has some.
+    deliveries: Vec<(DeliveryCounter, u64)>,
+    /// `None`: it is to be sent now.
+    shortfall: Option<Shortfall>,
+}
+
+/// A response has less than `min_bytes`, although it has all records of its partitions, and no error.
+struct Shortfall {
+    missing_bytes: usize,
+    partitions: BTreeMap<Place, Tail>,
+}
+
+/// The end of what a partition has for a response.
+struct Tail {
+    next_offset: u64,
+    /// How many more bytes fit.
+    room_bytes: usize,
+}
+
+/// The size of a partition's batches.
+#[derive(Clone, Copy, Default)]
+struct Encoded {
+    bytes: usize,
+    records: u64,
+}
+
+impl Encoded {
+    fn append(out: &mut Vec<u8>, slice: &Slice, room: Room) -> Encoded {
+        let begin = out.len();
+        let records = records::encode(out, slice, room);
+        Encoded { bytes: out.len() - begin, records }
+    }
+
+    /// Whether the partition has no further record.
+    fn reaches_end(self, slice: &Slice) -> bool {
+        slice.next >= slice.visible && self.records == slice.messages.count()
+    }
+}
+
+/// Ends when the missing bytes have arrived, a partition has more than fits, or the time is over. An error ends it too,
+/// and shows again in the response.
+///
+/// Only new records are read, and only to measure them. So a fetch reads each record twice, however often it is woken.
+async fn wait_for_bytes(exchange: &Exchange, shortfall: Shortfall, max_wait_ms: u64) {
+    let deadline_ms = exchange.client.now_ms() + max_wait_ms;
+    let mut missing_bytes = shortfall.missing_bytes;
+    let mut partitions = Vec::from_iter(shortfall.partitions);
+    while let wait_ms @ 1.. = deadline_ms.saturating_sub(exchange.client.now_ms()) {
+        let places = partitions.iter().map(|(place, tail)| (place.clone(), tail.next_offset)).collect();
+        let Ok(CommandResult::Ready(ready)) = exchange.command(Command::Await { places, wait_ms }).await else {
+            return;
+        };
+        // That is the default of clients, and needs no measuring.
+        if missing_bytes == 1 {
+            return;
+        }
+        for index in ready {
+            let (place, tail) = &mut partitions[index];
+            match measure_new_records(exchange, place, tail).await {
+                Some(bytes) if bytes < missing_bytes => missing_bytes -= bytes,
+                _ => return,
+            }
+        }
+    }
+}
+
+/// Moves `tail` past the new records, and returns their size. `None`: they can't be read, or don't all fit.
+async fn measure_new_records(exchange: &Exchange, place: &Place, tail: &mut Tail) -> Option<usize> {
+    let room = Room { bytes: tail.room_bytes, is_first: false };
+    let read = slice(exchange, Ok(place.clone()), ExpectedLeader::default(), tail.next_offset, room.bytes as u64).await;
+    let slice = read.ok().filter(|slice| slice.next > tail.next_offset)?;
+    let encoded = Encoded::append(&mut Vec::new(), &slice, room);
+    let all_fit = encoded.reaches_end(&slice);
+    *tail = Tail { next_offset: slice.next, room_bytes: room.bytes.saturating_sub(encoded.bytes) };
+    drop(slice);
+    exchange.client.pause(meter::bytes(encoded.bytes)).await;
+    all_fit.then_some(encoded.bytes)
 }
 
 async fn escaped_names(exchange: &Exchange, topics: &[FetchTopic]) -> Vec<Outcome<Arc<str>>> {
@@ -131,15 +218,17 @@ fn bytes_beside_batches(topics: &[FetchTopic]) -> usize {
     HEAD_BYTES + topics.iter().map(of_topic).sum::<usize>()
 }
 
-/// Writes what the partitions have now. If that is no message and no error, returns what to wait for.
+/// Writes what the partitions have now.
 ///
 /// Only the first record of the response can exceed the limit of the request, or that of its partition (KIP-74).
 async fn respond(
     exchange: &mut Exchange,
     request: &FetchRequest,
     names: &[Outcome<Arc<str>>],
-) -> Option<BTreeMap<Place, u64>> {
-    let mut waiting = Some(BTreeMap::new());
+    may_wait: bool,
+) -> Written {
+    let min_bytes = if may_wait { request.min_bytes.max(0) as usize } else { 0 };
+    let (mut deliveries, mut tails) = (Vec::new(), Some(BTreeMap::new()));
     // librdkafka drops a response that has 512 bytes more than it has asked for. But a tiny limit must leave room for
     // records.
     let max_bytes = request.max_bytes.max(1) as usize;
@@ -162,17 +251,24 @@ async fn respond(
             let offset = partition.fetch_offset as u64;
             let slice = slice(exchange, place.clone(), expected, offset, room.bytes as u64).await;
             let read = slice.as_ref().map_or(0, bytes_read);
-            let bytes = write_partition(exchange, partition.partition, &slice, room);
+            let encoded = write_partition(exchange, partition.partition, &slice, room);
+            let Encoded { bytes, records } = encoded;
             limit = slice.as_ref().map_or(limit, |it| limit.min(it.reply_bytes_max as usize));
             // What was read in vain counts too. Otherwise one request could read a large message of every partition
             // (P13).
             used += if bytes == 0 && !is_first { read } else { bytes };
             is_first &= bytes == 0;
-            waiting = waiting.filter(|_| slice.is_ok() && bytes == 0);
-            if let (Some(waiting), Ok(place)) = (&mut waiting, place) {
-                // A request can name a partition many times, and it waits there once (P13).
-                let lowest = waiting.entry(place).or_insert(u64::MAX);
-                *lowest = offset.min(*lowest);
+            if let (Ok(slice), 1..) = (&slice, records) {
+                deliveries.push((slice.delivered.clone(), records));
+            }
+            match (&mut tails, place, &slice) {
+                (Some(tails), Ok(place), Ok(slice)) if used < min_bytes && encoded.reaches_end(slice) => {
+                    // A request can name a partition many times, and it waits there once (P13).
+                    let tail = Tail { next_offset: slice.next, room_bytes: room.bytes.saturating_sub(bytes) };
+                    let tail = tails.entry(place).or_insert(tail);
+                    tail.next_offset = tail.next_offset.min(slice.next);
+                }
+                _ => tails = None,
             }
             // The frames that were read can be much larger than the messages that were taken from them.
             drop(slice);
@@ -183,29 +279,26 @@ async fn respond(
         }
         exchange.next_entry().await;
     }
-    waiting
+    let missing_bytes = min_bytes.min(limit).saturating_sub(used);
+    let shortfall = tails.filter(|_| missing_bytes > 0).map(|partitions| Shortfall { missing_bytes, partitions });
+    Written { deliveries, shortfall }
 }
 
 fn bytes_read(slice: &Slice) -> usize {
     slice.messages.stored_bytes().min(slice.reply_bytes_max as usize)
 }
 
-/// Returns the size of its batches.
-fn write_partition(exchange: &mut Exchange, partition_index: i32, slice: &Outcome<Slice>, room: Room) -> usize {
+fn write_partition(exchange: &mut Exchange, partition_index: i32, slice: &Outcome<Slice>, room: Room) -> Encoded {
     let Ok(slice) = slice else {
         exchange.response.write(&PartitionResponse {
             partition_index,
             error_code: slice.error_code(),
             ..Default::default()
         });
-        return 0;
+        return Encoded::default();
     };
-    let bytes = Cell::new(0);
-    let append = |out: &mut Vec<u8>| {
-        let begin = out.len();
-        slice.delivered.add(records::encode(out, slice, room));
-        bytes.set(out.len() - begin);
-    };
+    let encoded = Cell::new(Encoded::default());
+    let append = |out: &mut Vec<u8>| encoded.set(Encoded::append(out, slice, room));
     let high_watermark = slice.visible.max(slice.start) as i64;
     exchange.response.write(&PartitionResponse {
         partition_index,
@@ -215,7 +308,7 @@ fn write_partition(exchange: &mut Exchange, partition_index: i32, slice: &Outcom
         records: InPlace { expected: bytes_read(slice).min(room.bytes), append: &append },
         ..Default::default()
     });
-    bytes.get()
+    encoded.get()
 }
 
 async fn slice(
