@@ -4,6 +4,7 @@
 
 use crate::format::names;
 use crate::format::percent;
+use crate::scram::{Seed, Verifier};
 use crate::secret::Secret;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -11,6 +12,10 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::IpAddr;
+use core::num::NonZeroU32;
+
+/// The word of a user's line that has its SCRAM verifier begins with this.
+const SCRAM_PREFIX: &str = "scram=";
 
 /// What a user may do with a topic. Each of the other rights includes [`Right::Observe`].
 ///
@@ -169,7 +174,7 @@ pub struct User {
 }
 
 impl User {
-    /// The user's line in the file of users.
+    /// The user's line in the file of users, without a SCRAM verifier: see [`Users::line`].
     pub fn line(&self) -> Secret {
         let words = [&self.name, self.hash.expose(), &self.rights.show()];
         Secret::new(words.join(" ").trim_end().into())
@@ -183,11 +188,16 @@ pub fn is_user_name(name: &str) -> bool {
 
 /// All users, by name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Users(BTreeMap<String, Arc<User>>);
+pub struct Users {
+    by_name: BTreeMap<String, Arc<User>>,
+    /// For those who can sign in with SCRAM. [`User`] is closed (decision 21).
+    verifiers: BTreeMap<String, Arc<Verifier>>,
+}
 
 impl Users {
     /// Reads the file of users. Each line has a name, the hash of the password, and the rights:
-    /// `anna $argon2id$… publish=orders,bills.* observe=*`. Empty lines, and lines that begin with `#`, are ignored.
+    /// `anna $argon2id$… publish=orders,bills.* observe=*`. Among the rights can be a verifier, `scram=…`. Empty lines,
+    /// and lines that begin with `#`, are ignored.
     ///
     /// # Errors
     /// One sentence with the number of the line. It never quotes a hash.
@@ -203,7 +213,18 @@ impl Users {
             let hash = words.next().filter(|word| word.starts_with('$'));
             let hash = hash.ok_or_else(|| wrong(format!("the hash of the password of {name} is missing")))?;
             let mut rights = Rights::default();
+            let mut verifier = None;
             for word in words {
+                if let Some(text) = word.strip_prefix(SCRAM_PREFIX) {
+                    let parsed = Verifier::parse(text).filter(|_| verifier.is_none()).ok_or_else(|| {
+                        wrong(format!(
+                            "the SCRAM verifier of {name} is damaged or repeated; delete the word {SCRAM_PREFIX}…, \
+                             and run `plimsoll user password {name}`"
+                        ))
+                    })?;
+                    verifier = Some(Arc::new(parsed));
+                    continue;
+                }
                 let (right, topics) = word.split_once('=').unwrap_or_default();
                 let (right, _) = RightV2::ALL.iter().find(|(_, word)| *word == right).ok_or_else(|| {
                     let known = RightV2::ALL.iter().map(|(_, word)| *word).collect::<Vec<_>>().join(", ");
@@ -217,28 +238,80 @@ impl Users {
             if users.insert(user).is_some() {
                 return Err(wrong(format!("{name} stands there twice")));
             }
+            users.verifiers.extend(verifier.map(|verifier| (name.into(), verifier)));
         }
         Ok(users)
     }
 
-    /// Adds a user. Returns the user that had this name.
+    /// Adds a user. Returns the user that had this name. Its SCRAM verifier stays only if the hash is the same.
     pub fn insert(&mut self, user: User) -> Option<Arc<User>> {
-        self.0.insert(user.name.clone(), Arc::new(user))
+        if self.get(&user.name).is_some_and(|old| old.hash != user.hash) {
+            self.verifiers.remove(&user.name);
+        }
+        self.by_name.insert(user.name.clone(), Arc::new(user))
     }
 
     /// Removes a user.
     pub fn remove(&mut self, name: &str) -> Option<Arc<User>> {
-        self.0.remove(name)
+        self.verifiers.remove(name);
+        self.by_name.remove(name)
     }
 
     /// The user of this name.
     pub fn get(&self, name: &str) -> Option<&Arc<User>> {
-        self.0.get(name)
+        self.by_name.get(name)
     }
 
     /// All users, sorted by name.
     pub fn iter(&self) -> impl Iterator<Item = &Arc<User>> {
-        self.0.values()
+        self.by_name.values()
+    }
+
+    /// As [`Users::insert`], for a user who can also sign in with SCRAM. `random` must be new and secret. `pbkdf2` gets
+    /// a salt and a number of iterations, and returns the PBKDF2 of the password with HMAC-SHA-256 and HMAC-SHA-512.
+    pub fn insert_with_scram(
+        &mut self,
+        user: User,
+        random: [[u8; 16]; 2],
+        pbkdf2: impl FnOnce(&[u8], NonZeroU32) -> ([u8; 32], [u8; 64]),
+    ) -> Option<Arc<User>> {
+        let [salt, first_seed] = random;
+        let verifier = Verifier::new(salt, self.seed().unwrap_or(Seed(first_seed)), pbkdf2);
+        self.verifiers.insert(user.name.clone(), Arc::new(verifier));
+        self.by_name.insert(user.name.clone(), Arc::new(user))
+    }
+
+    /// Whether this user can sign in with SCRAM.
+    pub fn has_scram(&self, name: &str) -> bool {
+        self.verifiers.contains_key(name)
+    }
+
+    /// A user's line in the file of users, with its SCRAM verifier.
+    pub fn line(&self, name: &str) -> Option<Secret> {
+        let user = self.get(name)?;
+        let Some(verifier) = self.verifier(name) else { return Some(user.line()) };
+        // The rights come last, where people add to them.
+        let (hash, verifier, rights) = (user.hash.expose(), verifier.render(), user.rights.show());
+        let space = if rights.is_empty() { "" } else { " " };
+        Some(Secret::new([name, " ", hash, " ", SCRAM_PREFIX, verifier.expose(), space, &rights].concat()))
+    }
+
+    pub(crate) fn all_have_scram(&self) -> bool {
+        self.verifiers.len() == self.by_name.len()
+    }
+
+    pub(crate) fn verifier(&self, name: &str) -> Option<&Arc<Verifier>> {
+        self.verifiers.get(name)
+    }
+
+    /// A client can't tell which of the two it has met. The decoy is always made, so that both take the same time.
+    pub(crate) fn verifier_or_decoy(&self, name: &str) -> Arc<Verifier> {
+        let decoy = Arc::new(self.seed().unwrap_or_default().decoy(name));
+        self.verifier(name).cloned().unwrap_or(decoy)
+    }
+
+    fn seed(&self) -> Option<Seed> {
+        self.verifiers.values().next().map(|verifier| verifier.seed)
     }
 }
 
@@ -303,6 +376,23 @@ nobody $argon2id$third
     }
 
     #[test]
+    fn a_scram_verifier_is_kept_in_the_file_and_ends_with_its_password() {
+        let mut users = Users::parse(FILE).expect("a valid file");
+        let [anna, nobody] = ["anna", "nobody"].map(|name| User::clone(users.get(name).expect("a user")));
+        for user in [anna.clone(), nobody] {
+            users.insert_with_scram(user, [[1; 16]; 2], |_, _| ([2; 32], [3; 64]));
+        }
+        let lines: Vec<String> = users.iter().map(|it| users.line(&it.name).expect("a user").expose().into()).collect();
+        assert_eq!(Users::parse(&lines.join("\n")).as_ref(), Ok(&users));
+
+        users.insert(User { rights: Rights::default(), ..anna.clone() });
+        assert!(users.has_scram("anna") && !users.has_scram("bert"));
+        users.insert(User { hash: Secret::new("$new".into()), ..anna });
+        users.remove("nobody");
+        assert!(!users.has_scram("anna") && !users.has_scram("nobody"));
+    }
+
+    #[test]
     fn a_right_is_for_the_topics_that_it_names() {
         let users = Users::parse(FILE).expect("a valid file");
         let may = |name: &str, right, topic: &str| users.get(name).expect("a user").rights.allow(right, topic);
@@ -343,6 +433,7 @@ nobody $argon2id$third
             ("a/b $argon2id$x", "line 1: a line begins with the name of a user"),
             ("a $argon2id$x publish", "line 1: a right of a is none of publish, consume, manage, observe"),
             ("a $argon2id$x $argon2id$x", "line 1: a right of a is none of"),
+            ("a $argon2id$x scram=argon2id", "line 1: the SCRAM verifier of a is damaged"),
             ("a $argon2id$x publish=", "line 1: '' is no topic"),
             ("a $argon2id$x publish=a*b", "line 1: 'a*b' is no topic"),
             ("a $argon2id$x\na $argon2id$x", "line 2: a stands there twice"),

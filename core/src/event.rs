@@ -56,6 +56,7 @@ pub enum Event {
         identity: Identity,
     },
     /// Follows [`Event::Connected`] if the broker has an address for this client. Kafka's clients ask where to connect next.
+    /// A later one replaces the address.
     Reached {
         /// The client.
         connection: ConnectionId,

@@ -37,6 +37,7 @@ mod partition;
 pub mod protocol;
 pub mod queue_settings;
 pub mod recovery;
+mod scram;
 pub mod secret;
 mod session;
 pub mod settings;

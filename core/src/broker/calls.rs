@@ -40,7 +40,7 @@ impl Calls<'_> {
             Command::Topics(names) => {
                 Ok(Outcome::told(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
             }
-            Command::Partitioned(_) => unreachable!("routing resolves it"),
+            Command::Partitioned(_) | Command::Sasl { .. } => unreachable!("routing resolves it"),
             Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::told(CommandResult::Done)),
             Command::Contents { topic, with_queues } => {
                 Ok(Outcome::told(CommandResult::Contents(partitions.find(topic)?.contents(cx, *with_queues))))

@@ -182,6 +182,9 @@ impl Broker {
                 Resolved::Request(request) => self.route_and_audit(op, &request),
             };
         }
+        if let Command::Sasl { user, step } = ask {
+            return Ok(self.sessions.sasl(&mut self.cx, op, user, step));
+        }
         if let Command::Ensure(topic) = ask
             && self.partitions.named(topic).is_none()
             && self.partitions.topics().named(topic).is_none()

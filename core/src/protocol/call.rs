@@ -6,6 +6,7 @@ use super::{Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicReques
 use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
 use crate::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
+use crate::scram::{Challenge, Proof};
 use crate::settings::{DefinitionV2, Origin};
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -35,6 +36,10 @@ impl Call {
         &self.0
     }
 
+    pub(crate) fn is_sign_in(&self) -> bool {
+        matches!(*self.0, Command::Sasl { .. })
+    }
+
     /// The nearest verb of the line protocol, and the topic that it names.
     pub(crate) fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
         match self.ask() {
@@ -45,6 +50,7 @@ impl Call {
             Command::Topic(topic, TopicCommand::Describe) => ("SETTINGS", Some(topic)),
             Command::Topic(topic, TopicCommand::Create { .. }) => ("CREATE", Some(topic)),
             Command::Topic(topic, _) => ("ALTER", Some(topic)),
+            Command::Sasl { .. } => ("AUTH", None),
             Command::Producer => ("PUB", None),
             Command::ProduceRules(topic) => ("PUB", Some(topic)),
             Command::May(_, topic) => ("ALTER", Some(topic)),
@@ -89,6 +95,11 @@ pub(crate) enum Command {
     Contents {
         topic: Arc<str>,
         with_queues: bool,
+    },
+    /// A client wants to sign in as this user. Its session runs that.
+    Sasl {
+        user: String,
+        step: SaslStep,
     },
     /// A new number for a producer.
     Producer,
@@ -171,6 +182,17 @@ pub(crate) struct AppendOptions {
     pub(crate) refusal_if_new: Option<Refusal>,
     /// Gets the broker's time of the batch, for which [`Reply::Published`] has no field.
     pub(crate) append_time_ms: Option<Rc<Cell<i64>>>,
+}
+
+/// What SASL needs beyond `Request::Auth`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum SaslStep {
+    /// Begins SCRAM.
+    Challenge,
+    /// Ends it. The codec has checked that the proof is for this connection's challenge.
+    Prove(Proof),
+    /// The codec refuses the attempt for this reason. That is audited, and closes the connection.
+    Reject(&'static str),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -280,6 +302,9 @@ pub(crate) enum CommandResult {
         configs: Vec<DescribedConfig>,
     },
     Rights(GrantedRights),
+    ScramChallenge(Challenge),
+    /// The client has signed in.
+    ScramSignature(Vec<u8>),
     Slice(Slice),
     /// To `Await`: the indexes of the places that have a message or an error.
     Ready(Vec<usize>),

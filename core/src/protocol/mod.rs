@@ -26,7 +26,7 @@ pub(crate) mod script;
 
 pub use crate::format::percent;
 pub(crate) use call::{AppendOptions, DryRun, ProduceRules, TopicCommand};
-pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset};
+pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset, SaslStep};
 pub use call::{Call, Called};
 pub(crate) use call::{
     Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,

@@ -184,7 +184,7 @@ pub(super) fn report_users(cx: &Context, before: Option<&Users>) {
     let names: BTreeSet<&String> = before.iter().chain(after.iter()).map(|user| &user.name).collect();
     for name in names {
         let action = match (before.get(name), after.get(name)) {
-            (was, is) if was == is => continue,
+            (was, is) if was == is && before.verifier(name) == after.verifier(name) => continue,
             (None, _) => "USER_ADDED",
             (_, None) => "USER_REMOVED",
             _ => "USER_CHANGED",

@@ -32,7 +32,7 @@ use crate::effect::{ConnectionId, Effect, FileId, ReplyPart};
 use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::io::TaskId;
 use crate::operation::{Block, Caller, CallerControl, Operation, Outcome, Principal};
-use crate::protocol::{CodecFor, Reply, Request, Ticket};
+use crate::protocol::{CodecFor, CommandResult, Reply, Request, SaslStep, Ticket};
 use crate::sorted_map::{Key, SortedMap};
 use crate::topic::Topics;
 use crate::units::Instant;
@@ -44,7 +44,7 @@ use audit::Refusals;
 use bytes::Bytes;
 use connection::{SESSION_BYTES, Session};
 use newcomers::{Newcomer, Newcomers};
-use sign_in::{SignIn, SignIns};
+use sign_in::{Credential, SignIn, SignIns, Verdict};
 use turns::{Step, Turn, Turns};
 
 /// How many operators can connect when all places are taken.
@@ -336,7 +336,8 @@ impl Sessions {
             // Clients may send passwords before the broker has users. So they can be changed first.
             Request::Auth { user, .. } if cx.config.users.is_none() => Reply::Authenticated { user: user.clone() },
             Request::Auth { user, password } => {
-                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, password.clone());
+                let credential = Credential::Password(password.clone());
+                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, credential);
                 return Outcome::BLOCKING;
             }
             // A pool of connections can lend it to somebody else after this.
@@ -402,21 +403,53 @@ impl Sessions {
 
     // ---- sign-in ----
 
+    /// Runs a step of a Kafka client's sign-in.
+    #[cold]
+    pub(crate) fn sasl(&mut self, cx: &mut Context, op: &Operation, user: &str, step: &SaslStep) -> Outcome {
+        let reason = match step {
+            SaslStep::Challenge => match sign_in::challenge(cx, user) {
+                Some(challenge) => return Outcome::told(CommandResult::ScramChallenge(challenge)),
+                // The client would check the broker's signature, which needs the verifier.
+                None => "this broker has no users, so connect without SASL, or start it with --users",
+            },
+            SaslStep::Prove(proof) => {
+                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.into() }, Credential::Scram(proof.clone()));
+                return Outcome::BLOCKING;
+            }
+            SaslStep::Reject(reason) => reason,
+        };
+        Outcome::Refused(self.refuse_sign_in(cx, op, user, reason).into())
+    }
+
     /// Continues the check of a password.
     pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
-        let Some((SignIn { op, name }, user)) = self.sign_ins.resume(cx, task) else { return };
+        let Some((SignIn { op, name }, verdict)) = self.sign_ins.resume(cx, task) else { return };
         let Some(session) = self.by_id.get_mut(&op.id.connection) else { return };
-        if let Some(user) = user {
-            session.caller.set_principal(Principal::User(user));
-            // A name belongs to the user who has given it.
-            session.caller.set_name(None);
-            return cx.outbox.answer(op.id, Reply::Authenticated { user: name });
+        match verdict {
+            Verdict::Accepted { user, signature } => {
+                session.caller.set_principal(Principal::User(user));
+                // A name belongs to the user who has given it.
+                session.caller.set_name(None);
+                let reply = match signature {
+                    Some(signature) => Reply::told(CommandResult::ScramSignature(signature)),
+                    None => Reply::Authenticated { user: name },
+                };
+                cx.outbox.answer(op.id, reply);
+            }
+            Verdict::Refused(reason) => {
+                let refusal = self.refuse_sign_in(cx, &op, &name, reason);
+                cx.outbox.refuse(op.id, refusal);
+            }
         }
-        // Another attempt needs another connection.
-        session.close();
-        let message = "the user or the password is wrong; the connection is closed";
-        cx.outbox.refuse(op.id, RequestError::new(Code::Denied, message));
-        self.refusals.count(cx, &op.caller, &name, "AUTH");
+    }
+
+    /// Another attempt needs another connection.
+    fn refuse_sign_in(&mut self, cx: &mut Context, op: &Operation, user: &str, reason: &str) -> RequestError {
+        if let Some(session) = self.by_id.get_mut(&op.id.connection) {
+            session.close();
+        }
+        self.refusals.count(cx, &op.caller, user, "AUTH");
+        RequestError::new(Code::Denied, format!("{reason}; the connection is closed"))
     }
 
     /// The pause after a wrong password is over, or the broker stops.
@@ -432,6 +465,7 @@ impl Sessions {
     /// or has another password, its connections are closed after the replies to what they had sent.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context, users_before: Option<&Users>) {
         audit::report_users(cx, users_before);
+        self.sign_ins.forget_warnings();
         let config = cx.config.clone();
         for session in self.by_id.values_mut() {
             session.reconfigure(cx);
@@ -439,7 +473,9 @@ impl Sessions {
             let (Some(users), Principal::User(was)) = (&config.users, session.caller.principal().clone()) else {
                 continue;
             };
-            let user = users.get(&was.name).filter(|is| is.hash == was.hash).cloned();
+            let verifier_before = users_before.and_then(|before| before.verifier(&was.name));
+            let keeps_verifier = verifier_before.is_none() || verifier_before == users.verifier(&was.name);
+            let user = users.get(&was.name).filter(|is| is.hash == was.hash && keeps_verifier).cloned();
             if user.is_none() {
                 session.close();
                 let refusal = RequestError::new(Code::Denied, "the user was removed or has another password");

@@ -18,6 +18,7 @@ pub(super) enum Missing<'a> {
 pub(super) fn check_unknown(request: &Request) -> Result<(), Missing<'_>> {
     match request {
         Request::Auth { .. } | Request::Ping | Request::Quit | Request::Reset => Ok(()),
+        Request::Call(call) if call.is_sign_in() => Ok(()),
         _ => Err(Missing::SignIn),
     }
 }
@@ -95,6 +96,7 @@ fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<
                 may_for_log(Right::Consume, topic)
             }
         },
+        Command::Sasl { .. } => Ok(()),
         // Lists have only what the client may see.
         Command::Topics(_) | Command::Groups | Command::Producer | Command::Rights(_) => Ok(()),
         // Without `--auto-create on`, the second of these is checked again.

@@ -197,7 +197,10 @@ impl Turn {
     #[inline]
     fn admit(&mut self, cx: &mut Context, session: &Session, id: Ticket, is_for_streams: bool) -> Step {
         let (Next::Request(request) | Next::InForm(request, _)) = &self.next else { unreachable!("it has an id") };
-        let is_sign_in = || matches!(request, Request::Auth { .. } | Request::Consumer { .. });
+        let is_sign_in = || match request {
+            Request::Call(call) => call.is_sign_in(),
+            _ => matches!(request, Request::Auth { .. } | Request::Consumer { .. }),
+        };
         let error = if !(cx.is_serving()
             || (matches!(request, Request::Quit) && session.has_scripts())
             || (cx.phase() == Phase::Starting && is_sign_in()))

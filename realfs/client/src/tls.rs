@@ -162,6 +162,14 @@ impl<S: Read + Write> Encrypted<S> {
         self.tls.wants_write()
     }
 
+    /// On the side of a server: the host name that the client has asked for (SNI).
+    pub fn server_name(&self) -> Option<&str> {
+        match &self.tls {
+            rustls::Connection::Server(server) => server.server_name(),
+            rustls::Connection::Client(_) => None,
+        }
+    }
+
     /// The certificate that the other side has shown.
     pub fn peer_certificate(&self) -> Option<&CertificateDer<'static>> {
         self.peer_certificates().first()

@@ -7,7 +7,7 @@
 
 use super::topic_settings::{self, Flag};
 use super::values;
-use crate::server::{HttpAddress, LogFormat, ProcessOptions, ReloadedV2, ServeOptions, is_address};
+use crate::server::{HttpAddress, LogFormat, ProcessOptions, ReloadedV2, ServeOptions, is_address, parse_advertised};
 use crate::text;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use plimsoll_core::config::{AtReload, Config, ROWS_V2, RowV2};
@@ -15,7 +15,6 @@ use plimsoll_core::copies::Needed;
 use plimsoll_core::settings::Unit;
 use std::env;
 use std::fmt;
-use std::num::NonZeroU16;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -178,15 +177,10 @@ fn of_process() -> [Setting; 18] {
             "advertise",
             "auto|ADDR",
             "The host:port under which Kafka's clients reach the broker, if a port mapping or a proxy is between them. `auto`: the \
-             address that each has connected to",
+             address that each has connected to, or with TLS the name that it has asked for",
             |options| options.advertise.as_deref().unwrap_or("auto").to_owned(),
             |options, text| {
-                let is_host = |host: &str| !host.is_empty() && !host.contains(['/', ' ']);
-                options.advertise = match text.rsplit_once(':') {
-                    None if text == "auto" => None,
-                    Some((host, port)) if is_host(host) && port.parse::<NonZeroU16>().is_ok() => Some(text.to_owned()),
-                    _ => return Err("must be auto or host:port".into()),
-                };
+                options.advertise = parse_advertised(text)?;
                 Ok(())
             },
         ),

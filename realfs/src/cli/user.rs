@@ -10,6 +10,7 @@ use argon2::password_hash::SaltString;
 use argon2::{Argon2, PasswordHasher};
 use plimsoll_core::access::{Right, RightV2, Rights, User, Users, is_user_name};
 use plimsoll_core::secret::Secret;
+use ring::pbkdf2;
 use rustix::fs::FlockOperation;
 use serde_json::json;
 use std::fs::File;
@@ -27,6 +28,7 @@ Examples:
   plimsoll user add shop --users users --publish 'orders,bills.*'
   plimsoll user add biller --users users --consume orders < password
   plimsoll user add anna --users users --manage '*' --consume '*'
+  plimsoll user password shop --users users
   plimsoll user list --users users
   plimsoll user remove shop --users users")]
 pub(crate) struct Args {
@@ -38,6 +40,8 @@ pub(crate) struct Args {
 enum Verb {
     /// Add a user, or replace one. The password comes from the terminal, or from the first line of standard input
     Add(AddArgs),
+    /// Set the password of a user, and keep its rights
+    Password(PasswordArgs),
     /// Remove a user
     Remove(RemoveArgs),
     /// List the users and their rights
@@ -69,7 +73,27 @@ struct AddArgs {
     #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     observe: Vec<String>,
     #[command(flatten)]
+    hashing: Hashing,
+    #[command(flatten)]
     at: Place,
+}
+
+#[derive(clap::Args, Debug)]
+struct PasswordArgs {
+    /// The user
+    name: String,
+    #[command(flatten)]
+    hashing: Hashing,
+    #[command(flatten)]
+    at: Place,
+}
+
+/// What is stored of a password.
+#[derive(clap::Args, Debug)]
+struct Hashing {
+    /// Store no verifier for Kafka's SCRAM. The password is then harder to guess from a stolen file
+    #[arg(long)]
+    no_scram: bool,
 }
 
 #[derive(clap::Args, Debug)]
@@ -89,17 +113,18 @@ struct ListArgs {
     at: Place,
 }
 
-/// Adds, removes or lists.
+/// Adds, changes, removes or lists.
 pub(crate) fn run(args: Args) -> i32 {
     match args.verb {
         Verb::Add(args) => exit_code("user add", add(&args)),
+        Verb::Password(args) => exit_code("user password", set_password(&args)),
         Verb::Remove(args) => exit_code("user remove", remove(&args)),
         Verb::List(args) => exit_code("user list", list(&args)),
     }
 }
 
 fn add(args: &AddArgs) -> Result<(), Failure> {
-    let AddArgs { name, publish, consume, manage, observe, at } = args;
+    let AddArgs { name, publish, consume, manage, observe, hashing, at } = args;
     if !is_user_name(name) {
         let name = name.escape_debug();
         return Err(Failure::Usage(format!("'{name}' can't be a user: a name is 1 to 100 of A-Z a-z 0-9 . _ -")));
@@ -115,14 +140,41 @@ fn add(args: &AddArgs) -> Result<(), Failure> {
     for (right, topics) in given {
         topics.iter().try_for_each(|topics| rights.add(right, topics)).map_err(Failure::Usage)?;
     }
-    let hash = hash(&password(name)?)?;
-    let user = User { name: name.clone(), hash, rights };
+    let password = password(name)?;
+    let user = User { name: name.clone(), hash: hash(&password)?, rights };
     let lost = lost_rights(&at.users, &user).unwrap_or_default();
-    let was_there = change(&at.users, name, Some(&user.line()))?;
+    let was_there = change(&at.users, name, |users| insert(users, user, &password, hashing))?;
     if !lost.is_empty() {
         complain("user add", format_args!("warning: {name} no longer has {lost}; name all rights that it should keep"));
     }
     tell(&at.users, name, if was_there { "changed" } else { "added" })
+}
+
+fn set_password(PasswordArgs { name, hashing, at }: &PasswordArgs) -> Result<(), Failure> {
+    check_user(&at.users, name)?;
+    let password = password(name)?;
+    let hash = hash(&password)?;
+    change(&at.users, name, |users| {
+        let rights = users.get(name).ok_or_else(|| no_user(&at.users, name))?.rights.clone();
+        insert(users, User { name: name.clone(), hash, rights }, &password, hashing)
+    })?;
+    tell(&at.users, name, "changed")
+}
+
+fn insert(users: &mut Users, user: User, password: &Secret, hashing: &Hashing) -> Result<(), Failure> {
+    if hashing.no_scram {
+        users.insert(user);
+        return Ok(());
+    }
+    // Kafka and most of its clients take the bytes as they are, without the RFC's SASLprep.
+    let password = password.expose().as_bytes();
+    users.insert_with_scram(user, [random()?, random()?], |salt, iterations| {
+        let (mut sha256, mut sha512) = ([0; 32], [0; 64]);
+        pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, iterations, salt, password, &mut sha256);
+        pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA512, iterations, salt, password, &mut sha512);
+        (sha256, sha512)
+    });
+    Ok(())
 }
 
 /// The rights that the file gives to this name, and that `user` lacks.
@@ -139,11 +191,19 @@ fn lost_rights(path: &Path, user: &User) -> Option<String> {
     Some(lost.join(" "))
 }
 
-fn remove(args: &RemoveArgs) -> Result<(), Failure> {
-    match change(&args.at.users, &args.name, None)? {
-        true => tell(&args.at.users, &args.name, "removed"),
-        false => Err(Failure::Refused(format!("{} has no user {}", args.at.users.display(), args.name.escape_debug()))),
-    }
+fn remove(RemoveArgs { name, at }: &RemoveArgs) -> Result<(), Failure> {
+    check_user(&at.users, name)?;
+    change(&at.users, name, |users| users.remove(name).map(drop).ok_or_else(|| no_user(&at.users, name)))?;
+    tell(&at.users, name, "removed")
+}
+
+/// Fails if the file or the user is missing.
+fn check_user(path: &Path, name: &str) -> Result<(), Failure> {
+    if parse(path, &read(path)?)?.get(name).is_some() { Ok(()) } else { Err(no_user(path, name)) }
+}
+
+fn no_user(path: &Path, name: &str) -> Failure {
+    Failure::Refused(format!("{} has no user {}", path.display(), name.escape_debug()))
 }
 
 fn tell(users: &Path, name: &str, what: &str) -> Result<(), Failure> {
@@ -156,11 +216,16 @@ fn list(args: &ListArgs) -> Result<(), Failure> {
     let users = parse(&args.at.users, &read(&args.at.users)?)?;
     let mut out = output();
     if args.json {
-        let users = users.iter().map(|user| json!({ "user": user.name, "rights": user.rights.show() }));
+        let users = users.iter().map(
+            |user| json!({ "user": user.name, "rights": user.rights.show(), "scram": users.has_scram(&user.name) }),
+        );
         writeln!(out, "{}", serde_json::Value::from(users.collect::<Vec<_>>()))?;
     } else {
-        let mut table = Table::new(&["user", "rights"]);
-        users.iter().for_each(|user| table.row([user.name.clone(), user.rights.show()]));
+        let mut table = Table::new(&["user", "rights", "scram"]);
+        for user in users.iter() {
+            let scram = if users.has_scram(&user.name) { "yes" } else { "no" };
+            table.row([user.name.clone(), user.rights.show(), scram.to_owned()]);
+        }
         table.print(&mut out)?;
     }
     Ok(out.flush()?)
@@ -189,11 +254,16 @@ fn password(user: &str) -> Result<Secret, Failure> {
 
 fn hash(password: &Secret) -> Result<Secret, Failure> {
     let failed = |what: String| Failure::Refused(format!("cannot hash the password: {what}"));
-    let mut random = [0; 16];
-    calls::fill_random(&mut random).map_err(|errno| failed(io::Error::from(errno).to_string()))?;
-    let salt = SaltString::encode_b64(&random).map_err(|error| failed(error.to_string()))?;
+    let salt = SaltString::encode_b64(&random()?).map_err(|error| failed(error.to_string()))?;
     let hash = Argon2::default().hash_password(password.expose().as_bytes(), &salt);
     hash.map(|hash| Secret::new(hash.to_string())).map_err(|error| failed(error.to_string()))
+}
+
+fn random() -> Result<[u8; 16], Failure> {
+    let mut random = [0; 16];
+    calls::fill_random(&mut random)
+        .map_err(|errno| Failure::Refused(format!("cannot hash the password: {}", io::Error::from(errno))))?;
+    Ok(random)
 }
 
 fn read(path: &Path) -> Result<Secret, Failure> {
@@ -205,8 +275,8 @@ fn parse(path: &Path, text: &Secret) -> Result<Users, Failure> {
     Users::parse(text.expose()).map_err(|sentence| Failure::Usage(format!("{}: {sentence}", path.display())))
 }
 
-/// Replaces the line of a user, or removes it. Returns whether the file had one.
-fn change(path: &Path, name: &str, line: Option<&Secret>) -> Result<bool, Failure> {
+/// Replaces or removes the line of a user, as `edit` leaves that user. Returns whether the file had one.
+fn change(path: &Path, name: &str, edit: impl FnOnce(&mut Users) -> Result<(), Failure>) -> Result<bool, Failure> {
     let failed = |error: io::Error| cannot("write", path, &error);
     // The broker may read the file behind a symbolic link, so that one is replaced.
     let real = path.canonicalize().unwrap_or_else(|_| path.to_owned());
@@ -217,12 +287,15 @@ fn change(path: &Path, name: &str, line: Option<&Secret>) -> Result<bool, Failur
         .map_err(|errno| failed(errno.into()))?;
     let old = match text::read_file(&real, USERS_BYTES_MAX) {
         Ok(text) => Secret::new(text),
-        Err(error) if error.kind() == ErrorKind::NotFound && line.is_some() => Secret::new(String::new()),
+        Err(error) if error.kind() == ErrorKind::NotFound => Secret::new(String::new()),
         Err(error) => return Err(cannot("read", path, &error)),
     };
-    let was_there = parse(path, &old)?.get(name).is_some();
+    let mut users = parse(path, &old)?;
+    let was_there = users.get(name).is_some();
+    edit(&mut users)?;
+    let line = users.line(name);
     let is_other = |line: &&str| line.split_whitespace().next() != Some(name);
-    let lines: Vec<&str> = old.expose().lines().filter(is_other).chain(line.map(Secret::expose)).collect();
+    let lines: Vec<&str> = old.expose().lines().filter(is_other).chain(line.as_ref().map(Secret::expose)).collect();
     let new = Secret::new(lines.iter().flat_map(|line| [*line, "\n"]).collect());
     replace(&real, parent, new.expose()).and_then(|()| directory.sync_all()).map_err(failed)?;
     Ok(was_there)

@@ -9,6 +9,7 @@
 //! 5. Sleep until something happens.
 
 use super::Disk;
+use super::advertise;
 use super::backend::{Backend, Ending};
 use super::clock::{monotonic_ns, now};
 use super::copies::Directories;
@@ -99,7 +100,6 @@ pub(super) struct Driver {
     tls_since: ConnectionId,
     /// The options of the start. They name the files that are read again at SIGHUP.
     options: ProcessOptions,
-    pub(super) advertise: Option<String>,
     /// Connections whose TLS handshake has begun, and when it must be finished, in order.
     handshakes: VecDeque<(u64, ConnectionId)>,
     /// Clients inside the process that have connected.
@@ -186,7 +186,6 @@ impl Driver {
             tls: secured.tls,
             tls_since: ConnectionId(0),
             options,
-            advertise: None,
             handshakes: VecDeque::new(),
             local,
             connector,
@@ -354,7 +353,7 @@ impl Driver {
             return;
         }
         self.next_connection += 1;
-        let reached = self.advertise.clone().or_else(|| socket.local_address());
+        let reached = self.options.advertise.clone().or_else(|| Some(socket.local_address()?.to_string()));
         let connection = Connection::new(socket, self.send_stall);
         if connection.is_handshaking() {
             self.handshakes.push_back((monotonic_ns() + HANDSHAKE_NS, id));
@@ -392,6 +391,7 @@ impl Driver {
                     continue;
                 }
                 self.backend.flush_later(id);
+                self.advertise_name(id);
                 if let Some(name) = name {
                     self.tell(Event::Identified { connection: id, name });
                 }
@@ -411,6 +411,19 @@ impl Driver {
             self.backend.receive_later(id);
         }
         self.tell_untold();
+    }
+
+    /// After a TLS handshake, replaces the IP address that the client would be told by a host name.
+    #[cold]
+    fn advertise_name(&mut self, id: ConnectionId) {
+        if self.options.advertise.is_none()
+            && let Some(certificate) = self.tls.as_ref().and_then(|tls| tls.chain.first())
+            && let Some(socket) = self.backend.connections.get_mut(&id).map(Connection::stream)
+            && let Some(local) = socket.local_address()
+            && let Some(address) = advertise::with_tls(local, socket.server_name(), certificate)
+        {
+            self.tell(Event::Reached { connection: id, address });
+        }
     }
 
     /// Wakes the broker if it asked for that. If it has more work than for one event, it asks again at once.

@@ -3,6 +3,7 @@
 //! The broker in `plimsoll_core` decides everything. This module tells it what happened and carries out its effects. It never
 //! decides about offsets, acknowledgements, order or recovery, and can't name a level of acknowledgement (a house rule checks that).
 
+mod advertise;
 mod backend;
 mod clock;
 mod copies;
@@ -35,6 +36,7 @@ use disk::Disk;
 #[cfg(feature = "inject")]
 use inject::Disk;
 
+pub(crate) use advertise::parse_advertised;
 pub(crate) use copies::address_of;
 pub(crate) use descriptors::{Shares, raise_limit};
 pub(crate) use directory::{Directory, is_free};

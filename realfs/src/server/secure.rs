@@ -16,7 +16,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The size limit of the file of users. A user takes about 150 bytes.
+/// The size limit of the file of users. A user takes about 500 bytes.
 pub(crate) const USERS_BYTES_MAX: u64 = 16 << 20;
 
 /// What the files have.
@@ -33,7 +33,7 @@ pub(super) struct Secured {
 pub(super) struct ServerTls {
     pub(super) config: Arc<ServerConfig>,
     verifier: Option<Arc<dyn ClientCertVerifier>>,
-    chain: Vec<CertificateDer<'static>>,
+    pub(super) chain: Vec<CertificateDer<'static>>,
     client_authorities: Vec<CertificateDer<'static>>,
 }
 

@@ -36,14 +36,22 @@ impl Socket {
         };
     }
 
-    /// The address that the client has connected to, as `host:port`.
-    pub(crate) fn local_address(&self) -> Option<String> {
+    /// The address that the client has connected to.
+    pub(crate) fn local_address(&self) -> Option<SocketAddr> {
         let address = match self {
             Socket::Tcp(stream) => stream.local_addr().ok()?,
             Socket::Tls(tls) => tls.socket().local_addr().ok()?,
             Socket::Unix(_) => return None,
         };
-        Some(SocketAddr::new(address.ip().to_canonical(), address.port()).to_string())
+        Some(SocketAddr::new(address.ip().to_canonical(), address.port()))
+    }
+
+    /// The host name that the client has asked for in its TLS handshake.
+    pub(crate) fn server_name(&self) -> Option<&str> {
+        match self {
+            Socket::Tls(tls) => tls.server_name(),
+            _ => None,
+        }
     }
 
     /// The TLS handshake is not finished. Nothing can be sent yet.

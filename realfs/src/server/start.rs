@@ -112,10 +112,9 @@ pub(crate) fn serve_process(mut options: ProcessOptions, reload: ReloadV2) -> Re
     options.config.directory = shown.to_string_lossy().into_owned();
     // An error here has nothing to do with the data directory or with clients: the process lacks threads or descriptors.
     let (address, log) = (options.http.clone(), options.log);
-    let (http_allowed, advertise) = (options.http_allowed.clone(), options.advertise.clone());
+    let http_allowed = options.http_allowed.clone();
     let run = || {
         let mut driver = Driver::new(options, secured, (listeners, addresses), directories, signals, reload)?;
-        driver.advertise = advertise;
         if let Some(page) = page {
             http::serve(page, &address, &http_allowed, driver.connector(), data, log)?;
         }
