@@ -37,6 +37,7 @@ mod kafka_limits;
 mod kafka_members;
 mod kafka_min_bytes;
 mod kafka_record_rules;
+mod kafka_sign_in;
 mod limits;
 mod memory;
 mod merging;

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 /// Runs a command with a text on its standard input.
-fn run_with(input: &str, args: &[&str]) -> Output {
+pub(crate) fn run_with(input: &str, args: &[&str]) -> Output {
     let mut child = Command::new(binary())
         .args(args)
         .stdin(Stdio::piped())
@@ -25,11 +25,11 @@ fn run_with(input: &str, args: &[&str]) -> Output {
     child.wait_with_output().expect("it ends")
 }
 
-fn text(path: &Path) -> &str {
+pub(crate) fn text(path: &Path) -> &str {
     path.to_str().expect("a path of text")
 }
 
-fn printed(output: &Output) -> String {
+pub(crate) fn printed(output: &Output) -> String {
     [&output.stdout[..], &output.stderr].map(String::from_utf8_lossy).concat()
 }
 
@@ -123,13 +123,13 @@ fn users_do_what_they_may_and_a_reload_changes_that_for_open_connections() {
 }
 
 /// A certificate of an authority, and what it has signed.
-struct Authority {
+pub(crate) struct Authority {
     issuer: CertifiedIssuer<'static, KeyPair>,
     dir: PathBuf,
 }
 
 impl Authority {
-    fn new(dir: &Path, name: &str) -> Authority {
+    pub(crate) fn new(dir: &Path, name: &str) -> Authority {
         let mut params = CertificateParams::new(Vec::<String>::new()).unwrap();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
@@ -138,12 +138,12 @@ impl Authority {
         Authority { issuer, dir: dir.join(name) }
     }
 
-    fn certificate(&self) -> PathBuf {
+    pub(crate) fn certificate(&self) -> PathBuf {
         self.dir.join("ca.pem")
     }
 
     /// Writes a certificate for these names, and its key.
-    fn sign(&self, certificate: &Path, key: &Path, names: &[&str]) {
+    pub(crate) fn sign(&self, certificate: &Path, key: &Path, names: &[&str]) {
         let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
         let pair = KeyPair::generate().unwrap();
         let signed = CertificateParams::new(names).unwrap().signed_by(&pair, &self.issuer).unwrap();
