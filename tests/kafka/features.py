@@ -258,8 +258,8 @@ def test_sasl_plain_over_tls() -> None:
 
     check_rights(broker, user)
     equal(connection_error(user("shop", "wrong")).name(), "_AUTHENTICATION")
-    scram = connection_error(user("shop", mechanism="SCRAM-SHA-256"))
-    assert scram.name() == "_AUTHENTICATION" and "Unsupported SASL mechanism" in scram.str() and "PLAIN" in scram.str(), scram
+    oauth = connection_error({**user("shop", mechanism="OAUTHBEARER"), "oauth_cb": lambda _: ("token", time.time() + 3600)})
+    assert oauth.name() == "_AUTHENTICATION" and "Unsupported SASL mechanism" in oauth.str() and "PLAIN" in oauth.str(), oauth
     nobody = Producer(at(broker, {"security.protocol": "SSL", "ssl.ca.location": "broker.pem", "message.timeout.ms": 1000}))
     error_of(lambda: send(nobody, "orders", [{"value": b"not signed in"}]))
     equal(broker.read("orders"), {0: "paid"})

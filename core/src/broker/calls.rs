@@ -17,7 +17,7 @@ use crate::protocol::{
     Awaited, Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Place, Refusal, Request,
     TopicView, name_of,
 };
-use crate::session::{audit_kafka_group, audit_request};
+use crate::session::{Sessions, audit_kafka_group, audit_request};
 use crate::units::Offset;
 use alloc::format;
 use alloc::sync::Arc;
@@ -28,6 +28,7 @@ use siphasher::sip128::SipHasher24;
 /// The owners that a call can concern.
 pub(super) struct Calls<'a> {
     pub(super) cx: &'a mut Context,
+    pub(super) sessions: &'a mut Sessions,
     pub(super) partitions: &'a mut Partitions,
     pub(super) catalogue: &'a mut Catalogue,
     pub(super) coordinator: &'a mut Coordinator,
@@ -35,12 +36,13 @@ pub(super) struct Calls<'a> {
 
 impl Calls<'_> {
     pub(super) fn run(self, op: &Operation, ask: &Command) -> HandlerResult {
-        let Calls { cx, partitions, catalogue, coordinator } = self;
+        let Calls { cx, sessions, partitions, catalogue, coordinator } = self;
         match ask {
             Command::Topics(names) => {
                 Ok(Outcome::told(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
             }
-            Command::Partitioned(_) | Command::Sasl { .. } => unreachable!("routing resolves it"),
+            Command::Sasl { user, step } => Ok(sessions.sasl(cx, op, user, step)),
+            Command::Partitioned(_) => unreachable!("routing resolves it"),
             Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::told(CommandResult::Done)),
             Command::Contents { topic, with_queues } => {
                 Ok(Outcome::told(CommandResult::Contents(partitions.find(topic)?.contents(cx, *with_queues))))

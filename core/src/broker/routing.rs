@@ -182,9 +182,6 @@ impl Broker {
                 Resolved::Request(request) => self.route_and_audit(op, &request),
             };
         }
-        if let Command::Sasl { user, step } = ask {
-            return Ok(self.sessions.sasl(&mut self.cx, op, user, step));
-        }
         if let Command::Ensure(topic) = ask
             && self.partitions.named(topic).is_none()
             && self.partitions.topics().named(topic).is_none()
@@ -204,8 +201,8 @@ impl Broker {
             let deadline = Some(self.cx.now().after_ms(options.wait_ms));
             return Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }));
         }
-        let Broker { cx, partitions, catalogue, coordinator, .. } = self;
-        Calls { cx, partitions, catalogue, coordinator }.run(op, ask)
+        let Broker { cx, sessions, partitions, catalogue, coordinator, .. } = self;
+        Calls { cx, sessions, partitions, catalogue, coordinator }.run(op, ask)
     }
 
     /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so

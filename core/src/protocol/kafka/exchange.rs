@@ -3,12 +3,14 @@
 use super::decode::Reader;
 use super::encode::Writer;
 use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
+use super::scram::Conversation;
 use crate::access::Right;
 use crate::budget::meter;
 use crate::error::RequestErrorV2;
 use crate::format::names;
 use crate::protocol::script::Client;
 use crate::protocol::{Call, Cluster, Command, CommandResult, Level, Place, Reply, Request, TopicView};
+use crate::scram::Algorithm;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -50,13 +52,17 @@ type Handling<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
 /// What a connection remembers.
 #[derive(Default)]
 pub(super) struct Connection {
-    pub(super) sasl: Sasl,
+    sasl: Sasl,
+    /// Until the client has signed in, its tokens come without a header, as after version 0 of SaslHandshake.
+    pub(super) has_bare_tokens: bool,
+    /// As whom it has signed in with SASL.
+    pub(super) user: Option<String>,
     /// What the client has called its library.
     pub(super) software: String,
     /// The topics that it has fetched by id.
     topics: BTreeMap<u128, Arc<str>>,
-    /// Their memory.
-    topics_bytes: usize,
+    /// The memory of `topics` and `sasl`.
+    bytes: usize,
     /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
     pub(super) refused: BTreeMap<(Place, u64), u32>,
     /// No further request is run.
@@ -64,30 +70,45 @@ pub(super) struct Connection {
 }
 
 impl Connection {
+    pub(super) fn replace_sasl(&mut self, next: Sasl) -> Sasl {
+        self.bytes = self.bytes - self.sasl.memory() + next.memory();
+        core::mem::replace(&mut self.sasl, next)
+    }
+
+    pub(super) fn signed_in(&mut self, user: &str) {
+        self.user = Some(user.into());
+        self.has_bare_tokens = false;
+    }
+
     pub(super) fn topics(&self) -> &BTreeMap<u128, Arc<str>> {
         &self.topics
     }
 
     pub(super) fn set_topics(&mut self, topics: BTreeMap<u128, Arc<str>>) {
-        self.topics_bytes = topics.values().map(|name| MAP_ENTRY_BYTES + name.len()).sum();
+        self.bytes = self.sasl.memory() + topics.values().map(|name| MAP_ENTRY_BYTES + name.len()).sum::<usize>();
         self.topics = topics;
     }
 
     /// What it keeps between requests (P13).
     pub(super) fn memory(&self) -> usize {
-        self.topics_bytes + self.refused.len() * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
+        self.bytes + self.refused.len() * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
     }
 }
 
-/// How far a client is with signing in.
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
+/// Which token of a sign-in comes next.
+#[derive(Default)]
 pub(super) enum Sasl {
     #[default]
     NotBegun,
-    /// The password comes in a request.
-    Request,
-    /// It comes next, without a header.
-    Bare,
+    Plain,
+    ScramFirst(Algorithm),
+    ScramFinal(Box<Conversation>),
+}
+
+impl Sasl {
+    fn memory(&self) -> usize {
+        if let Sasl::ScramFinal(conversation) = self { conversation.memory() } else { 0 }
+    }
 }
 
 /// A request, and its response as far as that is written.

@@ -24,6 +24,7 @@ mod requests;
 #[cfg(test)]
 mod sample;
 mod sasl;
+mod scram;
 mod unpack;
 mod wire;
 
@@ -41,7 +42,7 @@ use bytes::Bytes;
 use core::cell::{Cell, RefCell};
 use decode::Reader;
 use encode::Writer;
-use exchange::{Connection, Exchange, Sasl};
+use exchange::{Connection, Exchange};
 use requests::{API_VERSIONS, APIS, PRODUCE};
 
 /// The most bytes of a Produce, as in Kafka, and of any other request. They also count as the memory of their client (P13).
@@ -136,12 +137,13 @@ impl KafkaCodec {
             safest,
             message_bytes_max,
         };
-        if self.connection.borrow().sasl == Sasl::Bare {
-            self.connection.borrow_mut().sasl = Sasl::NotBegun;
+        if self.connection.borrow().has_bare_tokens {
             return Some(Script::new(Order::Alone, async move |client| {
-                let exchange = new_exchange(client, 0, String::new(), request, response);
-                let signed_in = sasl::sign_in(&exchange, &bytes).await;
-                finish(exchange, signed_in.ok()).await
+                let mut exchange = new_exchange(client, 0, String::new(), request, response);
+                // This form has no place for an error.
+                let token = sasl::step(&exchange, &bytes).await.and_then(Result::ok);
+                let ran = token.map(|token| exchange.response.out.extend_from_slice(token.as_bytes()));
+                finish(exchange, ran).await
             }));
         }
         // The client id is never in the flexible form.

@@ -1,7 +1,6 @@
 //! SaslAuthenticate carries the tokens of a sign-in.
 
 use crate::protocol::kafka::decode::SharedBytes;
-use crate::protocol::kafka::exchange::Sasl;
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::kafka::sasl;
 
@@ -26,14 +25,11 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: SaslAuthenticateRequest = exchange.request.read()?;
-    let state = core::mem::take(&mut exchange.connection.borrow_mut().sasl);
-    let signed_in = match state {
-        Sasl::Request => sasl::sign_in(exchange, &request.auth_bytes.0).await,
-        _ => Err(Failure::new(ILLEGAL_SASL_STATE, "send SaslHandshake first")),
-    };
+    let token = sasl::step(exchange, &request.auth_bytes.0).await?;
     exchange.response.write(&SaslAuthenticateResponse {
-        error_code: signed_in.error_code(),
-        error_message: signed_in.error_message(),
+        error_code: token.error_code(),
+        error_message: token.error_message(),
+        auth_bytes: token.as_deref().unwrap_or_default().as_bytes(),
         ..Default::default()
     });
     Some(())

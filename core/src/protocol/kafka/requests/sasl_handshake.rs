@@ -2,11 +2,17 @@
 
 use crate::protocol::kafka::exchange::Sasl;
 use crate::protocol::kafka::prelude::*;
+use crate::scram::Algorithm;
 
 pub(super) const API: Api =
     Api { key: 17, versions: 0..=1, flexible_from: None, handle: |exchange| Box::pin(handle(exchange)) };
 
-const PLAIN: &str = "PLAIN";
+/// Each with its first token.
+const MECHANISMS: [(&str, Sasl); 3] = [
+    ("PLAIN", Sasl::Plain),
+    ("SCRAM-SHA-256", Sasl::ScramFirst(Algorithm::Sha256)),
+    ("SCRAM-SHA-512", Sasl::ScramFirst(Algorithm::Sha512)),
+];
 
 request! {
     struct SaslHandshakeRequest {
@@ -23,11 +29,15 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: SaslHandshakeRequest = exchange.request.read()?;
-    let is_plain = request.mechanism == PLAIN;
-    if is_plain {
-        exchange.connection.borrow_mut().sasl = if exchange.version == 0 { Sasl::Bare } else { Sasl::Request };
-    }
-    let error_code = if is_plain { 0 } else { UNSUPPORTED_SASL_MECHANISM };
-    exchange.response.write(&SaslHandshakeResponse { error_code, mechanisms: &[PLAIN] });
+    let error_code = match MECHANISMS.into_iter().find(|(name, _)| *name == request.mechanism) {
+        Some((_, first)) => {
+            let mut connection = exchange.connection.borrow_mut();
+            connection.replace_sasl(first);
+            connection.has_bare_tokens = exchange.version == 0;
+            0
+        }
+        None => UNSUPPORTED_SASL_MECHANISM,
+    };
+    exchange.response.write(&SaslHandshakeResponse { error_code, mechanisms: &MECHANISMS.map(|(name, _)| name) });
     Some(())
 }
