@@ -15,6 +15,8 @@ EXAMPLES = HERE / "examples"
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent.parent / "target")).resolve()
 
 CONFLUENT = "2.16.2"
+# It sends its nonce twice in SCRAM.
+OLD_CONFLUENT = "2.6.0"
 FRANZ = "1.22.3"
 KAFKA = "4.4.0"
 MIRROR_MAKER = "4.3.2"
@@ -38,6 +40,11 @@ def confluent() -> Path:
         return Path(sys.executable)
     commands = ["python3 -m venv v", f"v/bin/pip install -q confluent-kafka=={CONFLUENT}"]
     return installed("confluent-kafka", CONFLUENT, None, {}, commands) / "v/bin/python"
+
+
+def old_confluent() -> Path:
+    commands = ["python3 -m venv v", f"v/bin/pip install -q --only-binary :all: confluent-kafka=={OLD_CONFLUENT}"]
+    return installed("old-confluent-kafka", OLD_CONFLUENT, None, {}, commands) / "v/bin/python"
 
 
 def franz(program: str = "group", folder: Path = HERE) -> Path:

@@ -14,8 +14,6 @@ from pathlib import Path
 import packages
 from harness import Broker, equal, plimsoll, until
 
-# The last version that sends its nonce twice.
-OLD_CONFLUENT = "2.6.0"
 MECHANISMS = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 # SASLprep would change the ², and in a name `,` and `=` would be escaped.
 PASSWORD = "correct, horse=²"
@@ -40,8 +38,7 @@ def test_scram_after_the_password_is_set_again() -> None:
 
 
 def old_librdkafka() -> None:
-    commands = ["python3 -m venv v", f"v/bin/pip install -q --only-binary :all: confluent-kafka=={OLD_CONFLUENT}"]
-    check(librdkafka(packages.installed("old-confluent-kafka", OLD_CONFLUENT, None, {}, commands) / "v/bin/python"))
+    check(librdkafka(packages.old_confluent()))
 
 
 def franz() -> None:
