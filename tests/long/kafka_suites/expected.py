@@ -27,7 +27,8 @@ def entries(outcome: str, reason: Reason, words: str, *tests: str) -> dict[str, 
 
 
 FRANZ_GO = {
-    **entries("FAIL", Reason.NOT_YET, "transactions", "TestTxnEtl"),
+    # Its producer is refused at once, and its consumers wait for ever.
+    **entries("UNFINISHED", Reason.NOT_YET, "transactions", "TestTxnEtl"),
     **entries("FAIL", Reason.NOT_YET, "fetches of compressed batches", "TestConsumeMaxDecompressBatchBytes", "TestPooling"),
     **entries(
         "SKIP", Reason.NOT_YET, "the new consumer protocol (KIP-848)",
@@ -44,6 +45,11 @@ FRANZ_GO = {
 }
 KAFKA_GO = {
     **entries("FAIL", Reason.NOT_YET, "transactions", "TestClientFindCoordinator"),
+    # It expects a whole batch beyond the limit of its fetch. The broker builds batches anew, within the limit.
+    **entries(
+        "FAIL", Reason.NOT_YET, "fetches of batches as they were produced",
+        "TestConn/read_a_batch_with_no_explicit_min_or_max_bytes",
+    ),
     **entries("FAIL", Reason.REFUSED, "ACLs", "TestClientCreateACLs", "TestClientDeleteACLs", "TestClientDescribeACLs"),
     **entries("FAIL", Reason.REFUSED, "quotas", "TestClientAlterClientQuotas"),
     **entries("FAIL", Reason.REFUSED, "leader election", "TestClientElectLeaders"),
@@ -65,6 +71,10 @@ KAFKA_GO = {
     ),
     **entries("FAIL", Reason.AS_ON_KAFKA, "the test needs segments of 200 bytes", "TestReaderReadCompactedMessage"),
     **entries("FAIL", Reason.AS_ON_KAFKA, "the test's own helper calls a nil function", *RUN_ALONE),
+    **entries(
+        "FAIL", Reason.AS_ON_KAFKA, "the test expects 12 records from a partition with 8",
+        "TestReaderConsumerGroup/consumer_group_rebalance",
+    ),
     **entries(
         "SKIP", Reason.AS_ON_KAFKA, "the test skips itself from Kafka 3 on",
         "TestClientAddOffsetsToTxn", "TestClientAddPartitionsToTxn", "TestClientInitProducerId", "TestClientTxnOffsetCommit",
