@@ -5,7 +5,6 @@ import (
 	"context"
 	"log"
 	"os"
-	"time"
 
 	"github.com/segmentio/kafka-go"
 )
@@ -24,8 +23,6 @@ func consume(ctx context.Context) {
 	for {
 		message, err := reader.FetchMessage(ctx)
 		if err == nil {
-			// Work takes time, so the reader has a backlog when the broker is killed.
-			time.Sleep(5 * time.Millisecond)
 			err = reader.CommitMessages(ctx, message)
 		}
 		if err != nil {

@@ -89,7 +89,8 @@ def produce() -> None:
 
 
 def consume(stop: threading.Event) -> list[int]:
-    consumer = KafkaConsumer("orders", **SETTINGS, group_id="billing", auto_offset_reset="earliest", enable_auto_commit=False)
+    consumer = KafkaConsumer("orders", **SETTINGS, group_id="billing", auto_offset_reset="earliest",
+                             enable_auto_commit=False)
     numbers = []
     while not stop.is_set():
         for records in consumer.poll(1000).values():
@@ -106,7 +107,8 @@ class Version2:
         self.admin = admin
 
     def create_topics(self) -> None:
-        self.admin.create_topics([NewTopic("orders", 1, 1, topic_configs={"retention.ms": "3600000"}), NewTopic("spare", 1, 1)])
+        orders = NewTopic("orders", 1, 1, topic_configs={"retention.ms": "3600000"})
+        self.admin.create_topics([orders, NewTopic("spare", 1, 1)])
         self.admin.create_partitions({"orders": NewPartitions(2)})
 
     def retention(self) -> str:
@@ -137,7 +139,8 @@ class Version3:
         self.admin.create_partitions({"orders": 2})
 
     def retention(self) -> str:
-        return self.admin.describe_configs([ConfigResource("topic", "orders")])["topic"]["orders"]["retention.ms"]["value"]
+        configs = self.admin.describe_configs([ConfigResource("topic", "orders")])
+        return configs["topic"]["orders"]["retention.ms"]["value"]
 
     def assignments(self) -> list[list[int]]:
         group = self.admin.describe_groups(["billing"])["billing"]

@@ -33,7 +33,7 @@ async function createTopics() {
   const cluster = await admin.describeCluster();
   equal(cluster.brokers.map(({ host, port }) => `${host}:${port}`), [address]);
   const retention = (value) => [{ name: "retention.ms", value }];
-  equal(await admin.createTopics({ topics: [{ topic, configEntries: retention("3600000") }, { topic: "spare" }] }), true);
+  ok(await admin.createTopics({ topics: [{ topic, configEntries: retention("3600000") }, { topic: "spare" }] }));
   equal(await admin.createTopics({ topics: [{ topic }] }), false);
   await admin.createPartitions({ topicPartitions: [{ topic, count: 2 }] });
   equal(await topics(), ["default", topic, "spare"]);

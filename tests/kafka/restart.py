@@ -15,7 +15,9 @@ from harness import Broker, committed, equal, plimsoll, string, until
 
 MEMBERS = 3
 PARTITIONS = 6
-RECORDS = 100
+# If the broker forgot the group, the first member to return would consume so few records alone. Then the others would
+# commit old offsets from their backlogs, and the commits would stay behind.
+RECORDS = 20
 ILLEGAL_GENERATION = 22
 
 
@@ -44,8 +46,8 @@ def check(command: list[str], new_generations_max: int) -> None:
         return {partition: len(broker.read(f"orders#{partition}")) for partition in range(PARTITIONS)}
 
     with open("client.log", "w") as log:
-        client = subprocess.Popen([*command, broker.address, "orders"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
-                                  stderr=log, text=True)
+        client = subprocess.Popen([*command, broker.address, "orders"], stdin=subprocess.PIPE,
+                                  stdout=subprocess.DEVNULL, stderr=log, text=True)
     # This stops the producer of a client that has one.
     print(file=client.stdin, flush=True)
     before = until("all members have partitions", lambda: assignments(broker))
@@ -61,7 +63,8 @@ def check(command: list[str], new_generations_max: int) -> None:
     publish()
     final = ends()
     until("the commits reach the end", lambda: commits() == final)
-    # A member that has lost a partition may still commit an old offset from its backlog.
+    until("all members are back", lambda: assignments(broker))
+    # Within this time each member sends a heartbeat, and any commit that it still has.
     time.sleep(4)
     until("the commits stay at the end", lambda: commits() == final, 30)
     equal(assignments(broker), before)
@@ -81,7 +84,8 @@ def assignments(broker: Broker) -> dict[str, str] | None:
 
 def generation(broker: Broker, member: str) -> int:
     """No request tells the generation of a group, so this finds the one in which a Heartbeat 0 is accepted."""
-    with socket.create_connection(("127.0.0.1", broker.port), timeout=60) as connection, connection.makefile("rb") as replies:
+    connection = socket.create_connection(("127.0.0.1", broker.port), timeout=60)
+    with connection, connection.makefile("rb") as replies:
         for candidate in range(100):
             request = struct.pack(">hhi", 12, 0, 0) + string("test") + string("orders")
             request += struct.pack(">i", candidate) + string(member)

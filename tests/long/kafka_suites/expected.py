@@ -29,7 +29,10 @@ def entries(outcome: str, reason: Reason, words: str, *tests: str) -> dict[str, 
 FRANZ_GO = {
     # Its producer is refused at once, and its consumers wait for ever.
     **entries("UNFINISHED", Reason.NOT_YET, "transactions", "TestTxnEtl"),
-    **entries("FAIL", Reason.NOT_YET, "fetches of compressed batches", "TestConsumeMaxDecompressBatchBytes", "TestPooling"),
+    **entries(
+        "FAIL", Reason.NOT_YET, "fetches of compressed batches",
+        "TestConsumeMaxDecompressBatchBytes", "TestPooling",
+    ),
     **entries(
         "SKIP", Reason.NOT_YET, "the new consumer protocol (KIP-848)",
         "Test848RegexBrokerResolves", "TestGroupETL/range/848", "TestGroupETL/sticky/848", "TestGroupSimple/848",
@@ -41,7 +44,10 @@ FRANZ_GO = {
     ),
     **entries("FAIL", Reason.REFUSED, "OAuth", "TestOAuthAuth"),
     **entries("FAIL", Reason.REFUSED, "__consumer_offsets", "TestConsumeRegex"),
-    **entries("SKIP", Reason.AS_ON_KAFKA, "the broker advertises Produce 2", "TestIssueProduceBrokerTooOldFailsRecords"),
+    **entries(
+        "SKIP", Reason.AS_ON_KAFKA, "the broker advertises Produce 2",
+        "TestIssueProduceBrokerTooOldFailsRecords",
+    ),
 }
 KAFKA_GO = {
     **entries("FAIL", Reason.NOT_YET, "transactions", "TestClientFindCoordinator"),
@@ -63,7 +69,10 @@ KAFKA_GO = {
         "TestAlterUserScramCredentials", "TestDescribeUserScramCredentials",
     ),
     # It signs in and writes at one port, and then deletes the topic at the other. Here those are two brokers.
-    **entries("FAIL", Reason.REFUSED, "without a sign-in", "TestWriter/writing_a_message_with_SASL_Plain_authentication"),
+    **entries(
+        "FAIL", Reason.REFUSED, "without a sign-in",
+        "TestWriter/writing_a_message_with_SASL_Plain_authentication",
+    ),
     # They look for the deleted topic with a request that creates it again, and expect it to be missing in the response.
     **entries(
         "FAIL", Reason.REFUSED, "delayed auto-creation",
@@ -77,7 +86,8 @@ KAFKA_GO = {
     ),
     **entries(
         "SKIP", Reason.AS_ON_KAFKA, "the test skips itself from Kafka 3 on",
-        "TestClientAddOffsetsToTxn", "TestClientAddPartitionsToTxn", "TestClientInitProducerId", "TestClientTxnOffsetCommit",
+        "TestClientAddOffsetsToTxn", "TestClientAddPartitionsToTxn", "TestClientInitProducerId",
+        "TestClientTxnOffsetCommit",
     ),
     **entries(
         "SKIP", Reason.AS_ON_KAFKA, "the test always skips itself",

@@ -71,7 +71,9 @@ KAFKA_GO_PACKAGES = [
         TestUnsupportedSASLMechanism TestWriteV2RecordBatch TestWriter
         """.split(),
     ),
-    Package("github.com/segmentio/kafka-go/compress", KAFKA_GO, ["TestCompressedMessages", "TestMixedCompressedMessages"]),
+    Package(
+        "github.com/segmentio/kafka-go/compress", KAFKA_GO, ["TestCompressedMessages", "TestMixedCompressedMessages"]
+    ),
     Package("github.com/segmentio/kafka-go/sasl", KAFKA_GO, ["TestSASL"]),
     Package("github.com/segmentio/kafka-go/topics", KAFKA_GO, ["TestListRe"]),
 ]

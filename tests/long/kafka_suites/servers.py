@@ -68,8 +68,9 @@ def claimed(ports: Ports) -> Iterator[None]:
 @contextlib.contextmanager
 def plimsoll_brokers(ports: Ports, scratch: Path) -> Iterator[list[Listener]]:
     users = str(scratch / "users")
+    rights = ["--publish=*", "--consume=*", "--manage=*"]
     for name, password in USERS.items():
-        plimsoll("user", "add", name, "--users", users, "--publish=*", "--consume=*", "--manage=*", stdin=f"{password}\n")
+        plimsoll("user", "add", name, "--users", users, *rights, stdin=f"{password}\n")
     with contextlib.ExitStack() as stack:
         listeners = []
         for port, flags in ((ports.without_users, []), (ports.with_users, ["--users", users])):
@@ -87,7 +88,8 @@ def kafka_node(ports: Ports, scratch: Path) -> Iterator[list[Listener]]:
     start = runpy.run_path(str(packages.HERE.parent / "peers/kafka"))["kafka"]
     login = "org.apache.kafka.common.security.plain.PlainLoginModule"
     settings = {
-        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,OPEN:PLAINTEXT,USERS:SASL_PLAINTEXT",
+        "listener.security.protocol.map":
+            "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,OPEN:PLAINTEXT,USERS:SASL_PLAINTEXT",
         "sasl.enabled.mechanisms": "PLAIN",
         "listener.name.users.plain.sasl.jaas.config": f'{login} required user_adminplain="{USERS["adminplain"]}";',
     }
