@@ -31,7 +31,7 @@ var (
 
 var stories = map[kmsg.Key]func(){
 	kmsg.Produce: produce, kmsg.InitProducerID: produce, kmsg.Fetch: fetch, kmsg.ListOffsets: offsets, kmsg.OffsetForLeaderEpoch: epochs,
-	kmsg.Metadata: metadata, kmsg.FindCoordinator: cluster, kmsg.DescribeCluster: cluster, kmsg.ApiVersions: cluster,
+	kmsg.Metadata: metadata, kmsg.FindCoordinator: cluster, kmsg.DescribeCluster: endpoints, kmsg.ApiVersions: cluster,
 	kmsg.DescribeACLs: cluster, kmsg.SASLHandshake: cluster, kmsg.SASLAuthenticate: cluster, kmsg.DescribeLogDirs: cluster,
 	kmsg.JoinGroup: members, kmsg.SyncGroup: members, kmsg.Heartbeat: members, kmsg.LeaveGroup: members, kmsg.DescribeGroups: members,
 	kmsg.ListGroups: members, kmsg.OffsetCommit: commits, kmsg.OffsetFetch: commits, kmsg.OffsetDelete: commits, kmsg.DeleteGroups: commits,
@@ -93,6 +93,26 @@ func produce() {
 	put("new epoch", name, 1, -1, batch(id, 1, 0, 40))
 	put("old epoch", name, 1, -1, batch(id, 0, 3, 40))
 	put("unknown producer not from 0", name, 1, -1, batch(id+1000000, 0, 5, 40))
+	// Each topic takes Kafka a while. Version 8 has added the errors of single records.
+	if key == kmsg.Produce && version >= 7 {
+		timestamps()
+	}
+}
+
+func timestamps() {
+	const hour = 3600_000
+	now, stamped, bounded := time.Now().UnixMilli(), name+"s", name+"b"
+	before, after := F{"Name": "message.timestamp.before.max.ms", "Value": "3600000"}, F{"Name": "message.timestamp.after.max.ms", "Value": "3600000"}
+	id, _ := create(stamped, F{"Name": "message.timestamp.type", "Value": "LogAppendTime"}, before)
+	put("append time", stamped, 0, -1, batch(-1, -1, -1, 10, 20))
+	ask("+append time", kmsg.Fetch, F{"Topics": []F{{"TopicID": id, "Partitions": []F{{"PartitionMaxBytes": 1000}}}}})
+	ask("+append time", kmsg.ListOffsets, in(stamped, F{"Timestamp": 15}))
+	create(bounded, before, after)
+	put("within the bounds", bounded, 0, -1, batch(-1, -1, -1, now-hour/2, now+hour/2))
+	put("too old", bounded, 0, -1, batch(-1, -1, -1, now, now-2*hour))
+	put("too new", bounded, 0, -1, batch(-1, -1, -1, now, now+2*hour))
+	put("no time", bounded, 0, -1, batch(-1, -1, -1, -1))
+	ask("+end after refusals", kmsg.ListOffsets, in(bounded, F{"Timestamp": -1}))
 }
 
 func fetch() {
@@ -110,6 +130,13 @@ func fetch() {
 	get("this epoch", name, id, F{"CurrentLeaderEpoch": epoch})
 	get("later epoch", name, id, F{"CurrentLeaderEpoch": epoch + 1})
 	ask("unknown session", kmsg.Fetch, F{"SessionID": 77, "SessionEpoch": 3})
+	wait := func(label string, minBytes, waitMillis, partition int) {
+		topics := []F{{"Topic": name, "TopicID": id, "Partitions": []F{{"Partition": partition, "PartitionMaxBytes": 1 << 20}}}}
+		ask(label, kmsg.Fetch, F{"MinBytes": minBytes, "MaxWaitMillis": waitMillis, "Topics": topics})
+	}
+	wait("enough bytes", 80, 20000, 0)
+	wait("too few bytes", 10000, 200, 0)
+	wait("too few bytes, and an error", 10000, 20000, 2)
 }
 
 func offsets() {
@@ -152,6 +179,11 @@ func metadata() {
 		ask("no topic", key, F{"Topics": []F{{"Topic": "missing"}}})
 		ask("none", key, F{"Topics": []F{}})
 	}
+	if version >= 8 {
+		for label, topic := range map[string]string{"operations": name, "operations, no topic": "missing"} {
+			ask(label, key, F{"Topics": []F{{"Topic": topic}}, "IncludeClusterAuthorizedOperations": true, "IncludeTopicAuthorizedOperations": true})
+		}
+	}
 	if version >= 12 {
 		ask("by id", key, F{"Topics": []F{{"TopicID": id}}})
 		ask("unknown id", key, F{"Topics": []F{{"TopicID": [16]byte{7}}}})
@@ -169,6 +201,13 @@ func cluster() {
 	}[key])
 }
 
+func endpoints() {
+	ask("plain", key, F{})
+	ask("operations", key, F{"IncludeClusterAuthorizedOperations": true, "IncludeFencedBrokers": true})
+	ask("controllers", key, F{"EndpointType": 2})
+	ask("unknown type", key, F{"EndpointType": 3})
+}
+
 func members() {
 	join := func(label, member string, more F) *kmsg.JoinGroupResponse {
 		request := F{"Group": name, "MemberID": member, "SessionTimeoutMillis": 60000, "RebalanceTimeoutMillis": 60000,
@@ -180,6 +219,7 @@ func members() {
 	}
 	look := func(label string) {
 		ask(label, kmsg.DescribeGroups, F{"Groups": []string{name}})
+		ask(label+", operations", kmsg.DescribeGroups, F{"Groups": []string{name}, "IncludeAuthorizedOperations": true})
 		ask(label, kmsg.ListGroups, F{})
 		ask(label+", only stable", kmsg.ListGroups, F{"StatesFilter": []string{"Stable"}})
 	}
@@ -266,6 +306,31 @@ func commits() {
 	commit("no member", name, "", -1, name, 0, 1, "")
 	forget("with members")
 	ask("with members", kmsg.DeleteGroups, F{"Groups": []string{name}})
+	if key == kmsg.OffsetDelete || key == kmsg.DeleteGroups {
+		subscriptions()
+	}
+}
+
+// Groups with one consumer, which reads only the topic of the story.
+func subscriptions() {
+	join := func(group string) *kmsg.JoinGroupResponse {
+		subscription := kmsg.ConsumerMemberMetadata{Topics: []string{name}}
+		joined := ask("", kmsg.JoinGroup, F{"Group": group, "SessionTimeoutMillis": 60000, "RebalanceTimeoutMillis": 60000, "InstanceID": "i",
+			"ProtocolType": "consumer", "Protocols": []F{{"Name": "p", "Metadata": subscription.AppendTo(nil)}}}).(*kmsg.JoinGroupResponse)
+		ask("", kmsg.SyncGroup, F{"Group": group, "MemberID": joined.MemberID, "Generation": joined.Generation, "ProtocolType": "consumer", "Protocol": "p"})
+		return joined
+	}
+	live, emptied := name+"l", name+"e"
+	member := join(live)
+	for _, topic := range []string{name, "first"} {
+		commit("", live, member.MemberID, member.Generation, topic, 0, 0, "")
+		ask("live group, "+topic, kmsg.OffsetDelete, F{"Group": live, "Topics": in(topic, F{})["Topics"]})
+	}
+	ask("+live group", kmsg.OffsetFetch, F{"Groups": []F{{"Group": live}}})
+	ask("", kmsg.LeaveGroup, F{"Group": emptied, "Members": []F{{"MemberID": join(emptied).MemberID, "InstanceID": "i"}}})
+	ask("emptied", kmsg.OffsetDelete, F{"Group": emptied, "Topics": in(name, F{})["Topics"]})
+	ask("emptied", kmsg.DeleteGroups, F{"Groups": []string{emptied}})
+	ask("emptied and deleted", kmsg.DeleteGroups, F{"Groups": []string{emptied}})
 }
 
 func topics() {
@@ -281,6 +346,11 @@ func topics() {
 	ask("no replicas", kmsg.CreateTopics, topic("missing", 1, 0))
 	ask("defaults", kmsg.CreateTopics, topic(name+"d", -1, -1))
 	ask("only checks", kmsg.CreateTopics, F{"Topics": topic("missing", 3, 1)["Topics"], "ValidateOnly": true})
+	twice := F{"Topic": name + "t", "NumPartitions": 1, "ReplicationFactor": 1}
+	ask("twice", kmsg.CreateTopics, F{"Topics": []F{twice, twice}})
+	ask("+named twice", kmsg.Metadata, F{"Topics": []F{{"Topic": name + "t"}}})
+	ask("twice", kmsg.CreatePartitions, F{"Topics": []F{{"Topic": name, "Count": 4}, {"Topic": name, "Count": 5}}})
+	ask("twice", kmsg.DeleteTopics, F{"TopicNames": []string{name, name}, "Topics": []F{{"Topic": name}, {"Topic": name}}})
 	grow := func(label, name string, count int) {
 		ask(label, kmsg.CreatePartitions, F{"Topics": []F{{"Topic": name, "Count": count}}})
 	}
@@ -320,6 +390,39 @@ func configs() {
 	set("no policy", name, "cleanup.policy", "other")
 	set("no config", name, "no.such", "1")
 	set("no topic", "missing", "retention.ms", "5000")
+	if key == kmsg.IncrementalAlterConfigs && version == newest[key] {
+		everyConfig(name + "e")
+	}
+}
+
+// Each config that the broker describes is tried with many values. One that is valid is set, read back, and deleted.
+func everyConfig(topic string) {
+	const set, remove = 0, 1
+	create(topic)
+	describe := func(label string, configs ...string) []kmsg.DescribeConfigsResponseResourceConfig {
+		request := F{"Resources": []F{{"ResourceType": "TOPIC", "ResourceName": topic, "ConfigNames": configs}}}
+		return ask(label, kmsg.DescribeConfigs, request).(*kmsg.DescribeConfigsResponse).Resources[0].Configs
+	}
+	for _, config := range describe("+defaults") {
+		alter := func(label string, operation int, value string, validateOnly bool) bool {
+			change := []F{{"Name": config.Name, "Op": operation, "Value": value}}
+			request := F{"Resources": []F{{"ResourceType": "TOPIC", "ResourceName": topic, "Configs": change}}, "ValidateOnly": validateOnly}
+			return ask(label, key, request).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode == 0
+		}
+		isSet := func() bool { return describe("", config.Name)[0].Source == kmsg.ConfigSourceDynamicTopicConfig }
+		var valid []string
+		for _, value := range []string{"2097152", "5", "0.25", "false", "zstd", "LogAppendTime", "compact", "0:1", "-1", "-2", "0", "3000000000", "true", ""} {
+			if alter(fmt.Sprintf("check %s=%s", config.Name, value), set, value, true) {
+				valid = append(valid, value)
+			}
+		}
+		alter("set "+config.Name, set, valid[0], false)
+		until(isSet)
+		describe("+set "+config.Name, config.Name)
+		alter("delete "+config.Name, remove, "", false)
+		until(func() bool { return !isSet() })
+	}
+	describe("+defaults again")
 }
 
 func in(topic string, partition F) F {
@@ -327,8 +430,8 @@ func in(topic string, partition F) F {
 }
 
 // Makes a topic with two partitions. Returns its id and its leader epoch.
-func create(topic string) ([16]byte, int32) {
-	ask("", kmsg.CreateTopics, F{"Topics": []F{{"Topic": topic, "NumPartitions": 2, "ReplicationFactor": 1}}})
+func create(topic string, configs ...F) ([16]byte, int32) {
+	ask("", kmsg.CreateTopics, F{"Topics": []F{{"Topic": topic, "NumPartitions": 2, "ReplicationFactor": 1, "Configs": configs}}})
 	return await(topic)
 }
 
@@ -391,7 +494,11 @@ func records(batches []byte) (found []F) {
 			var record kmsg.Record
 			length, prefix := binary.Varint(rest)
 			must(record.ReadFrom(rest[:prefix+int(length)]))
-			found = append(found, F{"Offset": all.FirstOffset + int64(record.OffsetDelta), "Time": all.FirstTimestamp + record.TimestampDelta64,
+			time, isAppendTime := all.FirstTimestamp+record.TimestampDelta64, all.Attributes&8 != 0
+			if isAppendTime {
+				time = all.MaxTimestamp
+			}
+			found = append(found, F{"Offset": all.FirstOffset + int64(record.OffsetDelta), "Time": time, "IsAppendTime": isAppendTime,
 				"Key": record.Key, "Value": record.Value, "Headers": record.Headers})
 			rest = rest[prefix+int(length):]
 		}
@@ -408,11 +515,13 @@ func ask(label string, which kmsg.Key, fields F) kmsg.Response {
 	if which == key && label != "" {
 		request.SetVersion(version)
 	}
+	began := time.Now()
 	response := exchange(os.Args[2], request)
 	if label != "" && (which == key || label[0] == '+') {
 		line := F{"request": which.Name(), "case": fmt.Sprintf("%s %d: %s", key.Name(), version, label), "name": name, "answer": response}
 		if fetched, ok := response.(*kmsg.FetchResponse); ok && len(fetched.Topics) > 0 {
 			line["records"] = records(fetched.Topics[0].Partitions[0].RecordBatches)
+			line["waited"] = time.Since(began).Milliseconds() >= int64(request.(*kmsg.FetchRequest).MaxWaitMillis)*9/10
 		}
 		must(json.NewEncoder(os.Stdout).Encode(line))
 	}

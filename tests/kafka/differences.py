@@ -12,6 +12,8 @@ OWN = {"ErrorMessage", "ErrorRecords", "Port", "ClusterID", "Dir", "Size", "Reco
        "SupportedFeatures", "FinalizedFeatures", "FinalizedFeaturesEpoch"}
 # Here it only counts whether there is a value.
 IDS = {"TopicID", "MemberID", "LeaderID", "ProducerID", "LeaderEpoch"}
+# The stories have small times. A larger one is from the clock of a broker.
+TIMES, CLOCK_MS_MIN = {"Time", "Timestamp", "LogAppendTime"}, 10**12
 
 # A pattern for the whole line of a difference, and why it is accepted.
 KNOWN = [
@@ -20,13 +22,9 @@ KNOWN = [
     (r".*: repeat: Produce .*\.LogAppendTime: .*, Plimsoll -1", "a repeated batch is answered without a time, as the first one is"),
     (r".*: end of a later epoch: .*: Kafka (-1|none), .*", "a later leader epoch ends at the end of the log"),
     (r".*: member of no group: OffsetCommit .*: Kafka 22, Plimsoll 25", "a member of an unknown group is unknown, not of an old generation"),
-    (r".*: completing: DescribeGroups .*\.Protocol(Metadata)?: Kafka \"\", .*", "a group's protocol is told before the group is stable"),
-    (r".*: empty(, only stable)?: (Describe|List)Groups .*, Plimsoll (absent|\"\"|\"Dead\")", "a group without members and commits is gone"),
+    (r".*: completing(, operations)?: DescribeGroups .*\.Protocol(Metadata)?: Kafka \"\", .*", "a group's protocol is told before the group is stable"),
     (r"SASLHandshake .*: Kafka 34, Plimsoll 0", "every port takes SASL"),
-    (r".*: CreateTopics \.Topics\.0\.Configs\..*", "a topic has fewer configs"),
     (r"(CreateTopics 7: only checks|DeleteTopics 6: plain): .*\.TopicID: .*, Plimsoll none", "a topic that does not exist has no id"),
-    (r".*: DescribeConfigs .*\.ConfigSynonyms\..*: Kafka absent, .*", "a config is its own synonym, also if nobody asks"),
-    (r".*: DescribeConfigs .*\.ConfigType: .*, Plimsoll \"UNKNOWN\"", "configs have no types"),
 ]
 
 
@@ -53,7 +51,7 @@ def answers(output: str) -> dict[str, dict[str, str]]:
         if line["request"] == "ListGroups":
             answer["Groups"] = [group for group in answer["Groups"] or [] if group["Group"] == line["name"]]
         assert case not in found, f"two answers are called {case}"
-        found[case] = dict(fields("", {**answer, "Records": line.get("records")}))
+        found[case] = dict(fields("", {**answer, "Records": line.get("records"), "Waited": line.get("waited")}))
     return found
 
 
@@ -61,12 +59,16 @@ def fields(path: str, value: Any) -> Iterator[tuple[str, str]]:
     name = path.rpartition(".")[2]
     if name in IDS:
         yield path, "none" if value in ("", -1, [0] * 16) else "some"
+    elif name in TIMES and value >= CLOCK_MS_MIN:
+        yield path, "now"
+    elif name == "Configs":
+        yield from fields(f"{path}ByName", {config["Name"]: config for config in value or []})
     elif isinstance(value, dict):
         for key in sorted(value.keys() - OWN):
             yield from fields(f"{path}.{key}", value[key])
     elif isinstance(value, list):
         # No order is promised for these.
-        for key in ("Partition", "Name", "Key" if name == "Coordinators" else ""):
+        for key in ("Partition", "Key" if name == "Coordinators" else ""):
             if all(isinstance(item, dict) and key in item for item in value):
                 value = sorted(value, key=lambda item, key=key: item[key])
         for index, item in enumerate(value):
