@@ -29,7 +29,9 @@ pub(crate) struct Origin {
 impl Origin {
     pub(super) fn lineage(&self, cx: &Context) -> u64 {
         let last_break = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break()).unwrap_or_default();
-        let parts = [&last_break[..], &self.set[..], self.primary.as_bytes(), self.next_repair.as_bytes()];
+        let number = last_break.number.to_be_bytes();
+        let parts =
+            [&last_break.id[..], &number[..], &self.set[..], self.primary.as_bytes(), self.next_repair.as_bytes()];
         SipHasher24::new().hash(&parts.concat())
     }
 }

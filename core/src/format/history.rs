@@ -108,10 +108,10 @@ impl History {
         self.epochs.last_mut().expect("a history has an epoch")
     }
 
-    /// The id of the last epoch at which a restore or a repair may have lost messages, or before which nothing is known.
-    pub(crate) fn last_break(&self) -> Option<LogId> {
+    /// The last epoch at which a restore or a repair may have lost messages, or before which nothing is known.
+    pub(crate) fn last_break(&self) -> Option<Epoch> {
         let is_break = |epoch: &&Epoch| epoch.number == 0 || epoch.is_repair || epoch.broken_run == RESTORED;
-        self.epochs.iter().rfind(is_break).map(|epoch| epoch.id)
+        self.epochs.iter().rfind(is_break).copied()
     }
 
     /// Begins the epoch of a repair. `logs`: those that it has changed, as for [`History::begin_epoch`].

@@ -1,7 +1,7 @@
 //! A static member with a long session, which joins before the faults and is heard of again after them. Restarts must
 //! have kept its generation, and a restore or a takeover must have ended it (P23).
 
-use super::state::{Flow, MILLIS, World, fail};
+use super::state::{Expected, Flow, MILLIS, Resident, World, fail};
 use crate::feature::{Feature, Hazard};
 use crate::kafka::codes::{COORDINATOR_LOAD_IN_PROGRESS, FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID};
 use crate::kafka::wire::Parts;
@@ -9,20 +9,6 @@ use serde_json::{Value, json};
 
 const SESSION_MS: u64 = 30 * 60_000;
 const ASSIGNMENT: &str = "its share";
-
-pub(super) struct Resident {
-    /// A request with its id and its generation.
-    request: Value,
-    joined_ns: u64,
-    expected: Expected,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Expected {
-    Member,
-    Unknown,
-    Either,
-}
 
 impl World {
     pub(super) fn resident_joins(&mut self) -> Flow {

@@ -2,7 +2,6 @@
 
 use super::havoc::Extent;
 use super::plan::{Plan, Preset};
-use super::resident::Resident;
 use crate::check::survival::{Dropped, Survival};
 use crate::clients::{self, client::Client};
 use crate::dice::Dice;
@@ -126,6 +125,22 @@ pub(super) enum Order {
     OldestFirst,
     NewestFirst,
     Shuffled(Seeded),
+}
+
+/// See `resident.rs`.
+pub(super) struct Resident {
+    /// A request with its id and its generation.
+    pub(super) request: serde_json::Value,
+    pub(super) joined_ns: u64,
+    pub(super) expected: Expected,
+}
+
+/// What the broker must take the resident for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Expected {
+    Member,
+    Unknown,
+    Either,
 }
 
 pub(super) struct Backup {

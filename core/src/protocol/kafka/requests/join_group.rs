@@ -88,6 +88,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<CommandResult> {
+    if request.group_id.is_empty() {
+        return Err(Failure::new(INVALID_GROUP_ID, ""));
+    }
     // A join without protocols fails in any case, so it gets the error that Kafka would find first.
     let is_short_for_kafka = request.protocols.is_empty() && request.session_timeout_ms < KAFKA_SESSION_MS_MIN;
     if is_short_for_kafka || !SESSION_MS.contains(&request.session_timeout_ms) {
