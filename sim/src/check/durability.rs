@@ -96,7 +96,7 @@ fn verify(
 /// The promise that is broken if a cell has a wrong value.
 pub(super) fn promise_of(cell: Cell) -> &'static str {
     match cell {
-        Cell::Exists | Cell::Partitions | Cell::Setting | Cell::QueueSetting(_) => "P3",
+        Cell::Exists | Cell::Partitions | Cell::Setting | Cell::KafkaConfig | Cell::QueueSetting(_) => "P3",
         Cell::Committed(_) | Cell::Subscribed(_) => "P5",
         Cell::QueueExists(_) | Cell::Done(..) | Cell::AllDone(_) => "P15",
     }
@@ -116,6 +116,7 @@ pub(super) fn stored_value(history: &History, number: usize, cell: Cell, disk: &
         Cell::Exists => of_topic().map(|_| YES),
         Cell::Partitions => of_topic().map(|toml| toml.settings.get(Setting::Partitions).unwrap_or(1) as i64),
         Cell::Setting => of_topic().and_then(|toml| toml.settings.get(Setting::DedupTexts)).map(|value| value as i64),
+        Cell::KafkaConfig => of_topic().and_then(|_| image::kafka_config(&log.dir(), "flush.ms", disk)),
         Cell::Committed(group @ Group::Ordered) => {
             stored::committed(Layer::Platter, &log.folder(), group.name(), disk).map(|offset| offset as i64)
         }

@@ -68,7 +68,9 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
                 !history.is_live(*log) || has_cause_in_log(history, disks, sent, *log, op, refusal)
             }
             Operation::Topic(_, TopicOp::Delete) => *refusal == Refusal::NoTopic,
-            Operation::Topic(topic, TopicOp::Alter { .. }) if *refusal == Refusal::NoTopic => {
+            Operation::Topic(topic, TopicOp::Alter { .. } | TopicOp::SetKafkaConfig { .. })
+                if *refusal == Refusal::NoTopic =>
+            {
                 history.topics[*topic].logs.first().is_none_or(|log| !history.is_live(*log))
             }
             Operation::Topic(..) => *refusal == Refusal::OverCapacity && config.total_capacity_bytes > 0,

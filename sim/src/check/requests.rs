@@ -145,6 +145,7 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
                 match op {
                     TopicOp::Grow { partitions } if index == 0 => write(*log, Cell::Partitions, partitions as i64),
                     TopicOp::Alter { value } if index == 0 => write(*log, Cell::Setting, value),
+                    TopicOp::SetKafkaConfig { value } if index == 0 => write(*log, Cell::KafkaConfig, value),
                     _ => {}
                 }
             }
@@ -192,7 +193,7 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
                 _ => {}
             }
         }
-        Operation::Topic(_, TopicOp::Alter { .. }) => {}
+        Operation::Topic(_, TopicOp::Alter { .. } | TopicOp::SetKafkaConfig { .. }) => {}
         Operation::Topic(topic, op) => history.topics[*topic].unfinished = Some(*op),
         Operation::Member(_, MemberOp::Join { .. } | MemberOp::Leave) => history.sole_member = None,
         Operation::Member(leader, MemberOp::Sync { plan }) => {

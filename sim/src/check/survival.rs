@@ -191,6 +191,7 @@ impl Start<'_> {
         if self.history.logs[log].index == 0 {
             self.cell(log, Cell::Partitions)?;
             self.cell(log, Cell::Setting)?;
+            self.cell(log, Cell::KafkaConfig)?;
         }
         for group in Group::ALL {
             self.cell(log, Cell::Committed(group))?;

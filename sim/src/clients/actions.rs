@@ -51,6 +51,7 @@ pub(crate) const ACTIONS: &[Action] = &[
     action("alter a topic", 4, None, &[Line], |actor| actor.alter()),
     action("grow a topic", 6, Some(Feature::Partitions), &[Line, Kafka], |actor| actor.grow()),
     action("delete a topic", 8, Some(Feature::Deletion), ANY, |actor| actor.change_topic(|_| Some(TopicOp::Delete))),
+    action("set a config", 6, None, &[Kafka], |actor| actor.set_kafka_config()),
 ];
 
 /// A client that is about to act.
@@ -109,6 +110,11 @@ impl Actor<'_> {
     fn alter(&mut self) -> Option<Call> {
         let value = 100_000 + self.history.tick() as i64;
         self.change_topic(|_| Some(TopicOp::Alter { value }))
+    }
+
+    fn set_kafka_config(&mut self) -> Option<Call> {
+        let value = 100_000 + self.history.tick() as i64;
+        self.change_topic(|_| Some(TopicOp::SetKafkaConfig { value }))
     }
 
     fn grow(&mut self) -> Option<Call> {

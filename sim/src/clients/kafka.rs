@@ -78,6 +78,11 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
         Operation::Topic(topic, TopicOp::Grow { partitions }) => {
             ("CreatePartitions", json!({"topics": [{"name": history.topics[*topic].name, "count": partitions}]}))
         }
+        Operation::Topic(topic, TopicOp::SetKafkaConfig { value }) => {
+            let configs = json!([{"config": "flush.ms", "value": value.to_string()}]);
+            let resource = json!({"kind": 2, "name": history.topics[*topic].name, "configs": configs});
+            ("IncrementalAlterConfigs", json!({"resources": [resource]}))
+        }
         Operation::Topic(topic, TopicOp::Delete) => {
             let name = &history.topics[*topic].name;
             ("DeleteTopics", json!({"topics": [{"name": name}], "names": [name]}))
@@ -169,7 +174,9 @@ fn assignment(logs: &[usize], history: &History) -> Value {
 
 fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
     let operations = &sent.call.operations;
-    let wholes = [reply].into_iter().chain(["topics", "groups", "members"].into_iter().flat_map(|it| reply.list(it)));
+    let wholes = [reply]
+        .into_iter()
+        .chain(["topics", "groups", "members", "resources"].into_iter().flat_map(|it| reply.list(it)));
     if let Some(error) = wholes.map(|part| part.int("error")).find(|error| *error != 0) {
         // The client is to repeat a deletion that has met a commit. A part of it is done.
         if matches!(operations[0], Operation::Unsubscribe(_)) && error == COORDINATOR_LOAD_IN_PROGRESS {

@@ -186,6 +186,7 @@ fn on_topic(topic: &str, plan: TopicPlan, op: TopicOp) -> String {
         }
         TopicOp::Grow { partitions } => format!("ALTER @{topic} partitions={partitions}"),
         TopicOp::Alter { value } => format!("ALTER @{topic} dedup-texts={value}"),
+        TopicOp::SetKafkaConfig { .. } => unreachable!("only Kafka has it"),
         TopicOp::Delete => format!("DELETE @{topic}"),
     }
 }

@@ -224,6 +224,7 @@ pub(crate) enum TopicOp {
     Create,
     Grow { partitions: usize },
     Alter { value: i64 },
+    SetKafkaConfig { value: i64 },
     Delete,
 }
 

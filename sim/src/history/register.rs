@@ -16,6 +16,8 @@ pub(crate) enum Cell {
     Partitions,
     /// One setting of the topic stands for all.
     Setting,
+    /// And one of Kafka's configs for all that are no settings.
+    KafkaConfig,
     Committed(Group),
     /// Retention waits for this Kafka group in every partition. It is not stored as such.
     Subscribed(Group),

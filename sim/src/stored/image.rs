@@ -70,3 +70,10 @@ pub(crate) fn has_offset(layer: Layer, folder: &str, id: LogId, offset: u64, dis
 pub(crate) fn settings(dir: &str, disk: &SimDisk) -> Option<TopicToml> {
     parse_toml(disk.forced_file(&layout::log_toml(dir), 0, 8192)?)
 }
+
+/// The number that one of Kafka's configs has in the directory of a topic.
+pub(crate) fn kafka_config(dir: &str, name: &str, disk: &SimDisk) -> Option<i64> {
+    let file = String::from_utf8(disk.forced_file(&layout::log_toml(dir), 0, 8192)?).ok()?;
+    let key = format!("kafka_configs.{name:?} = ");
+    file.lines().find_map(|line| line.strip_prefix(&key))?.trim_matches('"').parse().ok()
+}
