@@ -58,7 +58,9 @@ def main() -> None:
     equal(consumer.end_offsets([FIRST]), {FIRST: 10})
     equal(consumer.offsets_for_times({FIRST: 1})[FIRST].offset, 3)
     consumer.close()
-    assert "orders" in str(admin.describe_log_dirs())
+    # Version 2 knows only DescribeLogDirs 0, which Kafka 4 does not offer either.
+    if isinstance(calls, Version3):
+        assert "orders" in str(admin.describe_log_dirs())
     admin.delete_topics(["spare"])
     assert "spare" not in admin.list_topics()
     admin.close()
