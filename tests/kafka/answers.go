@@ -397,14 +397,14 @@ func configs() {
 
 // Each config that the broker describes is tried with many values. One that is valid is set, read back, and deleted.
 func everyConfig(topic string) {
-	const set, remove = 0, 1
+	const set, remove = "SET", "DELETE"
 	create(topic)
 	describe := func(label string, configs ...string) []kmsg.DescribeConfigsResponseResourceConfig {
 		request := F{"Resources": []F{{"ResourceType": "TOPIC", "ResourceName": topic, "ConfigNames": configs}}}
 		return ask(label, kmsg.DescribeConfigs, request).(*kmsg.DescribeConfigsResponse).Resources[0].Configs
 	}
 	for _, config := range describe("+defaults") {
-		alter := func(label string, operation int, value string, validateOnly bool) bool {
+		alter := func(label string, operation, value string, validateOnly bool) bool {
 			change := []F{{"Name": config.Name, "Op": operation, "Value": value}}
 			request := F{"Resources": []F{{"ResourceType": "TOPIC", "ResourceName": topic, "Configs": change}}, "ValidateOnly": validateOnly}
 			return ask(label, key, request).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode == 0
