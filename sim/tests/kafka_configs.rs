@@ -242,6 +242,7 @@ fn changes_that_overlap_build_on_each_other() {
     k.h.send(growing, b"ALTER @t partitions=3\n");
     k.h.send(late, &altering("t", "flush.ms=1"));
     k.h.release();
+    k.h.run();
     assert_eq!(clients.map(|client| errors(&k.responses(client)[0])[0]), [0, INVALID_CONFIG, 0]);
     assert_eq!(k.h.replies(growing), "ALTERED t\n");
     assert_eq!(own(&mut k), "flush.ms=1 leader.replication.throttled.replicas=0:1,0:2 min.compaction.lag.ms=9");

@@ -68,6 +68,7 @@ fn the_append_time_is_that_after_a_wait_and_outlasts_compaction() {
     k.h.send(k.client, &produce(T, &records::batch(ANYBODY, &[record("a", Some(&long))])));
     k.h.advance_ms(100);
     k.h.release();
+    k.h.run();
     assert_eq!(only_partition(&k.responses(k.client)[0]).int("time"), begin + 100);
     k.h.advance_ms(60_000);
     assert_eq!(times(&mut k), [begin, begin + 100]);
