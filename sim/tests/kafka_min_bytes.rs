@@ -51,8 +51,8 @@ fn a_fetch_returns_when_its_partitions_have_enough_bytes_together() {
     assert_eq!(fetched(&mut k, consumer), Some(4));
 
     let metrics = k.line("METRICS");
-    let delivered = metrics.split(" | ").filter(|line| line.contains("_delivered_messages_total{topic=\"t"));
-    let delivered: u64 = delivered.map(|line| line.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum();
+    let delivered = metrics.split(' ').filter_map(|field| field.strip_prefix("delivered_messages_total="));
+    let delivered: u64 = delivered.map(|count| count.parse::<u64>().unwrap()).sum();
     assert_eq!(delivered, 4, "each record counts once: {metrics}");
 
     let later = fetch(&mut k, 3900, PLENTY, PLENTY);

@@ -25,6 +25,10 @@ KNOWN = [
     (r".*: completing(, operations)?: DescribeGroups .*\.Protocol(Metadata)?: Kafka \"\", .*", "a group's protocol is told before the group is stable"),
     (r"SASLHandshake .*: Kafka 34, Plimsoll 0", "every port takes SASL"),
     (r"(CreateTopics 7: only checks|DeleteTopics 6: plain): .*\.TopicID: .*, Plimsoll none", "a topic that does not exist has no id"),
+    (r"(?!.*\+set).*ByName\.(max\.message\.bytes|message\.timestamp\.after\.max\.ms|segment\.ms)\.Value: .*", "three configs have other defaults"),
+    (r"(?!.*\+set).*ByName\.(min\.insync\.replicas|retention\.ms)\.Source: .*, Plimsoll (5|\"DEFAULT_CONFIG\")",
+     "this Kafka has two defaults from configs of its broker"),
+    (r".*: check remote\.storage\.enable=true: .*: Kafka 40, Plimsoll 0", "a topic from a Kafka with tiered storage is accepted"),
 ]
 
 
