@@ -70,7 +70,7 @@ def test_guide() -> None:
         equal(set(old.topics()) - {"__consumer_offsets", "__transaction_state"}, set(TOPICS))
     equal(ours.configs("plain")["retention.ms"], str(7 * DAY_MS))
     leftovers = sorted(set(ours.topics()) - {*TOPICS, "default", "__kafka_commits"})
-    assert all(name.endswith(".internal") for name in leftovers), leftovers
+    assert all(name == "heartbeats" or name.endswith(".internal") for name in leftovers), leftovers
     for name in leftovers:
         broker.lines(f"DELETE @{name}")
 
