@@ -14,6 +14,7 @@ from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, OffsetAndMetad
 from kafka.admin import ConfigResource, NewPartitions, NewTopic
 from tour import WRONG_PASSWORD
 
+IS_VERSION_2 = kafka.__version__.startswith("2.")
 SETTINGS = {"bootstrap_servers": sys.argv[1]}
 if sys.argv[2:]:
     SETTINGS.update(security_protocol="SASL_PLAINTEXT", sasl_mechanism=sys.argv[2], sasl_plain_username=sys.argv[3],
@@ -23,7 +24,7 @@ FIRST, SECOND = TopicPartition("orders", 0), TopicPartition("orders", 1)
 
 def main() -> None:
     admin = connect()
-    calls = Version2(admin) if kafka.__version__.startswith("2.") else Version3(admin)
+    calls = Version2(admin) if IS_VERSION_2 else Version3(admin)
     cluster = admin.describe_cluster()
     equal([f"{broker['host']}:{broker['port']}" for broker in cluster["brokers"]], [sys.argv[1]])
     equal(cluster["controller_id"], 1)
@@ -59,7 +60,7 @@ def main() -> None:
     equal(consumer.offsets_for_times({FIRST: 1})[FIRST].offset, 3)
     consumer.close()
     # Version 2 knows only DescribeLogDirs 0, which Kafka 4 does not offer either.
-    if isinstance(calls, Version3):
+    if not IS_VERSION_2:
         assert "orders" in str(admin.describe_log_dirs())
     admin.delete_topics(["spare"])
     assert "spare" not in admin.list_topics()
@@ -74,7 +75,11 @@ def connect() -> KafkaAdminClient:
         return KafkaAdminClient(**SETTINGS)
     except errors.KafkaError as error:
         messages = [repr(error), *(record.getMessage() for record in log.buffer)]
-        if any(errors.SaslAuthenticationFailedError.__name__ in message for message in messages):
+        signs = [errors.SaslAuthenticationFailedError.__name__]
+        if not IS_VERSION_2:
+            # Version 3 drops a response if it reads the end of the connection along with it.
+            signs.append("socket disconnected")
+        if any(sign in message for sign in signs for message in messages):
             sys.exit(WRONG_PASSWORD)
         raise
 
