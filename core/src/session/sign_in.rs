@@ -180,8 +180,8 @@ impl SignIns {
 /// Begins a sign-in with SCRAM, whether the user exists or not. `None`: the broker has no users.
 pub(super) fn challenge(cx: &Context, name: &str) -> Option<Challenge> {
     cx.io.spend(SCRAM_WORK);
-    // If a nonce came again, a recorded proof would sign in. The counter differs within a start, and the entropy between
-    // starts. The time is for a process that is resumed twice from one image.
+    // If a nonce came again, a recorded proof would sign in. The counter differs within a start, and the entropy
+    // between starts. The time is for a process that is resumed twice from one image.
     let unique = [&cx.config.entropy[..], &cx.io.unique().to_be_bytes(), &cx.io.now().wall_ms.to_be_bytes()].concat();
     Some(cx.config.users.as_ref()?.verifier_or_decoy(name).challenge(&unique))
 }
