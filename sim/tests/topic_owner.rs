@@ -15,6 +15,7 @@ use plimsoll_core::settings::{Setting, Settings};
 use plimsoll_sim::copies::Machine;
 use plimsoll_sim::disk::{self, POSIX, Seeded, SimDisk, Vandal};
 use plimsoll_sim::harness::{Harness, NaiveDisk};
+use std::cell::Cell;
 
 const DIRS: [&str; 3] = ["topics/t", "topics/t%231", "topics/t%232"];
 const FIRST_TOML: &str = "topics/t/topic.toml";
@@ -416,13 +417,17 @@ fn a_queue_that_one_partition_has_deleted_does_not_come_back() {
 
 #[test]
 fn an_interrupted_deletion_of_a_queue_runs_no_finished_job() {
-    for dir in &DIRS[1..] {
-        let mut k = with_finished_jobs();
-        let queue = format!("{}/q", layout::queues(dir));
-        k.h.stop_before(move |effect, _| matches!(effect, Effect::Rename { from, .. } if *from == queue));
+    // The partitions delete it in any order.
+    for deleted in 1..3 {
+        let (mut k, renames) = (with_finished_jobs(), Cell::new(0));
+        k.h.stop_before(move |effect, _| {
+            let deletes = matches!(effect, Effect::Rename { from, .. } if from.ends_with("/queues/q"));
+            deletes && renames.replace(renames.get() + 1) >= deleted
+        });
         assert!(!k.line("ENABLE partitions\nDELETE @t q").contains("DELETED"));
         let mut k = Kafka::on(without(&k.h.disk, "nothing"), plain());
-        k.expect("ENABLE partitions\nRESERVE @t q 9 0 1000\nQUEUES @t#0\nQUEUES @t#2", "…END 0 | END 0 | QUEUE …END 1");
+        k.expect("ENABLE partitions\nRESERVE @t q 9 0 1000", "ENABLED partitions | END 0");
+        assert_eq!((0..3).filter(|index| k.line(&format!("QUEUES @t#{index}")) == "END 0").count(), deleted);
         k.expect("ENABLE partitions\nDELETE @t q\nQUEUES @t", "…DELETED t q | END 0");
         k.expect("ENABLE partitions\nFAILED @t q 0 9", "…ERR NO_GROUP topic t has no work queue q");
     }
