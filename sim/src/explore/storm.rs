@@ -68,8 +68,8 @@ impl World {
         self.tend_topics()?;
         if !self.dice.percent("in a hurry", 20) {
             self.recover_fully()?;
+            self.resident_joins()?;
         }
-        self.resident_joins()?;
         for number in 1..=self.plan.actions {
             self.dice.scope = format!("action {number}");
             let mut names = vec![("none", if self.plan.actions < 50 { 200 } else { 2000 })];
