@@ -35,26 +35,26 @@ pub(super) struct Calls<'a> {
 }
 
 impl Calls<'_> {
-    pub(super) fn run(self, op: &Operation, ask: &Command) -> HandlerResult {
+    pub(super) fn run(self, op: &Operation, command: &Command) -> HandlerResult {
         let Calls { cx, sessions, partitions, catalogue, coordinator } = self;
-        match ask {
+        match command {
             Command::Topics(names) => {
-                Ok(Outcome::told(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
+                Ok(Outcome::from_result(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
             }
             Command::Sasl { user, step } => Ok(sessions.sasl(cx, op, user, step)),
             Command::Partitioned(_) => unreachable!("routing resolves it"),
-            Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::told(CommandResult::Done)),
+            Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::from_result(CommandResult::Done)),
             Command::Contents { topic, with_queues } => {
-                Ok(Outcome::told(CommandResult::Contents(partitions.find(topic)?.contents(cx, *with_queues))))
+                Ok(Outcome::from_result(CommandResult::Contents(partitions.find(topic)?.contents(cx, *with_queues))))
             }
             Command::Producer => {
                 let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
-                Ok(Outcome::told(CommandResult::Producer(random as u64)))
+                Ok(Outcome::from_result(CommandResult::Producer(random as u64)))
             }
-            Command::May(..) => Ok(Outcome::told(CommandResult::Done)),
+            Command::May(..) => Ok(Outcome::from_result(CommandResult::Done)),
             Command::Rights(name) => {
                 let may = |right| cx.allows(&op.caller, right, name);
-                Ok(Outcome::told(CommandResult::Rights(GrantedRights {
+                Ok(Outcome::from_result(CommandResult::Rights(GrantedRights {
                     publish: may(Right::Publish),
                     consume: may(Right::Consume),
                     manage: may(Right::Manage),
@@ -68,9 +68,9 @@ impl Calls<'_> {
                 published.or_else(|why| not_published(cx, partitions, id, why))
             }
             Command::Topic(topic, command) => catalogue.run(cx, partitions, op, topic, command),
-            Command::ProduceRules(topic) => {
-                Ok(Outcome::told(CommandResult::ProduceRules(partitions.topic(topic).map(Partition::produce_rules))))
-            }
+            Command::ProduceRules(topic) => Ok(Outcome::from_result(CommandResult::ProduceRules(
+                partitions.topic(topic).map(Partition::produce_rules),
+            ))),
             Command::Append(place, batch, options) => {
                 cx.can_reach(batch.level)?;
                 let partition = partitions.at(place)?;
@@ -79,12 +79,12 @@ impl Calls<'_> {
             }
             Command::Slice { place, expected, offset, bytes_max } => {
                 match outdated(cx, partitions, place, *expected)? {
-                    Some(refusal) => Ok(Outcome::told(CommandResult::Refused(refusal))),
+                    Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
                     None => partitions.at(place)?.slice(cx, op, Offset(*offset), *bytes_max),
                 }
             }
             Command::Locate { place, expected, query } => match outdated(cx, partitions, place, *expected)? {
-                Some(refusal) => Ok(Outcome::told(CommandResult::Refused(refusal))),
+                Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
                 None => partitions.at(place)?.seek_offset(cx, op, *query),
             },
             Command::Await { places, wait_ms } => {
@@ -98,7 +98,7 @@ impl Calls<'_> {
                     }
                 }
                 if !ready.is_empty() {
-                    return Ok(Outcome::told(CommandResult::Ready(ready)));
+                    return Ok(Outcome::from_result(CommandResult::Ready(ready)));
                 }
                 // A client that has nothing to fetch must not ask again at once.
                 if causes.is_empty() {
@@ -122,7 +122,7 @@ impl Calls<'_> {
             }
             Command::Group(name, GroupCommand::AwaitStored) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
                 if !coordinator.has_to_store(cx, name) {
-                    return Ok(Outcome::told(CommandResult::Done));
+                    return Ok(Outcome::from_result(CommandResult::Done));
                 }
                 let mut outcome =
                     catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")?;
@@ -131,14 +131,14 @@ impl Calls<'_> {
                 }
                 Ok(outcome)
             }
-            Command::Group(name, ask) => {
-                let outcome = coordinator.run(cx, partitions, op, name, ask).or_else(|why| {
+            Command::Group(name, command) => {
+                let outcome = coordinator.run(cx, partitions, op, name, command).or_else(|why| {
                     let id = partitions.named(layout::KAFKA_COMMITS).map(Partition::id).unwrap_or_default();
                     not_published(cx, partitions, id, why)
                 })?;
                 // With any other outcome nothing was stored.
                 if matches!(outcome, Outcome::Pending) {
-                    audit_kafka_group(cx, &op.caller, name, ask);
+                    audit_kafka_group(cx, &op.caller, name, command);
                 }
                 Ok(outcome)
             }

@@ -94,7 +94,7 @@ impl Broker {
             }
             Request::Hello => Ok(Outcome::Done(self.hello())),
 
-            Request::Call(call) => self.call(op, call.ask()),
+            Request::Call(call) => self.call(op, call.command()),
             Request::Alter { .. }
             | Request::Delete { group: None, .. }
             | Request::Purge { .. }
@@ -175,21 +175,21 @@ impl Broker {
         published.or_else(|why| not_published(cx, partitions, id, why))
     }
 
-    fn call(&mut self, op: &Operation, ask: &Command) -> HandlerResult {
-        if let Command::Partitioned(request) = ask {
+    fn call(&mut self, op: &Operation, command: &Command) -> HandlerResult {
+        if let Command::Partitioned(request) = command {
             return match partitioned::resolve(&mut self.cx, &mut self.partitions, op, request)? {
                 Resolved::Outcome(outcome) => Ok(outcome),
                 Resolved::Request(request) => self.route_and_audit(op, &request),
             };
         }
-        if let Command::Ensure(topic) = ask
+        if let Command::Ensure(topic) = command
             && self.partitions.named(topic).is_none()
             && self.partitions.topics().named(topic).is_none()
             && let Some(creation) = self.auto_create(op, topic, Settings::NONE)
         {
             return creation;
         }
-        if let Command::Append(place, batch, options) = ask
+        if let Command::Append(place, batch, options) = command
             && self.lacks_copies_for(place, batch)?
         {
             let error = "there are too few copies, so nothing is stored for Kafka's producers with acks=all; bring a \
@@ -202,7 +202,7 @@ impl Broker {
             return Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }));
         }
         let Broker { cx, sessions, partitions, catalogue, coordinator, .. } = self;
-        Calls { cx, sessions, partitions, catalogue, coordinator }.run(op, ask)
+        Calls { cx, sessions, partitions, catalogue, coordinator }.run(op, command)
     }
 
     /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so

@@ -88,10 +88,10 @@ impl Member {
         self.expires = cx.now().after_ms(self.join.session_ms);
     }
 
-    fn answer(&mut self, cx: &mut Context, told: impl FnOnce(&Member) -> CommandResult) {
+    fn answer(&mut self, cx: &mut Context, result: impl FnOnce(&Member) -> CommandResult) {
         if let Some(operation) = self.waiting.take() {
             self.heard(cx);
-            cx.outbox.answer(operation, Reply::told(told(self)));
+            cx.outbox.answer(operation, Reply::from_result(result(self)));
         }
     }
 }
@@ -437,14 +437,14 @@ impl Group {
         assignments: &[(String, Bytes)],
     ) -> Answer {
         let (state, kind, protocol) = (self.state, String::from(self.kind()), self.protocol.clone());
-        let told = |member: &Member| CommandResult::Assignment {
+        let result = |member: &Member| CommandResult::Assignment {
             kind: kind.clone(),
             protocol: protocol.clone(),
             assignment: member.assignment.clone(),
         };
         let member = self.current(cx, who)?;
         match state {
-            GroupState::Stable => return Ok(Some(told(member))),
+            GroupState::Stable => return Ok(Some(result(member))),
             GroupState::Completing => member.answer(cx, |_| CommandResult::Refused(Refusal::Rebalancing)),
             _ => return Err(Refusal::Rebalancing),
         }
@@ -455,7 +455,7 @@ impl Group {
             }
             (self.state, self.until) = (GroupState::Stable, None);
             self.has_changed = true;
-            self.members.values_mut().for_each(|member| member.answer(cx, told));
+            self.members.values_mut().for_each(|member| member.answer(cx, result));
         }
         Ok(None)
     }

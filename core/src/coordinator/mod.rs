@@ -179,17 +179,17 @@ impl Coordinator {
         partitions: &mut Partitions,
         op: &Operation,
         name: &Arc<str>,
-        ask: &GroupCommand,
+        command: &GroupCommand,
     ) -> Result<Outcome, NotPublished> {
-        let refused = |refusal| Ok(Outcome::told(CommandResult::Refused(refusal)));
+        let refused = |refusal| Ok(Outcome::from_result(CommandResult::Refused(refusal)));
         if !self.load.is_done(partitions).map_err(NotPublished::Refused)? {
-            if cx.now() < self.load_wait_end && is_of_member(ask) {
+            if cx.now() < self.load_wait_end && is_of_member(command) {
                 cx.timers.advance(&mut self.timer, self.load_wait_end, Timer::Members);
                 return Ok(Outcome::wait([load_cause()]));
             }
             return refused(Refusal::Loading);
         }
-        let result = match ask {
+        let result = match command {
             GroupCommand::Join(join) => {
                 if !self.groups.get(name).is_some_and(|(group, ..)| group.stays_as_large(join)) {
                     cx.memory.check(Use::State).map_err(NotPublished::Refused)?;
@@ -231,7 +231,7 @@ impl Coordinator {
             GroupCommand::Reset(commits) => return self.commit(cx, partitions, op, name, commits),
             GroupCommand::Forget(places) => return self.forget(cx, partitions, op, name, places.as_deref()),
         };
-        result.map_or_else(refused, |told| Ok(told.map_or(Outcome::BLOCKING, Outcome::told)))
+        result.map_or_else(refused, |result| Ok(result.map_or(Outcome::BLOCKING, Outcome::from_result)))
     }
 
     fn group(&self, name: &str) -> Option<&Group> {
@@ -270,15 +270,15 @@ impl Coordinator {
         places: Option<&[Place]>,
     ) -> Result<Outcome, NotPublished> {
         if !self.exists(name) {
-            return Ok(Outcome::told(CommandResult::Refused(Refusal::NoGroup)));
+            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::NoGroup)));
         }
         if let Some(group) = self.group(name).filter(|group| group.has_members()) {
             let Some(places) = places.filter(|_| group.kind() == "consumer") else {
-                return Ok(Outcome::told(CommandResult::Refused(Refusal::HasMembers)));
+                return Ok(Outcome::from_result(CommandResult::Refused(Refusal::HasMembers)));
             };
             let subscribed = subscribed_among(cx, group, places);
             if !subscribed.is_empty() {
-                return Ok(Outcome::told(CommandResult::Subscribed(subscribed)));
+                return Ok(Outcome::from_result(CommandResult::Subscribed(subscribed)));
             }
         }
         if let Some(wait) = self.revoke_outdated(cx, partitions, name)? {
@@ -332,12 +332,12 @@ impl Coordinator {
                 Ok(true) => {}
                 Ok(false) => causes.push(Cause::Room(log.key())),
                 // The timer tries again.
-                Err(_) => return Outcome::told(CommandResult::Done),
+                Err(_) => return Outcome::from_result(CommandResult::Done),
             }
         }
         let is_pending = self.generations.is_due(cx, name) || self.generations.is_in_flight(cx, name);
         if !is_pending || !log.has_space() {
-            return Outcome::told(CommandResult::Done);
+            return Outcome::from_result(CommandResult::Done);
         }
         let deadline = op.deadline.or_else(|| Some(self.store_deadline(cx, name)));
         Outcome::Wait(Wait { causes, deadline, request: None })
@@ -390,7 +390,7 @@ impl Coordinator {
     /// All groups, as far as the client may see them.
     pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
         if !self.load.is_done(partitions)? {
-            return Ok(Outcome::told(CommandResult::Refused(Refusal::Loading)));
+            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::Loading)));
         }
         let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
         names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
@@ -400,7 +400,7 @@ impl Coordinator {
             Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
             None => self.without_members(name),
         };
-        Ok(Outcome::told(CommandResult::Groups(names.into_iter().map(view).collect())))
+        Ok(Outcome::from_result(CommandResult::Groups(names.into_iter().map(view).collect())))
     }
 
     /// Calls `change` with a group, which may be new, and then counts it again.

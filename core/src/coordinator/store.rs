@@ -90,8 +90,8 @@ impl Store {
 
     /// Answers when the commits that were made so far are durable. So the next owner of a partition gets the last one.
     pub(super) fn settle(&self, cx: &mut Context, op: &Operation) -> Outcome {
-        let Some((log, end, _)) = self.pending.back() else { return Outcome::told(CommandResult::Done) };
-        cx.outbox.push(op.id, Output::Held(Reply::told(CommandResult::Done)));
+        let Some((log, end, _)) = self.pending.back() else { return Outcome::from_result(CommandResult::Done) };
+        cx.outbox.push(op.id, Output::Held(Reply::from_result(CommandResult::Done)));
         log.wait(Level::Durable, *end - 1, op.id, Answer::Held);
         Outcome::Pending
     }
@@ -281,7 +281,7 @@ impl Store {
         CommitBatch { commits, batch }: CommitBatch,
     ) -> Result<Outcome, NotPublished> {
         if batch.count() == 0 {
-            return Ok(Outcome::told(CommandResult::Done));
+            return Ok(Outcome::from_result(CommandResult::Done));
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let level = if cx.has_copies { Level::Replicated } else { Level::Durable };

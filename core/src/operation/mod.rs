@@ -72,8 +72,8 @@ impl Outcome {
     /// [`Outcome::Blocking`] with a small reply.
     pub(crate) const BLOCKING: Outcome = Outcome::Blocking { reply_bytes: 0 };
 
-    pub(crate) fn told(told: CommandResult) -> Outcome {
-        Outcome::Done(Reply::told(told))
+    pub(crate) fn from_result(result: CommandResult) -> Outcome {
+        Outcome::Done(Reply::from_result(result))
     }
 
     /// A wait without a deadline.

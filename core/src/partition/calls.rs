@@ -33,12 +33,12 @@ impl Partition {
     ) -> Result<Outcome, NotPublished> {
         let refusal = self.log().borrow().out_of_order(batch);
         if let Some(refusal) = refusal {
-            return Ok(Outcome::told(CommandResult::Refused(refusal)));
+            return Ok(Outcome::from_result(CommandResult::Refused(refusal)));
         }
         if let Some(refusal) = &options.refusal_if_new
             && self.log().borrow().known(batch).is_none()
         {
-            return Ok(Outcome::told(CommandResult::Refused(refusal.clone())));
+            return Ok(Outcome::from_result(CommandResult::Refused(refusal.clone())));
         }
         if let Some(time_ms) = &options.append_time_ms {
             // A batch that has to wait comes here again, so the last value is that of its frame.
@@ -94,7 +94,7 @@ impl Partition {
             uses_append_time: self.topic.kafka_configs().record_rules().uses_append_time,
         };
         if offset >= visible || bytes_max == 0 {
-            return Ok(Outcome::told(CommandResult::Slice(slice)));
+            return Ok(Outcome::from_result(CommandResult::Slice(slice)));
         }
         let bytes_max = bytes_max.min(reply_bytes_max);
         let wanted =
@@ -131,8 +131,9 @@ impl Partition {
     /// See [`Command::Locate`](crate::protocol::Command::Locate).
     pub(crate) fn seek_offset(&mut self, cx: &mut Context, op: &Operation, sought: OffsetQuery) -> HandlerResult {
         let (visible, leader_epoch) = (self.topic.visible(cx)?, leader_epoch(cx));
-        let at =
-            |offset| Ok(Outcome::told(CommandResult::Located { offset: Some(offset), time_ms: None, leader_epoch }));
+        let at = |offset| {
+            Ok(Outcome::from_result(CommandResult::Located { offset: Some(offset), time_ms: None, leader_epoch }))
+        };
         let time_ms = match sought {
             OffsetQuery::Start => return at(self.log().start().0),
             OffsetQuery::End => return at(visible.max(self.log().start()).0),

@@ -108,7 +108,7 @@ impl Reads {
             let read = read(io);
             async move {
                 Ok(match read.await {
-                    Ok(told) => Ended::Reply(Reply::told(told), None),
+                    Ok(told) => Ended::Reply(Reply::from_result(told), None),
                     Err(error) => {
                         Ended::Reply(Reply::Error(error.clone()), (error.code == Code::Corrupt).then_some(error))
                     }

@@ -116,7 +116,7 @@ impl Alterations {
                 }
                 Err(refusal) => {
                     let operation = operation.expect("only clients change configs");
-                    cx.outbox.answer(operation, Reply::told(CommandResult::Refused(refusal)));
+                    cx.outbox.answer(operation, Reply::from_result(CommandResult::Refused(refusal)));
                     self.queue.pop_front();
                 }
             }
@@ -223,7 +223,7 @@ pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<Re
 
 /// The reply to SETTINGS.
 pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
-    Reply::told(CommandResult::Settings(
+    Reply::from_result(CommandResult::Settings(
         all_effective(&topic.settings_in_force(), &defaults::of_topic(&topic.name, &cx.config)).into(),
     ))
 }

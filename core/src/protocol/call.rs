@@ -28,11 +28,11 @@ pub struct Call(Rc<Command>);
 pub struct Called(pub(crate) Box<CommandResult>);
 
 impl Call {
-    pub(crate) fn new(ask: Command) -> Call {
-        Call(Rc::new(ask))
+    pub(crate) fn new(command: Command) -> Call {
+        Call(Rc::new(command))
     }
 
-    pub(crate) fn ask(&self) -> &Command {
+    pub(crate) fn command(&self) -> &Command {
         &self.0
     }
 
@@ -42,7 +42,7 @@ impl Call {
 
     /// The nearest verb of the line protocol, and the topic that it names.
     pub(crate) fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
-        match self.ask() {
+        match self.command() {
             Command::Topics(_) | Command::Rights(_) => ("TOPICS", None),
             Command::Partitioned(request) => request.verb_and_topic(),
             Command::Ensure(topic) => ("CREATE", Some(topic)),
@@ -359,8 +359,8 @@ pub(crate) struct QueueContents {
 impl Contents {
     /// Asks for them in a script.
     pub(super) async fn of(client: &Client, topic: &TopicRef, with_queues: bool) -> Result<Contents, RequestErrorV2> {
-        let ask = Command::Contents { topic: name_of(topic).into(), with_queues };
-        if let Reply::Called(called) = client.call(Request::Call(Call::new(ask))).await?
+        let command = Command::Contents { topic: name_of(topic).into(), with_queues };
+        if let Reply::Called(called) = client.call(Request::Call(Call::new(command))).await?
             && let CommandResult::Contents(contents) = *called.0
         {
             return Ok(contents);
@@ -377,7 +377,7 @@ impl From<TopicRequest> for Request {
 
 impl From<TopicReply> for Reply {
     fn from(reply: TopicReply) -> Reply {
-        Reply::told(CommandResult::Partitioned(reply))
+        Reply::from_result(CommandResult::Partitioned(reply))
     }
 }
 

@@ -103,7 +103,7 @@ async fn list(
     let groups: Vec<Arc<str>> = match &only {
         Some(group) => Vec::from([group.clone()]),
         None => {
-            let CommandResult::Groups(all) = ask(client, Command::Groups).await? else {
+            let CommandResult::Groups(all) = run_command(client, Command::Groups).await? else {
                 unreachable!("they were asked for")
             };
             all.into_iter().map(|view| view.name).collect()
@@ -214,7 +214,9 @@ async fn offset_of(client: &Client, place: &Place, to: SeekTo) -> Result<u64, Re
 
 async fn locate(client: &Client, place: &Place, query: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
     let request = Command::Locate { place: place.clone(), expected: ExpectedLeader::default(), query };
-    let CommandResult::Located { offset, .. } = ask(client, request).await? else { unreachable!("it was asked for") };
+    let CommandResult::Located { offset, .. } = run_command(client, request).await? else {
+        unreachable!("it was asked for")
+    };
     Ok(offset)
 }
 
@@ -255,13 +257,15 @@ impl Scope {
 
 async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErrorV2> {
     let request = Command::Topics(Some(Vec::from([topic.into()])));
-    let CommandResult::Cluster(mut cluster) = ask(client, request).await? else { unreachable!("it was asked for") };
+    let CommandResult::Cluster(mut cluster) = run_command(client, request).await? else {
+        unreachable!("it was asked for")
+    };
     let (_, view) = cluster.topics.remove(0);
     view.map(|view| view.partitions).map_err(|error| refusal(error.code, error.sentence))
 }
 
 async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> Result<CommandResult, RequestErrorV2> {
-    match ask(client, Command::Group(group.clone(), request)).await? {
+    match run_command(client, Command::Group(group.clone(), request)).await? {
         CommandResult::Refused(Refusal::NoGroup) => Err(no_group(group)),
         CommandResult::Refused(Refusal::HasMembers) => {
             let message = format!(
@@ -270,11 +274,11 @@ async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> 
             );
             Err(refusal(Code::GroupBusy, message))
         }
-        told => Ok(told),
+        result => Ok(result),
     }
 }
 
-async fn ask(client: &Client, request: Command) -> Result<CommandResult, RequestErrorV2> {
+async fn run_command(client: &Client, request: Command) -> Result<CommandResult, RequestErrorV2> {
     let Reply::Called(called) = client.call(Request::Call(Call::new(request))).await? else {
         return Ok(CommandResult::Done);
     };
@@ -282,7 +286,7 @@ async fn ask(client: &Client, request: Command) -> Result<CommandResult, Request
         CommandResult::Refused(Refusal::Loading) => {
             Err(refusal(Code::Starting, "the commits of Kafka's groups are still being read; try again"))
         }
-        told => Ok(told),
+        result => Ok(result),
     }
 }
 

@@ -413,8 +413,8 @@ pub struct Hello {
 }
 
 impl Reply {
-    pub(crate) fn told(told: CommandResult) -> Reply {
-        Reply::Called(Called(Box::new(told)))
+    pub(crate) fn from_result(result: CommandResult) -> Reply {
+        Reply::Called(Called(Box::new(result)))
     }
 
     /// The reply to a request for messages if there are none.

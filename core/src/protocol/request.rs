@@ -140,7 +140,7 @@ impl Request {
                 values.map(|bytes| bytes + size_of::<Request>() as u64).sum::<u64>() + u64::from(RECEIVED_BYTES_MAX)
             }
             Request::Confirm { offsets, .. } | Request::Cancel { offsets, .. } => 8 * offsets.len() as u64,
-            Request::Call(call) => match call.ask() {
+            Request::Call(call) => match call.command() {
                 Command::Append(_, publish, _) | Command::Republish(publish) => match &publish.content {
                     Content::Message { value, .. } => value.len() as u64,
                     Content::Batch(batch) | Content::Single(batch) => batch.size() as u64,
@@ -624,7 +624,7 @@ pub(crate) fn name_of(topic: &TopicRef) -> &str {
 impl Request {
     pub(crate) fn for_topic(&self) -> Option<&TopicRequest> {
         let Request::Call(call) = self else { return None };
-        if let Command::Partitioned(request) = call.ask() { Some(request) } else { None }
+        if let Command::Partitioned(request) = call.command() { Some(request) } else { None }
     }
 
     fn without_positions(&self) -> &Request {

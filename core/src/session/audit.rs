@@ -158,9 +158,9 @@ fn report_change(cx: &Context, caller: &Caller, verb: &str, topic: &str, details
 }
 
 /// Tells the operator who has reset one of Kafka's groups, or deleted its commits.
-pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, ask: &GroupCommand) {
+pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, command: &GroupCommand) {
     let group = || ("group", FieldValue::Text(group_commit::shown_name(group)));
-    let mut fields = match ask {
+    let mut fields = match command {
         GroupCommand::Reset(commits) => {
             let topic = commits.first().map_or("", |commit| &*commit.place.topic);
             let to: Vec<String> = commits.iter().map(|it| format!("{}:{}", it.place.index, it.offset)).collect();

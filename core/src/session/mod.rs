@@ -408,7 +408,7 @@ impl Sessions {
     pub(crate) fn sasl(&mut self, cx: &mut Context, op: &Operation, user: &str, step: &SaslStep) -> Outcome {
         let reason = match step {
             SaslStep::Challenge => match sign_in::challenge(cx, user) {
-                Some(challenge) => return Outcome::told(CommandResult::ScramChallenge(challenge)),
+                Some(challenge) => return Outcome::from_result(CommandResult::ScramChallenge(challenge)),
                 // The client would check the broker's signature, which needs the verifier.
                 None => "this broker has no users, so connect without SASL, or start it with --users",
             },
@@ -431,7 +431,7 @@ impl Sessions {
                 // A name belongs to the user who has given it.
                 session.caller.set_name(None);
                 let reply = match signature {
-                    Some(signature) => Reply::told(CommandResult::ScramSignature(signature)),
+                    Some(signature) => Reply::from_result(CommandResult::ScramSignature(signature)),
                     None => Reply::Authenticated { user: name },
                 };
                 cx.outbox.answer(op.id, reply);

@@ -74,19 +74,19 @@ pub(super) fn check<'a>(topics: &Topics, request: &'a Request, rights: &Rights) 
         Request::Create { topic, .. } | Request::Alter { topic, .. } | Request::Delete { topic, .. } => {
             may_for_name(Right::Manage, topic)
         }
-        Request::Call(call) => check_call(topics, call.ask(), rights),
+        Request::Call(call) => check_call(topics, call.command(), rights),
         Request::Scrub { now: false } | Request::Metrics => may_everywhere(Right::Observe),
         Request::Scrub { now: true } | Request::Snapshot { .. } => may_everywhere(Right::Manage),
     }
 }
 
 /// A group of Kafka's has no topic. Its rights are those for the name `kafka:<group>`.
-fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<(), Missing<'a>> {
+fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Result<(), Missing<'a>> {
     let may = |right, topic: &'a str| need(rights.allow(right, topic), Missing::Topic(right, topic));
     let may_for_log = |right, log: &'a TopicRef| {
         need(rights.allow(right, topics.topic_of(name_of(log))), Missing::Topic(right, name_of(log)))
     };
-    match ask {
+    match command {
         Command::Partitioned(request) => match request {
             TopicRequest::Partitions(topic) => may_for_log(Right::Observe, topic),
             TopicRequest::At { request, .. } => check(topics, request, rights),
@@ -117,10 +117,10 @@ fn check_call<'a>(topics: &Topics, ask: &'a Command, rights: &Rights) -> Result<
         Command::Locate { place, .. } => may(Right::Observe, &place.topic),
         Command::Await { places, .. } => places.iter().try_for_each(|(place, _)| may(Right::Consume, &place.topic)),
         Command::Purge(place, _) => may(Right::Manage, &place.topic),
-        Command::Group(group, ask) => {
+        Command::Group(group, command) => {
             let may_for_group =
                 |right| need(rights.allow(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group));
-            match ask {
+            match command {
                 GroupCommand::Describe | GroupCommand::Report(_) | GroupCommand::Settle | GroupCommand::Committed => {
                     may_for_group(Right::Observe)
                 }

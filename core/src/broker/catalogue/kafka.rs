@@ -52,7 +52,7 @@ impl Catalogue {
                 check_settings(cx, name, &Settings::NONE.with(Setting::Partitions, (*count).into()))?;
                 let new = count_new(cx, partitions, name, partitions.first_of(name)?.count(), *count)?;
                 self.check_room(cx, partitions, new + dry_run.earlier_partitions, op.caller.address())?;
-                Ok(Outcome::told(CommandResult::Done))
+                Ok(Outcome::from_result(CommandResult::Done))
             }
             TopicCommand::Alter { change, validate_only } => {
                 self.alter_configs(cx, partitions, op, name, change, *validate_only)
@@ -83,12 +83,12 @@ impl Catalogue {
         let covers_other_logs = partitions.topics().with_dead_letters(name).is_some();
         // MirrorMaker sets the same values again and again, and each time would rewrite a file in every partition.
         if validate_only || (after == before && !covers_other_logs) {
-            return Ok(Outcome::told(CommandResult::Done));
+            return Ok(Outcome::from_result(CommandResult::Done));
         }
         let shown = change.show(&before, &after);
         let outcome = if covers_other_logs {
             let change = (change.of_settings(&after), Some(after.kafka));
-            self.change_dead_letters(cx, partitions, op, name, change, Reply::told(CommandResult::Done))?
+            self.change_dead_letters(cx, partitions, op, name, change, Reply::from_result(CommandResult::Done))?
         } else {
             partitions.named_mut(name).expect("just found").alter_configs(cx, op.id, change.clone())
         };
@@ -127,9 +127,9 @@ fn count_new(
 
 fn described(cx: &Context, name: &str, config: &TopicConfig) -> Outcome {
     let configs = config.describe(&defaults::for_kafka(name, &cx.config));
-    Outcome::told(CommandResult::Configs { partitions: config.settings.partitions(), configs })
+    Outcome::from_result(CommandResult::Configs { partitions: config.settings.partitions(), configs })
 }
 
 fn invalid(reason: String) -> Outcome {
-    Outcome::told(CommandResult::Refused(Refusal::InvalidConfig(reason)))
+    Outcome::from_result(CommandResult::Refused(Refusal::InvalidConfig(reason)))
 }

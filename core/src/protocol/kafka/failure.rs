@@ -155,7 +155,7 @@ pub(super) fn checked(
     match result.map_err(of_error)? {
         Reply::Called(called) => match *called.0 {
             CommandResult::Refused(refusal) => Err(Failure::of(refusal)),
-            result => Ok(Reply::told(result)),
+            result => Ok(Reply::from_result(result)),
         },
         reply => Ok(reply),
     }
