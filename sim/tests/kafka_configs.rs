@@ -55,7 +55,7 @@ const CASES: [(&str, &str, &str); 37] = [
     ("remote.storage.enable", "false true", "0"),
     ("retention.bytes", "-5 -1 0 9223372036854775807", "1k"),
     ("retention.ms", "-1 0 1 +05 9223372036854775807", "-2 0.5 "),
-    ("segment.bytes", "1048576", "1048575"),
+    ("segment.bytes", "14", "13"),
     ("segment.index.bytes", "4", "3"),
     ("segment.jitter.ms", "0", "-1"),
     ("segment.ms", "1 9223372036854775807", "0"),

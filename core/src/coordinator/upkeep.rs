@@ -2,8 +2,8 @@
 //! has expired, and what a start has corrected. It writes one small batch at a time (P13).
 //!
 //! A group expires when it has had neither a member nor a commit for `--kafka-group-expiry`. The time of its last
-//! message survives a restart, but not when it last had members. So a message is written again now and then for a group that has
-//! members and commits nothing.
+//! message survives a restart, but not when it last had members. So a message is written again now and then for a group
+//! that has members and commits nothing.
 
 use super::generations::Generations;
 use super::store::{CommitBatch, Store, place_of};

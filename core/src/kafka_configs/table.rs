@@ -61,7 +61,8 @@ pub(super) static CONFIGS: &[Definition] = &[
     stored("remote.storage.enable", Values::Boolean, "false"),
     mapped("retention.bytes", long(i64::MIN), SettingV2::V1(Setting::RetainBytes), Mapping::Limit { off: -1 }),
     mapped("retention.ms", long(-1), SettingV2::V1(Setting::RetainMs), Mapping::Limit { off: -1 }),
-    stored("segment.bytes", int(1 << 20), "1073741824"),
+    // The least of Kafka 3, from which topics move in too.
+    stored("segment.bytes", int(14), "1073741824"),
     stored("segment.index.bytes", int(4), "10485760"),
     stored("segment.jitter.ms", long(0), "0"),
     mapped("segment.ms", long(1), SettingV2::V1(Setting::RollMs), Mapping::Limit { off: i64::MAX }),
@@ -202,7 +203,7 @@ impl Values {
             Values::Ratio => "a number from 0 to 1".into(),
             Values::Word(words) => words.join(" or "),
             Values::Version => "a version such as 3.0-IV1".into(),
-            Values::Policies => "delete, compact, both, or empty".into(),
+            Values::Policies => "'delete', 'compact', 'compact,delete' or empty".into(),
             Values::Replicas => "* or a list of partition:broker".into(),
         }
     }

@@ -46,11 +46,12 @@ Examples:
 The messages get new offsets, each in the partition of its key. Key, headers and value stay as they are. The time of \
 a message is kept as the time that its publisher chose (`sent`), unless it has such a time.
 
-A record from kcat keeps its partition, so create the topic with as many partitions as it has in Kafka. A topic with one \
-partition takes all records.
+A record from kcat keeps its partition, so create the topic with as many partitions as it has in Kafka. A topic with \
+one partition takes all records.
 
-If an import was interrupted, run it again: messages that the topic has already are left out. They are found by the log (from \
-kcat: topic and partition) and the offset in each line, and compared with it. A line without these is published each time. Run one import into a topic at a time.
+If an import was interrupted, run it again: messages that the topic has already are left out. They are found by the \
+log (from kcat: topic and partition) and the offset in each line, and compared with it. That needs the right to \
+consume. A line without log and offset is published each time. Run one import into a topic at a time.
 
 Exit codes: 0 all stored, 1 the broker refused a message or did not reach the level, 2 usage or a wrong line, 6 cannot connect, 7 the connection was lost.")]
 pub(crate) struct Args {

@@ -346,7 +346,7 @@ fn delete(args: &DeleteArgs) -> Result<(), Failure> {
     let DeleteArgs { topic, group, .. } = args;
     if !args.yes {
         let what = match group {
-            Some(group) => format!("this deletes the committed offset of group {group} of topic {topic}"),
+            Some(group) => format!("this deletes group or work queue {group} of topic {topic}, with its progress"),
             None => format!("this deletes topic {topic} with all its messages and groups"),
         };
         return Err(Failure::Usage(format!("{what}; confirm with --yes")));

@@ -63,7 +63,7 @@ struct AddArgs {
     /// Topics to which it may publish
     #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     publish: Vec<String>,
-    /// Topics that it may read, with and without a group
+    /// Topics that it may read, with and without a group. A Kafka consumer also needs its group here: kafka:GROUP
     #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     consume: Vec<String>,
     /// Topics that it may create, change, purge and delete

@@ -46,10 +46,10 @@ pub(super) fn invalid(reason: String) -> Failure {
     Failure::of(Refusal::InvalidConfig(reason))
 }
 
-pub(super) fn partition_count(count: i32, least: u32) -> Outcome<u32> {
+pub(super) fn partition_count(count: i32) -> Outcome<u32> {
     let max = SETTINGS[Setting::Partitions as usize].max as u32;
-    let count = u32::try_from(count).ok().filter(|count| (least..=max).contains(count));
-    count.ok_or_else(|| Failure::new(INVALID_PARTITIONS, format!("the number of partitions must be {least} to {max}")))
+    let count = u32::try_from(count).ok().filter(|count| (1..=max).contains(count));
+    count.ok_or_else(|| Failure::new(INVALID_PARTITIONS, format!("the number of partitions must be 1 to {max}")))
 }
 
 /// What a request wants for one resource.

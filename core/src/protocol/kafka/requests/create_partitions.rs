@@ -70,7 +70,11 @@ async fn grow(
     occurrence.check("topic")?;
     exchange.authorize(Right::Manage, &topic.name).await?;
     let (escaped, view) = exchange.topic(&topic.name).await?;
-    let count = configs::partition_count(topic.count, view.partitions + 1)?;
+    if i64::from(topic.count) <= i64::from(view.partitions) {
+        let message = alloc::format!("the topic has {} partitions, and their number can only grow", view.partitions);
+        return Err(Failure::new(INVALID_PARTITIONS, message));
+    }
+    let count = configs::partition_count(topic.count)?;
     let added = (count - view.partitions) as usize;
     // Some clients send an empty list for none.
     if topic.assignments.as_ref().is_some_and(|all| !all.is_empty() && all.len() != added) {

@@ -157,9 +157,9 @@ fn partition_count(new: &NewTopic) -> Outcome<Option<u32>> {
         return Err(Failure::new(INVALID_REPLICATION_FACTOR, "the replication factor must be at least 1"));
     }
     if new.assignments.is_empty() {
-        return (new.num_partitions != -1).then(|| configs::partition_count(new.num_partitions, 1)).transpose();
+        return (new.num_partitions != -1).then(|| configs::partition_count(new.num_partitions)).transpose();
     }
-    let count = configs::partition_count(new.assignments.len() as i32, 1)?;
+    let count = configs::partition_count(new.assignments.len() as i32)?;
     let mut indexes: Vec<i32> = new.assignments.iter().map(|assignment| assignment.partition_index).collect();
     indexes.sort_unstable();
     if !indexes.into_iter().eq(0..count as i32) {

@@ -70,7 +70,8 @@ response! {
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: MetadataRequest = exchange.request.read()?;
     let wanted = request.topics.filter(|topics| exchange.version > 0 || !topics.is_empty());
-    // A response can't say that the broker is starting, or that the client has to sign in. An empty list would be a lie.
+    // A response can't say that the broker is starting, or that the client has to sign in. An empty list would be a
+    // lie.
     let mut cluster = exchange.cluster(wanted.as_ref().map(|_| Vec::new())).await.ok()?;
     let mut topics = find_all(exchange, wanted.unwrap_or_default(), request.allow_auto_topic_creation).await.ok()?;
     for (name, view) in core::mem::take(&mut cluster.topics) {

@@ -19,7 +19,8 @@ use core::cell::Cell;
 pub(super) const API: Api =
     Api { key: 0, versions: 0..=9, flexible_from: Some(9), handle: |exchange| Box::pin(handle(exchange)) };
 
-/// The most refused batches that a connection remembers. With more it is closed, and the client sends all again in order.
+/// The most refused batches that a connection remembers. With more it is closed, and the client sends all again in
+/// order.
 const REFUSED_MAX: usize = 4096;
 
 request! {
@@ -180,7 +181,8 @@ async fn prepare(
     let rules = target.rules.as_ref().map_err(Failure::clone)?;
     let own_limit = Some(rules.message_bytes_max).filter(|max| *max > 0);
     let produced = Produced::parse(bytes, own_limit.unwrap_or(exchange.message_bytes_max))?;
-    // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second must not overtake it.
+    // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second
+    // must not overtake it.
     if let Some((key, sequence)) = &part.order {
         let refused = &mut exchange.connection.borrow_mut().refused;
         if refused.get(key).is_some_and(|first| first < sequence) {
