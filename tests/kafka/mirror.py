@@ -18,6 +18,7 @@ from harness import Broker, equal, plimsoll
 
 PARTITIONS = 3
 RECORDS = 450
+SETTLE_SECONDS = 20
 DAY_MS = 24 * 60 * 60 * 1000
 # The start of each partition of `orders` is deleted, so that the offsets of source and target differ.
 DELETED = 7
@@ -66,6 +67,9 @@ def test_guide() -> None:
             await_topics(old, ours)
             broker.kill()
             broker.start()
+            # MirrorMaker restarts its tasks a few seconds after it has lost its coordinator. If it has just copied the
+            # last records then, their offsets can stay untranslated.
+            time.sleep(SETTLE_SECONDS)
             cut_over(old, ours)
         equal(set(old.topics()) - {"__consumer_offsets", "__transaction_state"}, set(TOPICS))
     equal(ours.configs("plain")["retention.ms"], str(7 * DAY_MS))
