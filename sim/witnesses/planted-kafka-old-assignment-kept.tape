@@ -1,22 +1,20 @@
 # plimsoll-sim tape 2
 # mutant planted-kafka-old-assignment-kept
-# P5 after step 19
-# Membership { generation: Generation { number: 2, leader: "sim-6c7274a6d52e5307f24c311380721c69" }, id: "sim-6c7274a6d52e5307f24c311380721c69" } gets the logs [0], which its leader has not said
-plan, space ahead: 512
-plan, ballast bytes: 8192
-plan, check before ready: 1
-action 22, request: publish with an id
-action 22, pause: Effects(0)
-action 37, incident: stop
-action 38, request: consume as a member
-action 38, pause: PrimaryOnly
-action 44, request: consume in order
-action 44, pause: Effects(2)
-action 45, request: consume as a member
-action 45, client: kafka-2
-action 47, request: consume as a member
-action 73, request: consume as a member
-action 73, step: rejoin
-action 79, request: consume as a member
-action 79, client: kafka-2
-action 82, request: consume as a member
+# P5 after step 18
+# Membership { generation: Generation { number: 2, leader: "sim-3048a81480b3a13d87b78d140fcdfb2e" }, id: "sim-3048a81480b3a13d87b78d140fcdfb2e" } gets the logs [0], which its leader has not said
+action 1, incident: power loss
+action 2, request: consume as a member
+action 2, client: kafka-2
+action 3, request: publish
+action 5, request: consume as a member
+action 5, client: kafka-2
+action 13, request: consume as a member
+action 13, client: kafka-3
+action 14, request: consume as a member
+action 16, request: consume as a member
+action 16, client: kafka-2
+action 16, step: heartbeat
+action 24, request: consume as a member
+action 24, client: kafka-2
+action 29, request: consume as a member
+action 29, client: kafka-2

@@ -40,7 +40,8 @@ impl World {
                 Some(bytes) => {
                     let bytes = match &path[..] {
                         layout::FORMAT => render_format_with_history().into(),
-                        layout::HISTORY => restored_history(&bytes).expect("the broker has written it").into(),
+                        // A power loss can have torn it. Then the backup fails at its end.
+                        layout::HISTORY => restored_history(&bytes).map_or(bytes, String::into_bytes).into(),
                         _ => bytes.into(),
                     };
                     vec![
