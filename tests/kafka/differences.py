@@ -30,7 +30,6 @@ KNOWN = [
      "three configs have other defaults"),
     (r"(?!.*\+set).*ByName\.(min\.insync\.replicas|retention\.ms)\.Source: .*, Plimsoll (5|\"DEFAULT_CONFIG\")",
      "this Kafka has two defaults from configs of its broker"),
-    (r".*: check segment\.bytes=.*: Kafka 40, Plimsoll 0", "segments may be as small as in Kafka 3"),
     (r".*: check remote\.storage\.enable=true: .*: Kafka 40, Plimsoll 0", "a topic from a Kafka with tiered storage is accepted"),
 ]
 

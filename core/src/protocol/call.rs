@@ -15,8 +15,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use bytes::Bytes;
-use core::cell::Cell;
-use core::sync::atomic::{AtomicU64, Ordering};
+use core::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
 /// A request that only the broker's own codecs make.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -181,8 +180,30 @@ pub(crate) struct AppendOptions {
     /// The result unless the batch is stored already. A repeat must not be told that nothing was stored (P16).
     pub(crate) refusal_if_new: Option<Refusal>,
     /// Gets the broker's time of the batch, for which [`Reply::Published`] has no field.
-    pub(crate) append_time_ms: Option<Rc<Cell<i64>>>,
+    pub(crate) append_time_ms: Option<AppendTime>,
 }
+
+/// A time that the partition sets and the codec reads. It is atomic only because requests are `UnwindSafe`.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct AppendTime(Rc<AtomicI64>);
+
+impl AppendTime {
+    pub(crate) fn set(&self, time_ms: i64) {
+        self.0.store(time_ms, Ordering::Relaxed);
+    }
+
+    pub(crate) fn get(&self) -> i64 {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
+impl PartialEq for AppendTime {
+    fn eq(&self, other: &AppendTime) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for AppendTime {}
 
 /// What SASL needs beyond `Request::Auth`.
 #[derive(Clone, PartialEq, Eq, Debug)]

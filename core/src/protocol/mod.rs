@@ -25,7 +25,7 @@ mod request;
 pub(crate) mod script;
 
 pub use crate::format::percent;
-pub(crate) use call::{AppendOptions, DryRun, ProduceRules, TopicCommand};
+pub(crate) use call::{AppendOptions, AppendTime, DryRun, ProduceRules, TopicCommand};
 pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset, SaslStep};
 pub use call::{Call, Called};
 pub(crate) use call::{

@@ -10,11 +10,10 @@ use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::kafka::records::{Converted, Produced, id_in};
 use crate::protocol::{
-    AppendOptions, Call, Command, CommandResult, Content, Level, Place, ProduceRules, Publish, Refusal, Reply, Request,
+    AppendOptions, AppendTime, Call, Command, CommandResult, Content, Level, Place, ProduceRules, Publish, Refusal,
+    Reply, Request,
 };
-use alloc::rc::Rc;
 use alloc::sync::Arc;
-use core::cell::Cell;
 
 pub(super) const API: Api =
     Api { key: 0, versions: 0..=9, flexible_from: Some(9), handle: |exchange| Box::pin(handle(exchange)) };
@@ -150,7 +149,7 @@ struct Part {
     /// The first offset. `None`: it has no result yet.
     result: Option<Outcome<u64>>,
     /// Only in a topic with `LogAppendTime`.
-    append_time_ms: Option<Rc<Cell<i64>>>,
+    append_time_ms: Option<AppendTime>,
 }
 
 /// A topic to which the client may publish.
@@ -194,7 +193,7 @@ async fn prepare(
         produced.convert(&exchange.client, exchange.memory(), &rules.records).await?;
     exchange.client.keep_only(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
-    part.append_time_ms = rules.records.uses_append_time.then(Rc::default);
+    part.append_time_ms = rules.records.uses_append_time.then(AppendTime::default);
     let options = AppendOptions { wait_ms, refusal_if_new, append_time_ms: part.append_time_ms.clone() };
     let publish = Publish { topic: None, level: target.level, id: produced.id, content: Content::Batch(batch) };
     Ok(Command::Append(place, publish, options))
