@@ -14,8 +14,8 @@ use crate::log::defaults;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partition, Partitions, leader_epoch};
 use crate::protocol::{
-    Awaited, Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Place, Refusal, Request,
-    TopicView, name_of,
+    Awaited, Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Refusal, Request,
+    TopicPartition, TopicView, name_of,
 };
 use crate::session::{Sessions, audit_kafka_group, audit_request};
 use crate::units::Offset;
@@ -165,7 +165,7 @@ pub(super) fn not_published(
 fn outdated(
     cx: &Context,
     partitions: &Partitions,
-    place: &Place,
+    place: &TopicPartition,
     expected: ExpectedLeader,
 ) -> Result<Option<Refusal>, RequestError> {
     if expected.topic_id.is_some() && expected.topic_id != Some(id_of(partitions.topic(&place.topic)?)) {

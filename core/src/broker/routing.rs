@@ -16,7 +16,9 @@ use crate::format::{layout, names};
 use crate::log::admit::only_for_commits;
 use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, Wait};
 use crate::partition::{no_topic, several};
-use crate::protocol::{Command, Hello, Label, Level, Place, Publish, Reply, Request, Ticket, Transaction, name_of};
+use crate::protocol::{
+    Command, Hello, Label, Level, Publish, Reply, Request, Ticket, TopicPartition, Transaction, name_of,
+};
 use crate::session::audit_request;
 use crate::settings::{Setting, Settings};
 use crate::topic::Topic;
@@ -207,7 +209,7 @@ impl Broker {
 
     /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so
     /// each attempt would store it once more. One that is stored already must not be said to be refused.
-    fn lacks_copies_for(&mut self, place: &Place, batch: &Publish) -> Result<bool, RequestError> {
+    fn lacks_copies_for(&mut self, place: &TopicPartition, batch: &Publish) -> Result<bool, RequestError> {
         let is_short = self.replication.as_ref().is_some_and(|replication| !replication.has_enough_copies());
         if !is_short || !batch.level.definition().needs_copies {
             return Ok(false);

@@ -17,7 +17,7 @@ use crate::format::group_members::{StoredGeneration, StoredMember};
 use crate::log::create::new_log_id;
 use crate::operation::Operation;
 use crate::protocol::{
-    CommandResult, GroupState, GroupView, JoinGroup as Join, MemberView, Refusal, Reply, Ticket, Who,
+    CommandResult, GroupState, GroupView, JoinGroup as Join, MemberIdentity, MemberView, Refusal, Reply, Ticket,
 };
 use crate::units::Instant;
 use alloc::collections::BTreeMap;
@@ -210,7 +210,7 @@ impl Group {
         for member in stored.members {
             let StoredMember { id, host, assignment, replaced, .. } = member;
             let join = Join {
-                who: Who { instance: member.instance, ..Who::default() },
+                who: MemberIdentity { instance: member.instance, ..MemberIdentity::default() },
                 client: member.client,
                 session_ms: member.session_ms,
                 rebalance_ms: member.rebalance_ms,
@@ -327,7 +327,7 @@ impl Group {
         self.members.iter().find(|(_, member)| member.join.who.instance.as_deref() == Some(instance)).map(|(id, _)| id)
     }
 
-    fn member(&mut self, who: &Who) -> Result<&mut Member, Refusal> {
+    fn member(&mut self, who: &MemberIdentity) -> Result<&mut Member, Refusal> {
         match who.instance.as_deref().map(|instance| self.id_of(instance)) {
             Some(None) => Err(Refusal::UnknownMember),
             Some(Some(id)) if *id != who.member => {
@@ -341,7 +341,7 @@ impl Group {
     }
 
     /// A member of this generation was heard of.
-    fn current(&mut self, cx: &Context, who: &Who) -> Result<&mut Member, Refusal> {
+    fn current(&mut self, cx: &Context, who: &MemberIdentity) -> Result<&mut Member, Refusal> {
         let generation = self.generation;
         let member = self.member(who)?;
         if who.generation != generation || member.standing == Standing::Absent {
@@ -419,7 +419,7 @@ impl Group {
 
     pub(super) fn check_protocol(
         &mut self,
-        who: &Who,
+        who: &MemberIdentity,
         kind: Option<&str>,
         protocol: Option<&str>,
     ) -> Result<(), Refusal> {
@@ -433,7 +433,7 @@ impl Group {
         &mut self,
         cx: &mut Context,
         operation: Ticket,
-        who: &Who,
+        who: &MemberIdentity,
         assignments: &[(String, Bytes)],
     ) -> Answer {
         let (state, kind, protocol) = (self.state, String::from(self.kind()), self.protocol.clone());
@@ -461,17 +461,17 @@ impl Group {
     }
 
     /// Whether it is a group of consumers that waits for the assignments of this member.
-    pub(super) fn awaits_partitions_from(&self, who: &Who) -> bool {
+    pub(super) fn awaits_partitions_from(&self, who: &MemberIdentity) -> bool {
         self.state == GroupState::Completing && who.member == self.leader && self.kind() == "consumer"
     }
 
-    pub(super) fn heartbeat(&mut self, cx: &Context, who: &Who) -> Answer {
+    pub(super) fn heartbeat(&mut self, cx: &Context, who: &MemberIdentity) -> Answer {
         self.current(cx, who)?;
         if self.state == GroupState::Preparing { Err(Refusal::Rebalancing) } else { Ok(Some(CommandResult::Done)) }
     }
 
     /// Members commit until they join again. A client that is no member can commit only for a group that has none.
-    pub(super) fn check_commit(&mut self, cx: &Context, who: &Who) -> Result<(), Refusal> {
+    pub(super) fn check_commit(&mut self, cx: &Context, who: &MemberIdentity) -> Result<(), Refusal> {
         if who.generation < 0 && self.members.is_empty() {
             return Ok(());
         }
@@ -480,13 +480,13 @@ impl Group {
     }
 
     /// An operator names only the instance.
-    pub(super) fn leave(&mut self, cx: &mut Context, who: &Who) -> Answer {
+    pub(super) fn leave(&mut self, cx: &mut Context, who: &MemberIdentity) -> Answer {
         if self.expected.remove(&who.member).is_some() {
             self.complete_if_joined(cx);
             return Ok(Some(CommandResult::Done));
         }
         let named = who.instance.as_deref().filter(|_| who.member.is_empty()).and_then(|instance| self.id_of(instance));
-        let who = Who { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
+        let who = MemberIdentity { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
         self.member(&who)?.answer(cx, |_| CommandResult::Refused(Refusal::UnknownMember));
         self.members.remove(&who.member);
         self.has_changed = true;

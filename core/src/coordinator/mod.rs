@@ -39,7 +39,9 @@ use crate::format::names;
 use crate::io::{LogKey, TaskId};
 use crate::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
 use crate::partition::{NotPublished, Partitions};
-use crate::protocol::{CommandResult, Commit, GroupCommand, GroupState, GroupView, Place, Refusal, subscribed_topics};
+use crate::protocol::{
+    CommandResult, Commit, GroupCommand, GroupState, GroupView, Refusal, TopicPartition, subscribed_topics,
+};
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
@@ -267,7 +269,7 @@ impl Coordinator {
         partitions: &mut Partitions,
         op: &Operation,
         name: &Arc<str>,
-        places: Option<&[Place]>,
+        places: Option<&[TopicPartition]>,
     ) -> Result<Outcome, NotPublished> {
         if !self.exists(name) {
             return Ok(Outcome::from_result(CommandResult::Refused(Refusal::NoGroup)));
@@ -461,7 +463,7 @@ fn is_of_member(command: &GroupCommand) -> bool {
 }
 
 /// The topics of these partitions to which a member subscribes. A subscription that can't be read stands for all.
-fn subscribed_among(cx: &Context, group: &Group, places: &[Place]) -> BTreeSet<Arc<str>> {
+fn subscribed_among(cx: &Context, group: &Group, places: &[TopicPartition]) -> BTreeSet<Arc<str>> {
     let named: BTreeSet<Arc<str>> = places.iter().map(|place| place.topic.clone()).collect();
     let mut subscribed = BTreeSet::new();
     for subscription in group.subscriptions() {

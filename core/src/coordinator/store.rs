@@ -28,7 +28,9 @@ use crate::log::LogHandle;
 use crate::log::commit::Answer;
 use crate::operation::{Cause, Operation, Outcome, Output};
 use crate::partition::{NotPublished, Partition, Partitions};
-use crate::protocol::{AssignedPartitions, CommandResult, Commit, Content, GroupOffset, Level, Place, Publish, Reply};
+use crate::protocol::{
+    AssignedPartitions, CommandResult, Commit, Content, GroupOffset, Level, Publish, Reply, TopicPartition,
+};
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
@@ -106,7 +108,7 @@ impl Store {
     ) -> Result<Outcome, NotPublished> {
         let (mut batch, mut topics) = (CommitBatch::default(), BTreeSet::new());
         for commit in commits {
-            let Place { topic, index } = &commit.place;
+            let TopicPartition { topic, index } = &commit.place;
             let partition = partitions.at(&commit.place).map_err(NotPublished::Refused)?;
             check_room(cx, partition, group, &commit.metadata).map_err(NotPublished::Refused)?;
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
@@ -163,9 +165,9 @@ impl Store {
         partitions: &mut Partitions,
         op: &Operation,
         group: &Arc<str>,
-        places: Option<&[Place]>,
+        places: Option<&[TopicPartition]>,
     ) -> Result<Outcome, NotPublished> {
-        let places: Option<BTreeSet<&Place>> = places.map(BTreeSet::from_iter);
+        let places: Option<BTreeSet<&TopicPartition>> = places.map(BTreeSet::from_iter);
         let topics: Option<BTreeSet<&str>> = places.as_ref().map(|all| all.iter().map(|it| &*it.topic).collect());
         let is_named = |key: &CommitKey| match key.partition {
             Some(_) => places.as_ref().is_none_or(|places| places.contains(&place_of(key))),
@@ -230,7 +232,7 @@ impl Store {
     ) -> Option<i64> {
         let topics = self.topics_of(cx, group);
         let created_ms = |topic: &Arc<str>| {
-            let last = Place { topic: topic.clone(), index: partitions.topic(topic).ok()?.count() - 1 };
+            let last = TopicPartition { topic: topic.clone(), index: partitions.topic(topic).ok()?.count() - 1 };
             Some(partitions.at(&last).ok()?.toml().created_ms)
         };
         topics.into_iter().filter_map(created_ms).max()
@@ -254,7 +256,7 @@ impl Store {
             }
             for index in 0..partitions.topic(topic).map_or(0, Partition::count) {
                 cx.io.spend(meter::TOPIC);
-                let place = Place { topic: topic.clone(), index };
+                let place = TopicPartition { topic: topic.clone(), index };
                 if let Ok(partition) = partitions.at(&place) {
                     offsets.push(partition.group_offset(group, place));
                 }
@@ -449,7 +451,7 @@ impl Store {
             let count = partitions.topic(&topic).map_or(0, Partition::count);
             cx.io.spend(u64::from(count) * meter::TOPIC);
             for index in 0..count {
-                if let Ok(partition) = partitions.at(&Place { topic: topic.clone(), index }) {
+                if let Ok(partition) = partitions.at(&TopicPartition { topic: topic.clone(), index }) {
                     partition.commits_changed(cx);
                 }
             }
@@ -490,8 +492,8 @@ impl Store {
 }
 
 /// The partition of a commit. For a registration it is the first one.
-pub(super) fn place_of(key: &CommitKey) -> Place {
-    Place { topic: key.topic.clone(), index: key.partition.unwrap_or(0) }
+pub(super) fn place_of(key: &CommitKey) -> TopicPartition {
+    TopicPartition { topic: key.topic.clone(), index: key.partition.unwrap_or(0) }
 }
 
 /// With what the partitions keep for it (P13).
@@ -503,7 +505,7 @@ fn set_held(cx: &Context, partitions: &mut Partitions, group: &Arc<str>, assigne
     for (topic, indexes) in assigned {
         cx.io.spend(indexes.len() as u64 * meter::PENDING);
         for &index in indexes {
-            if let Ok(partition) = partitions.at(&Place { topic: topic.clone(), index }) {
+            if let Ok(partition) = partitions.at(&TopicPartition { topic: topic.clone(), index }) {
                 partition.set_held(group, is_held);
             }
         }

@@ -12,7 +12,7 @@ use crate::format::group_commit::{CommitValue, SHOWN_PREFIX, shown_name};
 use crate::format::names;
 use crate::log::LogHandle;
 use crate::log::count::LastGap;
-use crate::protocol::{DeliveryCounter, GroupOffset, GroupStatus, Place};
+use crate::protocol::{DeliveryCounter, GroupOffset, GroupStatus, TopicPartition};
 use crate::topic::TopicGroups;
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -98,7 +98,7 @@ impl Partition {
     }
 
     /// How far a group is. `place` is this partition.
-    pub(crate) fn group_offset(&self, group: &str, place: Place) -> GroupOffset {
+    pub(crate) fn group_offset(&self, group: &str, place: TopicPartition) -> GroupOffset {
         let (log, commit) = (self.log(), self.commit_of(group));
         let next = commit.map_or(log.start(), |commit| self.commits.last_gap.get().skip(Offset(commit.position())));
         GroupOffset {

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::names;
 use crate::io::PartitionId;
-use crate::protocol::{Content, Place, Publish};
+use crate::protocol::{Content, Publish, TopicPartition};
 use crate::topic::{Description, Topic};
 use alloc::format;
 use alloc::rc::Rc;
@@ -96,7 +96,10 @@ impl Partitions {
     }
 
     /// A partition by its topic and its index.
-    pub(crate) fn at(&mut self, Place { topic: name, index }: &Place) -> Result<&mut Partition, RequestError> {
+    pub(crate) fn at(
+        &mut self,
+        TopicPartition { topic: name, index }: &TopicPartition,
+    ) -> Result<&mut Partition, RequestError> {
         let id = match self.topics.named(name) {
             Some(topic) => topic.partition(*index).ok_or_else(|| self.missing(&names::partition(name, *index)))?,
             None => {

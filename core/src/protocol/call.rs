@@ -69,7 +69,7 @@ impl Call {
 
 /// A partition.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Place {
+pub(crate) struct TopicPartition {
     /// Escaped.
     pub(crate) topic: Arc<str>,
     pub(crate) index: u32,
@@ -111,28 +111,28 @@ pub(crate) enum Command {
     /// Checks the right to publish to a topic, and asks what its batches have to be like.
     ProduceRules(Arc<str>),
     /// A publish that waits for room, and that has to be the next one of its producer.
-    Append(Place, Publish, AppendOptions),
+    Append(TopicPartition, Publish, AppendOptions),
     /// Publishes a dead letter again in the log from which it came, also if its topic has grown meanwhile.
     Republish(Publish),
     /// The marks of a partition, and its messages from an offset on. There is at least one, unless `bytes_max` is 0.
     Slice {
-        place: Place,
+        place: TopicPartition,
         expected: ExpectedLeader,
         offset: u64,
         bytes_max: u64,
     },
     /// Waits until one of these offsets is visible.
     Await {
-        places: Vec<(Place, u64)>,
+        places: Vec<(TopicPartition, u64)>,
         wait_ms: u64,
     },
     Locate {
-        place: Place,
+        place: TopicPartition,
         expected: ExpectedLeader,
         query: OffsetQuery,
     },
     /// Removes the messages below an offset. `None`: all that are visible.
-    Purge(Place, Option<u64>),
+    Purge(TopicPartition, Option<u64>),
     /// Lists the groups.
     Groups,
     Group(Arc<str>, GroupCommand),
@@ -233,21 +233,21 @@ pub(crate) enum GroupCommand {
     Join(Join),
     /// The leader gives all assignments, and each member gets its own.
     Sync {
-        who: Who,
+        who: MemberIdentity,
         kind: Option<String>,
         protocol: Option<String>,
         assignments: Vec<(String, Bytes)>,
         /// The partitions in the assignments, if these are for consumers.
         topics: AssignedPartitions,
     },
-    Heartbeat(Who),
-    Leave(Who),
+    Heartbeat(MemberIdentity),
+    Leave(MemberIdentity),
     /// Waits for a short time until a restart would find the members as they are now. Its result says nothing.
     AwaitStored,
     Describe,
     /// Describes it, with its offsets in the topic with this escaped name, or in all.
     Report(Option<Arc<str>>),
-    Commit(Who, Vec<Commit>),
+    Commit(MemberIdentity, Vec<Commit>),
     /// An operator's commit in one topic, for a group without members. It may be the first.
     Reset(Vec<Commit>),
     /// Waits until all earlier commits are durable.
@@ -255,7 +255,7 @@ pub(crate) enum GroupCommand {
     /// The durable commits of the group.
     Committed,
     /// Deletes these commits, or all.
-    Forget(Option<Vec<Place>>),
+    Forget(Option<Vec<TopicPartition>>),
 }
 
 /// The indexes of partitions, by the escaped names of their topics.
@@ -264,7 +264,7 @@ pub(crate) type AssignedPartitions = BTreeMap<Arc<str>, BTreeSet<u32>>;
 /// How far a group is in a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct GroupOffset {
-    pub(crate) place: Place,
+    pub(crate) place: TopicPartition,
     pub(crate) committed: Option<u64>,
     /// The durable watermark.
     pub(crate) end: u64,
@@ -273,7 +273,7 @@ pub(crate) struct GroupOffset {
 
 /// A member of a group.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Who {
+pub(crate) struct MemberIdentity {
     /// The broker has given it. Empty: it has none yet.
     pub(crate) member: String,
     /// What a static member calls itself.
@@ -284,7 +284,7 @@ pub(crate) struct Who {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Join {
-    pub(crate) who: Who,
+    pub(crate) who: MemberIdentity,
     pub(crate) client: String,
     pub(crate) session_ms: u64,
     pub(crate) rebalance_ms: u64,
@@ -301,7 +301,7 @@ pub(crate) struct Join {
 /// Where a group goes on in a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Commit {
-    pub(crate) place: Place,
+    pub(crate) place: TopicPartition,
     pub(crate) offset: i64,
     /// The leader epoch in which the message before it was read.
     pub(crate) leader_epoch: Option<u32>,
@@ -351,7 +351,7 @@ pub(crate) enum CommandResult {
     Committed {
         commits: Vec<Commit>,
         /// The partitions in which the group has a commit, and which are not served.
-        unreadable: Vec<Place>,
+        unreadable: Vec<TopicPartition>,
         /// The folders of all logs that are set aside.
         set_aside: Vec<String>,
     },

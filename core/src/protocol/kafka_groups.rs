@@ -3,7 +3,7 @@
 
 use super::call::{
     Call, Command, CommandResult, Commit, ExpectedLeader, GroupCommand, GroupOffset, GroupState, GroupView,
-    OffsetQuery, Place, Refusal,
+    OffsetQuery, Refusal, TopicPartition,
 };
 use super::kafka::Assignment;
 use super::script::{Client, Order, Script};
@@ -52,11 +52,11 @@ pub(super) enum Response {
 pub(super) struct Report {
     pub(super) view: GroupView,
     /// The partitions of each member of `view`.
-    pub(super) assigned: Vec<Vec<Place>>,
+    pub(super) assigned: Vec<Vec<TopicPartition>>,
     /// Sorted by partition.
     pub(super) offsets: Vec<GroupOffset>,
     /// The index of the member that has a partition.
-    owners: BTreeMap<Place, usize>,
+    owners: BTreeMap<TopicPartition, usize>,
 }
 
 impl Report {
@@ -65,7 +65,7 @@ impl Report {
     }
 
     /// The id of the member that has a partition.
-    pub(super) fn member_of(&self, place: &Place) -> Option<&str> {
+    pub(super) fn member_of(&self, place: &TopicPartition) -> Option<&str> {
         self.owners.get(place).map(|index| &self.view.members[*index].id[..])
     }
 }
@@ -145,7 +145,7 @@ async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Res
             client.pause(meter::REQUEST + indexes.len() as u64 * meter::PENDING).await;
             let topic: Arc<str> = names::escape(&topic).into();
             for index in indexes {
-                let place = Place { topic: topic.clone(), index };
+                let place = TopicPartition { topic: topic.clone(), index };
                 if offsets.binary_search_by(|offset| offset.place.cmp(&place)).is_ok() {
                     owners.insert(place, number);
                 }
@@ -183,7 +183,7 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Res
             let message = format!("topic {name} has no partition {index}, only {known}; nothing was changed");
             return Err(refusal(Code::NoTopic, message));
         }
-        let place = Place { topic: topic.clone(), index };
+        let place = TopicPartition { topic: topic.clone(), index };
         let offset = offset_of(client, &place, to).await?;
         offsets.insert(index, offset);
         commits.push(Commit { place, offset: offset as i64, leader_epoch: None, metadata: Vec::new() });
@@ -192,7 +192,7 @@ async fn reset(client: &Client, name: &str, group: &Arc<str>, to: Target) -> Res
     Ok(Response::Reset(offsets))
 }
 
-async fn offset_of(client: &Client, place: &Place, to: SeekTo) -> Result<u64, RequestErrorV2> {
+async fn offset_of(client: &Client, place: &TopicPartition, to: SeekTo) -> Result<u64, RequestErrorV2> {
     let start = locate(client, place, OffsetQuery::Start).await?.expect("a log has a start");
     // Before a search, so that one that finds nothing skips no message that comes meanwhile.
     let end = locate(client, place, OffsetQuery::End).await?.expect("a log has an end");
@@ -202,7 +202,7 @@ async fn offset_of(client: &Client, place: &Place, to: SeekTo) -> Result<u64, Re
         SeekTo::TimeMs(time_ms) => Ok(locate(client, place, OffsetQuery::Time(time_ms)).await?.unwrap_or(end)),
         SeekTo::Offset(offset) if (start..=end).contains(&offset) => Ok(offset),
         SeekTo::Offset(offset) => {
-            let Place { topic, index } = place;
+            let TopicPartition { topic, index } = place;
             let message = format!(
                 "offset {offset} is outside partition {index} of topic {topic}; nothing was changed; give one from \
                  {start} to {end}"
@@ -212,7 +212,7 @@ async fn offset_of(client: &Client, place: &Place, to: SeekTo) -> Result<u64, Re
     }
 }
 
-async fn locate(client: &Client, place: &Place, query: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
+async fn locate(client: &Client, place: &TopicPartition, query: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
     let request = Command::Locate { place: place.clone(), expected: ExpectedLeader::default(), query };
     let CommandResult::Located { offset, .. } = run_command(client, request).await? else {
         unreachable!("it was asked for")

@@ -30,7 +30,8 @@ pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset, SaslStep
 pub use call::{Call, Called};
 pub(crate) use call::{
     Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,
-    GroupView, Join as JoinGroup, MemberView, OffsetQuery, Place, QueueContents, Refusal, Slice, TopicView, Who,
+    GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice,
+    TopicPartition, TopicView,
 };
 pub use compound::{Compound, Join};
 pub use failed::REDRIVE_QUEUE;

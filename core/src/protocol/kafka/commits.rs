@@ -3,7 +3,7 @@
 use super::groups::group_command;
 use super::prelude::*;
 use crate::format::names;
-use crate::protocol::{CommandResult, Commit, GroupCommand, Place, TopicView};
+use crate::protocol::{CommandResult, Commit, GroupCommand, TopicPartition, TopicView};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 
@@ -18,9 +18,9 @@ pub(super) async fn consumable_topic(exchange: &Exchange, name: &str) -> Outcome
 }
 
 /// A partition of a [`consumable_topic`].
-pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: i32) -> Outcome<Place> {
+pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: i32) -> Outcome<TopicPartition> {
     match topic.clone()? {
-        (topic, view) if (index as u32) < view.partitions => Ok(Place { topic, index: index as u32 }),
+        (topic, view) if (index as u32) < view.partitions => Ok(TopicPartition { topic, index: index as u32 }),
         _ => Err(Failure::new(UNKNOWN_TOPIC_OR_PARTITION, "")),
     }
 }
@@ -68,7 +68,7 @@ pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Commi
 pub(super) async fn forget(
     exchange: &Exchange,
     group: &str,
-    mut places: Option<Vec<Place>>,
+    mut places: Option<Vec<TopicPartition>>,
 ) -> Outcome<BTreeSet<Arc<str>>> {
     group_command(exchange, group, GroupCommand::Settle).await?;
     let mut subscribed = BTreeSet::new();

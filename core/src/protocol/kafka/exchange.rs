@@ -9,7 +9,7 @@ use crate::budget::meter;
 use crate::error::RequestErrorV2;
 use crate::format::names;
 use crate::protocol::script::Client;
-use crate::protocol::{Call, Cluster, Command, CommandResult, Level, Place, Reply, Request, TopicView};
+use crate::protocol::{Call, Cluster, Command, CommandResult, Level, Reply, Request, TopicPartition, TopicView};
 use crate::scram::Algorithm;
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -64,7 +64,7 @@ pub(super) struct Connection {
     /// The memory of `topics` and `sasl`.
     bytes: usize,
     /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
-    pub(super) refused: BTreeMap<(Place, u64), u32>,
+    pub(super) refused: BTreeMap<(TopicPartition, u64), u32>,
     /// No further request is run.
     pub(super) is_ended: bool,
 }
@@ -214,9 +214,9 @@ pub(super) fn new_topic(name: &str) -> Outcome<Arc<str>> {
     topic(name)
 }
 
-pub(super) fn place(topic: &Outcome<Arc<str>>, index: i32) -> Outcome<Place> {
+pub(super) fn place(topic: &Outcome<Arc<str>>, index: i32) -> Outcome<TopicPartition> {
     let index = index
         .try_into()
         .map_err(|_| Failure::new(UNKNOWN_TOPIC_OR_PARTITION, format!("there is no partition {index}")));
-    Ok(Place { topic: topic.clone()?, index: index? })
+    Ok(TopicPartition { topic: topic.clone()?, index: index? })
 }

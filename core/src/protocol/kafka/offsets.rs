@@ -1,7 +1,7 @@
 //! What ListOffsets and OffsetForLeaderEpoch share.
 
 use super::prelude::*;
-use crate::protocol::{Command, CommandResult, ExpectedLeader, OffsetQuery, Place};
+use crate::protocol::{Command, CommandResult, ExpectedLeader, OffsetQuery, TopicPartition};
 
 /// An offset that was looked for. What was not found is -1.
 #[derive(Clone, Copy)]
@@ -17,7 +17,7 @@ pub(super) struct Located {
 /// `current_leader_epoch`: negative if the client knows none.
 pub(super) async fn locate(
     exchange: &Exchange,
-    place: Outcome<Place>,
+    place: Outcome<TopicPartition>,
     current_leader_epoch: i32,
     query: OffsetQuery,
 ) -> Located {

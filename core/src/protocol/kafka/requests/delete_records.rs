@@ -2,7 +2,7 @@
 
 use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{Call, Command, Place, Reply, Request};
+use crate::protocol::{Call, Command, Reply, Request, TopicPartition};
 
 pub(super) const API: Api =
     Api { key: 21, versions: 0..=2, flexible_from: Some(2), handle: |exchange| Box::pin(handle(exchange)) };
@@ -66,7 +66,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     Some(())
 }
 
-async fn purge(exchange: &Exchange, place: Outcome<Place>, offset: i64) -> Outcome<Reply> {
+async fn purge(exchange: &Exchange, place: Outcome<TopicPartition>, offset: i64) -> Outcome<Reply> {
     let command = Command::Purge(place?, (offset != -1).then_some(offset as u64));
     exchange.run(Request::Call(Call::new(command)), Failure::of_topic).await
 }

@@ -6,7 +6,7 @@ use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::kafka::records;
 use crate::protocol::kafka::records::Room;
-use crate::protocol::{Command, CommandResult, DeliveryCounter, ExpectedLeader, Place, Slice};
+use crate::protocol::{Command, CommandResult, DeliveryCounter, ExpectedLeader, Slice, TopicPartition};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use core::cell::Cell;
@@ -121,7 +121,7 @@ struct Written {
 /// A response has less than `min_bytes`, although it has all records of its partitions, and no error.
 struct Shortfall {
     missing_bytes: usize,
-    partitions: BTreeMap<Place, Tail>,
+    partitions: BTreeMap<TopicPartition, Tail>,
 }
 
 /// The end of what a partition has for a response.
@@ -179,7 +179,7 @@ async fn wait_for_bytes(exchange: &Exchange, shortfall: Shortfall, max_wait_ms: 
 }
 
 /// Moves `tail` past the new records, and returns their size. `None`: they can't be read, or don't all fit.
-async fn measure_new_records(exchange: &Exchange, place: &Place, tail: &mut Tail) -> Option<usize> {
+async fn measure_new_records(exchange: &Exchange, place: &TopicPartition, tail: &mut Tail) -> Option<usize> {
     let room = Room { bytes: tail.room_bytes, is_first: false };
     let read = slice(exchange, Ok(place.clone()), ExpectedLeader::default(), tail.next_offset, room.bytes as u64).await;
     let slice = read.ok().filter(|slice| slice.next > tail.next_offset)?;
@@ -313,7 +313,7 @@ fn write_partition(exchange: &mut Exchange, partition_index: i32, slice: &Outcom
 
 async fn slice(
     exchange: &Exchange,
-    place: Outcome<Place>,
+    place: Outcome<TopicPartition>,
     expected: ExpectedLeader,
     offset: u64,
     bytes_max: u64,

@@ -2,7 +2,7 @@
 
 use crate::protocol::kafka::groups::group_command;
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{GroupCommand, Who};
+use crate::protocol::{GroupCommand, MemberIdentity};
 
 pub(super) const API: Api =
     Api { key: 12, versions: 0..=4, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
@@ -25,7 +25,11 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: HeartbeatRequest = exchange.request.read()?;
-    let who = Who { member: request.member_id, instance: request.group_instance_id, generation: request.generation_id };
+    let who = MemberIdentity {
+        member: request.member_id,
+        instance: request.group_instance_id,
+        generation: request.generation_id,
+    };
     let result = group_command(exchange, &request.group_id, GroupCommand::Heartbeat(who)).await;
     exchange.response.write(&HeartbeatResponse { error_code: result.error_code(), ..Default::default() });
     Some(())

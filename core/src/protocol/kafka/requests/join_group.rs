@@ -2,7 +2,7 @@
 
 use crate::protocol::kafka::groups::{await_stored, group_command, view_in};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{CommandResult, GroupCommand, GroupState, JoinGroup, Who};
+use crate::protocol::{CommandResult, GroupCommand, GroupState, JoinGroup, MemberIdentity};
 use bytes::Bytes;
 use core::ops::RangeInclusive;
 
@@ -101,7 +101,7 @@ async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<Command
     }
     let session_ms = request.session_timeout_ms as u64;
     let join = JoinGroup {
-        who: Who { member: request.member_id, instance: request.group_instance_id, generation: -1 },
+        who: MemberIdentity { member: request.member_id, instance: request.group_instance_id, generation: -1 },
         client: exchange.client_id.clone(),
         session_ms,
         rebalance_ms: if request.rebalance_timeout_ms > 0 { request.rebalance_timeout_ms as u64 } else { session_ms },

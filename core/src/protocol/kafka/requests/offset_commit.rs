@@ -3,7 +3,7 @@
 use crate::protocol::kafka::commits::{consumable_topic, existing_partition};
 use crate::protocol::kafka::groups::group_command;
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{CommandResult, Commit, GroupCommand, Place, Who};
+use crate::protocol::{CommandResult, Commit, GroupCommand, MemberIdentity, TopicPartition};
 
 pub(super) const API: Api =
     Api { key: 8, versions: 2..=8, flexible_from: Some(8), handle: |exchange| Box::pin(handle(exchange)) };
@@ -65,7 +65,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             commits.extend(commit);
         }
     }
-    let who = Who {
+    let who = MemberIdentity {
         member: request.member_id,
         instance: request.group_instance_id,
         generation: request.generation_id_or_member_epoch,
@@ -93,7 +93,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 }
 
 impl PartitionRequest {
-    fn commit(&self, place: Place) -> Outcome<Commit> {
+    fn commit(&self, place: TopicPartition) -> Outcome<Commit> {
         if self.committed_metadata.len() > METADATA_BYTES_MAX {
             return Err(Failure::new(OFFSET_METADATA_TOO_LARGE, ""));
         }

@@ -10,8 +10,8 @@ use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::kafka::records::{Converted, Produced, id_in};
 use crate::protocol::{
-    AppendOptions, AppendTime, Call, Command, CommandResult, Content, Level, Place, ProduceRules, Publish, Refusal,
-    Reply, Request,
+    AppendOptions, AppendTime, Call, Command, CommandResult, Content, Level, ProduceRules, Publish, Refusal, Reply,
+    Request, TopicPartition,
 };
 use alloc::sync::Arc;
 
@@ -145,7 +145,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 /// The batch for one partition.
 struct Part {
     /// For an idempotent producer: the key in `Connection::refused`, and the sequence.
-    order: Option<((Place, u64), u32)>,
+    order: Option<((TopicPartition, u64), u32)>,
     /// The first offset. `None`: it has no result yet.
     result: Option<Outcome<u64>>,
     /// Only in a topic with `LogAppendTime`.
@@ -171,7 +171,7 @@ async fn prepare(
     exchange: &Exchange,
     part: &mut Part,
     target: &Outcome<Target>,
-    place: Outcome<Place>,
+    place: Outcome<TopicPartition>,
     bytes: &[u8],
     deadline_ms: u64,
 ) -> Outcome<Command> {

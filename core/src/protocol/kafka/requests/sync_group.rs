@@ -5,7 +5,7 @@ use crate::protocol::kafka::assignment::Assignment;
 use crate::protocol::kafka::exchange::topic;
 use crate::protocol::kafka::groups::{await_stored, group_command};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{AssignedPartitions, CommandResult, GroupCommand, Who};
+use crate::protocol::{AssignedPartitions, CommandResult, GroupCommand, MemberIdentity};
 use bytes::Bytes;
 
 pub(super) const API: Api =
@@ -40,7 +40,11 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: SyncGroupRequest = exchange.request.read()?;
-    let who = Who { member: request.member_id, instance: request.group_instance_id, generation: request.generation_id };
+    let who = MemberIdentity {
+        member: request.member_id,
+        instance: request.group_instance_id,
+        generation: request.generation_id,
+    };
     let assignments = Vec::from_iter(request.assignments.into_iter().map(|it| (it.member_id, it.assignment)));
     let topics = assigned_topics(exchange, &assignments).await;
     let sync =
