@@ -48,15 +48,33 @@ pub(super) fn families() -> [Family; 3] {
     ]
 }
 
+/// A file system. Blocks that it reserves for others are neither used nor free.
+#[derive(Clone, Copy)]
+struct Space {
+    size_bytes: u64,
+    used_bytes: u64,
+    free_bytes: u64,
+}
+
+impl Space {
+    /// It counts as `df` does, with which an operator will compare it.
+    fn is_nearly_full(self) -> bool {
+        self.free_bytes < (self.used_bytes + self.free_bytes) / 100 * LITTLE_PERCENT
+    }
+}
+
 /// Measures. `is_full`: the broker refuses to publish, because the disk is full.
 pub(super) fn measure(data: &Path, is_full: bool) -> Vec<Measured> {
     let of = |scope: &str, fields: Vec<(&str, Option<String>)>| Measured {
         scope: scope.to_owned(),
         fields: fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect(),
     };
-    let disk =
-        rustix::fs::statvfs(data).ok().map(|disk| (disk.f_bavail * disk.f_frsize, disk.f_blocks * disk.f_frsize));
-    let alert = disk.map(|(free, size)| match free < size / 100 * LITTLE_PERCENT {
+    let disk = rustix::fs::statvfs(data).ok().map(|disk| Space {
+        size_bytes: disk.f_blocks * disk.f_frsize,
+        used_bytes: disk.f_blocks.saturating_sub(disk.f_bfree) * disk.f_frsize,
+        free_bytes: disk.f_bavail * disk.f_frsize,
+    });
+    let alert = disk.map(|disk| match disk.is_nearly_full() {
         _ if is_full => 2,
         true => 1,
         false => 0,
@@ -69,8 +87,8 @@ pub(super) fn measure(data: &Path, is_full: bool) -> Vec<Measured> {
         of(
             "disk",
             vec![
-                ("free_bytes", disk.map(|(free, _)| free.to_string())),
-                ("size_bytes", disk.map(|(_, size)| size.to_string())),
+                ("free_bytes", disk.map(|disk| disk.free_bytes.to_string())),
+                ("size_bytes", disk.map(|disk| disk.size_bytes.to_string())),
                 ("alert_level", alert.map(|level| level.to_string())),
             ],
         ),
@@ -91,4 +109,15 @@ pub(super) fn measure(data: &Path, is_full: bool) -> Vec<Measured> {
 /// Notes the time of the start.
 pub(super) fn started() {
     LazyLock::force(&STARTED);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Space;
+
+    #[test]
+    fn reserved_blocks_do_not_count_as_used() {
+        assert!(!Space { size_bytes: 2500, used_bytes: 700, free_bytes: 200 }.is_nearly_full());
+        assert!(Space { size_bytes: 2500, used_bytes: 820, free_bytes: 80 }.is_nearly_full());
+    }
 }
