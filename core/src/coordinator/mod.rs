@@ -5,6 +5,7 @@
 //! | this one | finds the group of an operation, and keeps the time and the memory of all |
 //! | `group.rs` | the members of one group, and its rebalances |
 //! | `generations.rs` | writes the members, so that they survive a restart |
+//! | `schedule.rs` | when they are written, and who waits for that |
 //! | `lineage.rs` | tells a restart from a restore, a repair and a takeover |
 //! | `emptied.rs` | the groups that have just lost their last member |
 //! | `store.rs` | writes the commits, and gives them to the partitions |
@@ -20,6 +21,7 @@ mod group;
 mod index;
 mod lineage;
 mod load;
+mod schedule;
 mod store;
 mod upkeep;
 
@@ -32,12 +34,11 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
-use crate::error::RequestError;
 use crate::format::group_commit::shown_name;
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::names;
 use crate::io::{LogKey, TaskId};
-use crate::operation::{Cause, HandlerResult, Operation, Outcome, Wait};
+use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partitions};
 use crate::protocol::{
     CommandResult, Commit, GroupCommand, GroupState, GroupView, Refusal, TopicPartition, subscribed_topics,
@@ -45,23 +46,16 @@ use crate::protocol::{
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 use emptied::Emptied;
 use generations::Generations;
 use group::Group;
 use load::{Load, Restored};
-use store::{Store, own_partition};
+use schedule::WRITE_SOON_MS;
+use store::Store;
 use upkeep::Upkeep;
 
 /// For so long after READY, members wait until the groups are read. Some clients give up their id at any error.
 const LOAD_WAIT_MS: u64 = 3_000;
-/// A member waits at most so long until its generation is stored.
-const STORE_WAIT_MS_MAX: u64 = 2_000;
-/// When generations are written for which no member waits: after a change, and while the log takes none.
-const WRITE_SOON_MS: u64 = 10;
-const WRITE_RETRY_MS: u64 = 250;
-/// The most groups that are written in one go (P13).
-const WRITES_MAX: usize = 64;
 
 /// See the module.
 pub(crate) struct Coordinator {
@@ -293,85 +287,6 @@ impl Coordinator {
             self.emptied.remove(name);
         }
         Ok(outcome)
-    }
-
-    // ---- stored generations (P23) ----
-
-    /// Must precede each change to the commits of a group. Returns a wait if that is not possible yet.
-    fn revoke_outdated(
-        &mut self,
-        cx: &mut Context,
-        partitions: &mut Partitions,
-        name: &Arc<str>,
-    ) -> Result<Option<Outcome>, NotPublished> {
-        let is_done = self.generations.revoke(cx, partitions, &mut self.store, name).map_err(NotPublished::Refused)?;
-        Ok((!is_done).then(|| Outcome::wait([Cause::Room(own_partition(partitions).log().key())])))
-    }
-
-    /// Whether the group needs the topic of the commits for its generation.
-    pub(crate) fn has_to_store(&self, cx: &Context, name: &str) -> bool {
-        self.generations.is_due(cx, name)
-    }
-
-    /// Until when a member may wait for the disk. It sends no heartbeats meanwhile, and must not time out.
-    pub(crate) fn store_deadline(&self, cx: &Context, name: &str) -> Instant {
-        let timeout_ms = self.group(name).and_then(Group::timeout_ms_min).unwrap_or(u64::MAX);
-        cx.now().after_ms(STORE_WAIT_MS_MAX.min(timeout_ms / 4))
-    }
-
-    fn await_stored(
-        &mut self,
-        cx: &mut Context,
-        partitions: &mut Partitions,
-        op: &Operation,
-        name: &Arc<str>,
-    ) -> Outcome {
-        let log = own_partition(partitions).log().clone();
-        let mut causes = Vec::from([Cause::Durable(log.key().partition)]);
-        self.generations.drop_durable(log.durable());
-        if self.generations.claim(name, op.id) {
-            match self.write_generation(cx, partitions, name) {
-                Ok(true) => {}
-                Ok(false) => causes.push(Cause::Room(log.key())),
-                // The timer tries again.
-                Err(_) => return Outcome::from_result(CommandResult::Done),
-            }
-        }
-        let is_pending = self.generations.is_due(cx, name) || self.generations.is_in_flight(cx, name);
-        if !is_pending || !log.has_space() {
-            return Outcome::from_result(CommandResult::Done);
-        }
-        let deadline = op.deadline.or_else(|| Some(self.store_deadline(cx, name)));
-        Outcome::Wait(Wait { causes, deadline, request: None })
-    }
-
-    /// A broker that stops writes nothing: it refuses heartbeats, so sessions end though their members are alive.
-    fn write_generations(&mut self, cx: &mut Context, partitions: &mut Partitions) {
-        let Some(partition) = partitions.named(KAFKA_COMMITS).filter(|_| cx.is_serving()) else { return };
-        self.generations.drop_durable(partition.log().durable());
-        for _ in 0..WRITES_MAX {
-            let due = self.generations.next_due(cx);
-            if due.is_none_or(|name| self.write_generation(cx, partitions, &name) != Ok(true)) {
-                return self.write_generations_in(cx, WRITE_RETRY_MS);
-            }
-        }
-        self.write_generations_in(cx, WRITE_SOON_MS);
-    }
-
-    fn write_generations_in(&mut self, cx: &mut Context, ms: u64) {
-        if !self.generations.is_idle() && cx.is_serving() {
-            cx.timers.advance(&mut self.timer, cx.now().after_ms(ms), Timer::Members);
-        }
-    }
-
-    fn write_generation(
-        &mut self,
-        cx: &mut Context,
-        partitions: &mut Partitions,
-        name: &Arc<str>,
-    ) -> Result<bool, RequestError> {
-        let group = self.groups.get(name).map(|(group, ..)| group);
-        self.generations.write(cx, partitions, &mut self.store, name, group)
     }
 
     // ---- groups ----
