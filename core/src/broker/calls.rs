@@ -42,7 +42,7 @@ impl Calls<'_> {
                 Ok(Outcome::from_result(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
             }
             Command::Sasl { user, step } => Ok(sessions.sasl(cx, op, user, step)),
-            Command::Partitioned(_) => unreachable!("routing resolves it"),
+            Command::Partitioned(_) | Command::EnableFeatures(_) => unreachable!("routing resolves it"),
             Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::from_result(CommandResult::Done)),
             Command::Contents { topic, with_queues } => {
                 Ok(Outcome::from_result(CommandResult::Contents(partitions.find(topic)?.contents(cx, *with_queues))))

@@ -82,6 +82,9 @@ impl Broker {
 
             Notice::AwaitCopies => replication.iter_mut().for_each(|replication| replication.hurry()),
             Notice::Replicate(reply) => replication.as_mut().expect("the level was checked").hold(cx, reply),
+            Notice::CopyFailed(copy, error) => {
+                replication.iter_mut().for_each(|it| it.failed(cx, partitions, copy, &error));
+            }
             Notice::CopyLost(copy, reason) => replication.iter_mut().for_each(|it| it.lose(cx, copy, &reason)),
         }
     }

@@ -79,6 +79,8 @@ pub(crate) enum Notice {
     Replicate(ReplyAt),
     /// A copy can't be used any more, for this reason.
     CopyLost(CopyId, String),
+    /// A change of a copy has failed. If that is a store, another broker may have taken over.
+    CopyFailed(CopyId, IoError),
 }
 
 /// A message on its way from a work queue to the dead-letter topic.

@@ -117,7 +117,7 @@ pub(super) async fn take_over(
     store.make_dir(layout::TAKEN).await.map_err(Unmade::First)?;
     replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(Unmade::First)?;
     let owned = Membership { set, run, tried: run, ..before };
-    replace(&store, layout::COPIES, Bytes::from(owned.render())).await.map_err(Unmade::First)?;
+    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features()))).await.map_err(Unmade::First)?;
 
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };

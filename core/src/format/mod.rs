@@ -7,6 +7,7 @@
 pub mod backlog;
 pub mod commit_record;
 pub mod copies_file;
+pub(crate) mod features;
 pub mod frame;
 pub(crate) mod group_commit;
 pub(crate) mod group_members;
@@ -36,4 +37,12 @@ pub fn restored_history(file: &[u8]) -> Option<alloc::string::String> {
     let mut restored = history::History::parse(file)?;
     restored.epoch_mut().broken_run = history::RESTORED;
     Some(restored.render())
+}
+
+/// What a restore makes of a backup's file [`layout::FORMAT`]. Offsets above the backup will be used again, so the first
+/// start has to record an epoch. `None`: the file is damaged, or a newer version has written it.
+pub fn restored_format(file: &[u8]) -> Option<alloc::string::String> {
+    topic_file::check_data_format(file).ok()?;
+    let features = features::FrameFeatures::listed_in(file);
+    Some(topic_file::add_features(topic_file::render_format_with_history(), features))
 }

@@ -11,9 +11,10 @@ use crate::effect::{
     CopyId, DirEntry, Effect, EffectId, EffectV2, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
 };
 use crate::event::Now;
+use crate::format::features::FrameFeatures;
 use crate::format::names;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::rc::{Rc, Weak};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -94,6 +95,8 @@ pub(crate) enum Owner {
 pub struct Numbers {
     effect: u64,
     file: u64,
+    /// See [`Io::features`].
+    features: FrameFeatures,
 }
 
 /// Disk work that a log starts without a task.
@@ -140,6 +143,21 @@ struct Shared {
     deadlines: BTreeMap<EffectId, (u64, Rc<Cell<u64>>)>,
     /// The broker stops, so all of these fail at once.
     is_hurried: bool,
+    features: FrameFeatures,
+    /// See [`Io::lock`].
+    locked: BTreeSet<(Option<CopyId>, &'static str)>,
+}
+
+/// See [`Io::lock`].
+pub(crate) struct FileLock<'a> {
+    io: &'a Io,
+    path: &'static str,
+}
+
+impl Drop for FileLock<'_> {
+    fn drop(&mut self) {
+        self.io.shared.borrow_mut().locked.remove(&(self.io.copy, self.path));
+    }
 }
 
 /// See [`Io::offer`].
@@ -415,13 +433,35 @@ impl Io {
     /// The numbers that were used last.
     pub(crate) fn last_numbers(&self) -> Numbers {
         let shared = self.shared.borrow();
-        Numbers { effect: shared.next_effect, file: shared.next_file }
+        Numbers { effect: shared.next_effect, file: shared.next_file, features: shared.features }
     }
 
     /// Uses only numbers that come behind these.
     pub(crate) fn go_on_from(&self, last: Numbers) {
         let mut shared = self.shared.borrow_mut();
         (shared.next_effect, shared.next_file) = (last.effect, last.file);
+        shared.features = last.features;
+    }
+
+    /// The features of all frames that this process may write, or bring from one directory to another: those that it has
+    /// seen listed anywhere, or begun to enable. It lists them in every `plimsoll.toml` and `copies.toml` that it writes.
+    pub(crate) fn features(&self) -> FrameFeatures {
+        self.shared.borrow().features
+    }
+
+    #[inline]
+    pub(crate) fn add_features(&self, features: FrameFeatures) {
+        let mut shared = self.shared.borrow_mut();
+        shared.features = shared.features.union(features);
+    }
+
+    /// Waits until no other task replaces this file: both would use the same temporary name.
+    pub(crate) async fn lock(&self, path: &'static str) -> FileLock<'_> {
+        const RETRY_NS: u64 = 5_000_000;
+        while !self.shared.borrow_mut().locked.insert((self.copy, path)) {
+            self.sleep(RETRY_NS).await;
+        }
+        FileLock { io: self, path }
     }
 
     /// Returns a number that was not used before in this process.

@@ -34,6 +34,8 @@ pub(crate) enum Cause {
     CommitLog,
     /// The snapshot was removed.
     Snapshot,
+    /// A feature of the format was enabled, or that has failed.
+    Features,
     /// There are enough copies again.
     Copies,
     /// It never happens, so only the deadline ends the wait.
@@ -46,7 +48,7 @@ impl Cause {
         match self {
             Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
             Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
-            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot => None,
+            Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot | Cause::Features => None,
             Cause::Topics | Cause::Rotation | Cause::Copies | Cause::Nothing => None,
         }
     }

@@ -5,6 +5,7 @@ use super::script::Client;
 use super::{Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
 use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
+use crate::format::features::FrameFeatures;
 use crate::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
 use crate::scram::{Challenge, Proof};
 use crate::settings::{DefinitionV2, Origin};
@@ -50,7 +51,7 @@ impl Call {
             Command::Topic(topic, TopicCommand::Create { .. }) => ("CREATE", Some(topic)),
             Command::Topic(topic, _) => ("ALTER", Some(topic)),
             Command::Sasl { .. } => ("AUTH", None),
-            Command::Producer => ("PUB", None),
+            Command::Producer | Command::EnableFeatures(_) => ("PUB", None),
             Command::ProduceRules(topic) => ("PUB", Some(topic)),
             Command::May(_, topic) => ("ALTER", Some(topic)),
             Command::Append(place, ..) => ("PUB", Some(&place.topic)),
@@ -102,6 +103,8 @@ pub(crate) enum Command {
     },
     /// A new number for a producer.
     Producer,
+    /// Waits until frames with these features may be stored. Only for a client whose right to publish was checked.
+    EnableFeatures(FrameFeatures),
     /// Does nothing but check a right for a topic.
     May(Right, Arc<str>),
     /// The client's own rights for this escaped name. For the empty name: those that it has for all topics.

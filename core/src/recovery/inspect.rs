@@ -35,6 +35,7 @@
 
 use crate::config::Config;
 use crate::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Decoded, Frame, Invalid, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::format::layout;
 use crate::format::offset_file;
@@ -816,6 +817,10 @@ async fn read_segments_of(
         let mut scanned = scan_segment(io, stride, file, length, salt, base, next_base, topic.line, &mut |frame| {
             if topic.group.is_none() && matches!(frame.kind, Kind::RemovedRun | Kind::LostRun) {
                 return removed += frame.count;
+            }
+            if frame.kind == Kind::Batch {
+                // Somebody may have brought the folder from another directory.
+                io.add_features(FrameFeatures::of(frame));
             }
             let is_read = match is_commit_log {
                 // A checkpoint has freed the records below the start. A SEEK may have followed.

@@ -97,6 +97,8 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
             }
         },
         Command::Sasl { .. } => Ok(()),
+        // `ProduceRules` comes first.
+        Command::EnableFeatures(_) => Ok(()),
         // Lists have only what the client may see.
         Command::Topics(_) | Command::Groups | Command::Producer | Command::Rights(_) => Ok(()),
         // Without `--auto-create on`, the second of these is checked again.

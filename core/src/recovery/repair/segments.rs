@@ -16,6 +16,7 @@ use super::identify::FoundLog;
 use super::originals::{Originals, READ_BYTES};
 use super::plan::{Change, Content, Hurt, NewSegment, Plan};
 use crate::effect::IoError;
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, Invalid, Salt};
 use crate::format::layout::{self, LogName};
 use crate::format::packed::{self, RemovedRun};
@@ -104,6 +105,7 @@ async fn read_one(
             Piece::Frame { frame, .. } if is_behind(frame.offset) => break,
             Piece::Frame { frame, .. } => {
                 visit(&frame);
+                originals.io.add_features(FrameFeatures::of(&frame));
                 found.end = frame.offset + frame.count;
                 if RemovedRun::of(&frame).is_some_and(|run| run.may_hide_tombstone) {
                     found.tombstones_end = found.end;
