@@ -1,6 +1,7 @@
 //! Kafka's wire format, as simulated clients and scripted tests use it.
 
 pub mod codes;
+pub mod compression;
 pub mod copies;
 pub mod records;
 pub mod schema;
