@@ -1,5 +1,6 @@
 //! Lists of waiting operations, by what they wait for. Each partition has its own, and the broker has one for the rest.
 
+use crate::effect::ConnectionId;
 use crate::io::{LogKey, PartitionId};
 use crate::protocol::Ticket;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -38,8 +39,8 @@ pub(crate) enum Cause {
     Features,
     /// There are enough copies again.
     Copies,
-    /// It never happens, so only the deadline ends the wait.
-    Nothing,
+    /// A partition has changed that this connection watches.
+    Watched(ConnectionId),
 }
 
 impl Cause {
@@ -49,13 +50,13 @@ impl Cause {
             Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
             Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
             Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot | Cause::Features => None,
-            Cause::Topics | Cause::Rotation | Cause::Copies | Cause::Nothing => None,
+            Cause::Topics | Cause::Rotation | Cause::Copies | Cause::Watched(_) => None,
         }
     }
 
     /// Whether a reply without messages can end the wait.
     pub(crate) fn is_for_messages(&self) -> bool {
-        matches!(self, Cause::Visible(_) | Cause::Message(_) | Cause::Nothing)
+        matches!(self, Cause::Visible(_) | Cause::Message(_) | Cause::Watched(_))
     }
 }
 

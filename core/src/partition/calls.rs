@@ -2,14 +2,15 @@
 
 use super::{NotPublished, Partition, publish};
 use crate::context::Context;
+use crate::context::notice::Notice;
 use crate::error::{Code, RequestError};
 use crate::format::message::Batch;
 use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::read::{self, Wanted};
 use crate::log::sent;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::protocol::{
-    AppendOptions, CommandResult, Content, Level, Messages, OffsetQuery, ProduceRules, Publish, Slice,
+    AppendOptions, CommandResult, Content, Level, Messages, OffsetQuery, ProduceRules, Publish, Slice, Watch,
 };
 use crate::units::Offset;
 
@@ -79,9 +80,17 @@ impl Partition {
     }
 
     /// See [`Command::Slice`](crate::protocol::Command::Slice).
-    pub(crate) fn slice(&mut self, cx: &mut Context, op: &Operation, offset: Offset, bytes_max: u64) -> HandlerResult {
+    pub(crate) fn slice(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        offset: Offset,
+        bytes_max: u64,
+        watch: &Watch,
+    ) -> HandlerResult {
         let (visible, reply_bytes_max) = (self.topic.visible(cx)?, cx.reply_bytes_max());
         self.topic.check_range(offset)?;
+        self.watches.add(watch);
         let (log, leader_epoch) = (self.log().clone(), leader_epoch(cx));
         let mut slice = Slice {
             start: log.start().0,
@@ -118,6 +127,12 @@ impl Partition {
             delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(CommandResult::Slice(slice)), Err)
         });
         Ok(Outcome::Blocking { reply_bytes: bytes_max })
+    }
+
+    /// Call this whenever [`Partition::slice`] may give another result. Until then, connections repeat the last one.
+    #[inline]
+    pub(super) fn wake_fetches(&mut self, cx: &mut Context) {
+        self.watches.fire(|connection| cx.notify(Notice::Wake(Cause::Watched(connection))));
     }
 
     /// Up to where the log has what it had in a leader epoch. `None`: all of it.

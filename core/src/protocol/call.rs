@@ -2,6 +2,7 @@
 //! data. Most are for Kafka's clients. `broker/calls.rs` runs them.
 
 use super::script::Client;
+use super::watch::{Watch, Watcher};
 use super::{Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
 use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
@@ -57,7 +58,7 @@ impl Call {
             Command::Append(place, ..) => ("PUB", Some(&place.topic)),
             Command::Republish(publish) => ("PUB", Some(name_of(&publish.topic))),
             Command::Slice { place, .. } => ("READ", Some(&place.topic)),
-            Command::Await { places, .. } => ("READ", places.first().map(|(place, _)| &*place.topic)),
+            Command::Await { .. } => ("READ", None),
             Command::Locate { place, .. } => ("FIND", Some(&place.topic)),
             Command::Purge(place, _) => ("PURGE", Some(&place.topic)),
             Command::Group(_, GroupCommand::Report(_)) => ("KAFKAGROUPS", None),
@@ -123,10 +124,12 @@ pub(crate) enum Command {
         expected: ExpectedLeader,
         offset: u64,
         bytes_max: u64,
+        /// Fires when the result may have become another one.
+        watch: Watch,
     },
-    /// Waits until one of these offsets is visible.
+    /// Waits until a watch has fired.
     Await {
-        places: Vec<(TopicPartition, u64)>,
+        watcher: Watcher,
         wait_ms: u64,
     },
     Locate {
@@ -330,8 +333,8 @@ pub(crate) enum CommandResult {
     /// The client has signed in.
     ScramSignature(Vec<u8>),
     Slice(Slice),
-    /// To `Await`: the indexes of the places that have a message or an error.
-    Ready(Vec<usize>),
+    /// To `Await`: a watch has fired.
+    Changed,
     /// `time_ms`: that of the message, if one was sought.
     Located {
         offset: Option<u64>,

@@ -23,6 +23,7 @@ pub mod redis;
 mod reply;
 mod request;
 pub(crate) mod script;
+mod watch;
 
 pub use crate::format::percent;
 pub(crate) use call::{AppendOptions, AppendTime, DryRun, ProduceRules, TopicCommand};
@@ -46,6 +47,7 @@ pub use reply::*;
 pub use request::*;
 pub use script::Script;
 pub(crate) use script::{Order, Step};
+pub(crate) use watch::{Watch, WatchList, Watcher};
 
 use crate::effect::ConnectionId;
 use crate::error::{RequestError, RequestErrorV2};
@@ -184,7 +186,7 @@ struct Protocol {
 /// All protocols. They share one port. The first byte from the client decides: the first row that accepts it is used.
 static PROTOCOLS: [Protocol; 3] = [
     // A request begins with its length, and the first one is short.
-    Protocol { begins_with: |byte| byte == 0, codec: |_, _| Box::new(KafkaCodec::default()) },
+    Protocol { begins_with: |byte| byte == 0, codec: |_, connection| Box::new(KafkaCodec::new(connection)) },
     Protocol {
         // No verb of the line protocol begins with X, and every command for streams does.
         begins_with: |byte| matches!(byte, b'*' | b'X' | b'x'),

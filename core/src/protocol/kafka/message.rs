@@ -45,7 +45,7 @@ macro_rules! structure {
         $($(#[$doc:meta])* $field:ident: $type:ty $([$versions:pat $(, tag $tag:literal)?])? $(= $default:expr)?,)*
     }) => {
         $(#[$attribute])*
-        pub(super) struct $name $(<$life>)? {
+        pub(in crate::protocol) struct $name $(<$life>)? {
             $($(#[$doc])* pub(super) $field: $type,)*
         }
 
