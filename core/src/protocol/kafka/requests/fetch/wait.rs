@@ -53,8 +53,9 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: Slot, sho
     let position = set[slot].position;
     let untouched = Tail { next_offset: position.offset, room_bytes: position.bytes_max };
     let tail = shortfall.tails.get(&slot).copied().unwrap_or(untouched);
-    // What does not fit into this ends the wait. So nothing is read for the default of clients, which is one byte.
-    let room = Room { bytes: tail.room_bytes.min(shortfall.wanted_bytes - shortfall.bytes - 1), is_first: false };
+    // That is the default of clients. Any record is enough then, so none has to be read.
+    let lacks_one_byte = shortfall.wanted_bytes - shortfall.bytes == 1;
+    let room = Room { bytes: if lacks_one_byte { 0 } else { tail.room_bytes }, is_first: false };
     let Ok(slice) = read::slice(exchange, set, slot, tail.next_offset, room.bytes).await else { return false };
     let encoded = Encoded::append(&mut Vec::new(), &slice, room);
     let all_fit = encoded.reaches_end(&slice);
