@@ -33,6 +33,7 @@ mod kafka_cluster;
 mod kafka_commits;
 mod kafka_compression;
 mod kafka_configs;
+mod kafka_fetch_sessions;
 mod kafka_limits;
 mod kafka_members;
 mod kafka_min_bytes;
