@@ -14,7 +14,7 @@ use crate::protocol::kafka::fetch_set::{FetchSet, Named, Position, Slot, TopicKe
 use crate::protocol::kafka::prelude::*;
 use core::mem;
 use messages::{FetchTopic, TOPIC_IDS_FROM};
-use respond::{Plan, respond};
+use respond::Plan;
 
 pub(super) const API: Api =
     Api { key: 1, versions: 4..=13, flexible_from: Some(12), handle: |exchange| Box::pin(handle(exchange)) };
@@ -57,12 +57,12 @@ async fn fetch(exchange: &mut Exchange, request: FetchRequest) -> Result<(), i16
         max_bytes: max_bytes.max(1) as usize,
         unknown_id: read::resolve_topic_ids(exchange, set).await,
     };
-    if let Some(shortfall) = respond(exchange, set, &plan).await {
+    if let Some(shortfall) = respond::write(exchange, set, &plan).await {
         wait::wait_for_bytes(exchange, set, shortfall, max_wait_ms as u64).await;
         // Each partition reports the error.
         let _ = read::note_changes(exchange, set).await;
         plan.min_bytes = 0;
-        respond(exchange, set, &plan).await;
+        respond::write(exchange, set, &plan).await;
     }
     exchange.connection.borrow_mut().fetches.end(context);
     Ok(())

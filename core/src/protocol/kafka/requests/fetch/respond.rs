@@ -33,7 +33,7 @@ pub(super) struct Plan {
 }
 
 /// Writes what the partitions have now. If the fetch has to wait instead, nothing is written.
-pub(super) async fn respond(exchange: &mut Exchange, set: &mut FetchSet, plan: &Plan) -> Option<Shortfall> {
+pub(super) async fn write(exchange: &mut Exchange, set: &mut FetchSet, plan: &Plan) -> Option<Shortfall> {
     let active = if plan.named.is_none() { set.active_in_order() } else { Vec::new() };
     let slots = plan.named.as_ref().unwrap_or(&active);
     let topics = Vec::from_iter(slots.chunk_by(|a, b| Rc::ptr_eq(&set[*a].topic, &set[*b].topic)));
