@@ -15,6 +15,7 @@ mod compaction;
 mod consumers;
 mod copies;
 mod dedup;
+mod disk_costs;
 mod disk_full;
 mod enumerate;
 mod every_byte;

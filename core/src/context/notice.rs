@@ -62,6 +62,8 @@ pub(crate) enum Notice {
     DiskFull(IoError, Option<LogKey>),
     /// A topic was added or removed, or has other settings.
     TopicsChanged,
+    /// The same, if the only change is the new topic in this folder.
+    TopicCreated(String),
     /// An ALTER has changed the settings in this folder.
     Altered(String),
     /// A partition has stored the settings that the catalogue has given it, or has found no room.

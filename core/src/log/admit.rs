@@ -6,13 +6,12 @@
 
 use super::capacity::OverTotal;
 use super::dedup::First;
-use super::{Log, Mark, Roll, Trouble};
+use super::{Log, Mark, Roll};
 use crate::budget::memory::Use;
-use crate::effect::{ConnectionId, Effect, IoError};
+use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::format::frame::{self, Kind, Salt};
 use crate::format::layout;
-use crate::io::{Owner, Work};
 use crate::protocol::{Content, Level, Publish};
 use alloc::format;
 use alloc::vec::Vec;
@@ -349,47 +348,6 @@ impl Log {
         let next = self.next();
         let is_first = self.space.probed_at.replace(next) != Some(next);
         self.space.awaits_probe |= is_first && self.stores_progress();
-    }
-
-    /// Reserves the next chunk when less than half a chunk is free, so that no publish has to wait for it.
-    #[inline(always)]
-    fn reserve_ahead(&mut self) {
-        if self.space.coming.is_some() || self.space.full {
-            return;
-        }
-        let end = self.active().end;
-        if self.space.ready < self.rules.segment_bytes && self.space.ready.saturating_sub(end) < self.space_ahead() / 2
-        {
-            self.reserve(end);
-        }
-    }
-
-    fn reserve(&mut self, needed: u64) {
-        let from = self.space.ready.max(self.commit.written_position);
-        let chunk_end = (from + self.space_ahead()).min(self.rules.segment_bytes);
-        let end = chunk_end.max(needed);
-        let file = self.active().file;
-        self.space.coming = Some(end);
-        self.recount_active();
-        let effect = Effect::Reserve { file, position: from, length: end - from };
-        self.io.owned_by(Owner::Log(self.key, Work::Reserve)).start(effect);
-    }
-
-    /// A chunk was reserved, or this has failed.
-    pub(crate) fn reserved(&mut self, result: Result<(), IoError>) -> Result<(), Trouble> {
-        let end = self.space.coming.take().expect("a chunk was under way");
-        match result {
-            Ok(()) => {
-                self.space.ready = end;
-                Ok(())
-            }
-            Err(error) => {
-                let trouble = Trouble::full_or_halt(error);
-                self.space.full = matches!(trouble, Trouble::Full(_));
-                self.recount_active();
-                Err(trouble)
-            }
-        }
     }
 }
 

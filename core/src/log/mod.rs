@@ -42,6 +42,7 @@ mod share;
 #[doc(hidden)]
 pub mod sidecar;
 pub(crate) mod snapshot;
+mod space;
 pub(crate) mod walk;
 pub(crate) mod weight;
 
@@ -172,7 +173,7 @@ pub(crate) enum CleanMark {
     Valid,
 }
 
-/// The space in the active segment that was filled with zeros in advance.
+/// The space in the active segment that was reserved in advance (see [`space`]).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Space {
     /// Where the space that is ready ends.
@@ -187,6 +188,7 @@ pub(crate) struct Space {
     pub(crate) awaits_probe: bool,
     /// The next offset of the log when it last lacked space during a probe.
     pub(crate) probed_at: Option<u64>,
+    pace: space::Pace,
 }
 
 /// A log that is shared with the tasks that work on it.
@@ -466,6 +468,7 @@ impl Log {
         });
         self.store_closed();
         self.space = Space::default();
+        self.reset_pace();
         self.recount_files();
         self.retention.due = true;
         self.retention.active_since_ns = None;

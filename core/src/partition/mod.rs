@@ -29,6 +29,7 @@ mod parts;
 mod publish;
 mod queue;
 mod queues;
+mod queues_dir;
 mod reading;
 mod removal;
 mod requests;

@@ -216,6 +216,7 @@ pub struct TopicFindings {
     pub(crate) segments: Vec<FoundSegment>,
     /// A directory is missing that every log has. Tools that copy files may leave out empty ones.
     pub(crate) lacks_directory: bool,
+    pub(crate) has_queues_dir: bool,
     /// The base offsets of segments below the recorded log start.
     pub(crate) below_start: Vec<u64>,
     /// Where in the last segment the frame at the persisted watermark begins. 0 if the watermark is below that segment.
@@ -261,6 +262,7 @@ impl TopicFindings {
             watermark: None,
             segments: Vec::new(),
             lacks_directory: false,
+            has_queues_dir: false,
             below_start: Vec::new(),
             line_position: 0,
             state: QueueState::default(),
@@ -656,7 +658,8 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         return ended(topic);
     }
     let is_there = |path: &String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
-    topic.lacks_directory = !layout::inner_dirs(&dir).iter().all(is_there);
+    topic.lacks_directory = !layout::inner_dirs_with(&dir, false).iter().all(is_there);
+    topic.has_queues_dir = is_there(&layout::queues(&dir));
     for entry in entries {
         let path = format!("{dir}/{}", entry.name);
         if entry.name.ends_with(layout::TMP) {

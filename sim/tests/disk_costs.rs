@@ -1,0 +1,151 @@
+//! What large batches and quiet partitions cost on the disk: bytes written, blocks and forces.
+
+use crate::commit_log::tx;
+use crate::common::*;
+use plimsoll_core::config::Config;
+use plimsoll_core::effect::{Effect, IoErrorKind, ZEROED_BYTES_MAX};
+use plimsoll_sim::harness::Harness;
+
+fn config() -> Config {
+    Config { ballast_bytes: 0, gather_ns_max: 0, ..Config::default() }
+}
+
+/// A broker with a commit log, and the topic `t`.
+fn with_partitions(count: usize) -> Harness {
+    let mut h = started(config());
+    assert_eq!(ask(&mut h, &tx("PUB DURABLE first\n")), "COMMITTED DURABLE 0\n");
+    assert_eq!(ask(&mut h, &format!("CREATE @t partitions={count}\n")), "CREATED t\n");
+    h.effects.clear();
+    h
+}
+
+fn publish(topic: &str, bytes: usize) -> String {
+    format!("PUB @{topic} DURABLE {}\n", "v".repeat(bytes))
+}
+
+fn written_bytes(h: &Harness) -> u64 {
+    let bytes = h.effects.iter().map(|(_, effect)| match effect {
+        Effect::Write { bytes, .. } => bytes.len() as u64,
+        Effect::Reserve { length, .. } if *length <= ZEROED_BYTES_MAX => *length,
+        _ => 0,
+    });
+    bytes.sum()
+}
+
+fn chunk_lengths(h: &Harness) -> Vec<u64> {
+    let lengths = h.effects.iter().filter_map(|(_, effect)| match effect {
+        Effect::Reserve { length, .. } => Some(*length),
+        _ => None,
+    });
+    lengths.collect()
+}
+
+#[test]
+fn large_appends_are_written_once() {
+    for (partitions, bytes) in [(1, 1_000_000), (1, 100_000), (2, 1_000_000), (8, 100_000)] {
+        let mut h = with_partitions(8);
+        let clients: Vec<_> = (0..partitions).map(|_| h.connect()).collect();
+        let mut stored = 0;
+        while stored < 6_000_000 {
+            for (index, client) in clients.iter().enumerate() {
+                h.post(*client, publish(&format!("t#{index}"), bytes).as_bytes());
+                stored += bytes as u64;
+            }
+            h.run();
+            assert!(replies_of(&mut h, &clients).iter().all(|reply| reply.starts_with("OK ")));
+        }
+        let written = written_bytes(&h);
+        assert!((stored..stored * 101 / 100).contains(&written), "{partitions} × {bytes}: {written} for {stored}");
+    }
+}
+
+#[test]
+fn small_forces_get_zeros_also_after_large_ones() {
+    let mut h = started(config());
+    let client = h.connect();
+    for _ in 0..2 {
+        h.effects.clear();
+        for _ in 0..400 {
+            h.send(client, publish("default", 2000).as_bytes());
+        }
+        assert_eq!(chunk_lengths(&h).into_iter().max(), Some(ZEROED_BYTES_MAX));
+        for _ in 0..3 {
+            h.send(client, publish("default", 300_000).as_bytes());
+        }
+        assert!(chunk_lengths(&h).pop() > Some(ZEROED_BYTES_MAX));
+    }
+}
+
+#[test]
+fn p11_a_large_append_is_refused_only_if_it_does_not_fit_itself() {
+    let mut h = started(config());
+    h.disk.set_capacity(Some(h.disk.used() + 190_000));
+    assert_eq!(ask(&mut h, &publish("default", 100_000)), "OK 0 DURABLE\n");
+    assert_eq!(reports(&h, "DISK_FULL"), [""; 0]);
+    assert!(ask(&mut h, &publish("default", 100_000)).starts_with("ERR DISK_FULL "));
+    h.disk.set_capacity(None);
+    h.advance_ms(config().disk_full_retry_ms);
+    assert_eq!(ask(&mut h, &publish("default", 100_000)), "OK 1 DURABLE\n");
+}
+
+#[test]
+fn a_quiet_partition_takes_seven_blocks_also_after_a_restart() {
+    let blocks = |h: &Harness| -> usize {
+        let is_its = |path: &str| path.starts_with("topics/t%231");
+        let files = h.disk.files().into_iter().filter(|(path, _)| is_its(path));
+        let dirs = h.disk.dirs().iter().filter(|path| is_its(path));
+        files.map(|(_, bytes)| bytes.len().div_ceil(4096)).sum::<usize>() + dirs.count()
+    };
+    let mut h = with_partitions(2);
+    for _ in 0..14 {
+        assert!(ask(&mut h, &publish("t#1", 250)).starts_with("OK "));
+    }
+    assert_eq!(blocks(&h), 7);
+    h.kill_and_restart(config());
+    assert_eq!(blocks(&h), 7);
+}
+
+#[test]
+fn many_quiet_partitions_are_anchored_at_the_same_time_and_then_cost_nothing() {
+    let mut h = with_partitions(256);
+    h.advance_ms(2000);
+    for index in 0..40 {
+        assert!(ask(&mut h, &publish(&format!("t#{index}"), 250)).starts_with("OK "));
+        h.advance_ms(10);
+    }
+    let mut bursts = Vec::new();
+    for _ in 0..200 {
+        h.effects.clear();
+        h.advance_ms(10);
+        bursts.push(count(&trace(&h), "force"));
+    }
+    bursts.retain(|forces| *forces > 0);
+    assert!(bursts.len() <= 2 && bursts.iter().sum::<usize>() == 2 * 40, "{bursts:?}");
+    h.advance_ms(60_000);
+    h.effects.clear();
+    h.advance_ms(60_000);
+    assert_eq!(written_bytes(&h), 0);
+}
+
+#[test]
+fn p11_the_first_queues_of_a_partition_wait_for_their_directory() {
+    let mut h = with_partitions(2);
+    h.advance_ms(2000);
+    h.fail_next(|effect, _| matches!(effect, Effect::MakeDir { .. }), IoErrorKind::NoSpace);
+    assert!(ask(&mut h, "OPEN @t#1 a start\n").starts_with("ERR DISK_FULL "));
+    h.advance_ms(2000);
+    h.effects.clear();
+    h.hold(|effect, path| matches!(effect, Effect::ForceDir { .. }) && path == "topics/t%231");
+    let clients = [h.connect(), h.connect()];
+    h.send(clients[0], b"OPEN @t#1 a start\n");
+    h.send(clients[1], b"OPEN @t#1 b start\n");
+    assert_eq!(count(&trace(&h), "mkdir"), 1);
+    h.release();
+    h.run();
+    assert!(replies_of(&mut h, &clients).iter().all(|reply| reply.starts_with("OPENED ")));
+    // The partition is marked as clean again, so a start leaves it alone.
+    h.advance_ms(2000);
+    h.effects.clear();
+    h.kill_and_restart(config());
+    assert_eq!(count(&trace(&h), "rename topics/t%231"), 0);
+}
