@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import re
-import runpy
 import subprocess
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import kafka_servers
 import packages
 from confluent_kafka import OFFSET_BEGINNING, Consumer, ConsumerGroupTopicPartitions, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
@@ -130,9 +129,8 @@ def example(name: str) -> str:
 
 @contextlib.contextmanager
 def real_kafka() -> Iterator[Cluster]:
-    start = runpy.run_path(str(packages.HERE.parent / "peers/kafka"))["kafka"]
     one_node = {f"transaction.state.log.{name}": 1 for name in ("replication.factor", "min.isr", "num.partitions")}
-    with start(argparse.Namespace(dir=Path.cwd()), packages.LIGHT, one_node) as server:
+    with kafka_servers.kafka(Path.cwd(), packages.LIGHT, one_node) as server:
         yield Cluster(server.address)
 
 
