@@ -69,7 +69,7 @@ impl Calls<'_> {
             }
             Command::Topic(topic, command) => catalogue.run(cx, partitions, op, topic, command),
             Command::ProduceRules(topic) => Ok(Outcome::from_result(CommandResult::ProduceRules(
-                partitions.topic(topic).map(Partition::produce_rules),
+                partitions.topic(topic).map(|first| first.produce_rules(cx)),
             ))),
             Command::Append(place, batch, options) => {
                 cx.can_reach(batch.level)?;

@@ -2,8 +2,10 @@
 //! frame.
 
 use crate::format::job::{self, Due};
-use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, PREFIX_BYTES};
+use crate::format::kafka_record::Record;
+use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, KindV2, PREFIX_BYTES};
 pub use crate::format::nulls::Nulls;
+use crate::format::record_batch::{self, BatchHead, flag};
 use alloc::vec::Vec;
 
 /// The tag of the field with the producer's own time, an i64.
@@ -221,6 +223,17 @@ pub struct Batch {
     bytes: Vec<u8>,
     /// When the last of them is due.
     due: Due,
+    layout: Layout,
+}
+
+/// What the bytes of a [`Batch`] are. The number is the kind byte of its frame.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[repr(u32)]
+enum Layout {
+    #[default]
+    Messages = Kind::Batch as u32,
+    /// A [`BatchHead`] and compressed records. Nothing can be pushed to them, and they can't be iterated.
+    Records = KindV2::RECORD_BATCH as u32,
 }
 
 impl Batch {
@@ -230,6 +243,35 @@ impl Batch {
     /// An empty batch with room for so many bytes.
     pub fn with_capacity(bytes: usize) -> Batch {
         Batch { bytes: Vec::with_capacity(bytes), ..Batch::default() }
+    }
+
+    /// A batch of messages that [`put_record`] has encoded.
+    pub(crate) fn of_messages(count: u32, bytes: Vec<u8>, due: Due) -> Batch {
+        Batch { count, bytes, due, layout: Layout::Messages }
+    }
+
+    /// A batch that stays compressed.
+    pub(crate) fn of_records(head: &BatchHead, records: &[u8], due: Due) -> Batch {
+        let mut bytes = Vec::with_capacity(record_batch::HEAD_BYTES + records.len());
+        head.encode_after_count(&mut bytes);
+        bytes.extend_from_slice(records);
+        let batch = Batch { count: head.count, bytes, due, layout: Layout::Records };
+        assert_eq!(batch.head(), Some(*head), "readers accept the head");
+        batch
+    }
+
+    /// Only a batch that stays compressed has one.
+    pub(crate) fn head(&self) -> Option<BatchHead> {
+        match self.layout {
+            Layout::Messages => None,
+            Layout::Records => BatchHead::parse_after_count(self.count, &self.bytes),
+        }
+    }
+
+    /// The kind byte of its frame.
+    #[inline]
+    pub(crate) fn kind_byte(&self) -> u8 {
+        self.layout as u8
     }
 
     /// How many messages it has.
@@ -279,8 +321,13 @@ impl Batch {
         (self.bytes[4], &self.bytes[5..])
     }
 
-    /// The most bytes that the key, the headers and the value of one of its messages have.
+    /// The most bytes that the key, the headers and the value of one of its messages have. As in Kafka, a
+    /// compressed message counts no more than its whole batch did in the request.
     pub(crate) fn largest(&self) -> usize {
+        if let Some(head) = self.head() {
+            let sent_bytes = self.size() - record_batch::HEAD_BYTES + record_batch::wire::HEAD_BYTES;
+            return sent_bytes.min(head.largest_bytes as usize);
+        }
         let bytes = |message: Message<'_>| {
             let headers = job::counted_bytes(message.headers());
             message.key.map_or(0, <[u8]>::len) + headers + message.value.len()
@@ -293,6 +340,7 @@ impl Batch {
     }
 
     pub(crate) fn messages(&self) -> impl Iterator<Item = Message<'_>> {
+        debug_assert_eq!(self.layout, Layout::Messages);
         let mut rest = Cursor(&self.bytes);
         core::iter::from_fn(move || rest.batched(0))
     }
@@ -305,7 +353,10 @@ impl Batch {
     }
 
     pub(crate) fn has_empty_value(&self) -> bool {
-        self.messages().any(|message| message.value.is_empty())
+        match self.head() {
+            Some(head) => head.has(flag::HAS_EMPTY_VALUE),
+            None => self.messages().any(|message| message.value.is_empty()),
+        }
     }
 
     /// Appends the batch to a frame, after the prefix.
@@ -313,6 +364,43 @@ impl Batch {
         out.extend_from_slice(&self.count.to_be_bytes());
         out.extend_from_slice(&self.bytes);
     }
+}
+
+/// How many bytes [`put_record`] appends.
+#[inline(always)]
+pub(super) fn record_bytes(record: &Record<'_>, has_producer: bool, has_time: bool) -> usize {
+    let value = record.value.map_or(0, <[u8]>::len);
+    let fields = usize::from(has_time || value == 0) + 10 * usize::from(has_time) + record.value.map_or(2, |_| 0);
+    let key = record.key.map_or(0, |key| 4 + key.len());
+    let mut headers = if record.header_count == 0 { 0 } else { 2 };
+    for (name, value) in record.headers() {
+        headers += 6 + name.len() + value.map_or(0, <[u8]>::len);
+    }
+    Batch::MESSAGE_BYTES + 12 * usize::from(has_producer) + fields + key + headers + value
+}
+
+/// Appends a Kafka record as [`Batch::push_with_nulls`] would, but allocates nothing for its headers.
+#[inline(always)]
+pub(crate) fn put_record(out: &mut Vec<u8>, record: &Record<'_>, producer: Option<(u64, u32)>, sent_ms: Option<i64>) {
+    let value = record.value.unwrap_or_default();
+    let has_fields = sent_ms.is_some() || value.is_empty();
+    let head = Head { producer, sent_ms, key: record.key, headers: &[] };
+    let flags = (u8::from(has_fields) * HAS_FIELDS) | (u8::from(record.header_count > 0) * HAS_HEADERS);
+    let begin = out.len();
+    out.extend_from_slice(&[0, 0, 0, 0, head.kind_byte() | flags]);
+    head.encode_with(out, &Nulls { value: record.value.is_none(), headers: Vec::new() }, has_fields);
+    if record.header_count > 0 {
+        out.extend_from_slice(&record.header_count.to_be_bytes());
+        for (name, value) in record.headers() {
+            out.extend_from_slice(&(name.len() as u16).to_be_bytes());
+            out.extend_from_slice(name);
+            out.extend_from_slice(&value.map_or(NULL_LENGTH, |value| value.len() as u32).to_be_bytes());
+            out.extend_from_slice(value.unwrap_or_default());
+        }
+    }
+    out.extend_from_slice(value);
+    let length = (out.len() - begin - 4) as u32;
+    out[begin..begin + 4].copy_from_slice(&length.to_be_bytes());
 }
 
 /// Iterates over the messages of a batch. `value` is the content of its frame after the prefix. `None` if it is too

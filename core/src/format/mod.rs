@@ -6,6 +6,7 @@
 
 pub mod backlog;
 pub mod commit_record;
+pub mod compression;
 pub mod copies_file;
 pub(crate) mod features;
 pub mod frame;
@@ -14,6 +15,7 @@ pub(crate) mod group_members;
 pub(crate) mod history;
 pub mod job;
 pub mod journal;
+pub(crate) mod kafka_record;
 pub mod kind;
 pub mod layout;
 pub(crate) mod log_file;
@@ -25,10 +27,12 @@ pub(crate) mod packed;
 pub mod percent;
 pub mod producers;
 pub mod queue_state;
+pub mod record_batch;
 pub mod scan;
 pub mod sidecar;
 pub(crate) mod staged_list;
 pub mod topic_file;
+pub(crate) mod varint;
 pub mod watermark;
 
 /// What a restore makes of a backup's file [`layout::HISTORY`], so that a start knows of the restore. `None`: the file

@@ -11,6 +11,7 @@ use crate::effect::{
     CopyId, DirEntry, Effect, EffectId, EffectV2, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
 };
 use crate::event::Now;
+use crate::format::compression::Decoders;
 use crate::format::features::FrameFeatures;
 use crate::format::names;
 use alloc::boxed::Box;
@@ -137,6 +138,7 @@ struct Shared {
     progress: Progress,
     meter: Meter,
     threshold_divisor: u64,
+    decoders: Decoders,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
     /// Effects that count as failed from a time on (see [`Io::with_timeout`]).
@@ -246,6 +248,15 @@ pub(crate) struct Io {
 }
 
 impl Io {
+    /// The decoders for compressed batches.
+    pub(crate) fn decoders(&self) -> Decoders {
+        self.shared.borrow().decoders
+    }
+
+    pub(crate) fn set_decoders(&self, decoders: Decoders) {
+        self.shared.borrow_mut().decoders = decoders;
+    }
+
     pub(crate) fn new() -> Io {
         Io { shared: Rc::default(), owner: Owner::Nobody, lane: None, results: None, copy: None, timeout: None }
     }

@@ -151,7 +151,7 @@ impl Log {
             }
             // A batch is one frame with one checksum. So after a crash all of its messages are there, or none.
             Content::Batch(batch) => {
-                let kind = Kind::Batch as u8;
+                let kind = batch.kind_byte();
                 frame::encode(bytes, salt, offset, durable, kind, now.wall_ms, |out| batch.encode(out));
             }
         });

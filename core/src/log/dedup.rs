@@ -359,13 +359,16 @@ impl Dedup {
         }
     }
 
-    /// Whether the next frame has all marks of a batch of a Kafka producer. A frame does not name its protocol, and a
-    /// start that remembered the whole window of each such producer would fill the memory.
+    /// Whether the next frame has all marks of a batch of a Kafka producer. A plain frame does not name its protocol,
+    /// and a start that remembered the whole window of each such producer would fill the memory.
     ///
     /// The test is narrow, because to remember too much is the harmless mistake: the producer's next batch corrects it.
     fn is_from_kafka(&self, frame: &Frame<'_>, (producer, sequence): Id) -> bool {
         /// An epoch begins at 0, and grows only after rare errors.
         const USUAL_EPOCHS: u64 = 256;
+        if frame.record_batch().is_some() {
+            return true;
+        }
         if producer >> 63 == 0 || producer & 0xffff >= USUAL_EPOCHS || frame.kind != Kind::Batch {
             return false;
         }

@@ -20,8 +20,13 @@ pub(crate) fn leader_epoch(cx: &Context) -> u32 {
 }
 
 impl Partition {
-    pub(crate) fn produce_rules(&self) -> ProduceRules {
-        ProduceRules { message_bytes_max: self.message_bytes_max(), records: self.topic.kafka_configs().record_rules() }
+    pub(crate) fn produce_rules(&self, cx: &Context) -> ProduceRules {
+        ProduceRules {
+            message_bytes_max: self.message_bytes_max(),
+            records: self.topic.kafka_configs().record_rules(),
+            features: cx.enabled_features,
+            decoders: cx.io.decoders(),
+        }
     }
 
     /// See [`Command::Append`](crate::protocol::Command::Append).

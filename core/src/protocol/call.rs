@@ -6,6 +6,7 @@ use super::watch::{Watch, Watcher};
 use super::{Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
 use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
+use crate::format::compression::Decoders;
 use crate::format::features::FrameFeatures;
 use crate::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
 use crate::scram::{Challenge, Proof};
@@ -176,6 +177,9 @@ pub(crate) struct ProduceRules {
     /// 0: the topic has no limit of its own.
     pub(crate) message_bytes_max: u32,
     pub(crate) records: RecordRules,
+    /// Frames with these features may be stored without [`Command::EnableFeatures`].
+    pub(crate) features: FrameFeatures,
+    pub(crate) decoders: Decoders,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -4,7 +4,7 @@
 //! A nullable field is an `Option`. In any other, null counts as empty: some clients send it where the protocol has
 //! none.
 
-use super::wire::varint;
+use crate::format::varint::varint;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::{Buf, Bytes};

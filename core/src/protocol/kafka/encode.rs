@@ -3,7 +3,7 @@
 //! A response is not built as a tree and then encoded: that would copy the records of a fetch, hold memory that nobody
 //! counts, and take one long turn (P13). Its long arrays are [`Streamed`] instead.
 
-use super::wire::put_varint;
+use crate::format::varint::put_varint;
 use alloc::vec::Vec;
 use core::any::type_name;
 use core::marker::PhantomData;

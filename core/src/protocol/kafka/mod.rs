@@ -21,14 +21,13 @@ mod groups;
 mod message;
 mod offsets;
 mod prelude;
+mod produced;
 mod records;
 mod requests;
 #[cfg(test)]
 mod sample;
 mod sasl;
 mod scram;
-mod unpack;
-mod wire;
 
 pub(super) use assignment::Assignment;
 pub(crate) use assignment::subscribed_topics;
