@@ -2,34 +2,27 @@
 
 use plimsoll_core::format::compression::{Decoders, ZstdDecoder};
 use std::cell::RefCell;
-use zstd_safe::{DCtx, DParameter, InBuffer, OutBuffer, ResetDirective};
+use zstd_safe::DCtx;
+
+/// Before 1.6.0, libzstd accepts blocks that unpack to more than the format allows.
+const STRICT_VERSION: u32 = 10_600;
 
 pub(crate) fn fastest() -> Decoders {
-    Decoders::default().with_zstd(&Libzstd)
+    let own = Decoders::default();
+    // A packager can link the system's library in place of the bundled one.
+    if zstd_safe::version_number() >= STRICT_VERSION { own.with_zstd(&Libzstd) } else { own }
 }
 
 #[derive(Debug)]
 struct Libzstd;
 
 thread_local! {
-    /// It has tables and a buffer for one block, whatever the window is.
-    static CONTEXT: RefCell<DCtx<'static>> = RefCell::new({
-        let mut context = DCtx::create();
-        context.set_parameter(DParameter::StableOutBuffer(true)).expect("the bundled library has this option");
-        context
-    });
+    /// Its size is fixed, whatever the window of a frame is.
+    static CONTEXT: RefCell<DCtx<'static>> = RefCell::new(DCtx::create());
 }
 
 impl ZstdDecoder for Libzstd {
     fn decompress(&self, frame: &[u8], out: &mut Vec<u8>) -> bool {
-        // Given a whole frame at once, libzstd takes a path that allows blocks of any size.
-        let Some((first, rest)) = frame.split_at_checked(1) else { return false };
-        let (mut first, mut rest, mut out) = (InBuffer::around(first), InBuffer::around(rest), OutBuffer::around(out));
-        CONTEXT.with_borrow_mut(|context| {
-            context.reset(ResetDirective::SessionOnly).is_ok()
-                && context.decompress_stream(&mut out, &mut first).is_ok()
-                && context.decompress_stream(&mut out, &mut rest) == Ok(0)
-                && rest.pos() == rest.src.len()
-        })
+        CONTEXT.with_borrow_mut(|context| context.decompress(out, frame).is_ok())
     }
 }
