@@ -321,6 +321,10 @@ fn published(history: &mut History, disks: Disks<'_>, claim: Claim, number: usiz
         history.acted(claim.log, Feature::Dedup);
         history.count("batches repeated");
     }
+    if history.batches[number].is_compressed() {
+        history.acted(claim.log, Feature::Compression);
+        history.count("compressed batches");
+    }
     offsets::placed(history, number, offset, claim.level)?;
     let now = history.tick();
     let batch = &mut history.batches[number];
@@ -344,6 +348,9 @@ fn note_features(history: &mut History, disks: Disks<'_>, sent: &Sent, operation
         Outcome::Refused(Refusal::Denied) => features.push(Feature::Users),
         Outcome::Refused(Refusal::OverCapacity | Refusal::OverMemory | Refusal::QueueFull) => {
             features.push(Feature::Limits);
+        }
+        Outcome::Delivered(_) if sent.call.session.as_ref().is_some_and(|session| session.id != 0) => {
+            features.push(Feature::Sessions);
         }
         Outcome::Done { level, .. } => {
             match operation {

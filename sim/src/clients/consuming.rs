@@ -18,6 +18,17 @@ impl Actor<'_> {
         self.waiting(reads)
     }
 
+    /// A consumer without a group reads on in all logs, most of which are quiet.
+    pub(super) fn poll(&mut self) -> Option<Call> {
+        let (max, mut reads) = (self.dice.weighted("most", &[(50, 9), (3, 1)]), Vec::new());
+        for log in self.history.live_logs() {
+            let position = self.client.consumer.read_until.get(&log).copied();
+            let from = position.unwrap_or_else(|| self.offset(log));
+            reads.push(Operation::Log(log, LogOp::Read { from, max, reader: Reader::Anybody }));
+        }
+        self.waiting(reads)
+    }
+
     fn max(&mut self) -> u64 {
         self.dice.pick("most", &[50, 1, 3, 3])
     }

@@ -20,6 +20,9 @@ impl World {
         let Some(connection) = client.connection else { return Ok(()) };
         let text = format_args!("{} sends {:?} {}", client.name, call.operations, call.level.as_str());
         self.trace.tell(now_ns, Lane::Client(number), Kind::Plain, text);
+        if let Some(session) = &call.session {
+            self.trace.tell(now_ns, Lane::Client(number), Kind::Plain, format_args!("as {session:?}"));
+        }
         let moment = requests::sent(&mut self.history, number, client.has_rights, call);
         let bytes = client.codec.encode(&self.history.open[&moment], &self.history);
         if client.open.is_empty() {
@@ -115,6 +118,9 @@ impl World {
             return fail("P14", format!("{} gets a reply without a request", client.name));
         };
         self.trace.bytes(received);
+        if self.history.open[moment].call.session.is_some() {
+            client.session.note_response(received, &self.history);
+        }
         let Some(decoded) = client.codec.decode(&self.history.open[moment], &self.history, received) else {
             return Ok(false);
         };

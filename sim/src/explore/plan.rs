@@ -6,7 +6,7 @@ use crate::clients::actions::ACTIONS;
 use crate::dice::Dice;
 use crate::disk::{Options, Profile};
 use crate::feature::{Feature, Hazard};
-use crate::history::log::{Retention, Topic, TopicPlan};
+use crate::history::log::{RecordRule, Retention, Topic, TopicPlan};
 use plimsoll_core::access::Users;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
@@ -88,7 +88,7 @@ impl Plan {
             let percent = match feature {
                 _ if preset.with.contains(feature) => 100,
                 _ if preset.without.contains(feature) => 0,
-                Feature::Line | Feature::Kafka | Feature::Takeover => 75,
+                Feature::Line | Feature::Kafka | Feature::Takeover | Feature::Compression => 75,
                 Feature::Copies => 30,
                 Feature::Store | Feature::Users | Feature::Limits | Feature::Packing => 20,
                 Feature::Purge | Feature::Deletion | Feature::Backup => 30,
@@ -209,6 +209,11 @@ impl Plan {
             (Retention::DropOldest, retains),
             (Retention::Reject, self.with(Feature::Limits, 1)),
         ];
+        let rules = [
+            (None, 9),
+            (Some(RecordRule::LogAppendTime), self.with(Feature::Kafka, 2)),
+            (Some(RecordRule::Uncompressed), self.with(Feature::Compression, 1)),
+        ];
         let packs = dice.percent("packs", self.with(Feature::Packing, 80));
         TopicPlan {
             partitions: dice.weighted("partitions", &[(1, 2), (2, partitions), (3, partitions / 2)]),
@@ -219,6 +224,7 @@ impl Plan {
             roll_ms: dice.pick("roll ms", &[0, 0, 30]),
             shows_only_replicated: self.has_copies() && dice.percent("visible when replicated", 20),
             packs,
+            record_rule: dice.weighted("record rule", &rules),
         }
     }
 }

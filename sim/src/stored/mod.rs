@@ -32,7 +32,7 @@ pub(crate) enum Layer {
 
 impl Layer {
     /// At most `length` bytes of a file. `None`: there is no file of this name.
-    fn file(self, disk: &SimDisk, path: &str, position: u64, length: u64) -> Option<Vec<u8>> {
+    pub(crate) fn file(self, disk: &SimDisk, path: &str, position: u64, length: u64) -> Option<Vec<u8>> {
         match self {
             Layer::Cache => disk.cached_file(path, position, length),
             Layer::Platter => disk.forced_file(path, position, length),
@@ -168,6 +168,17 @@ impl StoredLog {
             expected += frame.count;
         }
         (messages, expected)
+    }
+
+    /// Whether a segment or the commit log has a batch of Kafka's records for it.
+    pub(crate) fn has_record_batch(&mut self, disk: &SimDisk) -> bool {
+        let Some(log_id) = self.log_id(disk) else { return false };
+        for base in self.bases(disk) {
+            if frames(&self.segment(disk, base), Salt::new(&log_id, base)).any(|(_, frame)| is_record_batch(&frame)) {
+                return true;
+            }
+        }
+        Recorded::read(self.layer, &log_id, disk).all().any(|frame| is_record_batch(&frame))
     }
 
     /// The offsets that packing has removed from a segment.

@@ -1,0 +1,82 @@
+//! The client's side of a fetch session (KIP-227). A connection has one, with one request at a time.
+
+use super::actions::Actor;
+use crate::feature::Feature;
+use crate::history::History;
+use crate::history::call::{Call, LogOp, Operation, Reader, SessionFetch, TopicPartition};
+use crate::kafka::wire::{self, Parts};
+use std::collections::BTreeMap;
+
+#[derive(Default)]
+pub(crate) struct FetchSession {
+    /// 0: there is none.
+    id: i64,
+    epoch: i64,
+    wanted: BTreeMap<TopicPartition, Wanted>,
+    /// What the broker has last said of each partition, unless that was an error.
+    ends: BTreeMap<TopicPartition, u64>,
+}
+
+#[derive(PartialEq, Eq)]
+struct Wanted {
+    from: u64,
+    max: u64,
+    leader_epoch: Option<i64>,
+}
+
+impl Actor<'_> {
+    /// Often makes a Kafka client's read a request of its session.
+    pub(crate) fn in_session(&mut self, call: Call) -> Call {
+        let is_fetch = self.speaks(Feature::Kafka) && matches!(call.operations[0], Operation::Log(_, LogOp::Read { .. }));
+        if !is_fetch || self.client.open.iter().any(|moment| self.history.open[moment].call.session.is_some()) {
+            return call;
+        }
+        let often = self.with(Feature::Sessions, 1);
+        match self.dice.weighted("session", &[("none", 2), ("continues", 30 * often), ("begins", often)]) {
+            "none" => return call,
+            "begins" => self.client.session.id = 0,
+            _ => {}
+        }
+        Call { session: Some(self.client.session.next_fetch(&call, self.history)), ..call }
+    }
+}
+
+impl FetchSession {
+    fn next_fetch(&mut self, call: &Call, history: &History) -> SessionFetch {
+        if self.id == 0 {
+            *self = FetchSession::default();
+        }
+        let mut fetch = SessionFetch { id: self.id, epoch: self.epoch, ..SessionFetch::default() };
+        let mut before = std::mem::take(&mut self.wanted);
+        for operation in &call.operations {
+            let Operation::Log(log, LogOp::Read { from, max, reader }) = *operation else { continue };
+            let leader_epoch = if let Reader::Follower { leader } = reader { Some(leader) } else { None };
+            let (partition, wanted) = (history.partition_of(log), Wanted { from, max, leader_epoch });
+            if before.remove(&partition).as_ref() == Some(&wanted) {
+                fetch.unchanged.push(log);
+            }
+            fetch.known_ends.extend(self.ends.get(&partition).map(|end| (log, *end)));
+            self.wanted.insert(partition, wanted);
+        }
+        fetch.forgotten = before.into_keys().collect();
+        self.ends.retain(|partition, _| self.wanted.contains_key(partition));
+        self.epoch += 1;
+        fetch
+    }
+
+    /// `received` begins with the response to the session's request, or with a part of it.
+    pub(crate) fn note_response(&mut self, received: &[u8], history: &History) {
+        let Some((_, response)) = wire::take(&mut received.to_vec()) else { return };
+        self.id = response.int("session");
+        for entry in response.list("topics") {
+            let Some(topic) = history.topics.iter().position(|topic| topic.name == entry.text("name")) else { continue };
+            for part in entry.list("partitions") {
+                let partition = TopicPartition { topic, index: part.int("index") as usize };
+                match part.int("error") {
+                    0 => self.ends.insert(partition, part.int("end") as u64),
+                    _ => self.ends.remove(&partition),
+                };
+            }
+        }
+    }
+}
