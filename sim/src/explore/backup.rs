@@ -38,7 +38,7 @@ impl World {
                 None => vec![Effect::MakeDir { path }],
                 Some(bytes) => {
                     let bytes = match &path[..] {
-                        layout::FORMAT => restored_format(&bytes).into(),
+                        layout::FORMAT => restored_format(&bytes).map_or(bytes, String::into_bytes).into(),
                         // A power loss can have torn it. Then the backup fails at its end.
                         layout::HISTORY => restored_history(&bytes).map_or(bytes, String::into_bytes).into(),
                         _ => bytes.into(),

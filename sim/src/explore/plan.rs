@@ -7,6 +7,7 @@ use crate::dice::Dice;
 use crate::disk::{Options, Profile};
 use crate::feature::{Feature, Hazard};
 use crate::history::log::{RecordRule, Retention, Topic, TopicPlan};
+use crate::kafka::scram;
 use plimsoll_core::access::Users;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
@@ -176,7 +177,10 @@ impl Plan {
             ..Config::default()
         };
         if dice.percent("a file of users", self.with(Feature::Users, 100)) {
-            config.users = Some(Users::parse(USERS).expect("a valid file"));
+            let users = config.users.insert(Users::parse(USERS).expect("a valid file"));
+            if dice.percent("scram", 50) {
+                scram::add_credentials(users);
+            }
         }
         // The topics of clients have their own settings. These must not reach those that the broker makes.
         if dice.percent("compact by default", self.with(Feature::Compaction, 30)) {

@@ -5,6 +5,7 @@ pub mod compression;
 pub mod copies;
 pub mod records;
 pub mod schema;
+pub(crate) mod scram;
 pub mod wire;
 
 use crate::explore::{self, Preset};
