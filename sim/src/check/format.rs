@@ -19,7 +19,10 @@ pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) ->
     }
     for folder in disk.cached_names(layout::TOPICS).unwrap_or_default() {
         if StoredLog::new(Layer::Cache, &folder).has_record_batch(disk) {
-            return broken("P1", format!("{name} has a compressed batch of {folder}, and does not list {RECORD_BATCHES}"));
+            return broken(
+                "P1",
+                format!("{name} has a compressed batch of {folder}, and does not list {RECORD_BATCHES}"),
+            );
         }
     }
     Ok(())

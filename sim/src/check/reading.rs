@@ -71,7 +71,10 @@ fn has_its_time(history: &mut History, log: usize, offset: u64, time: i64) -> Ch
         false => (may_stamp || !batch.is_compressed()) && (batch.made_ms..=history.wall_max_ms).contains(&time),
     };
     if !is_right {
-        return broken("P2", format!("message {number} at offset {offset} of {} has the time {time}", history.address(log)));
+        return broken(
+            "P2",
+            format!("message {number} at offset {offset} of {} has the time {time}", history.address(log)),
+        );
     }
     if must_stamp && batch.is_compressed() {
         history.count("compressed records with the append time");

@@ -27,7 +27,8 @@ struct Wanted {
 impl Actor<'_> {
     /// Often makes a Kafka client's read a request of its session.
     pub(crate) fn in_session(&mut self, call: Call) -> Call {
-        let is_fetch = self.speaks(Feature::Kafka) && matches!(call.operations[0], Operation::Log(_, LogOp::Read { .. }));
+        let is_fetch =
+            self.speaks(Feature::Kafka) && matches!(call.operations[0], Operation::Log(_, LogOp::Read { .. }));
         if !is_fetch || self.client.open.iter().any(|moment| self.history.open[moment].call.session.is_some()) {
             return call;
         }
@@ -69,7 +70,9 @@ impl FetchSession {
         let Some((_, response)) = wire::take(&mut received.to_vec()) else { return };
         self.id = response.int("session");
         for entry in response.list("topics") {
-            let Some(topic) = history.topics.iter().position(|topic| topic.name == entry.text("name")) else { continue };
+            let Some(topic) = history.topics.iter().position(|topic| topic.name == entry.text("name")) else {
+                continue;
+            };
             for part in entry.list("partitions") {
                 let partition = TopicPartition { topic, index: part.int("index") as usize };
                 match part.int("error") {

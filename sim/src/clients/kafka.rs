@@ -77,7 +77,9 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
                 body["session"] = session.id.into();
                 body["session_epoch"] = session.epoch.into();
                 let forgotten = session.forgotten.iter();
-                body["forgotten"] = forgotten.map(|it| json!({"name": history.topics[it.topic].name, "partitions": [it.index]})).collect();
+                body["forgotten"] = forgotten
+                    .map(|it| json!({"name": history.topics[it.topic].name, "partitions": [it.index]}))
+                    .collect();
             }
             ("Fetch", body)
         }

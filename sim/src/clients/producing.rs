@@ -18,7 +18,9 @@ const IN_FLIGHT: usize = 5;
 
 /// `weight`: that of each codec, against 2 for none.
 pub(crate) fn draw_codec(dice: &mut Dice, weight: u32) -> i16 {
-    match dice.weighted("codec", &[("none", 2), ("gzip", weight), ("snappy", weight), ("lz4", weight), ("zstd", weight)]) {
+    match dice
+        .weighted("codec", &[("none", 2), ("gzip", weight), ("snappy", weight), ("lz4", weight), ("zstd", weight)])
+    {
         "gzip" => GZIP,
         "snappy" => SNAPPY,
         "lz4" => LZ4,

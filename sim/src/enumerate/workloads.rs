@@ -1035,7 +1035,12 @@ static ADDED: [Workload; 9] = [
         about: "compaction removes a value from the middle of a compressed batch",
         depth: 1,
         config: compacting,
-        before: Some(&[Kafka(Compressed(&["a", "b", "replaced", "c"])), Kafka(Put("replaced")), Kafka(Put("d")), Ms(20)]),
+        before: Some(&[
+            Kafka(Compressed(&["a", "b", "replaced", "c"])),
+            Kafka(Put("replaced")),
+            Kafka(Put("d")),
+            Ms(20),
+        ]),
         steps: &[Kafka(Put("e")), Ms(COMPACTED_MS), Compacted(&[0, 1, 3, 4, 5, 6])],
         ..PLAIN
     },

@@ -150,7 +150,7 @@ impl Plan {
             segment_bytes: dice.pick("segment bytes", &[512, 512, 512, 2048, 64 << 20]),
             journal_bytes: dice.pick("journal bytes", &[512, 4096]),
             commit_log_bytes: dice.pick("commit log bytes", &[64 << 20, 0, 1500, 6000]),
-            space_ahead: dice.pick("space ahead", &[0, 512]),
+            space_ahead: dice.weighted("space ahead", &[(0, 30), (512, 30), (256 << 10, 1)]),
             pad_forces: dice.weighted("pad forces", &[(0, 15), (512, 1)]),
             ballast_bytes: dice.pick("ballast bytes", &[0, 8192]),
             recent_bytes: dice.pick("recent bytes", &[4096, 0]),

@@ -103,7 +103,14 @@ pub(crate) struct TopicPartition {
 
 impl Call {
     pub(crate) fn of(operations: Vec<Operation>) -> Call {
-        Call { operations, is_transaction: false, is_for_topic: false, level: Level::Durable, wait_ms: 0, session: None }
+        Call {
+            operations,
+            is_transaction: false,
+            is_for_topic: false,
+            level: Level::Durable,
+            wait_ms: 0,
+            session: None,
+        }
     }
 
     pub(crate) fn on_topic(logs: &[usize], op: &LogOp) -> Call {
