@@ -21,7 +21,7 @@ impl FrameFeatures {
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
         match frame.kind_v2() {
             KindV2::V1(_) => FrameFeatures::NONE,
-            _ => FrameFeatures::RECORD_BATCHES,
+            KindV2::RecordBatch => FrameFeatures::RECORD_BATCHES,
         }
     }
 

@@ -25,6 +25,7 @@ mod nulls;
 pub mod offset_file;
 pub(crate) mod packed;
 pub mod percent;
+pub(crate) mod piece;
 pub mod producers;
 pub mod queue_state;
 pub mod record_batch;

@@ -410,6 +410,12 @@ impl Io {
         }
     }
 
+    /// Counts work, and lets others go first if that ends the turn.
+    pub(crate) async fn work(&self, work: u64) {
+        self.spend(work);
+        self.give_way().await;
+    }
+
     /// The task that has waited longest after giving way. It continues when this id is completed.
     pub(crate) fn next_to_continue(&self) -> Option<EffectId> {
         self.shared.borrow_mut().gave_way.pop_front()

@@ -539,6 +539,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
     let (redo, mut commit_log) = (&RefCell::default(), None);
     if let Some(at) = topics.iter().position(|topic| topic.log.name == layout::COMMIT_LOG) {
         commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
+        io.add_features(redo.borrow().features());
     }
     let read = &RefCell::new(ReadTopics::new(config, |topic: &mut TopicFindings| {
         forget::may_forget(&topic.name).then_some(&mut topic.dedup)
@@ -970,7 +971,7 @@ async fn scan_segment(
             },
         }
     };
-    let mut search = Search::new(scan.position(), scan.expected(), salt);
+    let mut search = Search::new(scan.position(), scan.expected(), salt).with_features(io.features());
     search.push(scan.rest());
     while let Some(bytes) = reader.next().await? {
         search.push(&bytes);
