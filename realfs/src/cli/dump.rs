@@ -325,7 +325,8 @@ fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl
     lines.line(&[place, &frame_fields(frame)].concat())?;
     if frame.kind == Kind::Batch {
         let mut buffer = Vec::new();
-        let Some(messages) = frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages()) else {
+        let Some(messages) = frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages())
+        else {
             return lines.line(&[("batch", frame.offset.into()), ("damage", "unknown-kind".into())]);
         };
         for (offset, message) in messages {

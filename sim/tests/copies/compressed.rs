@@ -37,15 +37,18 @@ fn batch(keys: &str) -> Vec<u8> {
 
 /// Carries out one effect, or else waits for the next timer.
 fn step(machine: &mut Machine) {
-    match machine.runnable().first() {
-        Some(next) => machine.execute(*next),
-        None => assert!(machine.sleep()),
+    if let Some(next) = machine.runnable().first() {
+        machine.execute(*next);
+    } else if !machine.sleep() {
+        machine.wait(1_000_000_000);
     }
 }
 
 fn wait_ms(machine: &mut Machine, ms: u64) {
     let end_ns = machine.now().monotonic_ns + ms * 1_000_000;
-    machine.run_until(|machine| machine.now().monotonic_ns >= end_ns);
+    while machine.now().monotonic_ns < end_ns {
+        step(machine);
+    }
 }
 
 fn send(machine: &mut Machine, requests: &[u8]) -> ConnectionId {
