@@ -53,6 +53,7 @@ impl Budget {
         // Let them grow again only when there is clearly room. Otherwise they would be filled and emptied all the time.
         let may_grow = self.caches_max.is_some_and(|max| left / 2 > 2 * max + cx.io.scaled(CACHES_STEP));
         if left < cx.memory.account(Use::Caches).bytes() || may_grow {
+            cx.unpacked.fit_into(&cx.io, &cx.memory);
             let wanted = cx.config.recent_bytes + cx.config.index_bytes;
             self.caches_max = Some(left / 2).filter(|max| *max < wanted);
             self.bound_caches(cx, partitions);

@@ -77,10 +77,10 @@ impl Calls<'_> {
                 let (id, appended) = (partition.id(), partition.append(cx, op, batch, options));
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
-            Command::Slice { place, expected, offset, bytes_max, watch } => {
+            Command::Slice { place, expected, offset, limits, watch } => {
                 match outdated(cx, partitions, place, *expected)? {
                     Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
-                    None => partitions.at(place)?.slice(cx, op, Offset(*offset), *bytes_max, watch),
+                    None => partitions.at(place)?.slice(cx, op, Offset(*offset), *limits, watch),
                 }
             }
             Command::Locate { place, expected, query } => match outdated(cx, partitions, place, *expected)? {

@@ -26,6 +26,7 @@ use crate::io::{Io, LogKey, PartitionId, Progress};
 use crate::log::Trouble;
 use crate::log::history::Recorder;
 use crate::log::sidecar::Indexes;
+use crate::log::unpacked::UnpackedCache;
 use crate::operation::{Caller, Outbox, ReplyAt};
 use crate::protocol::Level;
 use crate::units::Instant;
@@ -55,6 +56,7 @@ pub(crate) struct Context {
     pub(crate) config: Rc<ConfigV2>,
     pub(crate) memory: Memory,
     pub(crate) indexes: Indexes,
+    pub(crate) unpacked: UnpackedCache,
     /// `None`: the directory keeps no history.
     pub(crate) recorder: Option<Rc<Recorder>>,
     /// Whether a message can reach the level `REPLICATED`.
@@ -111,6 +113,7 @@ impl Context {
         Context {
             io,
             indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
+            unpacked: UnpackedCache::new(memory.part(Use::Caches)),
             message_bytes_max: config.payload_bytes_max,
             config: Rc::new(config),
             memory,

@@ -429,6 +429,24 @@ pub(crate) fn visit_batched<'a>(
     Some(true)
 }
 
+/// Cuts the messages of a correct batch into chunks of at most `bytes_max` bytes, or of one message. Yields the number
+/// and the bytes of each chunk's messages. `value`: as for [`batched`].
+pub(crate) fn chunks(value: &[u8], bytes_max: usize) -> impl Iterator<Item = (u32, &[u8])> {
+    let mut rest = &value[size_of::<u32>()..];
+    core::iter::from_fn(move || {
+        let (mut count, mut bytes) = (0, 0);
+        while let Some(length) = Cursor(&rest[bytes..]).u32() {
+            let end = bytes + size_of::<u32>() + length as usize;
+            if count > 0 && end > bytes_max {
+                break;
+            }
+            (count, bytes) = (count + 1, end);
+        }
+        let messages = rest.split_off(..bytes)?;
+        (count > 0).then_some((count, messages))
+    })
+}
+
 /// Whether `value` is a correct batch: it has as many messages as it says, and nothing after them.
 pub(crate) fn is_batch(value: &[u8]) -> bool {
     let mut rest = Cursor(value);

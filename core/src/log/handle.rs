@@ -34,6 +34,7 @@ impl LogHandle {
     pub(super) fn new(cx: &Context, key: LogKey, shared: SharedLog) -> LogHandle {
         let mut log = shared.borrow_mut();
         log.key = key;
+        log.unpacked = cx.unpacked.clone();
         log.join_memory(&cx.memory);
         if log.name != layout::COMMIT_LOG {
             log.size.join(&cx.disk.used);
@@ -58,6 +59,11 @@ impl LogHandle {
     /// For a task that works on the log. The log is not deleted, and not marked as clean, while the task has this.
     pub(crate) fn in_use(&self) -> Option<InUse> {
         Some(self.borrow().users.clone())
+    }
+
+    /// The active segment may have got a compressed batch.
+    pub(crate) fn note_compressed(&self) {
+        self.borrow_mut().active_mut().index.note_compressed();
     }
 
     // ---- marks ----

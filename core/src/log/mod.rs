@@ -43,6 +43,7 @@ mod share;
 pub mod sidecar;
 pub(crate) mod snapshot;
 mod space;
+pub(crate) mod unpacked;
 pub(crate) mod walk;
 pub(crate) mod weight;
 
@@ -81,6 +82,7 @@ use read::Damage;
 use retention::Retention;
 use rules::Rules;
 use sidecar::Indexes;
+use unpacked::UnpackedCache;
 use weight::Weight;
 
 /// Why work on the disk has failed.
@@ -218,6 +220,8 @@ pub(crate) struct Log {
     commit: Commit,
     /// The indexes of closed segments, shared with all logs.
     indexes: Indexes,
+    /// Shared with all logs, from when the log gets its handle.
+    unpacked: UnpackedCache,
     watermark: FileId,
     /// The sequence of the slot that was written last.
     sequence: u64,
@@ -317,6 +321,7 @@ impl Log {
             roll: Roll::No,
             commit: Commit::default(),
             indexes,
+            unpacked: UnpackedCache::default(),
             watermark,
             sequence: 0,
             anchored: 0,

@@ -8,6 +8,7 @@ use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
 use crate::format::compression::Decoders;
 use crate::format::features::FrameFeatures;
+use crate::format::record_batch::wire;
 use crate::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
 use crate::scram::{Challenge, Proof};
 use crate::settings::{DefinitionV2, Origin};
@@ -124,7 +125,7 @@ pub(crate) enum Command {
         place: TopicPartition,
         expected: ExpectedLeader,
         offset: u64,
-        bytes_max: u64,
+        limits: SliceLimits,
         /// Fires when the result may have become another one.
         watch: Watch,
     },
@@ -494,6 +495,22 @@ pub(crate) struct Slice {
     pub(crate) delivered: DeliveryCounter,
     /// The topic has `message.timestamp.type=LogAppendTime`.
     pub(crate) uses_append_time: bool,
+}
+
+impl Slice {
+    /// Whether a limit is too small even for a batch without records. A consumer with such a limit relies on the first
+    /// batch being exempt (KIP-74), and gets all of that.
+    pub(crate) fn is_for_one_batch(bytes_max: u64) -> bool {
+        bytes_max < wire::HEAD_BYTES as u64
+    }
+}
+
+/// What a consumer can take in a [`Slice`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct SliceLimits {
+    pub(crate) bytes_max: u64,
+    /// Otherwise it gets those batches unpacked.
+    pub(crate) decodes_zstd: bool,
 }
 
 /// How many messages of a partition Kafka's consumers have got. The codec counts them, because only it knows how many

@@ -31,7 +31,7 @@ pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset, SaslStep
 pub use call::{Call, Called};
 pub(crate) use call::{
     Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,
-    GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice,
+    GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice, SliceLimits,
     TopicPartition, TopicView,
 };
 pub use compound::{Compound, Join};
@@ -40,6 +40,7 @@ pub use features::Features;
 pub use input::{Body, BodyReader, Input};
 pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};
+pub(crate) use messages::StoredItem;
 pub use messages::{Item, Messages};
 pub(crate) use partitioned::{FanOut, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest};
 pub use publish::{Attributes, Content, Publish, TopicRef};

@@ -72,7 +72,7 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
             ("Produce", json!({"acks": if is_all { -1 } else { 1 }, "timeout": 200, "topics": topics}))
         }
         Operation::Log(_, LogOp::Read { max, .. }) => {
-            let mut body = json!({"wait": sent.call.wait_ms, "min": 1, "max": max * BYTES_A_MESSAGE, "topics": topics});
+            let mut body = json!({"wait": sent.call.wait_ms, "min": 1, "max": fetch_bytes(*max), "topics": topics});
             if let Some(session) = &sent.call.session {
                 body["session"] = session.id.into();
                 body["session_epoch"] = session.epoch.into();
@@ -117,6 +117,11 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
     }
 }
 
+/// The limit of a fetch for so many messages. A smaller one would get a whole batch, and never stop inside it.
+fn fetch_bytes(messages: u64) -> u64 {
+    (messages * BYTES_A_MESSAGE).max(122)
+}
+
 fn partition(log: usize, op: &LogOp, history: &History) -> Value {
     let index = history.logs[log].index;
     match *op {
@@ -125,7 +130,7 @@ fn partition(log: usize, op: &LogOp, history: &History) -> Value {
         }
         LogOp::Read { from, max, reader } => {
             let epoch = if let Reader::Follower { leader } = reader { leader } else { -1 };
-            json!({"index": index, "epoch": epoch, "offset": from, "max": max * BYTES_A_MESSAGE})
+            json!({"index": index, "epoch": epoch, "offset": from, "max": fetch_bytes(max)})
         }
         LogOp::Commit { next: offset, .. } | LogOp::Purge { before: offset } => {
             json!({"index": index, "offset": offset})
@@ -264,7 +269,7 @@ fn on_log(sent: &Sent, op: &LogOp, part: &Value, reply: &Value) -> Option<Outcom
     Some(match *op {
         LogOp::Publish { .. } => Outcome::Done { level: sent.call.level, value: Some(part.int("offset")) },
         LogOp::Commit { .. } => Outcome::Done { level: sent.call.level, value: None },
-        LogOp::Read { from, max, .. } => Outcome::Delivered(fetched(from, max * BYTES_A_MESSAGE, part, reply)?),
+        LogOp::Read { from, max, .. } => Outcome::Delivered(fetched(from, fetch_bytes(max), part, reply)?),
         LogOp::GetEndOfEpoch { .. } => {
             Outcome::EpochEnded { epoch: part.int("epoch"), end: part.int("end").try_into().ok()? }
         }

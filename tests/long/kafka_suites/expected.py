@@ -51,11 +51,6 @@ FRANZ_GO = {
 }
 KAFKA_GO = {
     **entries("FAIL", Reason.NOT_YET, "transactions", "TestClientFindCoordinator"),
-    # It expects a whole batch beyond the limit of its fetch. The broker builds batches anew, within the limit.
-    **entries(
-        "FAIL", Reason.NOT_YET, "fetches of batches as they were produced",
-        "TestConn/read_a_batch_with_no_explicit_min_or_max_bytes",
-    ),
     **entries("FAIL", Reason.REFUSED, "ACLs", "TestClientCreateACLs", "TestClientDeleteACLs", "TestClientDescribeACLs"),
     **entries("FAIL", Reason.REFUSED, "quotas", "TestClientAlterClientQuotas"),
     **entries("FAIL", Reason.REFUSED, "leader election", "TestClientElectLeaders"),

@@ -3,7 +3,7 @@
 use crate::format::message::Message;
 use crate::format::record_batch::wire::{CHECKED_FROM, HEAD_BYTES, LENGTH_FROM, LOG_APPEND_TIME, MAGIC};
 use crate::format::varint::put_varint;
-use crate::protocol::{Item, Slice};
+use crate::protocol::{Item, Slice, StoredItem};
 use alloc::vec::Vec;
 use bytes::BufMut;
 
@@ -22,7 +22,8 @@ fn put_sized(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
 #[derive(Clone, Copy)]
 pub(super) struct Room {
     pub(super) bytes: usize,
-    /// The response has no batch yet. It gets a record of any size, or the consumer could never pass that.
+    /// The response has no batch yet. It gets a record or a compressed batch of any size, or the consumer could never
+    /// pass that.
     pub(super) is_first: bool,
 }
 
@@ -36,13 +37,33 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, room: Room) -> u64 {
     let &Slice { ref messages, leader_epoch, uses_append_time, .. } = slice;
     let (mut open, mut gap_end): (Option<Building>, _) = (None, None);
     let (begin, mut is_cut, mut count) = (out.len(), false, 0);
-    messages.for_each(
+    // The slice has only the first batch then.
+    let room = if room.is_first && Slice::is_for_one_batch(room.bytes as u64) {
+        Room { bytes: usize::MAX, ..room }
+    } else {
+        room
+    };
+    messages.for_each_stored(
         #[inline(always)]
         |item| match item {
             _ if is_cut => {}
-            Item::Topic(_) => {}
-            Item::Gap { next, .. } => gap_end = Some(next),
-            Item::Message { offset, message, .. } => {
+            StoredItem::Plain(Item::Topic(_)) => {}
+            StoredItem::Plain(Item::Gap { next, .. }) => gap_end = Some(next),
+            StoredItem::Compressed { batch, offsets } => {
+                if let Some(before) = open.take() {
+                    count += u64::from(before.count);
+                    before.finish(out, leader_epoch);
+                }
+                let used = out.len() - begin;
+                is_cut = used + HEAD_BYTES + batch.records.len() > room.bytes && !(room.is_first && used == 0);
+                gap_end = None;
+                if !is_cut {
+                    out.extend_from_slice(&batch.wire_head(leader_epoch));
+                    out.extend_from_slice(batch.records);
+                    count += offsets.end - offsets.start;
+                }
+            }
+            StoredItem::Plain(Item::Message { offset, message, .. }) => {
                 // Messages from before the config was set keep their own times.
                 let has_append_time = uses_append_time && message.sent_ms.is_none();
                 let is_full = |batch: &mut Building| {
@@ -65,7 +86,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, room: Room) -> u64 {
             }
         },
     );
-    let gap_end = gap_end.filter(|_| room.is_first || room.bytes >= HEAD_BYTES);
+    let gap_end = gap_end.filter(|_| out.len() == begin && (room.is_first || room.bytes >= HEAD_BYTES));
     if let Some(last) = open.or_else(|| gap_end.map(|end| Building::begin(out, end - 1, -1))) {
         count += u64::from(last.count);
         last.finish(out, leader_epoch);

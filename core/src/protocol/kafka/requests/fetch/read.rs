@@ -5,8 +5,11 @@ use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::fetch_set::{FetchSet, Marks, Slot};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::kafka::records::{self, Room};
-use crate::protocol::{Command, CommandResult, ExpectedLeader, Slice};
+use crate::protocol::{Command, CommandResult, ExpectedLeader, Slice, SliceLimits};
 use alloc::collections::BTreeSet;
+
+/// The first version whose clients know zstd (KIP-110).
+const ZSTD_FROM: i16 = 10;
 
 /// Makes the partitions active that have changed. If the broker refuses to serve the client, that is all of them.
 pub(super) async fn note_changes(exchange: &Exchange, set: &mut FetchSet) -> Outcome {
@@ -55,7 +58,7 @@ pub(super) async fn slice(
         place: place(&name, entry.index)?,
         expected: ExpectedLeader { topic_id, leader_epoch: entry.position.leader_epoch },
         offset,
-        bytes_max: bytes_max as u64,
+        limits: SliceLimits { bytes_max: bytes_max as u64, decodes_zstd: exchange.version >= ZSTD_FROM },
         watch: entry.watch.clone(),
     };
     let result = exchange.command(command).await;
