@@ -226,5 +226,5 @@ impl World {
     }
 }
 
-/// No client makes a larger batch.
+/// Only a compressed batch can be larger.
 const BATCH_MESSAGES_MAX: u64 = 5;
