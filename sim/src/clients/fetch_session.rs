@@ -1,7 +1,5 @@
 //! The client's side of a fetch session (KIP-227). A connection has one, with one request at a time.
 
-use super::actions::Actor;
-use crate::feature::Feature;
 use crate::history::History;
 use crate::history::call::{Call, LogOp, Operation, Reader, SessionFetch, TopicPartition};
 use crate::kafka::wire::{self, Parts};
@@ -24,26 +22,8 @@ struct Wanted {
     leader_epoch: Option<i64>,
 }
 
-impl Actor<'_> {
-    /// Often makes a Kafka client's read a request of its session.
-    pub(crate) fn in_session(&mut self, call: Call) -> Call {
-        let is_fetch =
-            self.speaks(Feature::Kafka) && matches!(call.operations[0], Operation::Log(_, LogOp::Read { .. }));
-        if !is_fetch || self.client.open.iter().any(|moment| self.history.open[moment].call.session.is_some()) {
-            return call;
-        }
-        let often = self.with(Feature::Sessions, 1);
-        match self.dice.weighted("session", &[("none", 2), ("continues", 30 * often), ("begins", often)]) {
-            "none" => return call,
-            "begins" => self.client.session.id = 0,
-            _ => {}
-        }
-        Call { session: Some(self.client.session.next_fetch(&call, self.history)), ..call }
-    }
-}
-
 impl FetchSession {
-    fn next_fetch(&mut self, call: &Call, history: &History) -> SessionFetch {
+    pub(super) fn next_fetch(&mut self, call: &Call, history: &History) -> SessionFetch {
         if self.id == 0 {
             *self = FetchSession::default();
         }
