@@ -32,6 +32,9 @@ pub(super) fn delivered(
     for ((offset, _), time) in delivery.messages.iter().zip(&delivery.times) {
         has_its_time(history, log, *offset, *time)?;
     }
+    if let Some(first) = delivery.first_sent.filter(|first| *first < history.logs[log].start(sent.moment)) {
+        return broken("P12", format!("offset {first} of {} was removed, and is sent", history.address(log)));
+    }
     if let Some(assumed_end) = delivery.assumed_end {
         has_no_news(history, sent, log, assumed_end)?;
     }

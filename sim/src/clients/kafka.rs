@@ -285,7 +285,9 @@ fn fetched(from: u64, bytes_max: u64, part: &Value, reply: &Value) -> Option<Del
     if all_bytes as u64 > bytes_max && !bytes.is_empty() && bytes.len() < all_bytes {
         return None;
     }
-    let fetched = records::decode_from(&bytes, from as i64)?;
+    let mut fetched = records::decode(&bytes)?;
+    let first_sent = fetched.records.first().map(|(offset, _)| *offset as u64);
+    fetched.skip_before(from as i64);
     if fetched.next.is_some_and(|next| next <= from as i64 || next > part.int("end")) {
         return None;
     }
@@ -298,7 +300,13 @@ fn fetched(from: u64, bytes_max: u64, part: &Value, reply: &Value) -> Option<Del
         messages.push((offset as u64, Content { key: key.as_deref().map(text), value, headers: headers.collect() }));
     }
     let delivery = Delivery::with_silent_gaps(messages, from, fetched.next.map_or(from, |next| next as u64));
-    Some(Delivery { is_crowded_out: all_bytes > 0, leader_epoch: records::leader_epoch(&bytes), times, ..delivery })
+    Some(Delivery {
+        is_crowded_out: all_bytes > 0,
+        leader_epoch: records::leader_epoch(&bytes),
+        times,
+        first_sent,
+        ..delivery
+    })
 }
 
 fn failure(error: i64, reply: &Value) -> Option<Outcome> {

@@ -77,11 +77,17 @@ pub struct Fetched {
     pub next: Option<i64>,
 }
 
+impl Fetched {
+    pub(crate) fn skip_before(&mut self, offset: i64) {
+        let skipped = self.records.iter().take_while(|(at, _)| *at < offset).count();
+        self.records.drain(..skipped);
+    }
+}
+
 /// Reads batches as a consumer does that has asked for `offset`: the first one may begin before it.
 pub fn decode_from(bytes: &[u8], offset: i64) -> Option<Fetched> {
     let mut fetched = decode(bytes)?;
-    let skipped = fetched.records.iter().take_while(|(at, _)| *at < offset).count();
-    fetched.records.drain(..skipped);
+    fetched.skip_before(offset);
     Some(fetched)
 }
 
