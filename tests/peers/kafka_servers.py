@@ -70,8 +70,8 @@ class Server:
         return blocks * 512
 
     def written_bytes(self) -> int:
-        """What the process has made the kernel write to the device, now or later."""
-        return self.proc_field("io", "write_bytes")
+        """The bytes of all write calls, also those that are overwritten before they reach the device."""
+        return self.proc_field("io", "wchar")
 
     def resident_mib(self) -> float:
         return self.proc_field("status", "VmRSS") / 1024

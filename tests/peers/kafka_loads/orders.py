@@ -39,7 +39,7 @@ def produce_and_consume(server: Server, topic: str, codec: str, records: int) ->
     yield "produce: messages/s", records / (time.monotonic() - begin)
     yield "produce: broker's CPU ms", (server.cpu_seconds() - cpu_before) * 1000
     # Otherwise the kernel would write Kafka's pages during a later measurement.
-    sync_files(server)
+    os.sync()
     stored = server.disk_bytes() - disk_before
     yield "MiB on disk", stored / MIB
     yield "bytes written for each byte on disk", (server.written_bytes() - written_before) / stored
@@ -112,15 +112,8 @@ def prepare(server: Server, records: int) -> bytes:
     install("kcat", ["kcat"])
     orders = json_orders(records)
     (server.directory / ORDERS_FILE).write_bytes(orders)
-    sync_files(server)
+    os.sync()
     return orders
-
-
-def sync_files(server: Server) -> None:
-    for path in server.directory.rglob("*"):
-        if path.suffix in (".log", ".jsonl"):
-            with open(path, "rb") as file:
-                os.fdatasync(file.fileno())
 
 
 @functools.cache

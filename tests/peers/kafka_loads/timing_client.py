@@ -46,10 +46,11 @@ def populate(arguments: argparse.Namespace) -> None:
     producer = connected_producer(arguments)
     begin = time.monotonic()
     create(arguments)
-    producer.list_topics(timeout=TIMEOUT_SECONDS)
     for topic in arguments.topics:
         for partition in range(arguments.partitions):
             publish(producer, topic, partition)
+    # Otherwise librdkafka waits up to a second before it looks up new topics.
+    producer.list_topics(timeout=TIMEOUT_SECONDS)
     producer.flush()
     print(time.monotonic() - begin)
 
@@ -84,7 +85,7 @@ def consume(arguments: argparse.Namespace) -> None:
 def connected_producer(arguments: argparse.Namespace) -> Producer:
     producer = Producer({**settings(arguments), "enable.idempotence": True, "linger.ms": 0})
     producer.list_topics(timeout=TIMEOUT_SECONDS)
-    # librdkafka asks for its producer id from a timer of 500 ms.
+    # A new Kafka refuses the first request for a producer id, and librdkafka repeats it after 500 ms.
     time.sleep(1.1)
     return producer
 
