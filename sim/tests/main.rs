@@ -12,6 +12,7 @@ mod cli;
 mod commit_log;
 mod common;
 mod compaction;
+mod compressed_reading;
 mod consumers;
 mod copies;
 mod dedup;
