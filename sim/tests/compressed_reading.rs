@@ -238,6 +238,10 @@ fn a_record_beyond_the_limit_of_its_topic_becomes_a_dead_letter() {
     k.h.advance_ms(120_000);
     k.expect("RESERVE @default q 1 0 60000", "END 0");
     assert!(k.line("FAILED @default q 0 9").contains(&large));
+    // A retry publishes it without compression.
+    k.expect("RETRY @default q all", "ERR TOO_LARGE …raise its max-message-bytes");
+    k.expect("ALTER @default max-message-bytes=3000000", "ALTERED default");
+    k.expect("RETRY @default q all", "RETRIED 1");
 }
 
 #[test]

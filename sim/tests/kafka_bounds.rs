@@ -13,6 +13,7 @@ use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Outcome, ReplyPart};
 use plimsoll_core::event::{Event, Now, RECEIVED_BYTES_MAX};
 use plimsoll_sim::disk::Seeded;
 use plimsoll_sim::harness::NaiveDisk;
+use plimsoll_sim::kafka::compression::LZ4;
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::schema::{APIS, Api, Field};
 use plimsoll_sim::kafka::wire;
@@ -66,6 +67,26 @@ fn p13_a_fetch_that_waits_keeps_nothing_of_the_requests_before_it() {
         rig.send(client, &bytes);
     }
     assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+}
+
+#[test]
+fn p13_readers_of_many_compressed_batches_are_counted_and_leave_a_small_cache() {
+    let records = vec![Record { value: Some(vec![b'v'; 1000]), ..Record::default() }; 2000];
+    let batch = wire::from_bytes(&records::compressed(ANYBODY, LZ4, &records));
+    let body = json!({"topics": [{"name": "t", "partitions": vec![json!({"records": batch}); 30]}]});
+    let mut rig = Rig::new();
+    let readers = Vec::from_iter((0..30).map(|_| rig.connect()));
+    rig.exchange(readers[0], &wire::request(wire::api("Produce"), 9, 0, &body));
+    let before = rig.allocated;
+    rig.uncounted_max = 0;
+    for (index, &connection) in readers.iter().enumerate() {
+        let bytes = rig.counted(|| format!("READ @t#0 {} 1\n", index * records.len()).into());
+        rig.handle(Event::Received { connection, bytes });
+    }
+    rig.run();
+    assert_eq!(rig.replies.iter().filter(|reply| reply.ends_with(b"END 1\n")).count(), readers.len());
+    assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+    assert!(rig.allocated - before < 17 << 20, "{} bytes", rig.allocated - before);
 }
 
 /// A fetch that waits a moment for these partitions of `t`.

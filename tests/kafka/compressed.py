@@ -10,6 +10,7 @@ A record is a line: its time, its key, the value of its header `h`, and its valu
 
 from __future__ import annotations
 
+import http.client
 import json
 import re
 import socket
@@ -25,7 +26,7 @@ import packages
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, ConfigResource
 from features import WAIT, at, check_compaction, check_offsets_by_time, read, result, send
-from harness import Broker, equal, plimsoll, string, until
+from harness import Broker, equal, free_port, plimsoll, string, until
 
 # In the order of their numbers in a batch's attributes, from 1.
 CODECS = ("gzip", "snappy", "lz4", "zstd")
@@ -186,6 +187,23 @@ def test_compressible_record_of_2_mb() -> None:
     for topic in CODECS:
         equal([record.value().decode() for record in read(at(broker), topic)], [value])
         equal(broker.read(topic), {0: value})
+
+
+def test_http_reads_compressed_batches() -> None:
+    port = free_port()
+    broker = Broker("--http", f"127.0.0.1:{port}")
+    values = [f"order {index} " * 20 for index in range(100)]
+    send(Producer(at(broker, {"compression.type": "zstd", "linger.ms": 500})), "t", [{"value": it} for it in values])
+    equal(fetched_codecs(broker, "t", 0), {"zstd"})
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=WAIT)
+    for method, path, body, expected in [
+        ("GET", "messages?offset=37&max=50", None, values[37:87]),
+        ("POST", "groups/g/fetch", '{"max": 60}', values[:60]),
+        ("POST", "queues/q/reserve", '{"consumer": "anna", "max": 3}', values[:3]),
+        ("POST", "queues/q/reserve", '{"consumer": "ben", "max": 100}', values[3:]),
+    ]:
+        connection.request(method, f"/v1/topics/t/{path}", body, {"Content-Type": "application/json"})
+        equal([message["value"] for message in json.load(connection.getresponse())["messages"]], expected)
 
 
 def test_offsets_by_time_in_compressed_batches() -> None:
