@@ -64,7 +64,7 @@ impl Calls<'_> {
             Command::Republish(publish) => {
                 let name = name_of(&publish.topic);
                 let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
-                let (id, published) = (partition.id(), partition.publish(cx, op, publish));
+                let (id, published) = (partition.id(), partition.republish(cx, op, publish));
                 published.or_else(|why| not_published(cx, partitions, id, why))
             }
             Command::Topic(topic, command) => catalogue.run(cx, partitions, op, topic, command),

@@ -26,6 +26,17 @@ pub(crate) enum Sender {
     Client(ConnectionId),
     /// It waits while the queue is full, and then its batch gets in whatever its size.
     Patient(ConnectionId),
+    /// It retries a dead letter. The topic has accepted that message before, perhaps compressed, so any size is allowed.
+    Retry(ConnectionId),
+}
+
+impl Sender {
+    fn is_exempt_from(self, refusal: &RequestError) -> bool {
+        match self {
+            Sender::Client(connection) | Sender::Patient(connection) => connection == BROKER,
+            Sender::Retry(_) => refusal.code == Code::TooLarge,
+        }
+    }
 }
 
 /// The result of admitting a publish.
@@ -57,16 +68,16 @@ impl Log {
     /// Admits a message or a batch, or says why that is not possible. The offset is that of the first message. `mark`
     /// is the last batch of this connection (see [`Gather`](super::gather::Gather)).
     pub(crate) fn admit(&mut self, sender: Sender, mark: &mut Option<Mark>, publish: &Publish) -> Admission {
-        let (Sender::Client(connection) | Sender::Patient(connection)) = sender;
+        let (Sender::Client(connection) | Sender::Patient(connection) | Sender::Retry(connection)) = sender;
         if let Some(first) = self.known(publish) {
             return Admission::Known(first);
         }
         let size = frame_bytes(publish);
-        if let Some(refusal) = self.refuse(publish, size).filter(|_| connection != BROKER) {
+        if let Some(refusal) = self.refuse(publish, size).filter(|refusal| !sender.is_exempt_from(refusal)) {
             return Admission::Refused(refusal);
         }
         let admission = match sender {
-            Sender::Client(_) => self.queue_is_full(connection, publish.count(), size),
+            Sender::Client(_) | Sender::Retry(_) => self.queue_is_full(connection, publish.count(), size),
             Sender::Patient(_) => match self.queue_is_full(connection, 1, 0) {
                 Some(Admission::Refused(error)) if error.code != Code::DiskFull => Some(Admission::Wait),
                 other => other,

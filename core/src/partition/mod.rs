@@ -221,6 +221,16 @@ impl Partition {
         publish::publish(cx, &self.topic.log, op, publish, Sender::Client(op.id.connection))
     }
 
+    /// See [`Command::Republish`](crate::protocol::Command::Republish).
+    pub(crate) fn republish(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        publish: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        publish::publish(cx, &self.topic.log, op, publish, Sender::Retry(op.id.connection))
+    }
+
     /// Publishes a dead letter, for which no client waits. `None`: it has to be tried again.
     pub(crate) fn publish_dead_letter(
         &mut self,

@@ -1,11 +1,11 @@
-//! LZ4's frame format. A block is one step, and has at most 4 MiB.
+//! LZ4's frame format.
 //!
 //! Portable input is one frame with the right checksums and size, whose blocks are independent and not empty. Java's
 //! client reads no other.
 
-use super::{Output, little, take};
+use super::lz4_block::{Block, Progress};
+use super::{Output, STEP_BYTES, little, take};
 use core::hash::Hasher;
-use lz4_flex::block::{DecompressError, decompress_into, decompress_into_with_dict};
 use twox_hash::XxHash32;
 
 const HAS_DICTIONARY: u8 = 1;
@@ -16,8 +16,6 @@ const HAS_BLOCK_CHECKSUMS: u8 = 16;
 const HAS_INDEPENDENT_BLOCKS: u8 = 32;
 /// In the length of a block.
 const IS_UNCOMPRESSED: usize = 1 << 31;
-/// liblz4 refuses a block with a match that ends with fewer literals.
-const LAST_LITERALS: usize = 5;
 
 pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
     out.reserve_for(input);
@@ -29,7 +27,7 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
         while let length @ 1.. = little(&mut input, 4)? {
             let block = take(&mut input, length & !IS_UNCOMPRESSED).filter(|it| it.len() <= header.block_bytes_max)?;
             let written = if length & IS_UNCOMPRESSED == 0 {
-                decompress_block(block, header.block_bytes_max, begin, end, out)?
+                decompress_block(block, header.block_bytes_max, begin, end, out).await?
             } else {
                 out.check(end + block.len())?;
                 out.grow_to(end + block.len());
@@ -37,8 +35,7 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
                 block.len()
             };
             let content = &out.bytes[end..end + written];
-            // Literals are the same bytes on both sides. To find the last token would take a second pass.
-            out.is_portable &= written > 0 && block.ends_with(&content[written.saturating_sub(LAST_LITERALS)..]);
+            out.is_portable &= written > 0;
             if out.is_portable && header.flags & HAS_CONTENT_CHECKSUM != 0 {
                 content_checksum.write(content);
             }
@@ -48,7 +45,7 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
             }
             end += written;
             out.check(end)?;
-            out.worked(written, 0).await;
+            out.worked(written / 4, 0).await;
         }
         if header.flags & HAS_CONTENT_CHECKSUM != 0 {
             out.is_portable &= little(&mut input, 4)? == content_checksum.finish_32() as usize;
@@ -61,39 +58,29 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
 }
 
 /// Unpacks a block to `position`, in a frame whose content begins at `begin`. Returns its size.
-fn decompress_block(
-    block: &[u8],
+async fn decompress_block(
+    input: &[u8],
     bytes_max: usize,
     begin: usize,
     position: usize,
     out: &mut Output<'_, impl AsyncFn(u64, usize)>,
 ) -> Option<usize> {
-    // The room has to be zeroed, and some producers announce blocks of 4 MiB for the smallest batch.
-    let mut room_bytes = if out.is_stored { bytes_max } else { 8 * block.len() };
+    let mut block = Block::new(input, position - begin);
+    // The room has to be zeroed, so it grows with the content. Some producers announce 4 MiB for the smallest batch.
+    let step_bytes = STEP_BYTES.min(8 * input.len());
+    let mut needed = position;
     loop {
-        out.grow_to(position + room_bytes.min(bytes_max));
-        let (before, room) = out.bytes.split_at_mut(position);
-        room_bytes = room.len().min(bytes_max);
-        let room = &mut room[..room_bytes];
-        let result = if out.is_portable || out.is_stored {
-            decompress_into(block, room)
-        } else {
-            decompress_into_with_dict(block, room, &before[begin..])
-        };
-        match result {
-            Ok(written) => return Some(written),
-            Err(DecompressError::OutputTooSmall { .. }) if room_bytes < bytes_max => {
-                out.check(position + room_bytes)?;
-                room_bytes *= 4;
-            }
-            // It may refer to an earlier block, whatever the header says.
-            Err(_) if out.is_portable => out.is_portable = false,
-            Err(_) => {
-                out.unpaused_bytes += room_bytes;
-                return None;
-            }
-        }
+        let (before, room_end) = (block.end, (needed + step_bytes).min(position + bytes_max));
+        out.grow_to(room_end);
+        let room_end = room_end.min(out.bytes.len());
+        let progress = block.advance(&mut out.bytes[begin..room_end])?;
+        out.worked((block.end - before) / 2, 0).await;
+        let Progress::NeedsRoom(end) = progress else { break };
+        needed = Some(begin + end).filter(|needed| *needed <= position + bytes_max)?;
+        out.check(needed)?;
     }
+    out.is_portable &= block.is_portable(bytes_max);
+    Some(begin + block.end - position)
 }
 
 struct Header {

@@ -7,11 +7,13 @@
 mod gzip;
 mod huffman;
 mod lz4;
+mod lz4_block;
 mod snappy;
 mod zstd;
 
 use alloc::vec::Vec;
 use core::fmt;
+use core::ops::Range;
 use core::panic::RefUnwindSafe;
 use core::pin::pin;
 use core::task::{Context, Poll, Waker};
@@ -237,4 +239,14 @@ fn take<'a>(input: &mut &'a [u8], bytes: usize) -> Option<&'a [u8]> {
 #[inline]
 fn little(input: &mut &[u8], bytes: usize) -> Option<usize> {
     Some(take(input, bytes)?.iter().rev().fold(0, |number, byte| number << 8 | usize::from(*byte)))
+}
+
+/// Fills `target` with the bytes from `source` on, which is before it. The copy can reach into its own bytes.
+#[inline]
+fn repeat(bytes: &mut [u8], source: usize, mut target: Range<usize>) {
+    while !target.is_empty() {
+        let part = (target.start - source).min(target.len());
+        bytes.copy_within(source..source + part, target.start);
+        target.start += part;
+    }
 }

@@ -1,7 +1,7 @@
 //! snappy: one raw block, or several in the framing of snappy-java. Portable input has version 1 of that framing, and
 //! no empty block.
 
-use super::{Output, STEP_BYTES, little, take};
+use super::{Output, STEP_BYTES, little, repeat, take};
 use crate::format::varint::varint;
 
 /// A copy of a fixed size is one instruction. So a shorter one takes this size too, and the next overwrites the excess.
@@ -61,14 +61,10 @@ fn step<'a>(mut input: &'a [u8], block: &mut [u8], mut filled: usize) -> Option<
         if let Some(distance) = distance {
             let from = filled.checked_sub(distance).filter(|_| distance > 0)?;
             if is_short && distance >= length {
-                block.copy_within(from..from + SHORT_BYTES, filled);
-                filled = end;
-            }
-            // A copy can reach into its own bytes.
-            while filled < end {
-                let part = (filled - from).min(end - filled);
-                block.copy_within(from..from + part, filled);
-                filled += part;
+                let short: [u8; SHORT_BYTES] = *block[from..].first_chunk()?;
+                *block[filled..].first_chunk_mut()? = short;
+            } else {
+                repeat(block, from, filled..end);
             }
         } else if is_short && let Some(literals) = input.first_chunk::<SHORT_BYTES>() {
             *block[filled..].first_chunk_mut()? = *literals;
