@@ -5,10 +5,10 @@
 //! payload that contains a frame (a copy of a segment, or an attack) can't be taken for a real frame (crash story: the
 //! smuggled frame). A segment that was copied from another log is recognised too.
 
+use crate::format::batch_head::BatchHead;
 use crate::format::kind::HAS_PRODUCER;
 pub use crate::format::kind::{Kind, KindV2, PREFIX_BYTES};
 use crate::format::message::{self, Message};
-use crate::format::record_batch::BatchHead;
 use alloc::vec::Vec;
 use core::fmt;
 use core::hash::Hasher;
@@ -162,8 +162,8 @@ impl<'a> Frame<'a> {
         if self.kind == Kind::Message && self.payload[4] & HAS_PRODUCER == 0 {
             return None;
         }
-        if let Some(batch) = self.record_batch() {
-            return batch.head.id();
+        if self.kind_v2() == KindV2::RecordBatch {
+            return BatchHead::parse(self.payload.get(PREFIX_BYTES..)?)?.id();
         }
         self.messages()?.next()?.1.producer
     }

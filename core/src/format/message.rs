@@ -1,11 +1,11 @@
 //! The content of a message: time, producer, key, headers and value. Also the messages of a batch, which share one
 //! frame.
 
+use crate::format::batch_head::{self, BatchHead, flag};
 use crate::format::job::{self, Due};
 use crate::format::kafka_record::Record;
 use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, KindV2, PREFIX_BYTES};
 pub use crate::format::nulls::Nulls;
-use crate::format::record_batch::{self, BatchHead, flag};
 use alloc::vec::Vec;
 
 /// The tag of the field with the producer's own time, an i64.
@@ -252,7 +252,7 @@ impl Batch {
 
     /// A batch that stays compressed.
     pub(crate) fn of_records(head: &BatchHead, records: &[u8], due: Due) -> Batch {
-        let mut bytes = Vec::with_capacity(record_batch::HEAD_BYTES + records.len());
+        let mut bytes = Vec::with_capacity(batch_head::HEAD_BYTES + records.len());
         head.encode_after_count(&mut bytes);
         bytes.extend_from_slice(records);
         let batch = Batch { count: head.count, bytes, due, layout: Layout::Records };
@@ -325,7 +325,7 @@ impl Batch {
     /// compressed message counts no more than its whole batch did in the request.
     pub(crate) fn largest(&self) -> usize {
         if let Some(head) = self.head() {
-            let sent_bytes = self.size() - record_batch::HEAD_BYTES + record_batch::wire::HEAD_BYTES;
+            let sent_bytes = self.size() - batch_head::HEAD_BYTES + batch_head::wire::HEAD_BYTES;
             return sent_bytes.min(head.largest_bytes as usize);
         }
         let bytes = |message: Message<'_>| {
@@ -364,19 +364,6 @@ impl Batch {
         out.extend_from_slice(&self.count.to_be_bytes());
         out.extend_from_slice(&self.bytes);
     }
-}
-
-/// How many bytes [`put_record`] appends.
-#[inline(always)]
-pub(super) fn record_bytes(record: &Record<'_>, has_producer: bool, has_time: bool) -> usize {
-    let value = record.value.map_or(0, <[u8]>::len);
-    let fields = usize::from(has_time || value == 0) + 10 * usize::from(has_time) + record.value.map_or(2, |_| 0);
-    let key = record.key.map_or(0, |key| 4 + key.len());
-    let mut headers = if record.header_count == 0 { 0 } else { 2 };
-    for (name, value) in record.headers() {
-        headers += 6 + name.len() + value.map_or(0, <[u8]>::len);
-    }
-    Batch::MESSAGE_BYTES + 12 * usize::from(has_producer) + fields + key + headers + value
 }
 
 /// Appends a Kafka record as [`Batch::push_with_nulls`] would, but allocates nothing for its headers.

@@ -5,6 +5,7 @@
 //! them at the start.
 
 pub mod backlog;
+mod batch_head;
 pub mod commit_record;
 pub mod compression;
 pub mod copies_file;
