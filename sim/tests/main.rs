@@ -30,6 +30,7 @@ mod group_commit;
 mod groups;
 mod jobs;
 mod kafka;
+mod kafka_admission;
 mod kafka_client;
 mod kafka_cluster;
 mod kafka_commits;
