@@ -22,7 +22,7 @@ def delay(server: Server, arguments: argparse.Namespace) -> Rows:
     topics.create()
     if not arguments.quick:
         # At the measured rate, the JVM would take minutes to compile Kafka's code.
-        list(topics.trickle("librdkafka", 2000, arguments.seconds / 2))
+        list(topics.trickle("librdkafka", 2000, arguments.seconds / 4))
     yield from topics.trickle("librdkafka", arguments.rate, arguments.seconds)
 
 
@@ -74,9 +74,9 @@ class Topics:
         return float(self.server.run_client(self.command("populate")).stdout)
 
     def trickle(self, client: str, rate: int, seconds: float) -> Rows:
-        """Measures for `seconds`, after half as long a warm-up."""
-        warm_up, measured = int(rate * seconds / 2), max(1, int(rate * seconds))
-        command = [*self.command("produce"), f"--rate={rate}", f"--warm-up={warm_up}", f"--messages={measured}"]
+        """Measures for `seconds`, after a warm-up of the same length."""
+        measured = int(rate * seconds)
+        command = [*self.command("produce"), f"--rate={rate}", f"--messages={measured}"]
         with self.consuming(client) as consumer:
             self.await_deliveries(consumer)
             with killed_afterwards(subprocess.Popen(command, stdout=subprocess.PIPE)) as producer:
@@ -86,7 +86,7 @@ class Topics:
                 busy = (self.server.cpu_seconds() - cpu_before) / (time.monotonic() - begin)
                 if producer.wait() != 0:
                     sys.exit(f"the producer failed\n--- the server\n{self.server.log_tail()}")
-            self.messages += warm_up + measured
+            self.messages += 2 * measured
             self.await_deliveries(consumer)
         times = sorted(tuple(map(int, line.split())) for line in self.deliveries.read_text().splitlines())
         delays_ms = sorted((received - sent) / 1e6 for sent, received in times[-measured:])

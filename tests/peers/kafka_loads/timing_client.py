@@ -23,7 +23,7 @@ def main() -> None:
     parser.add_argument("address")
     parser.add_argument("partitions", type=int, help="of each topic")
     parser.add_argument("topics", nargs="+")
-    for flag in ("--rate", "--warm-up", "--messages"):
+    for flag in ("--rate", "--messages"):
         parser.add_argument(flag, type=int, help="for produce")
     arguments = parser.parse_args()
     actions[arguments.action](arguments)
@@ -56,18 +56,18 @@ def populate(arguments: argparse.Namespace) -> None:
 
 
 def produce(arguments: argparse.Namespace) -> None:
-    """Publishes at a steady rate, without waiting for replies. Prints a line before and after the measured part."""
+    """Publishes twice at a steady rate, first to warm up. Prints a line after each part."""
     producer = connected_producer(arguments)
     chance = random.Random(1)
-    begin = time.monotonic()
-    for number in range(arguments.warm_up + arguments.messages):
-        time.sleep(max(0, begin + number / arguments.rate - time.monotonic()))
-        if number == arguments.warm_up:
-            print("measuring", flush=True)
-        publish(producer, arguments.topics[number % len(arguments.topics)], chance.randrange(arguments.partitions))
-        producer.poll(0)
-    print("measured", flush=True)
-    producer.flush()
+    for is_measured in (False, True):
+        begin = time.monotonic()
+        for number in range(arguments.messages):
+            time.sleep(max(0, begin + number / arguments.rate - time.monotonic()))
+            publish(producer, arguments.topics[number % len(arguments.topics)], chance.randrange(arguments.partitions))
+            producer.poll(0)
+        # A cold JVM falls behind. That backlog must not reach into the measurement.
+        producer.flush()
+        print("measured" if is_measured else "warm", flush=True)
 
 
 def consume(arguments: argparse.Namespace) -> None:
