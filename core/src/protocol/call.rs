@@ -51,7 +51,9 @@ impl Call {
             Command::Ensure(topic) => ("CREATE", Some(topic)),
             Command::Contents { topic, .. } => ("STATUS", Some(topic)),
             Command::Topic(topic, TopicCommand::Describe) => ("SETTINGS", Some(topic)),
-            Command::Topic(topic, TopicCommand::Create { .. }) => ("CREATE", Some(topic)),
+            Command::Topic(topic, TopicCommand::Create { .. } | TopicCommand::BeginCreation { .. }) => {
+                ("CREATE", Some(topic))
+            }
             Command::Topic(topic, _) => ("ALTER", Some(topic)),
             Command::Sasl { .. } => ("AUTH", None),
             Command::Producer | Command::EnableFeatures(_) => ("PUB", None),
@@ -154,6 +156,11 @@ pub(crate) enum TopicCommand {
         count: Option<u32>,
         change: ConfigChange,
         dry_run: Option<DryRun>,
+    },
+    /// Begins what a `Create` will do, if that is possible now, and does not wait. So several topics share forces.
+    BeginCreation {
+        count: Option<u32>,
+        change: ConfigChange,
     },
     /// Fails if it can't have so many partitions.
     CheckGrowth {

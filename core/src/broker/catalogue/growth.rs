@@ -114,9 +114,10 @@ impl Catalogue {
 
     /// Takes the next step of one growth. Returns false if all have to wait.
     pub(super) fn advance_growths(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
+        let has_room = self.tasks.len() < logs_at_once(cx);
         let can_advance = |(key, growth): &(&String, &Growth)| match growth.step {
             Step::Draining => partitions.of_topic(key).all(Partition::has_stable_template),
-            Step::Creating => growth.running < if growth.to_create.is_empty() { 1 } else { logs_at_once(cx) },
+            Step::Creating => growth.running == 0 || (has_room && !growth.to_create.is_empty()),
             Step::Committing => false,
             Step::Undoing(_) => growth.running == 0 && !self.deleting.contains_key(*key),
         };

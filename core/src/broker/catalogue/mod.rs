@@ -41,11 +41,14 @@ use dead_letters::DeadLetterChange;
 use deletion::Deletion;
 use growth::{Alter, Growth, NewPartition};
 
+/// The memory of a log counts only when it is complete. So many are created at the same time only if this much is free
+/// for each (P13).
+const CREATION_BYTES: u64 = 64 << 10;
+
 /// How many partitions are created, or store their settings, at the same time. The backend carries out their forces
-/// together, so more are faster. But a partition's memory counts only when it is complete (P13).
+/// together, so more are faster.
 fn logs_at_once(cx: &Context) -> usize {
-    const BYTES_FOR_EACH: u64 = 64 << 10;
-    (cx.memory.left(Use::State) / BYTES_FOR_EACH).clamp(32, 256) as usize
+    (cx.memory.left(Use::State) / CREATION_BYTES).clamp(32, 256) as usize
 }
 
 /// The changes to the table of partitions that are under way.
