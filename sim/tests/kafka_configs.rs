@@ -1,6 +1,6 @@
 //! Kafka's topic configs: what is accepted, what is read back, and what survives.
 
-use crate::common::{plain, reports, small, small_with};
+use crate::common::{is_log_force, plain, reports, small, small_with};
 use crate::kafka_client::{Kafka, record, request};
 use crate::partitions::{ask, crash_at_every_effect_of, start};
 use crate::repair::repaired;
