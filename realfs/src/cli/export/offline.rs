@@ -448,7 +448,13 @@ impl Segment<'_> {
     /// The line, or a higher one that a frame of this segment proves.
     fn proven_line(&self, line: u64) -> Result<u64, Failure> {
         let mut proven = line;
-        let quiet = Segment { file: self.file.try_clone()?, progress: &|_| (), errors: RefCell::default(), ..*self };
+        let quiet = Segment {
+            file: self.file.try_clone()?,
+            progress: &|_| (),
+            errors: RefCell::default(),
+            format: self.format.clone(),
+            ..*self
+        };
         quiet.walk(&mut |piece| {
             if let Piece::Frame { frame, .. } = piece {
                 proven = proven.max(frame.evidence().unwrap_or(0));
