@@ -76,14 +76,14 @@ mod tests {
         #[test]
         fn both_decoders_accept_the_same_bytes(
             (text, frame) in compressed(),
-            changes in vec(vec((any::<Index>(), 0..8), 1..3), 24),
+            changes in vec(vec((any::<Index>(), 0..8_u8), 1..3), 24),
         ) {
             let intact = by_both(&frame).unwrap();
             prop_assert!(intact.is_portable && intact.bytes == text);
             for flips in changes {
                 let mut changed = frame.clone();
                 for (position, bit) in flips {
-                    changed[position.index(frame.len())] ^= 1 << bit;
+                    changed[position.index(frame.len())] ^= 1_u8 << bit;
                 }
                 if let Ok(Decompressed { bytes, is_portable: true, .. }) = by_both(&changed)
                     && !bytes.is_empty()

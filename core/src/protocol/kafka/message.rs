@@ -46,7 +46,7 @@ macro_rules! structure {
     }) => {
         $(#[$attribute])*
         pub(in crate::protocol) struct $name $(<$life>)? {
-            $($(#[$doc])* pub(super) $field: $type,)*
+            $($(#[$doc])* pub(in crate::protocol) $field: $type,)*
         }
 
         impl $(<$life>)? Default for $name $(<$life>)? {
