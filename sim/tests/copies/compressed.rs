@@ -118,7 +118,8 @@ fn compressed_frames(file: &[u8]) -> Vec<(u64, Compression)> {
 }
 
 fn codecs(disk: &SimDisk) -> Vec<Compression> {
-    let segments = disk.tree().into_iter().filter(|(path, _)| path.contains("/c/") && path.ends_with(".log"));
+    let segments =
+        disk.tree().into_iter().filter(|(path, _)| path.starts_with(layout::TOPICS) && path.ends_with(".log"));
     segments.flat_map(|(_, file)| compressed_frames(&file.unwrap())).map(|(_, codec)| codec).collect()
 }
 
@@ -342,18 +343,19 @@ fn p6_a_power_loss_at_every_step_of_compaction_loses_no_value_and_brings_none_ba
 #[test]
 fn p6_packing_and_merging_copy_the_batches_that_are_needed_through_power_losses() {
     let (mut machine, client) = with_topic(machine(1));
-    for _ in 0..9 {
+    for _ in 0..15 {
         append(&mut machine, &batch("ab"));
         append(&mut machine, &batch("cdef"));
     }
     close_segment(&mut machine, client);
-    assert!(machine.ask(client, "RESERVE @c work 56 0 100000\n").ends_with("END 56\n"));
-    for offset in 2..56 {
+    assert!(machine.ask(client, "RESERVE @c work 92 0 100000\n").ends_with("END 92\n"));
+    for offset in 2..92 {
         assert_eq!(machine.ask(client, &format!("CONFIRM @c work {offset}\n")), "CONFIRMED 1\n");
     }
     machine.kill(&mut Replay::default());
     let before = machine.content_of(PRIMARY);
-    for effects in (0..).step_by(7) {
+    assert!(before.cached_names("topics/c/log").unwrap().len() > 9);
+    for effects in (0..).step_by(17) {
         machine.directories[0].disk = before.clone();
         let client = started(&mut machine);
         assert_eq!(machine.ask(client, "ALTER @c retain-consumed=yes pack-below-percent=50\n"), "ALTERED c\n");
@@ -393,6 +395,7 @@ fn p7_frames_after_a_damaged_batch_of_very_many_records_are_evidence_and_survive
     machine.lose_power(&mut Replay::default());
     machine.tamper(PRIMARY, &|disk| Vandal::new(disk).restore_file(&empty, "topics/c/watermark"));
     flip(&mut machine, FIRST, 100);
+    machine.reports.clear();
     machine.start();
     machine.run_until(|machine| !machine.is_running() || machine.is_ready());
     assert!(matches!(&machine.ended, Some(Ended::Halted(why)) if why.ends_with("crc-mismatch")), "{:?}", machine.ended);
@@ -474,6 +477,7 @@ fn p20_a_start_heals_a_piece_without_the_deleted_value_through_power_losses() {
     let disks = Vec::from_iter(machine.directories.iter().map(|it| it.disk.clone()));
     for effects in (0..).step_by(13) {
         machine.directories.iter_mut().zip(&disks).for_each(|(it, disk)| it.disk = disk.clone());
+        machine.reports.clear();
         machine.start();
         (0..effects).for_each(|_| step(&mut machine));
         let was_ready = machine.is_ready();
