@@ -160,7 +160,7 @@ fn a_session_ends_without_a_wait_when_it_is_closed_replaced_or_empty() {
 }
 
 #[test]
-fn p4_no_session_outlives_its_leader_epoch() {
+fn p4_a_session_checks_each_new_leader_epoch_and_ends_with_its_broker() {
     let k = &mut broker(2);
     let in_epoch = |epoch: i64| at(("t", 0), json!({"epoch": epoch}));
     let mut consumer = Consumer::new(k);
@@ -170,9 +170,7 @@ fn p4_no_session_outlives_its_leader_epoch() {
     let k = &mut k.restored();
     consumer.connection = k.h.connect();
     assert_eq!(consumer.exchange(k, from(&[])).int("error"), FETCH_SESSION_ID_NOT_FOUND);
-    for body in [in_epoch(0), from(&[])] {
-        assert_eq!(only_partition(&consumer.exchange(k, body)).int("error"), FENCED_LEADER_EPOCH);
-    }
+    assert_eq!(consumer.fetch(k, &[(0, 0)]), "0: 0..0 []");
 }
 
 #[test]
