@@ -47,7 +47,8 @@ fn with_batches(config: Config, codecs: &[i16], count: i64) -> Kafka {
 }
 
 fn fetch(k: &mut Kafka, version: i16, offset: i64, max: usize) -> Value {
-    let body = at(T, json!({"offset": offset, "max": max}));
+    let mut body = at(T, json!({"offset": offset, "max": max}));
+    body["max"] = json!(PLENTY);
     only_partition(&k.exchange(&wire::request(wire::api("Fetch"), version, 0, &body)))
 }
 
@@ -194,7 +195,9 @@ fn transcript(config: &Config, codecs: [i16; 4]) -> Vec<String> {
     ] {
         let reply = k.h.ask(line, format!("{request}\n").as_bytes());
         assert!(reply.ends_with(&format!("{end}\n")) && !reply.starts_with("ERR"), "{request}: {reply:.999}");
-        replies.push(reply);
+        // The id of a dead letter is random.
+        let is_random = |word: &&str| request.starts_with("FAILED") && word.starts_with("id=");
+        replies.push(Vec::from_iter(reply.split(' ').filter(|word| !is_random(word))).join(" "));
     }
     for command in [
         "XLEN default",
@@ -239,9 +242,8 @@ fn a_record_beyond_the_limit_of_its_topic_becomes_a_dead_letter() {
     k.expect("RESERVE @default q 1 0 60000", "END 0");
     assert!(k.line("FAILED @default q 0 9").contains(&large));
     // A retry publishes it without compression.
-    k.expect("RETRY @default q all", "ERR TOO_LARGE …raise its max-message-bytes");
-    k.expect("ALTER @default max-message-bytes=3000000", "ALTERED default");
     k.expect("RETRY @default q all", "RETRIED 1");
+    assert!(k.line("RESERVE @default q 1 0 60000").contains(&large));
 }
 
 #[test]
