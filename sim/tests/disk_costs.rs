@@ -147,5 +147,5 @@ fn p11_the_first_queues_of_a_partition_wait_for_their_directory() {
     h.advance_ms(2000);
     h.effects.clear();
     h.kill_and_restart(config());
-    assert_eq!(count(&trace(&h), "rename topics/t%231"), 0);
+    assert_eq!(count(&trace(&h), "rename topics/t%231/topic.toml"), 0);
 }
