@@ -8,6 +8,8 @@ use bytes::{Buf, BufMut};
 
 /// The size of the head, after the prefix of the frame.
 pub const HEAD_BYTES: usize = 61;
+/// No topic takes a larger message, however well it compresses.
+pub(super) const MESSAGE_BYTES_MAX: u32 = 16 << 20;
 /// The most bytes of a batch's records, unpacked and as plain messages: the largest message, with the lengths of a
 /// thousand headers. Its dead letter still fits into a frame.
 pub const UNPACKED_BYTES_MAX: usize = (16 << 20) + (8 << 10);
