@@ -76,7 +76,8 @@ fn p13_readers_of_many_compressed_batches_are_counted_and_leave_a_small_cache() 
     let body = json!({"topics": [{"name": "t", "partitions": vec![json!({"records": batch}); 30]}]});
     let mut rig = Rig::new();
     let readers = Vec::from_iter((0..30).map(|_| rig.connect()));
-    rig.exchange(readers[0], &wire::request(wire::api("Produce"), 9, 0, &body));
+    let producer = rig.connect();
+    rig.exchange(producer, &wire::request(wire::api("Produce"), 9, 0, &body));
     let before = rig.allocated;
     rig.uncounted_max = 0;
     for (index, &connection) in readers.iter().enumerate() {

@@ -325,10 +325,6 @@ impl Batch {
     /// compressed message counts no more than its whole batch did in the request.
     pub(crate) fn largest(&self) -> usize {
         if let Some(head) = self.head() {
-            // No topic could take it as a plain message, so it could never be imported again.
-            if head.largest_bytes > batch_head::MESSAGE_BYTES_MAX {
-                return head.largest_bytes as usize;
-            }
             let sent_bytes = self.size() - batch_head::HEAD_BYTES + batch_head::wire::HEAD_BYTES;
             return sent_bytes.min(head.largest_bytes as usize);
         }

@@ -8,7 +8,7 @@ use super::failure::{
 };
 use crate::budget::meter;
 use crate::format::compression::{Compression, DecompressError, STEP_BYTES, Source};
-use crate::format::frame::BATCH_BYTES_CEILING;
+use crate::format::frame::{BATCH_BYTES_CEILING, PAYLOAD_BYTES_CEILING};
 use crate::format::job::Due;
 use crate::format::kafka_record::Record;
 use crate::format::message::{self, Batch};
@@ -160,6 +160,11 @@ impl<'a> Produced<'a> {
                 client.keep_only(held_bytes + messages.as_deref().map_or(0, Vec::capacity));
                 client.pause(meter::bytes(bytes)).await;
             }
+        }
+        // However well it compresses: no topic could take it as a plain message, so it could not be imported again.
+        if scan.head.largest_bytes > PAYLOAD_BYTES_CEILING {
+            let sentence = "a record has more than 16 MiB; nothing of its batch was stored; split the record";
+            return Err(Failure::new(MESSAGE_TOO_LARGE, sentence));
         }
         if scan.rest.is_empty() { Ok(scan) } else { Err(invalid("the number of records is wrong")) }
     }
