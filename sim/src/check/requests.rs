@@ -295,6 +295,10 @@ fn answered_on_log(
         (LogOp::Queue(_, QueueOp::Retry), Outcome::Done { value: Some(1..), .. }) => {
             queues::retried(history, log, disks.primary())?;
         }
+        // A copy can be between storing the group and deleting it.
+        (LogOp::DeleteGroup, Outcome::Done { .. }) => {
+            history.logs[log].cells.add_intermediate(Cell::Committed(Group::Ordered), 0, sent.moment);
+        }
         (LogOp::Commit { member: Some(member), .. }, _) => membership::committed(history, sent, member, outcome)?,
         (LogOp::GetCommitted { group }, Outcome::Done { value: Some(offset), .. }) if history.is_live(log) => {
             let cell = Cell::Committed(*group);
