@@ -142,7 +142,7 @@ struct Shared {
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
     /// Effects that count as failed from a time on (see [`Io::with_timeout`]).
-    deadlines: BTreeMap<EffectId, (u64, Rc<Cell<u64>>)>,
+    deadlines: BTreeMap<EffectId, (u64, Rc<Timeout>)>,
     /// The broker stops, so all of these fail at once.
     is_hurried: bool,
     features: FrameFeatures,
@@ -219,6 +219,20 @@ impl Shared {
 /// is dropped, leaves nothing in memory.
 type Results = RefCell<BTreeMap<EffectId, IoResult>>;
 
+/// How long each effect of an [`Io`] may take.
+#[derive(Default)]
+struct Timeout {
+    /// 0 once an effect has timed out.
+    ns: Cell<u64>,
+    outlasts_stop: bool,
+}
+
+impl Timeout {
+    fn allowed_ns(&self, is_hurried: bool) -> u64 {
+        if is_hurried && !self.outlasts_stop { 0 } else { self.ns.get() }
+    }
+}
+
 struct Waiting {
     owner: Owner,
     lane: Option<Lane>,
@@ -244,7 +258,7 @@ pub(crate) struct Io {
     /// The copy of the data directory on which the effects are carried out. `None`: the one from which the broker serves.
     copy: Option<CopyId>,
     /// How many nanoseconds an effect may take. 0 once one has taken longer.
-    timeout: Option<Rc<Cell<u64>>>,
+    timeout: Option<Rc<Timeout>>,
 }
 
 impl Io {
@@ -279,18 +293,27 @@ impl Io {
 
     /// Returns an `Io` for a copy whose disk may hang. An effect fails when it has taken this long, and so do all later ones.
     pub(crate) fn with_timeout(self, ns: u64) -> Io {
-        Io { timeout: Some(Rc::new(Cell::new(ns))), ..self }
+        Io { timeout: Some(Rc::new(Timeout { ns: Cell::new(ns), outlasts_stop: false })), ..self }
+    }
+
+    /// As [`Io::with_timeout`], for work that a stop waits for.
+    pub(crate) fn with_full_timeout(self, ns: u64) -> Io {
+        Io { timeout: Some(Rc::new(Timeout { ns: Cell::new(ns), outlasts_stop: true })), ..self }
     }
 
     pub(crate) fn has_timed_out(&self) -> bool {
-        self.timeout.as_ref().is_some_and(|ns| ns.get() == 0 || self.shared.borrow().is_hurried)
+        self.timeout.as_ref().is_some_and(|timeout| timeout.allowed_ns(self.shared.borrow().is_hurried) == 0)
     }
 
-    /// Lets every effect with a timeout fail, now and later.
+    /// Lets every effect of [`Io::with_timeout`] fail, now and later.
     pub(crate) fn hurry(&self) {
         let mut shared = self.shared.borrow_mut();
         shared.is_hurried = true;
-        shared.deadlines.values_mut().for_each(|(at_ns, _)| *at_ns = 0);
+        for (at_ns, timeout) in shared.deadlines.values_mut() {
+            if !timeout.outlasts_stop {
+                *at_ns = 0;
+            }
+        }
     }
 
     /// When the next effect or sleep times out.
@@ -304,7 +327,7 @@ impl Io {
             let shared = self.shared.borrow();
             let (id, (_, timeout)) =
                 shared.deadlines.iter().find(|(_, (at_ns, _))| *at_ns <= shared.now.monotonic_ns)?;
-            timeout.set(0);
+            timeout.ns.set(0);
             *id
         };
         match self.complete(id, Err(IoError { kind: IoErrorKind::Other, detail: "it has not answered".into() })) {
@@ -504,7 +527,7 @@ impl Io {
         let id = EffectId(shared.next_effect);
         shared.waiting.insert(id, self.waiting());
         if let Some(timeout) = &self.timeout {
-            let ns = if shared.is_hurried { 0 } else { timeout.get() };
+            let ns = timeout.allowed_ns(shared.is_hurried);
             let at_ns = shared.now.monotonic_ns.saturating_add(ns);
             shared.deadlines.insert(id, (at_ns, timeout.clone()));
             shared.outbox.extend((ns > 0).then(|| (id, self.addressed(effect))));

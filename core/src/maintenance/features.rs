@@ -71,11 +71,12 @@ impl FeatureUpgrade {
         cx.io.add_features(features);
         self.pending = features;
         self.tasks.spawn(cx, None, |io| async move { Ended::Primary(list_features(&io, false).await) });
+        // A stop must not shorten it, because that would give up healthy copies.
         let timeout_ns = cx.config.copy_timeout_ms.saturating_mul(1_000_000);
         let following = self.copies.as_ref().map(|copies| copies.borrow().following()).unwrap_or_default();
         for (copy, is_store) in following {
             self.tasks.spawn(cx, None, |io| async move {
-                Ended::Copy(copy, list_features(&io.on_copy(copy).with_timeout(timeout_ns), is_store).await)
+                Ended::Copy(copy, list_features(&io.on_copy(copy).with_full_timeout(timeout_ns), is_store).await)
             });
         }
     }
