@@ -149,3 +149,17 @@ fn p11_the_first_queues_of_a_partition_wait_for_their_directory() {
     h.kill_and_restart(config());
     assert_eq!(count(&trace(&h), "rename topics/t%231/topic.toml"), 0);
 }
+
+#[test]
+fn the_ballast_has_no_block_for_each_quiet_partition_with_a_producer() {
+    let config = Config { ballast_bytes: 4096, ..config() };
+    let mut h = started(config.clone());
+    assert_eq!(ask(&mut h, "CREATE @t partitions=270\n"), "CREATED t\n");
+    for index in 0..270 {
+        assert_eq!(ask(&mut h, &format!("PUBN @t#{index} DURABLE 1 id=7:0\nx\n")), "OK 0 DURABLE\n");
+    }
+    let sizes = |h: &Harness| ["ballast", "reserve"].map(|path| h.disk.file(path).map(<[u8]>::len));
+    assert_eq!(sizes(&h), [Some(4096 + 256 * 4096); 2]);
+    h.kill_and_restart(config);
+    assert_eq!(sizes(&h), [Some(4096 + 256 * 4096); 2]);
+}

@@ -95,6 +95,8 @@ pub(crate) struct Disk {
     pub(crate) used: Account,
     /// The room that the `producers` files of all topics can need.
     pub(crate) producers: Account,
+    /// How many such files that is.
+    pub(crate) producers_files: Account,
     /// The number of logs.
     pub(crate) logs: Account,
     /// Space or file descriptors are missing. Only `maintenance/disk_full.rs` sets this and the following.

@@ -141,6 +141,8 @@ pub(crate) struct Dedup {
     entries: u64,
     /// The most bytes that the topic's `producers` file can take on the disk.
     pub(crate) room: Part,
+    /// Its 1 in the number of topics that need such room.
+    pub(crate) needs_room: Part,
     /// The producers, by the offset of their last publish.
     by_last: BTreeMap<u64, u64>,
     /// Whether the topic has a `producers` file.
@@ -305,6 +307,7 @@ impl Dedup {
         let room = producers::file_bytes(self.count, 0).next_multiple_of(BLOCK_BYTES);
         if room != self.room.bytes() {
             self.room.set(room);
+            self.needs_room.set(1);
         }
     }
 

@@ -43,6 +43,7 @@ impl LogHandle {
         log.counted.set(1);
         if key.is_of_topic() {
             log.dedup.room.join(&cx.disk.producers);
+            log.dedup.needs_room.join(&cx.disk.producers_files);
         }
         drop(log);
         LogHandle { key, log: shared }
@@ -318,6 +319,7 @@ impl LogHandle {
         let mut log = self.borrow_mut();
         log.size.leave();
         log.dedup.room.leave();
+        log.dedup.needs_room.leave();
         log.counted.leave();
         let waiters = Level::ALL.map(|level| mem::take(&mut log.commit.waiting[level]));
         let mut orphans: Vec<Ticket> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();

@@ -94,7 +94,7 @@ impl Log {
         let force_bytes = needed.saturating_sub(pace.needed) / (self.commit.forces - pace.forces).max(1);
         // The count can include a force of earlier frames. That alone must not bring the zeros back.
         let least = self.io.scaled(LARGE_FORCE_BYTES) / if pace.is_large { 2 } else { 1 };
-        let bytes = (self.bytes() / 4).clamp(ZEROED_BYTES_MAX + BLOCK_BYTES, LARGE_CHUNK_BYTES_MAX);
+        let bytes = (self.bytes() / 16).clamp(ZEROED_BYTES_MAX + BLOCK_BYTES, LARGE_CHUNK_BYTES_MAX);
         Some(bytes.min(self.ahead_max())).filter(|bytes| force_bytes >= least && *bytes > ZEROED_BYTES_MAX)
     }
 
