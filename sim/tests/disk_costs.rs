@@ -163,3 +163,32 @@ fn the_ballast_has_no_block_for_each_quiet_partition_with_a_producer() {
     h.kill_and_restart(config);
     assert_eq!(sizes(&h), [Some(4096 + 256 * 4096); 2]);
 }
+
+/// Together, the `producers` files of these partitions take more than the ballast.
+#[test]
+fn p12_retention_empties_a_full_disk_with_more_partitions_than_the_ballast_has_blocks() {
+    const PARTITIONS: usize = 400;
+    const PUBLISHES: usize = 120;
+    let config = Config { ballast_bytes: 16 << 10, ..config() };
+    let mut h = started(config.clone());
+    assert_eq!(ask(&mut h, &format!("CREATE @t partitions={PARTITIONS} retain-ms=10000\n")), "CREATED t\n");
+    let publish = |index: usize, sequence: usize| format!("PUBN @t#{index} DURABLE 1 id=7:{sequence}\nx\n");
+    for index in 0..PARTITIONS {
+        let replies = ask(&mut h, &String::from_iter((0..PUBLISHES).map(|sequence| publish(index, sequence))));
+        assert_eq!(replies.matches("OK ").count(), PUBLISHES);
+    }
+    h.disk.set_capacity(Some(h.disk.used()));
+    for _ in 0..40 {
+        h.advance_ms(1000);
+    }
+    assert!(!reports(&h, "DISK_FULL").is_empty());
+    for index in 0..PARTITIONS {
+        assert_eq!(ask(&mut h, &format!("READ @t#{index} 0 1\n")), format!("GAP 0 {PUBLISHES}\nEND 0\n"), "{index}");
+    }
+    h.kill(config.clone());
+    h.disk.set_capacity(Some(h.disk.used()));
+    let mut h = Harness::with_disk(config, h.disk.clone());
+    h.start();
+    assert_eq!(h.halted, None);
+    assert_eq!(ask(&mut h, &publish(PARTITIONS - 1, 5)), "OK 5 DURABLE\n");
+}

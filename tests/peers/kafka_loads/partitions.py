@@ -28,7 +28,7 @@ def delay(server: Server, arguments: argparse.Namespace) -> Rows:
 
 def quiet(server: Server, arguments: argparse.Namespace) -> Rows:
     topics = Topics(server, arguments.partitions, arguments.topic_partitions)
-    yield "create, with a first message: seconds", topics.create()
+    yield from topics.create().items()
     for consumer in arguments.consumers:
         yield from topics.trickle(consumer, arguments.rate, arguments.seconds)
     yield from resources(server)
@@ -36,7 +36,7 @@ def quiet(server: Server, arguments: argparse.Namespace) -> Rows:
 
 def scale(partitions: int, server: Server, arguments: argparse.Namespace) -> Rows:
     topics = Topics(server, partitions, arguments.topic_partitions)
-    yield "create, with a first message: seconds", topics.create()
+    yield from topics.create().items()
     yield from resources(server)
     server.kill()
     yield "start after a kill: seconds", timed_start(server)
@@ -68,10 +68,16 @@ class Topics:
         # The consumer writes a line for each message: when it was sent and received, in monotonic nanoseconds.
         self.deliveries = server.directory / "deliveries"
 
-    def create(self) -> float:
-        """Returns the seconds until each partition has acknowledged a message."""
+    def create(self) -> dict[str, float]:
+        """Gives each partition a message too. With thousands of them, that takes the client longer than the broker."""
         self.messages = len(self.names) * self.partitions_each
-        return float(self.server.run_client(self.command("populate")).stdout)
+        cpu_before = self.server.cpu_seconds()
+        created, populated = map(float, self.server.run_client(self.command("populate")).stdout.split())
+        return {
+            "create: seconds": created,
+            "create, with a first message: seconds": populated,
+            "create, with a first message: broker's CPU s": self.server.cpu_seconds() - cpu_before,
+        }
 
     def trickle(self, client: str, rate: int, seconds: float) -> Rows:
         """Measures for `seconds`, after a warm-up of the same length."""

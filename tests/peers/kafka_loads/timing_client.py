@@ -42,10 +42,11 @@ def create(arguments: argparse.Namespace) -> None:
 
 
 def populate(arguments: argparse.Namespace) -> None:
-    """Creates the topics, publishes to each partition, and prints the seconds that this took."""
+    """Creates the topics, publishes to each partition, and prints the seconds until each step has ended."""
     producer = connected_producer(arguments)
     begin = time.monotonic()
     create(arguments)
+    print(time.monotonic() - begin)
     for topic in arguments.topics:
         for partition in range(arguments.partitions):
             publish(producer, topic, partition)
