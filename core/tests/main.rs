@@ -3,7 +3,6 @@
 mod fuzz_journal;
 mod fuzz_protocol;
 mod fuzz_record;
-mod fuzz_record_batch;
 mod fuzz_redis;
 mod fuzz_search;
 mod pieces;

@@ -6,7 +6,6 @@ mod ages;
 mod calls;
 pub mod cli;
 mod clock;
-mod decoders;
 mod escape;
 mod exit;
 mod http;

@@ -52,19 +52,18 @@ impl Kind {
 pub enum KindV2 {
     /// One of the closed set.
     V1(Kind),
-    /// Kafka's records, compressed as their producer sent them: see [`record_batch`](super::record_batch).
-    RecordBatch,
+    /// Only for the tests of this crate.
+    #[cfg(test)]
+    Test,
 }
 
 impl KindV2 {
-    /// The kind byte of [`KindV2::RecordBatch`].
-    pub(crate) const RECORD_BATCH: u8 = 6;
-
     /// Reads the kind from a kind byte. `None` if it is unknown: then a reader must refuse the frame.
     #[inline]
     pub(crate) fn from_byte(byte: u8) -> Option<KindV2> {
         match byte & 0x0f {
-            KindV2::RECORD_BATCH => Some(KindV2::RecordBatch),
+            #[cfg(test)]
+            14 => Some(KindV2::Test),
             number => Kind::from_byte(number).map(KindV2::V1),
         }
     }
@@ -75,7 +74,8 @@ impl KindV2 {
     pub(crate) fn to_v1(self) -> Kind {
         match self {
             KindV2::V1(kind) => kind,
-            KindV2::RecordBatch => Kind::Batch,
+            #[cfg(test)]
+            KindV2::Test => Kind::Batch,
         }
     }
 }
