@@ -34,6 +34,9 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 use core::fmt::{self, Write};
 
+/// An [`Effect::Reserve`] up to this length is for small forces, which are faster if the zeros were really written.
+pub const ZEROED_BYTES_MAX: u64 = 256 << 10;
+
 /// Identifies an emitted effect. Never reused while the process runs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct EffectId(pub u64);
@@ -157,6 +160,9 @@ pub enum Effect {
     /// Write zeros after the frames of the log. So a full disk is noticed before a message gets its offset, and later
     /// forces write only data, no metadata. Runs in order with the writes. If this fails, any part of the zeros may
     /// have been written.
+    ///
+    /// If the range is longer than [`ZEROED_BYTES_MAX`], the backend may allocate it without writing it. It must read
+    /// as zeros all the same.
     Reserve {
         /// The file.
         file: FileId,

@@ -34,7 +34,7 @@ fn fuzz_record() {
                     assert!(messages.iter().map(|(offset, _)| *offset).eq(found.offset..found.offset + found.count));
                     assert!(messages.iter().map(|(_, message)| message.bytes()).sum::<usize>() < payload.len());
                 } else {
-                    assert!(found.kind != Kind::Batch);
+                    assert!(found.kind != Kind::Batch || found.record_batch().is_some());
                 }
                 if let Some(message) = Message::parse(found.payload) {
                     let parts: usize = message.headers().map(|(name, value)| name.len() + value.len()).sum();

@@ -3,6 +3,7 @@
 mod fuzz_journal;
 mod fuzz_protocol;
 mod fuzz_record;
+mod fuzz_record_batch;
 mod fuzz_redis;
 mod fuzz_search;
 mod pieces;

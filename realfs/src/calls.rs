@@ -162,6 +162,18 @@ pub(crate) fn reserve(fd: BorrowedFd<'_>, mut position: u64, mut length: u64) ->
     Ok(())
 }
 
+/// Like [`reserve`], but writes nothing after the end of the file, if the file system can allocate without that.
+pub(crate) fn allocate(fd: BorrowedFd<'_>, position: u64, length: u64) -> Result<(), Errno> {
+    // fallocate keeps the bytes that the file has.
+    let inside = fs::seek(fd, SeekFrom::End(0))?.saturating_sub(position).min(length);
+    match again(|| fs::fallocate(fd, fs::FallocateFlags::empty(), position, length)) {
+        Ok(()) => reserve(fd, position, inside),
+        Err(errno @ (Errno::NOSPC | Errno::DQUOT | Errno::IO)) => Err(errno),
+        // The call is missing or filtered. If there is a real error, the write reports it.
+        Err(_) => reserve(fd, position, length),
+    }
+}
+
 pub(crate) fn truncate(fd: BorrowedFd<'_>, length: u64) -> Result<(), Errno> {
     again(|| fs::ftruncate(fd, length))
 }
@@ -255,17 +267,48 @@ impl Reading {
     }
 }
 
-/// Forces everything on the file system of this directory. Like [`force`], it is never repeated.
-pub(crate) fn sync_file_system(dir: BorrowedFd<'_>) -> Result<(), Errno> {
-    fs::syncfs(dir)
+/// Forces everything on the file system of this directory, and returns its device. Like [`force`], it is never
+/// repeated.
+pub(crate) fn sync_file_system(dir: BorrowedFd<'_>) -> Result<u64, Errno> {
+    fs::syncfs(dir)?;
+    // ext4 without a journal writes its last metadata after syncfs has flushed the device. This flushes it again.
+    fs::fsync(dir)?;
+    Ok(fs::fstat(dir)?.st_dev as _)
+}
+
+/// Whether a path has a name on this device. The empty path is `fd` itself.
+pub(crate) fn is_on(device: u64, fd: BorrowedFd<'_>, path: &str) -> bool {
+    fs::statat(fd, path, AtFlags::EMPTY_PATH).is_ok_and(|stat| stat.st_dev == device && stat.st_nlink > 0)
 }
 
 /// Whether the kernel reports write errors at syncfs. Linux does since version 5.8.
 pub(crate) fn syncfs_reports_errors() -> bool {
+    is_linux_since(5, 8)
+}
+
+/// Whether syncfs is as good as a force of each file here. Before Linux 5.17 it hid errors of the file system's
+/// journal, and FUSE or a network file system may not pass it on.
+pub(crate) fn syncfs_replaces_forces(dir: BorrowedFd<'_>) -> bool {
+    const EXT4: u32 = 0xef53;
+    const XFS: u32 = 0x5846_5342;
+    const BTRFS: u32 = 0x9123_683e;
+    is_linux_since(5, 17) && fs::fstatfs(dir).is_ok_and(|stat| matches!(stat.f_type as u32, EXT4 | XFS | BTRFS))
+}
+
+fn is_linux_since(major: u32, minor: u32) -> bool {
     let name = rustix::system::uname();
     let release = name.release().to_string_lossy();
     let mut numbers = release.split(['.', '-']).map_while(|number| number.parse::<u32>().ok());
-    (numbers.next(), numbers.next()) >= (Some(5), Some(8))
+    (numbers.next(), numbers.next()) >= (Some(major), Some(minor))
+}
+
+/// How much unforced data all programs of the machine have. `None`: the kernel doesn't say.
+pub(crate) fn dirty_bytes() -> Option<u64> {
+    let text = std::fs::read_to_string("/proc/meminfo").ok()?;
+    let kib = |name: &str| -> Option<u64> {
+        text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
+    };
+    Some((kib("Dirty:")? + kib("Writeback:")?) << 10)
 }
 
 /// Drops what the page cache has of a file. Pages with unforced writes stay.

@@ -6,6 +6,7 @@ mod ages;
 mod calls;
 pub mod cli;
 mod clock;
+mod decoders;
 mod escape;
 mod exit;
 mod http;

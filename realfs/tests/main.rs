@@ -5,5 +5,6 @@ mod compacted;
 mod jobs;
 mod offline;
 mod offline_commit_log;
+mod offline_compressed;
 mod released;
 mod serve;

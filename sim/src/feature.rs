@@ -51,6 +51,8 @@ named! {
         Takeover => "takeover", "Another directory or machine has begun to serve the topic's messages.";
         Backup => "backup", "A broker has started on a backup of the topic's messages.";
         Repair => "repair", "A file of the topic was healed or repaired.";
+        Compression => "compression", "A compressed batch was stored.";
+        Sessions => "sessions", "A fetch has continued a session.";
     }
 }
 

@@ -9,6 +9,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 mod ahead;
+mod compressed;
 mod deleted;
 mod full_disk;
 mod healing;

@@ -41,6 +41,10 @@ fn seeds_with_kafka_keep_the_promises() {
         "members kept by restarts",
         "commits taken",
         "commits of an old generation",
+        "compressed batches",
+        "compressed records with the append time",
+        "partitions omitted by sessions",
+        "sign-ins with SCRAM",
     ];
     check_seeds(Preset::KAFKA, 150, &subjects.map(|subject| (subject, 6)));
 }

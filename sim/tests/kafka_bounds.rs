@@ -13,6 +13,7 @@ use plimsoll_core::effect::{ConnectionId, Effect, EffectId, Outcome, ReplyPart};
 use plimsoll_core::event::{Event, Now, RECEIVED_BYTES_MAX};
 use plimsoll_sim::disk::Seeded;
 use plimsoll_sim::harness::NaiveDisk;
+use plimsoll_sim::kafka::compression::LZ4;
 use plimsoll_sim::kafka::records::{self, ANYBODY, Record};
 use plimsoll_sim::kafka::schema::{APIS, Api, Field};
 use plimsoll_sim::kafka::wire;
@@ -65,6 +66,67 @@ fn p13_a_fetch_that_waits_keeps_nothing_of_the_requests_before_it() {
         let client = rig.connect();
         rig.send(client, &bytes);
     }
+    assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+}
+
+#[test]
+fn p13_readers_of_many_compressed_batches_are_counted_and_leave_a_small_cache() {
+    let records = vec![Record { value: Some(vec![b'v'; 1000]), ..Record::default() }; 2000];
+    let batch = wire::from_bytes(&records::compressed(ANYBODY, LZ4, &records));
+    let body = json!({"topics": [{"name": "t", "partitions": vec![json!({"records": batch}); 30]}]});
+    let mut rig = Rig::new();
+    let readers = Vec::from_iter((0..30).map(|_| rig.connect()));
+    let producer = rig.connect();
+    rig.exchange(producer, &wire::request(wire::api("Produce"), 9, 0, &body));
+    let before = rig.allocated;
+    rig.uncounted_max = 0;
+    for (index, &connection) in readers.iter().enumerate() {
+        let bytes = rig.counted(|| format!("READ @t#0 {} 1\n", index * records.len()).into());
+        rig.handle(Event::Received { connection, bytes });
+    }
+    rig.run();
+    assert_eq!(rig.replies.iter().filter(|reply| reply.ends_with(b"END 1\n")).count(), readers.len());
+    assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+    assert!(rig.allocated - before < 17 << 20, "{} bytes", rig.allocated - before);
+}
+
+/// A fetch that waits a moment for these partitions of `t`.
+fn fetch_of(partitions: std::ops::Range<i64>, session: i64, epoch: i64) -> Vec<u8> {
+    let topics = json!([{"name": "t", "partitions": Vec::from_iter(partitions.map(|index| json!({"index": index})))}]);
+    let body = json!({"wait": 1, "min": 1, "session": session, "session_epoch": epoch, "topics": topics});
+    wire::request(wire::api("Fetch"), 12, 0, &body)
+}
+
+#[test]
+fn p13_quiet_partitions_are_counted_and_cost_a_fetch_no_allocations() {
+    let mut rig = Rig::new();
+    assert_eq!(rig.line("ALTER @t partitions=200\n"), "ALTERED t\n");
+    let before = rig.broker.memory_bytes();
+    (rig.allocated, rig.uncounted_max) = (before as i64, 0);
+    let clients = Vec::from_iter((0..30).map(|_| rig.connect()));
+    for client in &clients {
+        rig.exchange(*client, &fetch_of(0..200, 0, -1));
+    }
+    assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+    rig.allocations = 0;
+    rig.exchange(clients[0], &fetch_of(0..200, 0, -1));
+    assert!(rig.allocations < 100, "{} allocations", rig.allocations);
+    for connection in clients {
+        rig.handle(Event::Disconnected { connection });
+    }
+    assert!(rig.allocated - (before as i64) < 64 << 10, "{} bytes are left of {before}", rig.allocated);
+}
+
+#[test]
+fn p13_a_fetch_session_is_counted_and_can_not_grow_without_end() {
+    let mut rig = Rig::new();
+    let client = rig.connect();
+    let before = rig.broker.memory_bytes();
+    let session = rig.exchange(client, &fetch_of(0..5000, 0, 0))["session"].as_i64().unwrap();
+    assert!(rig.broker.memory_bytes() > before + (1 << 20));
+    let response = rig.exchange(client, &fetch_of(5000..66_000, session, 1));
+    assert_eq!(response["error"], plimsoll_sim::kafka::codes::FETCH_SESSION_ID_NOT_FOUND);
+    assert!(rig.broker.memory_bytes() < before + (1 << 20));
     assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
 }
 
@@ -186,6 +248,7 @@ struct Rig {
     connections: u64,
     replies: Vec<Bytes>,
     allocated: i64,
+    allocations: u64,
     /// The most by which `allocated` has exceeded what the broker counts.
     uncounted_max: i64,
     /// The allocations of each long event.
@@ -204,6 +267,7 @@ impl Rig {
             connections: 0,
             replies: Vec::new(),
             allocated: 0,
+            allocations: 0,
             uncounted_max: 0,
             long_events: Vec::new(),
         };
@@ -235,6 +299,17 @@ impl Rig {
             return Err(format!("events had {:?} allocations", self.long_events));
         }
         Ok(())
+    }
+
+    /// Sends a request that may wait for a millisecond, and takes its response.
+    fn exchange(&mut self, connection: ConnectionId, request: &[u8]) -> Value {
+        self.send(connection, request);
+        self.now.monotonic_ns += 2_000_000;
+        self.run();
+        let mut bytes = self.replies.concat();
+        self.allocated += measure(|| self.replies.clear()).bytes_current;
+        self.handle(Event::Sent { connection, bytes: bytes.len() as u64 });
+        wire::take(&mut bytes).expect("a response").1
     }
 
     fn connect(&mut self) -> ConnectionId {
@@ -278,6 +353,7 @@ impl Rig {
         let AllocationInfo { bytes_current, count_total, .. } =
             measure(|| self.broker.handle(self.now, event, &mut self.effects));
         self.allocated += bytes_current;
+        self.allocations += count_total;
         self.long_events.extend((count_total > SHORT_ALLOCATIONS_MAX).then_some(count_total));
         self.uncounted_max = self.uncounted_max.max(self.allocated - self.broker.memory_bytes() as i64);
         for (id, effect) in self.effects.drain(..) {

@@ -147,7 +147,7 @@ impl Kafka {
         loop {
             let part = only_partition(&self.call("Fetch", at(place, json!({"offset": from, "max": 1 << 20}))));
             assert_eq!(part.int("error"), 0, "{part}");
-            let fetched = records::decode(&part.bytes("records")).expect("batches");
+            let fetched = records::decode_from(&part.bytes("records"), from).expect("batches");
             all.extend(fetched.records);
             let Some(next) = fetched.next else {
                 assert_eq!(from, part.int("end"));

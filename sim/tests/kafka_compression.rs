@@ -3,6 +3,7 @@
 
 use crate::common::{plain, reports};
 use crate::fuzz_kafka::{furnished, mutate};
+use crate::kafka_admission::fetched;
 use crate::kafka_client::{Kafka, only_partition, produce, result};
 use crate::seeded;
 use plimsoll_core::config::Config;
@@ -50,7 +51,7 @@ fn unhex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
 }
 
-/// The checksums are 0, because the broker relies on that of the batch.
+/// The checksums are 0, so the broker stores the records of gzip and LZ4 plain.
 pub(crate) fn pack(compression: i16, plain: &[u8]) -> Vec<u8> {
     match compression {
         GZIP => {
@@ -97,6 +98,34 @@ fn what_the_usual_libraries_pack_is_unpacked_and_no_part_of_it() {
         }
         assert_eq!(k.produce(T, &batch(compression, &packed)), Ok(offset));
         assert_eq!(k.read(T, offset), [(offset, expected.clone())]);
+        let has_two_members = offset == 1;
+        assert_eq!(records::codecs(&fetched(&mut k, offset)), [if has_two_members { 0 } else { compression }]);
+    }
+}
+
+#[test]
+fn bytes_that_the_decoder_of_a_consumer_could_refuse_are_stored_plain() {
+    let mut k = furnished();
+    for (vector, right, wrong, what) in [
+        (0, "8cb6b4e4", "8cb6b4e5", "the checksum"),
+        (0, "89020000", "88020000", "the size"),
+        (0, "1f8b0808", "1f8b0888", "a reserved flag"),
+        (3, "590000000001", "590000000002", "the version"),
+        (4, "604082", "604083", "the checksum of the header"),
+        (4, "604082", "4040c0", "linked blocks"),
+        (4, "604082", "60408200000080", "an empty block"),
+        (4, "604082", "6040820000000004224d18604082", "two frames"),
+        (5, "a663a08e", "a663a08f", "the checksum of a block"),
+        (5, "7ae26d50", "7ae26d51", "the checksum"),
+        (6, "ee2b1924", "ee2b1925", "the checksum"),
+        (6, "648901", "648a01", "the size"),
+        (7, "fd0088", "fd0888", "a reserved flag"),
+        (7, "fd0088", "fd0090", "a window of 256 MiB"),
+        (7, "fd0088", "fd008801000028b52ffd0088", "two frames"),
+    ] {
+        let (compression, text) = VECTORS[vector];
+        let offset = k.produce(T, &batch(compression, &unhex(&text.replace(right, wrong)))).expect(what);
+        assert_eq!(records::codecs(&fetched(&mut k, offset)), [0], "{vector}: {what}");
     }
 }
 

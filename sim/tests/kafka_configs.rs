@@ -1,6 +1,6 @@
 //! Kafka's topic configs: what is accepted, what is read back, and what survives.
 
-use crate::common::{plain, reports, small, small_with};
+use crate::common::{is_log_force, plain, reports, small, small_with};
 use crate::kafka_client::{Kafka, record, request};
 use crate::partitions::{ask, crash_at_every_effect_of, start};
 use crate::repair::repaired;
@@ -412,4 +412,20 @@ fn p18_a_copy_has_the_configs_for_a_takeover_and_for_healing() {
         start(&mut machine);
         assert_eq!(with_source(&exchange(&mut machine, &describing("t"))["resources"][0], 1), MIXED);
     }
+}
+
+#[test]
+fn the_topics_of_a_request_are_created_side_by_side_and_each_gets_its_result() {
+    let body = |prefix: &str| {
+        let topics: Vec<Value> = (0..70).map(|n| json!({"name": format!("{prefix}{n}"), "count": 1 + n % 2})).collect();
+        json!({"topics": topics})
+    };
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @a66", "CREATED a66");
+    let results = errors(&k.call("CreateTopics", body("a")));
+    assert_eq!((0..70).filter(|n| results[*n] != 0).collect::<Vec<_>>(), [66]);
+    k.expect("PUB @a69#1 DURABLE x", "OK 0 DURABLE");
+    k.h.hold(is_log_force);
+    k.h.send(k.client, &request("CreateTopics", &body("b")));
+    assert_eq!((k.h.held(), k.h.reply_bytes(k.client).len()), (64, 0));
 }

@@ -12,7 +12,7 @@ use plimsoll_core::settings::Setting;
 use plimsoll_sim::harness::Harness;
 
 /// Commands with `; ` between them.
-fn resp(commands: &str) -> Vec<u8> {
+pub(crate) fn resp(commands: &str) -> Vec<u8> {
     let command = |line: &str| {
         let strings: Vec<_> = line.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
         format!("*{}\r\n{}", strings.len(), strings.concat())

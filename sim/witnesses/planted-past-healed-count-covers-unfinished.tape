@@ -1,7 +1,7 @@
 # plimsoll-sim tape 2
 # mutant planted-past-healed-count-covers-unfinished
-# P18 after step 32
-# orders lacks partition 1
+# P18 after step 33
+# no broker starts on the chosen directory: Some(Halted("topic orders%231: missing-log"))
 plan, directories: 3
 action 1, request: grow a topic
 action 1, pause: PrimaryOnly
@@ -19,8 +19,6 @@ action 7, request: read
 action 7, pause: Effects(5)
 action 8, request: read
 action 8, pause: Effects(5)
-action 9, request: read
-action 9, pause: Effects(5)
 action 30, incident: broken copy
 action 30, how: hangs
 action 31, request: read

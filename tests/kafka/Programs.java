@@ -37,7 +37,7 @@ public class Programs {
     }
 
     static Void produce(String topic) throws InterruptedException {
-        try (var producer = producer()) {
+        try (var producer = producer("compression.type", "lz4")) {
             for (int number = 0; sending; number++) {
                 String text = Integer.toString(number);
                 producer.send(new ProducerRecord<>(topic, text, text), (stored, error) -> System.out.println(

@@ -27,6 +27,8 @@ var (
 	newest  = map[kmsg.Key]int16{}
 	// For the topic and the group of the story.
 	name string
+	// If it is set, all requests use this connection.
+	shared net.Conn
 )
 
 var stories = map[kmsg.Key]func(){
@@ -137,6 +139,70 @@ func fetch() {
 	wait("enough bytes", 80, 20000, 0)
 	wait("too few bytes", 10000, 200, 0)
 	wait("too few bytes, and an error", 10000, 20000, 2)
+	twice := []F{{"PartitionMaxBytes": 1000}, {"FetchOffset": 3, "PartitionMaxBytes": 1000}}
+	ask("named twice", kmsg.Fetch, F{"Topics": []F{{"Topic": name, "TopicID": id, "Partitions": twice}}})
+	if version >= 7 {
+		sessions(id)
+	}
+}
+
+func sessions(id [16]byte) {
+	connection := dial(os.Args[2])
+	shared = connection
+	defer func() {
+		connection.Close()
+		shared = nil
+	}()
+	var session, epoch int32
+	send := func(label string, epoch int32, request F) int32 {
+		request["SessionID"], request["SessionEpoch"] = session, epoch
+		return ask("session, "+label, kmsg.Fetch, request).(*kmsg.FetchResponse).SessionID
+	}
+	next := func(label string, request F) {
+		epoch++
+		send(label, epoch, request)
+	}
+	open := func(label string, request F) {
+		session, epoch = send(label, 0, request), 0
+	}
+	from := func(partition, offset int) F {
+		partitions := []F{{"Partition": partition, "FetchOffset": offset, "PartitionMaxBytes": 1 << 20}}
+		return F{"Topics": []F{{"Topic": name, "TopicID": id, "Partitions": partitions}}}
+	}
+	forget := func(partitions ...int) F {
+		return F{"ForgottenTopics": []F{{"Topic": name, "TopicID": id, "Partitions": partitions}}}
+	}
+	open("opened", from(0, 3))
+	next("not moved", F{})
+	next("at the end", from(0, 5))
+	next("added", from(1, 0))
+	send("old epoch", epoch, F{})
+	send("later epoch", epoch+2, F{})
+	if version == 12 {
+		version++
+		send("opened with names", epoch+1, F{})
+		version--
+	}
+	put("", name, 0, -1, batch(-1, -1, -1, 60))
+	put("", name, 1, -1, batch(-1, -1, -1, 70))
+	for turn := 0; turn < 3; turn++ {
+		next(fmt.Sprint("turn ", turn), F{"MaxBytes": 1})
+	}
+	next("forgotten", forget(1, 7))
+	next("out of range", from(0, 9))
+	next("still out of range", F{})
+	next("in range again", from(0, 6))
+	ask("", kmsg.DeleteRecords, in(name, F{"Offset": 3}))
+	next("new start", F{"MinBytes": 1, "MaxWaitMillis": 200})
+	next("no partition", from(2, 0))
+	next("emptied", forget(0, 2))
+	next("after it was emptied", F{})
+	open("opened again", from(0, 6))
+	send("closed", -1, from(1, 1))
+	next("after it was closed", F{})
+	open("opened once more", from(0, 6))
+	shared = nil
+	next("on another connection", F{})
 }
 
 func offsets() {
@@ -530,11 +596,13 @@ func ask(label string, which kmsg.Key, fields F) kmsg.Response {
 
 // Returns nil if the broker closes the connection.
 func exchange(address string, request kmsg.Request) kmsg.Response {
-	connection, err := net.Dial("tcp", address)
-	must(err)
-	defer connection.Close()
+	connection := shared
+	if connection == nil {
+		connection = dial(address)
+		defer connection.Close()
+	}
 	connection.SetDeadline(time.Now().Add(time.Minute))
-	_, err = connection.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("answers")).AppendRequest(nil, request, 1))
+	_, err := connection.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("answers")).AppendRequest(nil, request, 1))
 	must(err)
 	var length uint32
 	if err = binary.Read(connection, binary.BigEndian, &length); err == io.EOF {
@@ -554,6 +622,12 @@ func exchange(address string, request kmsg.Request) kmsg.Response {
 		log.Fatalf("%s %d: malformed answer (%v): %x", kmsg.NameForKey(request.Key()), request.GetVersion(), err, body)
 	}
 	return response
+}
+
+func dial(address string) net.Conn {
+	connection, err := net.Dial("tcp", address)
+	must(err)
+	return connection
 }
 
 func until(condition func() bool) {

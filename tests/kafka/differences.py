@@ -24,6 +24,7 @@ KNOWN = [
     (r".*: member of no group: OffsetCommit .*: Kafka 22, Plimsoll 25", "a member of an unknown group is unknown, not of an old generation"),
     (r".*: completing(, operations)?: DescribeGroups .*\.Protocol(Metadata)?: Kafka \"\", .*",
      "a group's protocol is told before the group is stable"),
+    (r".*: session, on another connection: .*: Kafka 0, Plimsoll 70", "a fetch session ends with its connection"),
     (r"SASLHandshake .*: Kafka 34, Plimsoll 0", "every port takes SASL"),
     (r"(CreateTopics 7: only checks|DeleteTopics 6: plain): .*\.TopicID: .*, Plimsoll none", "a topic that does not exist has no id"),
     (r"(?!.*\+set).*ByName\.(max\.message\.bytes|message\.timestamp\.after\.max\.ms|segment\.ms)\.Value: .*",
@@ -65,6 +66,8 @@ def fields(path: str, value: Any) -> Iterator[tuple[str, str]]:
     name = path.rpartition(".")[2]
     if name in IDS:
         yield path, "none" if value in ("", -1, [0] * 16) else "some"
+    elif name == "SessionID":
+        yield path, "some" if value else "none"
     elif name in TIMES and value >= CLOCK_MS_MIN:
         yield path, "now"
     elif name == "Configs":

@@ -20,22 +20,6 @@ Settings = dict[str, Any]
 WAIT = 30
 
 
-def test_compressions() -> None:
-    broker = Broker()
-    for codec in ("gzip", "snappy", "lz4", "zstd"):
-        # The batch is larger than a block of each format.
-        values = [f"{codec} {number} {'abc' * (number % 200)}".encode() for number in range(1000)]
-        statistics: list[str] = []
-        settings = {"compression.type": codec, "statistics.interval.ms": 100, "stats_cb": statistics.append, "linger.ms": 1000}
-        producer = Producer(at(broker, settings))
-        equal(send(producer, codec, [{"value": value} for value in values]), list(range(1000)))
-        statistics.clear()
-        until("statistics come", lambda producer=producer, statistics=statistics: producer.poll(0.1) and len(statistics) > 1)
-        # librdkafka silently sends plain batches to a broker that it does not trust with a codec.
-        assert json.loads(statistics[-1])["tx_bytes"] < sum(map(len, values)) / 3, f"{codec} was not used"
-        equal([record.value() for record in read(at(broker), codec)], values)
-
-
 def test_null_and_empty_stay_apart() -> None:
     broker = Broker()
     all_headers = [None, [("a", None)], [("a", b"")], [("b", b"1"), ("a", b"\0\xff\n"), ("b", b"2"), ("", b"x"), ("ä =%", b" ")]]
@@ -72,11 +56,16 @@ def test_batch_of_10000_records() -> None:
 
 
 def test_offsets_by_time() -> None:
-    broker = Broker("--segment-bytes", "64KiB")
+    check_offsets_by_time("none", "64KiB")
+
+
+def check_offsets_by_time(codec: str, segment_bytes: str) -> None:
+    broker = Broker("--segment-bytes", segment_bytes)
     # The producer chooses the times, so they can go back. They fill several segments.
     times = [1_600_000_000_000 + 10 * number - (95 if number % 7 == 3 else 0) for number in range(600)]
     times[400] = times[-1] + 50
-    send(Producer(at(broker, {"batch.num.messages": 25})), "t", [{"value": b"x" * 500, "timestamp": it} for it in times])
+    producer = Producer(at(broker, {"batch.num.messages": 25, "compression.type": codec}))
+    send(producer, "t", [{"value": b"x" * 500, "timestamp": it} for it in times])
     for _ in range(2):
         consumer, admin = Consumer(at(broker, {"group.id": "g"})), AdminClient(at(broker))
         for sought in [1, times[0], times[3], times[130] + 1, times[262], times[399] + 1, times[400], times[400] + 1]:
@@ -288,7 +277,11 @@ def test_transactions_and_kip_848_fail_at_once() -> None:
 
 
 def test_compaction() -> None:
-    broker = Broker("--segment-bytes", "64KiB")
+    check_compaction("none", "64KiB")
+
+
+def check_compaction(codec: str, segment_bytes: str) -> None:
+    broker = Broker("--segment-bytes", segment_bytes)
     admin = AdminClient(at(broker))
     result(admin.create_topics([NewTopic("t", 1, config={"cleanup.policy": "compact", "delete.retention.ms": "1"})]))
     # Some keys come once, so single records of a batch stay. Those in the middle are all replaced, so whole segments go.
@@ -296,7 +289,7 @@ def test_compaction() -> None:
     sent: list[tuple[bytes, bytes | None]] = [(key, b"%300d" % number) for number, key in enumerate(keys)]
     sent += [(b"k3", None), (b"once97", None)]
     old = len(sent)
-    producer = Producer(at(broker, {"enable.idempotence": True, "batch.num.messages": 50}))
+    producer = Producer(at(broker, {"enable.idempotence": True, "batch.num.messages": 50, "compression.type": codec}))
     send(producer, "t", [{"key": key, "value": value} for key, value in sent])
     last = {key: offset for offset, (key, _) in enumerate(sent)}
     expected = sorted(offset for offset in last.values() if sent[offset][1] is not None)

@@ -42,7 +42,8 @@ class Broker:
         log_path = self.directory / "broker.log"
         with open(log_path, "ab") as log:
             begin = log.tell()
-            command = [os.environ["PLIMSOLL_BIN"], "serve", "--data", "data", "--listen", self.address, "--http", "off", *self.flags]
+            command = [os.environ["PLIMSOLL_BIN"], "serve", "--data", "data", "--listen", self.address, *self.flags]
+            command += [] if "--http" in self.flags else ["--http", "off"]
             self.process = subprocess.Popen(command, cwd=self.directory, stdout=log, stderr=log)
         until("the broker is ready", lambda: self.process.poll() is not None or b"READY " in log_path.read_bytes()[begin:])
         assert self.process.poll() is None, f"the broker did not start: {log_path.read_text()[-500:]}"

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import re
-import runpy
 import subprocess
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import kafka_servers
 import packages
 from confluent_kafka import OFFSET_BEGINNING, Consumer, ConsumerGroupTopicPartitions, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic
@@ -73,6 +72,7 @@ def test_guide() -> None:
             cut_over(old, ours)
         equal(set(old.topics()) - {"__consumer_offsets", "__transaction_state"}, set(TOPICS))
     equal(ours.configs("plain")["retention.ms"], str(7 * DAY_MS))
+    assert "record-batches" in Path("data/plimsoll.toml").read_text(), "MirrorMaker did not compress"
     leftovers = sorted(set(ours.topics()) - {*TOPICS, "default", "__kafka_commits"})
     assert all(name == "heartbeats" or name.endswith(".internal") for name in leftovers), leftovers
     for name in leftovers:
@@ -130,9 +130,8 @@ def example(name: str) -> str:
 
 @contextlib.contextmanager
 def real_kafka() -> Iterator[Cluster]:
-    start = runpy.run_path(str(packages.HERE.parent / "peers/kafka"))["kafka"]
     one_node = {f"transaction.state.log.{name}": 1 for name in ("replication.factor", "min.isr", "num.partitions")}
-    with start(argparse.Namespace(dir=Path.cwd()), packages.LIGHT, one_node) as server:
+    with kafka_servers.kafka(Path.cwd(), packages.LIGHT, one_node) as server:
         yield Cluster(server.address)
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 EXAMPLES = HERE / "examples"
+CODEC_CLIENTS = HERE / "codec_clients"
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent.parent / "target")).resolve()
 
 CONFLUENT = "2.16.2"
@@ -23,6 +24,7 @@ MIRROR_MAKER = "4.3.2"
 KAFKA_GO = "0.4.51"
 KAFKA_PYTHON_2 = "2.3.3"
 KAFKA_PYTHON_3 = "3.0.13"
+PYTHON_CODECS = "lz4==4.4.4 python-snappy==0.7.3 zstandard==0.25.0"
 KAFKAJS = "2.2.4"
 SARAMA = "1.62.0"
 ARTIFACTS = [f"org.apache.kafka:{name}:{KAFKA}" for name in ("kafka_2.13", "kafka-tools", "kafka-streams", "connect-runtime", "connect-json")]
@@ -61,9 +63,15 @@ def sarama() -> Path:
     return go_program("sarama_client", SARAMA, f"github.com/IBM/sarama@v{SARAMA} github.com/xdg-go/scram@v1.4.1")
 
 
-def go_program(name: str, version: str, modules: str) -> Path:
+def go_codecs() -> Path:
+    modules = (f"github.com/twmb/franz-go/pkg/kgo@v{FRANZ} github.com/IBM/sarama@v{SARAMA}"
+               f" github.com/segmentio/kafka-go@v{KAFKA_GO}")
+    return go_program("go_codecs", FRANZ, modules, CODEC_CLIENTS)
+
+
+def go_program(name: str, version: str, modules: str, folder: Path = HERE) -> Path:
     commands = [f"go mod init {name}", f"go get {modules}", f"go build -o {name} {name}.go"]
-    return installed(name, version, HERE / f"{name}.go", {}, commands) / name
+    return installed(name, version, folder / f"{name}.go", {}, commands) / name
 
 
 def go_tests(package: str, version: str) -> Path:
@@ -74,7 +82,7 @@ def go_tests(package: str, version: str) -> Path:
 
 def kafka_python(version: str) -> Path:
     """A Python that has this version of kafka-python."""
-    commands = ["python3 -m venv v", f"v/bin/pip install -q kafka-python=={version}"]
+    commands = ["python3 -m venv v", f"v/bin/pip install -q kafka-python=={version} {PYTHON_CODECS}"]
     return installed(f"kafka-python-{version}", version, None, {}, commands) / "v/bin/python"
 
 

@@ -1,5 +1,6 @@
 //! The byte blocks in docs/file-format.md must be exactly what the code writes.
 
+use plimsoll_core::format::compression::Decoders;
 use plimsoll_core::format::frame::{self, Decoded, Kind, LogId, PREFIX_BYTES, Salt};
 use plimsoll_core::format::journal::{Kept, Operation, Replayed};
 use plimsoll_core::format::message::{Batch, Head, Message};
@@ -72,6 +73,18 @@ fn a_batch() {
     let messages: Vec<(u64, &[u8])> =
         frame.messages().expect("a batch").map(|(offset, message)| (offset, message.value)).collect();
     assert_eq!(messages, [(2, &b"a"[..]), (3, b"bc")]);
+}
+
+/// `sim/tests/kafka_admission.rs` shows that the broker writes these bytes.
+#[test]
+fn a_record_batch() {
+    let (bytes, mut buffer) = (golden("record-batch"), Vec::new());
+    let Decoded::Frame(stored) = frame::decode(&bytes, salt()) else { panic!("a frame") };
+    assert_eq!((stored.kind, stored.count, stored.producer()), (Kind::Batch, 2, Some((1 << 63 | 7 << 16, 0))));
+    let plain = stored.unpack(&mut buffer, Decoders::default()).expect("it unpacks");
+    let messages: Vec<_> =
+        plain.messages().unwrap().map(|(offset, it)| (offset, it.sent_ms, it.key, it.value)).collect();
+    assert_eq!(messages, [(4, Some(ACCEPTED_MS), None, &b"a"[..]), (5, Some(ACCEPTED_MS + 5), Some(&b"k"[..]), b"bc")]);
 }
 
 #[test]

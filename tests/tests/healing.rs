@@ -178,6 +178,8 @@ fn p20_repair_takes_a_record_from_a_backup_and_stops_at_a_wrong_name() {
     flip(&site.data, 200);
     flip(&site.copy, 200);
     assert_eq!(site.repair(&["--in-place", "--copy", &format!("{backups}x")]).0, Some(5));
+    let (_, advice) = site.repair(&["--copy", &backups]);
+    assert!(advice.contains(&format!(" --copy {backups} --in-place ")), "{advice}");
     assert!(site.repair(&["--in-place", "--copy", &backups]).1.contains("No message is lost."));
     site.both_have_everything(site.start(&[]));
 }

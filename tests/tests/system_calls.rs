@@ -236,3 +236,30 @@ fn a_full_non_blocking_standard_output_loses_no_line() {
     fault.assert_injected();
     assert!(fs::read_to_string(log).unwrap().starts_with("REFUSE_START "));
 }
+
+#[test]
+fn a_large_message_is_stored_without_fallocate_and_refused_without_space() {
+    let request = format!("PUB DURABLE {}", "v".repeat(500_000));
+    for (error, expected) in
+        [("EOPNOTSUPP", "OK 0 "), ("EPERM", "OK 0 "), ("EINTR:when=1+2", "OK 0 "), ("ENOSPC", "ERR DISK_FULL ")]
+    {
+        let (data, fault) = (tempdir().unwrap(), Fault::new(&format!("fallocate:error={error}")));
+        let broker = Broker::spawn(fault.serve(data.path(), None));
+        let reply = Connection::open(broker.address()).ask(&request);
+        assert!(reply.starts_with(expected), "{error}: {reply}");
+        fault.assert_injected();
+    }
+}
+
+/// Whether a running broker calls syncfs depends on the machine (docs/linux.md), but a start with many logs does.
+#[test]
+fn p10_a_failed_syncfs_fails_the_forces_that_it_replaces() {
+    let (data, fault) = (tempdir().unwrap(), Fault::new("syncfs:error=EIO"));
+    let broker = Broker::start(data.path(), &[]);
+    assert_eq!(Connection::open(broker.address()).ask("CREATE @t partitions=100"), "CREATED t");
+    drop(broker);
+    assert!(!Broker::launch(fault.serve(data.path(), None), None).wait().success());
+    fault.assert_injected();
+    let broker = Broker::start(data.path(), &[]);
+    assert_eq!(Connection::open(broker.address()).ask("PUB @t#99 DURABLE x"), "OK 0 DURABLE");
+}

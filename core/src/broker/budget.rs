@@ -31,6 +31,8 @@ const CACHES_STEP: u64 = 64 << 10;
 pub(super) struct Budget {
     /// The caches may take no more than this. `None`: only their own settings limit them.
     caches_max: Option<u64>,
+    /// What each partition may take for its newest messages.
+    recent_bytes: u64,
     /// When publishes that are too old were looked for.
     forgot: Instant,
     /// No producer is forgotten before this time, because the last attempt has found none.
@@ -51,6 +53,7 @@ impl Budget {
         // Let them grow again only when there is clearly room. Otherwise they would be filled and emptied all the time.
         let may_grow = self.caches_max.is_some_and(|max| left / 2 > 2 * max + cx.io.scaled(CACHES_STEP));
         if left < cx.memory.account(Use::Caches).bytes() || may_grow {
+            cx.unpacked.fit_into(&cx.io, &cx.memory);
             let wanted = cx.config.recent_bytes + cx.config.index_bytes;
             self.caches_max = Some(left / 2).filter(|max| *max < wanted);
             self.bound_caches(cx, partitions);
@@ -92,11 +95,25 @@ impl Budget {
     }
 
     /// Limits the indexes, and divides the memory for the newest messages equally among the partitions.
-    pub(super) fn bound_caches(&self, cx: &Context, partitions: &Partitions) {
-        let half = self.caches_max.unwrap_or(u64::MAX) / 2;
-        cx.indexes.bound(cx.config.index_bytes.min(half));
-        let share = cx.config.recent_bytes.min(half) / partitions.len().max(1) as u64;
-        partitions.iter().for_each(|partition| partition.log().set_cache_bytes(share));
+    pub(super) fn bound_caches(&mut self, cx: &Context, partitions: &Partitions) {
+        cx.indexes.bound(cx.config.index_bytes.min(self.caches_max.unwrap_or(u64::MAX) / 2));
+        self.recent_bytes = self.recent_share(cx, partitions);
+        partitions.iter().for_each(|partition| partition.log().set_cache_bytes(self.recent_bytes));
+    }
+
+    /// Does the same after the topic in this folder was created.
+    pub(super) fn bound_caches_of_new(&mut self, cx: &Context, partitions: &Partitions, folder: &str) {
+        if self.recent_share(cx, partitions) != self.recent_bytes {
+            return self.bound_caches(cx, partitions);
+        }
+        partitions.of_topic(folder).for_each(|partition| partition.log().set_cache_bytes(self.recent_bytes));
+    }
+
+    /// The number of partitions is rounded up by a few percent, so that most new ones leave the share as it is.
+    fn recent_share(&self, cx: &Context, partitions: &Partitions) -> u64 {
+        let count = partitions.len().max(1) as u64;
+        let rounded = count.next_multiple_of(count.next_power_of_two().div_ceil(64));
+        cx.config.recent_bytes.min(self.caches_max.unwrap_or(u64::MAX) / 2) / rounded
     }
 
     /// Disconnects the client that uses the most memory. Returns false if all of them use little: then new connections are

@@ -14,8 +14,8 @@ use crate::log::defaults;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partition, Partitions, leader_epoch};
 use crate::protocol::{
-    Awaited, Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Refusal, Request,
-    TopicPartition, TopicView, name_of,
+    Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Refusal, Request, TopicPartition,
+    TopicView, name_of,
 };
 use crate::session::{Sessions, audit_kafka_group, audit_request};
 use crate::units::Offset;
@@ -42,7 +42,7 @@ impl Calls<'_> {
                 Ok(Outcome::from_result(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
             }
             Command::Sasl { user, step } => Ok(sessions.sasl(cx, op, user, step)),
-            Command::Partitioned(_) => unreachable!("routing resolves it"),
+            Command::Partitioned(_) | Command::EnableFeatures(_) => unreachable!("routing resolves it"),
             Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::from_result(CommandResult::Done)),
             Command::Contents { topic, with_queues } => {
                 Ok(Outcome::from_result(CommandResult::Contents(partitions.find(topic)?.contents(cx, *with_queues))))
@@ -64,12 +64,12 @@ impl Calls<'_> {
             Command::Republish(publish) => {
                 let name = name_of(&publish.topic);
                 let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
-                let (id, published) = (partition.id(), partition.publish(cx, op, publish));
+                let (id, published) = (partition.id(), partition.republish(cx, op, publish));
                 published.or_else(|why| not_published(cx, partitions, id, why))
             }
             Command::Topic(topic, command) => catalogue.run(cx, partitions, op, topic, command),
             Command::ProduceRules(topic) => Ok(Outcome::from_result(CommandResult::ProduceRules(
-                partitions.topic(topic).map(Partition::produce_rules),
+                partitions.topic(topic).map(|first| first.produce_rules(cx)),
             ))),
             Command::Append(place, batch, options) => {
                 cx.can_reach(batch.level)?;
@@ -77,34 +77,20 @@ impl Calls<'_> {
                 let (id, appended) = (partition.id(), partition.append(cx, op, batch, options));
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
-            Command::Slice { place, expected, offset, bytes_max } => {
+            Command::Slice { place, expected, offset, limits, watch } => {
                 match outdated(cx, partitions, place, *expected)? {
                     Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
-                    None => partitions.at(place)?.slice(cx, op, Offset(*offset), *bytes_max),
+                    None => partitions.at(place)?.slice(cx, op, Offset(*offset), *limits, watch),
                 }
             }
             Command::Locate { place, expected, query } => match outdated(cx, partitions, place, *expected)? {
                 Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
                 None => partitions.at(place)?.seek_offset(cx, op, *query),
             },
-            Command::Await { places, wait_ms } => {
-                cx.io.spend(places.len() as u64 * meter::TOPIC);
-                let (mut causes, mut ready) = (Vec::new(), Vec::new());
-                for (index, (place, offset)) in places.iter().enumerate() {
-                    let partition = partitions.at(place).ok().filter(|it| it.log().start().0 <= *offset);
-                    match partition.map(|partition| partition.cause_of(cx, &Awaited::Offset(*offset))) {
-                        Some(Ok(Some(cause))) => causes.push(cause),
-                        _ => ready.push(index),
-                    }
-                }
-                if !ready.is_empty() {
-                    return Ok(Outcome::from_result(CommandResult::Ready(ready)));
-                }
-                // A client that has nothing to fetch must not ask again at once.
-                if causes.is_empty() {
-                    causes.push(Cause::Nothing);
-                }
-                Ok(Outcome::no_messages(&cx.config, cx.now(), causes, *wait_ms))
+            Command::Await { watcher, .. } if watcher.has_fired() => Ok(Outcome::from_result(CommandResult::Changed)),
+            Command::Await { watcher, wait_ms } => {
+                watcher.wake_at_next_change(op.id.connection);
+                Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Watched(op.id.connection)], *wait_ms))
             }
             Command::Purge(place, _) if &*place.topic == layout::KAFKA_COMMITS => Err(only_for_commits()),
             Command::Purge(place, before) => {

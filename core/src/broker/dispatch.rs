@@ -74,6 +74,7 @@ impl Broker {
                 }
             }
             Notice::TopicsChanged => self.topics_changed(),
+            Notice::TopicCreated(folder) => self.topic_created(&folder),
             Notice::Altered(folder) => catalogue.settings_changed(cx, partitions, &folder),
             Notice::SettingsStored(partition, result) => catalogue.settings_stored(cx, partitions, partition, result),
             Notice::SettingsCopied => catalogue.settings_copied(),
@@ -82,6 +83,9 @@ impl Broker {
 
             Notice::AwaitCopies => replication.iter_mut().for_each(|replication| replication.hurry()),
             Notice::Replicate(reply) => replication.as_mut().expect("the level was checked").hold(cx, reply),
+            Notice::CopyFailed(copy, error) => {
+                replication.iter_mut().for_each(|it| it.failed(cx, partitions, copy, &error));
+            }
             Notice::CopyLost(copy, reason) => replication.iter_mut().for_each(|it| it.lose(cx, copy, &reason)),
         }
     }
@@ -97,13 +101,31 @@ impl Broker {
     pub(super) fn topics_changed(&mut self) {
         self.coordinator.topics_changed(&mut self.cx, &mut self.partitions);
         self.maintenance.topics_changed(&mut self.cx, &self.partitions);
-        self.catalogue.arm_age(&mut self.cx, &self.partitions);
+        self.catalogue.arm_age(&mut self.cx, self.partitions.iter());
         self.budget.bound_caches(&self.cx, &self.partitions);
         self.cx.notify(Notice::Wake(Cause::Topics));
         let limits = self.partitions.iter().map(Partition::message_bytes_max);
         let highest = limits.fold(self.cx.config.payload_bytes_max, u32::max);
         if core::mem::replace(&mut self.cx.message_bytes_max, highest) != highest {
             self.sessions.update_limits(&self.cx);
+        }
+    }
+
+    /// Does the same without a look at all other topics. Otherwise the time to create many would grow with the square
+    /// of their number.
+    fn topic_created(&mut self, folder: &str) {
+        let Broker { cx, partitions, .. } = self;
+        self.coordinator.topics_changed(cx, partitions);
+        if partitions.of_topic(folder).any(|partition| partition.compaction().is_some()) {
+            self.maintenance.topics_changed(cx, partitions);
+        }
+        self.catalogue.arm_age(cx, partitions.of_topic(folder));
+        self.budget.bound_caches_of_new(cx, partitions, folder);
+        cx.notify(Notice::Wake(Cause::Topics));
+        let highest = partitions.of_topic(folder).map(Partition::message_bytes_max).max().unwrap_or(0);
+        if highest > cx.message_bytes_max {
+            cx.message_bytes_max = highest;
+            self.sessions.update_limits(cx);
         }
     }
 

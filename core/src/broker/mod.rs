@@ -28,6 +28,7 @@ use crate::coordinator::Coordinator;
 use crate::copies::{Choice, Location};
 use crate::effect::{ConnectionId, Effect, Effects, Outcome};
 use crate::event::{Event, EventV2, Now};
+use crate::format::compression::Decoders;
 use crate::io::Home;
 use crate::maintenance::Maintenance;
 use crate::maintenance::replication::Replication;
@@ -134,6 +135,11 @@ impl Broker {
         if let Some(replication) = &mut self.replication {
             replication.locate(locations);
         }
+    }
+
+    /// Unpacks compressed batches with these decoders, which only changes how long that takes.
+    pub fn use_decoders(&mut self, decoders: Decoders) {
+        self.cx.io.set_decoders(decoders);
     }
 
     /// Handles one event and emits the effects that follow from it.

@@ -184,6 +184,9 @@ impl Broker {
                 Resolved::Request(request) => self.route_and_audit(op, &request),
             };
         }
+        if let Command::EnableFeatures(features) = command {
+            return self.maintenance.enable_features(&mut self.cx, *features);
+        }
         if let Command::Ensure(topic) = command
             && self.partitions.named(topic).is_none()
             && self.partitions.topics().named(topic).is_none()

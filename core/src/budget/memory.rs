@@ -8,7 +8,8 @@
 //! - [`Use::Clients`] has a quarter: requests that have not arrived completely, and replies that were not taken.
 //!   At the limit, the client that uses the most is disconnected.
 //! - [`Use::Messages`] has a quarter: messages that wait to be written. At the limit, publishes are refused.
-//! - [`Use::Caches`] has what the others leave: the newest messages, and indexes. At the limit, they are emptied.
+//! - [`Use::Caches`] has what the others leave: the newest messages, indexes, and unpacked batches. At the limit, they
+//!   are emptied.
 //!
 //! `broker/budget.rs` has what is done at a limit.
 

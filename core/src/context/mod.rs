@@ -20,11 +20,13 @@ use crate::context::statistics::Statistics;
 use crate::context::timers::Timers;
 use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
 use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::format::features::FrameFeatures;
 use crate::format::names;
 use crate::io::{Io, LogKey, PartitionId, Progress};
 use crate::log::Trouble;
 use crate::log::history::Recorder;
 use crate::log::sidecar::Indexes;
+use crate::log::unpacked::UnpackedCache;
 use crate::operation::{Caller, Outbox, ReplyAt};
 use crate::protocol::Level;
 use crate::units::Instant;
@@ -54,10 +56,13 @@ pub(crate) struct Context {
     pub(crate) config: Rc<ConfigV2>,
     pub(crate) memory: Memory,
     pub(crate) indexes: Indexes,
+    pub(crate) unpacked: UnpackedCache,
     /// `None`: the directory keeps no history.
     pub(crate) recorder: Option<Rc<Recorder>>,
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
+    /// Frames with these features may be stored: the primary and its copies list them durably.
+    pub(crate) enabled_features: FrameFeatures,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
     pub(crate) disk: Disk,
@@ -90,6 +95,8 @@ pub(crate) struct Disk {
     pub(crate) used: Account,
     /// The room that the `producers` files of all topics can need.
     pub(crate) producers: Account,
+    /// How many such files that is.
+    pub(crate) producers_files: Account,
     /// The number of logs.
     pub(crate) logs: Account,
     /// Space or file descriptors are missing. Only `maintenance/disk_full.rs` sets this and the following.
@@ -108,11 +115,13 @@ impl Context {
         Context {
             io,
             indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
+            unpacked: UnpackedCache::new(memory.part(Use::Caches)),
             message_bytes_max: config.payload_bytes_max,
             config: Rc::new(config),
             memory,
             recorder: None,
             has_copies: false,
+            enabled_features: FrameFeatures::NONE,
             disk: Disk::default(),
             sharing: Sharing::default(),
             statistics: Statistics::default(),

@@ -62,6 +62,8 @@ pub(crate) enum Notice {
     DiskFull(IoError, Option<LogKey>),
     /// A topic was added or removed, or has other settings.
     TopicsChanged,
+    /// The same, if the only change is the new topic in this folder.
+    TopicCreated(String),
     /// An ALTER has changed the settings in this folder.
     Altered(String),
     /// A partition has stored the settings that the catalogue has given it, or has found no room.
@@ -79,6 +81,8 @@ pub(crate) enum Notice {
     Replicate(ReplyAt),
     /// A copy can't be used any more, for this reason.
     CopyLost(CopyId, String),
+    /// A change of a copy has failed. If that is a store, another broker may have taken over.
+    CopyFailed(CopyId, IoError),
 }
 
 /// A message on its way from a work queue to the dead-letter topic.

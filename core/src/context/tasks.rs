@@ -88,6 +88,10 @@ impl<T: 'static> Tasks<T> {
         self.running.remove(&id);
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.running.len()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.running.is_empty()
     }

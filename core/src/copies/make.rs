@@ -157,6 +157,11 @@ async fn begin_to_follow(
         copies.hold_names(id, false);
     }
     let to = first.on_copy(id);
+    // Whoever enables a feature from now on lists it in this copy too.
+    if !first.features().is_empty() {
+        let is_store = copies.borrow_mut().get_mut(id).is_store;
+        membership::list_features(&to, is_store).await.map_err(copy_failed)?;
+    }
     for dir in &dirs {
         to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await.map_err(Unmade::Copy)?;
     }

@@ -5,6 +5,7 @@
 
 use crate::effect::IoError;
 use crate::format::copies_file::Membership;
+use crate::format::features::FrameFeatures;
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
 use crate::io::Io;
@@ -25,6 +26,7 @@ pub(crate) enum MembershipError {
 /// Reads one of the two files. `None`: there is none.
 pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>, MembershipError> {
     let Some(file) = read_whole(io, path).await.map_err(MembershipError::Io)? else { return Ok(None) };
+    io.add_features(FrameFeatures::listed_in(&file));
     Membership::parse(&file).map(Some).map_err(|error| match error {
         FileError::Damaged(reason) => MembershipError::Damaged(reason),
         FileError::UnknownFormat(format) => MembershipError::Newer(topic_file::what_is_unknown(&file, format)),
@@ -47,9 +49,35 @@ pub(super) async fn or_spare(
     }
 }
 
-/// Writes both files of a directory. On a full disk the spare gives its space to the other one (P11).
+/// Writes both files of a directory.
 pub(crate) async fn write(io: &Io, membership: Membership) -> Result<(), Trouble> {
-    let replace = async |path| files::replace(io, layout::DATA, path, Bytes::from(membership.render())).await;
+    write_to(io, false, membership).await
+}
+
+/// As [`write()`]. A store has no spare: its database has checksums of its own, and the one file is the fence.
+pub(crate) async fn write_to(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
+    let _lock = io.lock(layout::COPIES).await;
+    replace_files(io, is_store, membership).await
+}
+
+/// Adds [`Io::features`] to the files. Where they are missing or damaged, no version takes the directory for a copy.
+pub(crate) async fn list_features(io: &Io, is_store: bool) -> Result<(), Trouble> {
+    let _lock = io.lock(layout::COPIES).await;
+    match read(io).await {
+        Ok(Some(membership)) => replace_files(io, is_store, membership).await,
+        // A failed read has changed nothing, so it is no reason to halt.
+        Err(MembershipError::Io(error)) => Err(Trouble::Full(error)),
+        _ => Ok(()),
+    }
+}
+
+/// On a full disk the spare gives its space to the other file (P11).
+async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
+    let text = Bytes::from(membership.render_with(io.features()));
+    let replace = async |path| files::replace(io, layout::DATA, path, text.clone()).await;
+    if is_store {
+        return replace(layout::COPIES).await;
+    }
     let both = async {
         replace(layout::COPIES_SPARE).await?;
         replace(layout::COPIES).await
@@ -61,12 +89,4 @@ pub(crate) async fn write(io: &Io, membership: Membership) -> Result<(), Trouble
     files::remove(io, layout::DATA, layout::COPIES_SPARE).await?;
     replace(layout::COPIES).await?;
     replace(layout::COPIES_SPARE).await.or_else(Trouble::unless_full)
-}
-
-/// As [`write()`]. A store has no spare: its database has checksums of its own, and the one file is the fence.
-pub(crate) async fn write_to(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
-    match is_store {
-        true => files::replace(io, layout::DATA, layout::COPIES, Bytes::from(membership.render())).await,
-        false => write(io, membership).await,
-    }
 }

@@ -395,6 +395,11 @@ impl Copies {
         self.iter().filter(|(_, copy)| copy.state == State::Member && !copy.is_store).map(|(id, _)| id).collect()
     }
 
+    /// The copies that get what is written now, and whether each is a store.
+    pub(crate) fn following(&self) -> Vec<(CopyId, bool)> {
+        self.iter().filter(|(_, copy)| copy.follower.is_some()).map(|(id, copy)| (id, copy.is_store)).collect()
+    }
+
     // ---- effects ----
 
     /// Passes an effect to the backend, or holds it back.

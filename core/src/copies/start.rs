@@ -37,7 +37,7 @@ pub(crate) async fn start(
     copies: Option<SharedCopies>,
 ) -> Result<(Started, Option<Rc<Recorder>>), Halt> {
     let new_id = || new_log_id(&io, &config, layout::HISTORY);
-    let mut healing = None;
+    let (mut healing, in_copies_file) = (None, io.features());
     if let Some(copies) = &copies
         && may_heal(&io).await
     {
@@ -85,7 +85,8 @@ pub(crate) async fn start(
     if let Some(copies) = &copies {
         copies.borrow_mut().begin_epoch(served, &recorder);
     }
-    let saved = save(&io, &mut started, &recorder, (served != own).then_some(served)).await;
+    let is_outdated = served != own || (own.run > 0 && in_copies_file != io.features());
+    let saved = save(&io, &mut started, &recorder, is_outdated.then_some(served)).await;
     saved.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
     Ok((started, Some(recorder)))
 }

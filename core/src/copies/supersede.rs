@@ -20,7 +20,7 @@ use crate::format::history::Removal;
 use crate::format::{layout, packed};
 use crate::heal::deleted::{LogPair, Missed, Verdict};
 use crate::heal::freed::Freed;
-use crate::heal::records::{self, Records};
+use crate::heal::records::{self, Record, Records};
 use crate::heal::small::{self, SmallFile, Target, marks};
 use crate::heal::source::Source;
 use crate::io::{Io, IoResult, side_by_side};
@@ -281,7 +281,8 @@ async fn can_heal(pair: &LogPair<'_>, missed: &mut Option<Missed>, frame: &Frame
     if missed.is_none() {
         *missed = Some(Missed::find(pair, lost.start..u64::MAX).await);
     }
-    let (verdict, end) = missed.as_ref().expect("it was just set").judge(frame, lost.start);
+    let record = Record::new(frame, Vec::new());
+    let (verdict, end) = missed.as_ref().expect("it was just set").judge(&record, lost.start).await;
     verdict != Verdict::Unknown || end < lost.end.min(frame.offset + frame.count)
 }
 

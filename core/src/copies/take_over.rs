@@ -1,6 +1,6 @@
 //! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
 
-use super::membership;
+use super::membership::{self, MembershipError};
 use super::store::read_text;
 use super::transfer::{Unmade, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, list};
 use crate::config::Config;
@@ -108,7 +108,7 @@ pub(super) async fn take_over(
     store.call(Effect::Claim).await.map_err(Unmade::First)?;
     // Other standbys see that somebody was faster.
     show_life(store.clone()).await.map_err(Unmade::First)?;
-    with_heartbeats(&store, bring_topics(io, id)).await?;
+    with_heartbeats(&store, bring_topics(io, id, unfinished)).await?;
 
     write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
     let taken = with_heartbeats(&store, async { ends(&to).await.map_err(Unmade::Copy) }).await?;
@@ -117,7 +117,7 @@ pub(super) async fn take_over(
     store.make_dir(layout::TAKEN).await.map_err(Unmade::First)?;
     replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(Unmade::First)?;
     let owned = Membership { set, run, tried: run, ..before };
-    replace(&store, layout::COPIES, Bytes::from(owned.render())).await.map_err(Unmade::First)?;
+    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features()))).await.map_err(Unmade::First)?;
 
     let complete =
         Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
@@ -125,7 +125,7 @@ pub(super) async fn take_over(
 }
 
 /// Makes `topics.new` in the first directory the same as the topics in the store, renames it, and forces it.
-async fn bring_topics(io: &Io, id: CopyId) -> Result<(), Unmade> {
+async fn bring_topics(io: &Io, id: CopyId, unfinished: Membership) -> Result<(), Unmade> {
     let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
     finish_exchange(&store).await.map_err(Unmade::First)?;
     let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
@@ -134,9 +134,24 @@ async fn bring_topics(io: &Io, id: CopyId) -> Result<(), Unmade> {
     make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
     let one = |io: Io, path: String| async move { bring(&io.on_copy(id), &io.on_copy(CopyId(0)), &path).await };
     side_by_side(io, COPIED_AT_ONCE, paths, one).await?;
+    adopt_late_features(&store, &to, unfinished).await?;
     // A force of a directory that has failed can't be repeated (P10). The next attempt removes what has this name.
     to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(Unmade::Copy)?;
     force_names(&to, layout::TOPICS).await.map_err(Unmade::Copy)
+}
+
+/// The old broker can have enabled a feature of the format after this process first read the store, up to the claim.
+async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Result<(), Unmade> {
+    let listed = to.features();
+    match membership::read_file(store, layout::COPIES).await {
+        Ok(_) if to.features() == listed => Ok(()),
+        Ok(_) => membership::write(to, unfinished).await.map_err(copy_failed),
+        Err(MembershipError::Io(error)) => Err(Unmade::First(error)),
+        Err(MembershipError::Damaged(reason) | MembershipError::Newer(reason)) => {
+            let detail = format!("{} has changed during the takeover: {reason}", layout::COPIES);
+            Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }))
+        }
+    }
 }
 
 /// Writes heartbeats while the work makes progress. Otherwise two standbys would interrupt each other's long takeovers for ever.

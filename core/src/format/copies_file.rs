@@ -3,6 +3,7 @@
 //! A **run** is a time in which the same copies are answered for. It has a number. Each start begins a new run, and so does a change of
 //! the copies while the broker serves. `copies/choose.rs` says why a start needs these numbers.
 
+use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
 use crate::format::topic_file::{FileError, Keys, render_with_features};
 use alloc::format;
@@ -54,13 +55,17 @@ impl Membership {
 
     /// The text of the file. It lists the features too: a standby reads nothing else before it claims a store.
     pub fn render(&self) -> String {
+        self.render_with(FrameFeatures::NONE)
+    }
+
+    pub(crate) fn render_with(&self, features: FrameFeatures) -> String {
         let Membership { set, run, begun, tried, first, clean, alone, stored, directories, needed } = *self;
         let numbers = [run, begun, tried, first.into(), clean.into(), alone.into(), stored, directories, needed];
         let mut lines = format!("{} = \"{:032x}\"\n", KEYS[0], u128::from_be_bytes(set));
         for (key, number) in KEYS[1..].iter().zip(numbers) {
             lines.push_str(&format!("{key} = {number}\n"));
         }
-        render_with_features("# This directory is one of several copies. Do not edit.\n", &lines)
+        render_with_features("# This directory is one of several copies. Do not edit.\n", &lines, features)
     }
 
     /// Parses the complete file.

@@ -5,6 +5,7 @@
 //! payload that contains a frame (a copy of a segment, or an attack) can't be taken for a real frame (crash story: the
 //! smuggled frame). A segment that was copied from another log is recognised too.
 
+use crate::format::batch_head::BatchHead;
 use crate::format::kind::HAS_PRODUCER;
 pub use crate::format::kind::{Kind, KindV2, PREFIX_BYTES};
 use crate::format::message::{self, Message};
@@ -20,7 +21,7 @@ pub const LENGTH_MIN: u32 = PREFIX_BYTES as u32 + 1;
 /// The largest payload that a reader accepts. It is part of the format, whatever limit is configured.
 pub const LENGTH_MAX: u32 = (16 << 20) + (64 << 10);
 /// The highest limit that can be configured for the size of a message.
-pub const PAYLOAD_BYTES_CEILING: u32 = 16 << 20;
+pub const PAYLOAD_BYTES_CEILING: u32 = super::batch_head::MESSAGE_BYTES_MAX;
 /// The highest limit that can be configured for the size of a published batch. The messages take more bytes in the
 /// frame than in the request. In the worst case a header without a value takes 7 bytes instead of 5.
 pub const BATCH_BYTES_CEILING: u32 = 8 << 20;
@@ -123,12 +124,12 @@ impl<'a> Frame<'a> {
     pub fn kind_v2(&self) -> KindV2 {
         match self.payload.get(4).and_then(|byte| KindV2::from_byte(*byte)) {
             Some(KindV2::V1(_)) | None => KindV2::V1(self.kind),
-            #[allow(unreachable_patterns, reason = "a build can be without an added kind")]
             Some(added) => added,
         }
     }
 
-    /// Its messages, each with its offset. `None` if it holds no messages, or if they can't be parsed.
+    /// Its messages, each with its offset. `None` if it holds no messages, or if they can't be parsed. Those of a
+    /// compressed batch can't: call [`Frame::unpack`] first.
     pub fn messages(&self) -> Option<impl Iterator<Item = (u64, Message<'a>)> + use<'a>> {
         let timestamp_ms = self.time_ms()?;
         let (one, batch) = match self.kind_v2() {
@@ -152,7 +153,7 @@ impl<'a> Frame<'a> {
     /// Appends a frame with some of the messages of this batch: those from `first` on that are in `piece`.
     pub(crate) fn encode_piece(&self, out: &mut Vec<u8>, salt: Salt, first: u64, piece: &message::Batch) {
         let durable = self.evidence().unwrap_or(0);
-        encode(out, salt, first, durable, Kind::Batch as u8, self.stamped_ms(), |out| piece.encode(out));
+        encode(out, salt, first, durable, piece.kind_byte(), self.stamped_ms(), |out| piece.encode(out));
     }
 
     /// The producer and the sequence that identify the publish: one message, or a whole batch.
@@ -160,6 +161,9 @@ impl<'a> Frame<'a> {
         // Most messages have no producer, and need not be parsed.
         if self.kind == Kind::Message && self.payload[4] & HAS_PRODUCER == 0 {
             return None;
+        }
+        if self.kind_v2() == KindV2::RecordBatch {
+            return BatchHead::parse(self.payload.get(PREFIX_BYTES..)?)?.id();
         }
         self.messages()?.next()?.1.producer
     }
@@ -246,7 +250,7 @@ pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
 /// Interprets a payload whose checksum is correct. `None` if a reader must refuse it.
 ///
 /// This also checks the messages of a batch. So the count of a frame can be trusted, and [`Frame::messages`] finds no
-/// contradiction later.
+/// contradiction later. Of a compressed batch it checks only the head.
 pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     let frame = outline(offset, payload)?;
     (frame.kind_v2() != KindV2::V1(Kind::Batch) || message::is_batch(&payload[PREFIX_BYTES..])).then_some(frame)
@@ -268,8 +272,8 @@ pub(crate) fn outline(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
         KindV2::V1(Kind::Batch) if kind_byte != Kind::Batch as u8 => return None,
         KindV2::V1(Kind::Batch) => u64::from(u32::from_be_bytes(*value.first_chunk()?)),
         KindV2::V1(Kind::Padding) => 0,
-        #[cfg(test)]
-        KindV2::Test => 2,
+        KindV2::RecordBatch if kind_byte != KindV2::RECORD_BATCH => return None,
+        KindV2::RecordBatch => u64::from(BatchHead::parse(value)?.count),
     };
     let kind = kind.to_v1();
     // Refuse a count of 0, and offsets that are too large for a u64.
@@ -430,6 +434,7 @@ mod tests {
             (4 | HAS_PRODUCER, &[0, 0, 0, 1, 0, 0, 0, 2, 0, b'a'], None),
             (5, &[0], Some(0)),
             (6, b"x", None),
+            (7, b"x", None),
             (15, b"x", None),
         ] {
             assert_eq!(count(0, kind_byte, value), expected, "kind byte {kind_byte:#x}, value {value:?}");
@@ -437,19 +442,6 @@ mod tests {
         assert_eq!(count(u64::MAX - 7, 1, &[0, 0, 0, 0, 0, 0, 0, 7]), Some(7));
         assert_eq!(count(u64::MAX - 6, 1, &[0, 0, 0, 0, 0, 0, 0, 7]), None);
         assert_eq!(count(u64::MAX, 0, b"x"), None);
-    }
-
-    #[test]
-    fn an_added_kind_is_shown_as_one_of_the_closed_set_but_never_parsed_as_that() {
-        let like_a_batch = [0, 0, 0, 1, 0, 0, 0, 2, 0, b'a'];
-        for body in [&like_a_batch[..], b"no batch"] {
-            let mut bytes = Vec::new();
-            encode(&mut bytes, Salt(1), 5, 5, 14, 0, |out| out.extend_from_slice(body));
-            let Decoded::Frame(frame) = decode(&bytes, Salt(1)) else { panic!("not a frame") };
-            assert_eq!((frame.kind, frame.kind_v2(), frame.count), (Kind::Batch, KindV2::Test, 2));
-            assert!(frame.messages().is_none() && frame.visit_messages(|_, _| true).is_none());
-        }
-        assert_eq!(Kind::from_byte(14), None);
     }
 
     #[test]

@@ -52,18 +52,19 @@ impl Kind {
 pub enum KindV2 {
     /// One of the closed set.
     V1(Kind),
-    /// Only for the tests of this crate.
-    #[cfg(test)]
-    Test,
+    /// Kafka's records, compressed as their producer sent them: see [`record_batch`](super::record_batch).
+    RecordBatch,
 }
 
 impl KindV2 {
+    /// The kind byte of [`KindV2::RecordBatch`].
+    pub(crate) const RECORD_BATCH: u8 = 6;
+
     /// Reads the kind from a kind byte. `None` if it is unknown: then a reader must refuse the frame.
     #[inline]
     pub(crate) fn from_byte(byte: u8) -> Option<KindV2> {
         match byte & 0x0f {
-            #[cfg(test)]
-            14 => Some(KindV2::Test),
+            KindV2::RECORD_BATCH => Some(KindV2::RecordBatch),
             number => Kind::from_byte(number).map(KindV2::V1),
         }
     }
@@ -74,8 +75,7 @@ impl KindV2 {
     pub(crate) fn to_v1(self) -> Kind {
         match self {
             KindV2::V1(kind) => kind,
-            #[cfg(test)]
-            KindV2::Test => Kind::Batch,
+            KindV2::RecordBatch => Kind::Batch,
         }
     }
 }

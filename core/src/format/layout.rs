@@ -206,6 +206,13 @@ pub fn inner_dirs(dir: &str) -> Vec<String> {
     if is_queue(dir) { Vec::from([log(dir)]) } else { Vec::from([log(dir), groups(dir), queues(dir)]) }
 }
 
+/// The same, with that for work queues only if `has_queues`. Only the first partition of a topic always has it.
+pub(crate) fn inner_dirs_with(dir: &str, has_queues: bool) -> Vec<String> {
+    let mut dirs = inner_dirs(dir);
+    dirs.retain(|inner| has_queues || *inner != queues(dir));
+    dirs
+}
+
 /// The file with the persisted durable watermark.
 pub fn watermark(dir: &str) -> String {
     format!("{dir}/watermark")

@@ -1,8 +1,10 @@
 //! The content of a message: time, producer, key, headers and value. Also the messages of a batch, which share one
 //! frame.
 
+use crate::format::batch_head::{self, BatchHead, flag};
 use crate::format::job::{self, Due};
-use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, PREFIX_BYTES};
+use crate::format::kafka_record::Record;
+use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, KindV2, PREFIX_BYTES};
 pub use crate::format::nulls::Nulls;
 use alloc::vec::Vec;
 
@@ -221,6 +223,17 @@ pub struct Batch {
     bytes: Vec<u8>,
     /// When the last of them is due.
     due: Due,
+    layout: Layout,
+}
+
+/// What the bytes of a [`Batch`] are. The number is the kind byte of its frame.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[repr(u32)]
+enum Layout {
+    #[default]
+    Messages = Kind::Batch as u32,
+    /// A [`BatchHead`] and compressed records. Nothing can be pushed to them, and they can't be iterated.
+    Records = KindV2::RECORD_BATCH as u32,
 }
 
 impl Batch {
@@ -230,6 +243,35 @@ impl Batch {
     /// An empty batch with room for so many bytes.
     pub fn with_capacity(bytes: usize) -> Batch {
         Batch { bytes: Vec::with_capacity(bytes), ..Batch::default() }
+    }
+
+    /// A batch of messages that [`put_record`] has encoded.
+    pub(crate) fn of_messages(count: u32, bytes: Vec<u8>, due: Due) -> Batch {
+        Batch { count, bytes, due, layout: Layout::Messages }
+    }
+
+    /// A batch that stays compressed.
+    pub(crate) fn of_records(head: &BatchHead, records: &[u8], due: Due) -> Batch {
+        let mut bytes = Vec::with_capacity(batch_head::HEAD_BYTES + records.len());
+        head.encode_after_count(&mut bytes);
+        bytes.extend_from_slice(records);
+        let batch = Batch { count: head.count, bytes, due, layout: Layout::Records };
+        assert_eq!(batch.head(), Some(*head), "readers accept the head");
+        batch
+    }
+
+    /// Only a batch that stays compressed has one.
+    pub(crate) fn head(&self) -> Option<BatchHead> {
+        match self.layout {
+            Layout::Messages => None,
+            Layout::Records => BatchHead::parse_after_count(self.count, &self.bytes),
+        }
+    }
+
+    /// The kind byte of its frame.
+    #[inline]
+    pub(crate) fn kind_byte(&self) -> u8 {
+        self.layout as u8
     }
 
     /// How many messages it has.
@@ -279,8 +321,13 @@ impl Batch {
         (self.bytes[4], &self.bytes[5..])
     }
 
-    /// The most bytes that the key, the headers and the value of one of its messages have.
+    /// The most bytes that the key, the headers and the value of one of its messages have. As in Kafka, a
+    /// compressed message counts no more than its whole batch did in the request.
     pub(crate) fn largest(&self) -> usize {
+        if let Some(head) = self.head() {
+            let sent_bytes = self.size() - batch_head::HEAD_BYTES + batch_head::wire::HEAD_BYTES;
+            return sent_bytes.min(head.largest_bytes as usize);
+        }
         let bytes = |message: Message<'_>| {
             let headers = job::counted_bytes(message.headers());
             message.key.map_or(0, <[u8]>::len) + headers + message.value.len()
@@ -293,6 +340,7 @@ impl Batch {
     }
 
     pub(crate) fn messages(&self) -> impl Iterator<Item = Message<'_>> {
+        debug_assert_eq!(self.layout, Layout::Messages);
         let mut rest = Cursor(&self.bytes);
         core::iter::from_fn(move || rest.batched(0))
     }
@@ -305,7 +353,10 @@ impl Batch {
     }
 
     pub(crate) fn has_empty_value(&self) -> bool {
-        self.messages().any(|message| message.value.is_empty())
+        match self.head() {
+            Some(head) => head.has(flag::HAS_EMPTY_VALUE),
+            None => self.messages().any(|message| message.value.is_empty()),
+        }
     }
 
     /// Appends the batch to a frame, after the prefix.
@@ -313,6 +364,30 @@ impl Batch {
         out.extend_from_slice(&self.count.to_be_bytes());
         out.extend_from_slice(&self.bytes);
     }
+}
+
+/// Appends a Kafka record as [`Batch::push_with_nulls`] would, but allocates nothing for its headers.
+#[inline(always)]
+pub(crate) fn put_record(out: &mut Vec<u8>, record: &Record<'_>, producer: Option<(u64, u32)>, sent_ms: Option<i64>) {
+    let value = record.value.unwrap_or_default();
+    let has_fields = sent_ms.is_some() || value.is_empty();
+    let head = Head { producer, sent_ms, key: record.key, headers: &[] };
+    let flags = (u8::from(has_fields) * HAS_FIELDS) | (u8::from(record.header_count > 0) * HAS_HEADERS);
+    let begin = out.len();
+    out.extend_from_slice(&[0, 0, 0, 0, head.kind_byte() | flags]);
+    head.encode_with(out, &Nulls { value: record.value.is_none(), headers: Vec::new() }, has_fields);
+    if record.header_count > 0 {
+        out.extend_from_slice(&record.header_count.to_be_bytes());
+        for (name, value) in record.headers() {
+            out.extend_from_slice(&(name.len() as u16).to_be_bytes());
+            out.extend_from_slice(name);
+            out.extend_from_slice(&value.map_or(NULL_LENGTH, |value| value.len() as u32).to_be_bytes());
+            out.extend_from_slice(value.unwrap_or_default());
+        }
+    }
+    out.extend_from_slice(value);
+    let length = (out.len() - begin - 4) as u32;
+    out[begin..begin + 4].copy_from_slice(&length.to_be_bytes());
 }
 
 /// Iterates over the messages of a batch. `value` is the content of its frame after the prefix. `None` if it is too
@@ -339,6 +414,24 @@ pub(crate) fn visit_batched<'a>(
         }
     }
     Some(true)
+}
+
+/// Cuts the messages of a correct batch into chunks of at most `bytes_max` bytes, or of one message. Yields the number
+/// and the bytes of each chunk's messages. `value`: as for [`batched`].
+pub(crate) fn chunks(value: &[u8], bytes_max: usize) -> impl Iterator<Item = (u32, &[u8])> {
+    let mut rest = &value[size_of::<u32>()..];
+    core::iter::from_fn(move || {
+        let (mut count, mut bytes) = (0, 0);
+        while let Some(length) = Cursor(&rest[bytes..]).u32() {
+            let end = bytes + size_of::<u32>() + length as usize;
+            if count > 0 && end > bytes_max {
+                break;
+            }
+            (count, bytes) = (count + 1, end);
+        }
+        let messages = rest.split_off(..bytes)?;
+        (count > 0).then_some((count, messages))
+    })
 }
 
 /// Whether `value` is a correct batch: it has as many messages as it says, and nothing after them.

@@ -3,6 +3,7 @@
 
 use super::frame::{self, Frame, Kind, LAG_SATURATED, PREFIX_BYTES, Salt};
 use super::layout;
+use super::record_batch::flag;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -69,5 +70,16 @@ impl RemovedRun {
 
 /// Whether compaction can concern a message of this frame.
 pub(crate) fn has_key(frame: &Frame<'_>) -> bool {
-    frame.visit_messages(|_, message| message.key.is_none()) == Some(false)
+    match frame.record_batch() {
+        Some(batch) => batch.head.has(flag::HAS_KEY),
+        None => frame.visit_messages(|_, message| message.key.is_none()) == Some(false),
+    }
+}
+
+/// Whether a message of this frame has a key and a null value.
+pub(crate) fn has_tombstone(frame: &Frame<'_>) -> bool {
+    match frame.record_batch() {
+        Some(batch) => batch.head.has(flag::HAS_TOMBSTONE),
+        None => frame.visit_messages(|_, message| !message.is_null() || message.key.is_none()) == Some(false),
+    }
 }

@@ -2,6 +2,7 @@
 //!
 //! A reader refuses an unknown format and an unknown key, because either can change the meaning of the other data.
 
+use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
 use crate::format::{layout, names};
 use crate::kafka_configs::KafkaConfigs;
@@ -30,7 +31,7 @@ const COMMIT_LOG: &str = "commit-log";
 const STAGED_HEAL: &str = "staged-heal";
 /// The features of a directory during these renames.
 const WHILE_STAGED: [&str; 3] = [HISTORY, COMMIT_LOG, STAGED_HEAL];
-/// All features that a directory can have while it is served.
+/// The features that a directory can have while it is served, beside [`FrameFeatures`].
 const KNOWN: [&str; 2] = [HISTORY, COMMIT_LOG];
 
 /// Why one of these files can't be used: one line for the person who has to repair it.
@@ -259,7 +260,7 @@ impl TopicTomlV2 {
             SETTINGS_V2.iter().filter_map(feature_of).chain([PARTITIONS, KAFKA_CONFIGS_FEATURE]).collect();
         let keys = Keys::parse(file)?;
         let keys = if keys.get(FEATURES).is_ok() && keys.integer("format")? == FORMAT_WITH_FEATURES {
-            keys.with_features(file, &known, &features)?
+            keys.with_features(file, &known, &features, &[])?
         } else {
             Keys::read_checked(file, &known)?
         };
@@ -316,7 +317,7 @@ pub fn render_data_format() -> String {
 /// The text of `plimsoll.toml` for a data directory that keeps a history of its epochs. It may be a copy, which gets a commit
 /// log without being asked. So it names that feature too, and the history says whether there is one.
 pub fn render_format_with_history() -> String {
-    render_with_features(DATA_NOTE, "")
+    render_listing(DATA_NOTE, "", &KNOWN)
 }
 
 /// The text of `plimsoll.toml` that commits a staged heal.
@@ -333,9 +334,19 @@ pub(crate) fn render_format(has_history: bool, has_commit_log: bool) -> String {
     }
 }
 
+/// The text of a valid `plimsoll.toml` that lists these features too.
+pub(crate) fn add_features(text: String, features: FrameFeatures) -> String {
+    let listed = FrameFeatures::listed_in(text.as_bytes());
+    if listed.contains(features) {
+        return text;
+    }
+    let others = WHILE_STAGED.into_iter().filter(|feature| names(text.as_bytes(), feature));
+    render_listing(DATA_NOTE, "", &Vec::from_iter(others.chain(listed.union(features).names())))
+}
+
 /// A file of format 2. The format comes last, so that a file that was cut off does not look like one of a newer version.
-pub(super) fn render_with_features(note: &str, lines: &str) -> String {
-    render_listing(note, lines, &KNOWN)
+pub(super) fn render_with_features(note: &str, lines: &str, features: FrameFeatures) -> String {
+    render_listing(note, lines, &Vec::from_iter(KNOWN.into_iter().chain(features.names())))
 }
 
 fn render_listing(note: &str, lines: &str, features: &[&str]) -> String {
@@ -365,7 +376,8 @@ fn names(file: &[u8], feature: &str) -> bool {
 /// Says what this version lacks for a `plimsoll.toml` or `copies.toml` of an unknown format.
 pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
     let features = Keys::parse(file).and_then(|keys| keys.groups(FEATURES)).unwrap_or_default();
-    match features.iter().find(|feature| !WHILE_STAGED.contains(&feature.as_str())) {
+    let is_known = |name: &str| WHILE_STAGED.contains(&name) || FrameFeatures::all_names().contains(&name);
+    match features.iter().find(|feature| !is_known(feature)) {
         Some(feature) => format!("needs the feature {feature}, which this version does not have"),
         None => format!(
             "has format {format}, this version knows format 1, and format 2 with the features {HISTORY} and {COMMIT_LOG}"
@@ -380,7 +392,7 @@ pub(crate) fn what_is_unknown(file: &[u8], format: i64) -> String {
 pub fn check_data_format(file: &[u8]) -> Result<(), FileError> {
     let keys = Keys::parse(file)?;
     if names(file, STAGED_HEAL) && keys.integer("format")? == FORMAT_WITH_FEATURES {
-        return keys.with_features(file, &[], &WHILE_STAGED).map(|_| ());
+        return keys.with_features(file, &[], &WHILE_STAGED, &FrameFeatures::all_names()).map(|_| ());
     }
     Keys::read_with_features(file, &[]).map(|_| ())
 }
@@ -403,15 +415,24 @@ impl<'a> Keys<'a> {
         if keys.integer("format")? != FORMAT_WITH_FEATURES || !(has(FEATURES) || has(CHECKSUM)) {
             return Keys::read_checked(file, known);
         }
-        let keys = keys.with_features(file, known, &KNOWN)?;
+        let keys = keys.with_features(file, known, &KNOWN, &FrameFeatures::all_names())?;
         keys.get(CHECKSUM)?;
         Ok(keys)
     }
 
-    /// Checks a file of format 2, for which this version has these keys and features.
-    fn with_features(self, file: &[u8], keys: &[&str], known: &[&str]) -> Result<Keys<'a>, FileError> {
-        let (features, checked) = (self.groups(FEATURES)?, self.check_sum(file));
+    /// Checks a file of format 2, for which this version has these keys and features. `optional`: those of frames.
+    fn with_features(
+        self,
+        file: &[u8],
+        keys: &[&str],
+        known: &[&str],
+        optional: &[&str],
+    ) -> Result<Keys<'a>, FileError> {
+        let (mut features, checked) = (self.groups(FEATURES)?, self.check_sum(file));
         // Damage can garble the name of a feature, but does not add one.
+        for name in optional {
+            features.retain(|feature| feature != name && (checked.is_ok() || feature.len() != name.len()));
+        }
         let known_features = known.iter().filter(|feature| features.contains(**feature)).count();
         if known_features < features.len() && (checked.is_ok() || known_features == known.len()) {
             return Err(FileError::UnknownFormat(FORMAT_WITH_FEATURES));
@@ -622,6 +643,25 @@ mod tests {
         assert_eq!(TopicToml::parse(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
         assert_eq!(check_data_format(newer.as_bytes()), Err(FileError::UnknownFormat(2)));
         assert_eq!(refused(newer), "format 2 is not known to this version, which knows 1");
+    }
+
+    #[test]
+    fn a_feature_of_frames_is_added_to_any_format_and_no_flipped_bit_makes_it_a_newer_one() {
+        let feature = FrameFeatures::RECORD_BATCHES;
+        let staged = render_format_with_staged_heal();
+        for before in [render_data_format(), render_format(false, true), render_format_with_history(), staged] {
+            assert_eq!(add_features(before.clone(), FrameFeatures::NONE), before);
+            let text = add_features(before.clone(), feature);
+            let (before, file) = (before.as_bytes(), text.as_bytes());
+            assert_eq!((check_data_format(file), FrameFeatures::listed_in(file)), (Ok(()), feature));
+            assert_eq!(WHILE_STAGED.map(|name| names(file, name)), WHILE_STAGED.map(|name| names(before, name)));
+            let begin = text.find("record-batches").expect("it is listed");
+            for bit in 0..8 * "record-batches".len() {
+                let mut garbled = file.to_vec();
+                garbled[begin + bit / 8] ^= 1 << (bit % 8);
+                assert!(matches!(check_data_format(&garbled), Err(FileError::Damaged(_))), "{bit}");
+            }
+        }
     }
 
     #[test]

@@ -16,10 +16,10 @@
 //!
 //! `merge.rs` has the opposite case, in which the run is fetched and the primary has the value.
 
-use super::records::Records;
+use super::records::{Record, Records};
 use crate::config::Config;
-use crate::format::frame::{Frame, Kind, LogId};
-use crate::format::{layout, producers};
+use crate::format::frame::{Kind, LogId};
+use crate::format::{layout, packed, producers};
 use crate::io::Io;
 use crate::log::compact::{KeyHash, key_hash};
 use crate::log::defaults;
@@ -57,6 +57,7 @@ pub(crate) struct LogPair<'a> {
 
 /// The removals of tombstones that a copy has missed.
 pub(crate) struct Missed {
+    io: Io,
     id: LogId,
     /// For each key: the last tombstone that the copy has and the primary has removed.
     tombstones: BTreeMap<KeyHash, u64>,
@@ -73,7 +74,8 @@ impl Missed {
         let mut own = Records::open(pair.primary, dir, id).await;
         let mut copy = Records::open(pair.copy, dir, id).await;
         let closed_end = if pair.is_current { 0 } else { end_of_closed(pair, &own).await };
-        let mut missed = Missed { id, tombstones: BTreeMap::new(), unknown_end: 0, is_compacted: false };
+        let mut missed =
+            Missed { io: pair.primary.clone(), id, tombstones: BTreeMap::new(), unknown_end: 0, is_compacted: false };
         let (mut offset, mut has_such_run, mut unreached_damage_end) = (offsets.start, false, 0);
         while offset < offsets.end {
             let (end, is_damaged) = match own.seek(offset).await {
@@ -113,19 +115,32 @@ impl Missed {
                 self.unknown_end = run.end;
                 return;
             };
-            for (at, message) in record.frame().messages().into_iter().flatten() {
+            offset = record.offsets.end;
+            if !packed::has_tombstone(&record.frame()) {
+                continue;
+            }
+            let Some(messages) = record.unpacked(&self.io).await.and_then(|plain| plain.messages()) else {
+                self.unknown_end = run.end;
+                return;
+            };
+            for (at, message) in messages {
                 if let Some(key) = key_hash(&self.id, &message).filter(|_| message.is_null() && run.contains(&at)) {
                     self.tombstones.insert(key, at);
                 }
             }
-            offset = record.offsets.end;
         }
     }
 
     /// Judges the messages of a frame of the copy from `first` on. Also returns the offset up to which that holds.
-    pub(crate) fn judge(&self, frame: &Frame<'_>, first: u64) -> (Verdict, u64) {
+    pub(crate) async fn judge(&self, record: &Record, first: u64) -> (Verdict, u64) {
+        if self.tombstones.is_empty() && self.unknown_end <= first {
+            return (Verdict::Safe, record.offsets.end);
+        }
+        let Some(messages) = record.unpacked(&self.io).await.and_then(|plain| plain.messages()) else {
+            return (Verdict::Unknown, record.offsets.end);
+        };
         let mut found = None;
-        for (offset, message) in frame.messages().into_iter().flatten().filter(|(offset, _)| *offset >= first) {
+        for (offset, message) in messages.filter(|(offset, _)| *offset >= first) {
             let verdict = match key_hash(&self.id, &message).filter(|_| !message.is_null()) {
                 Some(key) if self.tombstones.get(&key).is_some_and(|tombstone| *tombstone > offset) => {
                     if self.is_compacted { Verdict::Deleted } else { Verdict::Unknown }
@@ -138,7 +153,7 @@ impl Missed {
                 _ => found = Some(verdict),
             }
         }
-        (found.unwrap_or(Verdict::Safe), frame.offset + frame.count)
+        (found.unwrap_or(Verdict::Safe), record.offsets.end)
     }
 }
 

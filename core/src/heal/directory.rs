@@ -142,7 +142,8 @@ impl Healing {
         }
         let file = read_whole(&self.io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
         if let Err(FileError::Damaged(_)) = topic_file::check_data_format(&file) {
-            self.replace(layout::FORMAT, topic_file::render_format_with_history(), layout::COPIES.into()).await?;
+            let text = topic_file::add_features(topic_file::render_format_with_history(), self.io.features());
+            self.replace(layout::FORMAT, text, layout::COPIES.into()).await?;
         }
         Ok(())
     }

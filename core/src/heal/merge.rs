@@ -11,16 +11,18 @@ use super::records::{Record, Records};
 use super::small;
 use super::source::Source;
 use crate::config::Config;
+use crate::effect::{IoError, IoErrorKind};
 use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::history::History;
-use crate::format::layout;
 use crate::format::message::Batch;
 use crate::format::packed::{self, RemovedRun};
+use crate::format::{layout, piece};
 use crate::io::Io;
 use crate::io::opened::Opened;
 use crate::log::Trouble;
 use crate::log::index::Index;
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -309,7 +311,7 @@ impl<'a> Merger<'a> {
             let pair = LogPair { primary, copy, config, dir, id, shared_end, is_current };
             *missed = Some(Missed::find(&pair, offset..self.runs_end).await);
         }
-        missed.as_ref().expect("it was just set").judge(&record.frame(), offset)
+        missed.as_ref().expect("it was just set").judge(record, offset).await
     }
 
     /// Asks the leaders about the record that [`Merger::find`] has chosen for these offsets.
@@ -357,6 +359,23 @@ fn has_key(record: &Record) -> bool {
     packed::has_key(&record.frame())
 }
 
+/// These messages of a batch.
+async fn piece_of(io: &Io, record: &Record, offsets: Range<u64>) -> Result<Batch, Trouble> {
+    let Some(messages) = record.unpacked(io).await.and_then(|plain| plain.messages()) else {
+        // As on a full disk, this heal fails and the broker continues.
+        let detail = format!("the batch at offset {} can't be unpacked", record.offsets.start);
+        return Err(Trouble::Full(IoError { kind: IoErrorKind::Other, detail }));
+    };
+    let mut piece = Batch::default();
+    for (offset, message) in messages.take_while(|(offset, _)| *offset < offsets.end) {
+        if offset >= offsets.start {
+            piece.push_stored(&message);
+        }
+    }
+    let Some(batch) = record.frame().record_batch() else { return Ok(piece) };
+    Ok(piece::compress(piece, &batch.head, &async |work, _| io.work(work).await).await)
+}
+
 /// Writes a new segment under a temporary name.
 pub(crate) struct Writer {
     pub(crate) file: Opened,
@@ -391,12 +410,8 @@ impl Writer {
             frame::seal(&mut self.pending, self.salt, offsets.start, &payload);
             self.removed += count;
         } else if record.offsets != offsets {
-            let (mut whole, mut piece) = (Vec::new(), Batch::default());
-            frame::seal(&mut whole, self.salt, record.offsets.start, &record.payload);
-            let frame = frame::decoded_before(&whole).expect("it was just sealed");
-            let wanted = frame.messages().into_iter().flatten().filter(|(offset, _)| offsets.contains(offset));
-            wanted.for_each(|(_, message)| piece.push_stored(&message));
-            frame.encode_piece(&mut self.pending, self.salt, offsets.start, &piece);
+            let piece = piece_of(&self.file.io, record, offsets.clone()).await?;
+            record.frame().encode_piece(&mut self.pending, self.salt, offsets.start, &piece);
         } else {
             frame::seal(&mut self.pending, self.salt, offsets.start, &record.payload);
         }
@@ -407,8 +422,9 @@ impl Writer {
 
     async fn push_removed(&mut self, offsets: Range<u64>) -> Result<(), Trouble> {
         let run = RemovedRun { offsets: offsets.clone(), may_hide_tombstone: false };
-        let (kind, payload) = (Kind::RemovedRun, run.payload(self.file.io.now().wall_ms));
-        self.push(&Record { offsets: offsets.clone(), kind, payload, evidence: 0 }, offsets).await
+        let payload = run.payload(self.file.io.now().wall_ms);
+        let frame = frame::outline(offsets.start, &payload).expect("the run is not empty");
+        self.push(&Record::new(&frame, Vec::new()), offsets).await
     }
 
     async fn flush(&mut self) -> Result<(), Trouble> {

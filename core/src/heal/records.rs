@@ -16,6 +16,7 @@ use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::cell::OnceCell;
 use core::ops::Range;
 
 const READ_BYTES: u64 = 256 << 10;
@@ -27,18 +28,33 @@ pub(crate) struct Record {
     pub(crate) payload: Vec<u8>,
     /// Everything below this offset was durable when it was written.
     pub(crate) evidence: u64,
+    /// See [`Record::unpacked`].
+    plain_payload: OnceCell<Vec<u8>>,
 }
 
 impl Record {
     /// `payload`: a buffer to use again.
-    fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> Record {
+    pub(crate) fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> Record {
         frame.payload.clone_into(&mut payload);
         let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
-        Record { offsets, kind: frame.kind, payload, evidence }
+        Record { offsets, kind: frame.kind, payload, evidence, plain_payload: OnceCell::new() }
     }
 
     pub(crate) fn frame(&self) -> Frame<'_> {
         frame::outline(self.offsets.start, &self.payload).expect("it was a valid frame")
+    }
+
+    /// As [`Frame::unpack`]. A batch can be split into many pieces, and is unpacked only once.
+    pub(crate) async fn unpacked(&self, io: &Io) -> Option<Frame<'_>> {
+        let frame = self.frame();
+        if frame.record_batch().is_none() {
+            return Some(frame);
+        }
+        let mut buffer = Vec::new();
+        if self.plain_payload.get().is_none() {
+            frame.unpack_in_steps(&mut buffer, io.decoders(), &async |work, _| io.work(work).await).await?;
+        }
+        Some(Frame { payload: self.plain_payload.get_or_init(|| buffer), ..frame })
     }
 
     /// As [`RemovedRun::may_hide_tombstone`].
@@ -169,7 +185,8 @@ impl Records {
                 return;
             }
             let Ok(Some((file, length))) = opened else { return self.next_segment() };
-            self.reading = Some((File::Own(file), length, Salvage::new(Salt::new(&self.id, base), base, next_base)));
+            let salvage = Salvage::new(Salt::new(&self.id, base), base, next_base).with_features(self.io.features());
+            self.reading = Some((File::Own(file), length, salvage));
             return;
         };
         match salvage.next() {

@@ -15,6 +15,7 @@
 //! 4. The list is removed, and then the feature. Without a list there is nothing left to rename.
 
 use crate::effect::IoErrorKind;
+use crate::format::features::FrameFeatures;
 use crate::format::{layout, staged_list, topic_file};
 use crate::io::{Io, IoResult};
 use crate::log::ballast;
@@ -104,6 +105,7 @@ pub(crate) async fn finish(io: &Io) -> Result<(), Trouble> {
     if !topic_file::has_staged_heal(&format) {
         return Ok(());
     }
+    io.add_features(FrameFeatures::listed_in(&format));
     // The commit point may be only in the page cache (crash story: *the soft directory force*).
     write_format_using_reserve(io, topic_file::render_format_with_staged_heal()).await?;
     // A damaged list counts as empty. Then the logs are healed from the copies again, and judged as they are.

@@ -14,7 +14,7 @@ use crate::log::Trouble;
 use crate::log::create::new_log_id;
 use crate::log::history::Recorder;
 use crate::recovery::Tool;
-use crate::recovery::data_format::may_heal;
+use crate::recovery::data_format::{adopt_features, may_heal};
 use crate::recovery::partitions::folders_of;
 use alloc::format;
 use alloc::string::String;
@@ -65,6 +65,7 @@ async fn heal(
     if !may_heal(io).await {
         return Ok(healed);
     }
+    let listed = io.features();
     if mode == Mode::Repair {
         stage::finish(io).await?;
     }
@@ -82,6 +83,9 @@ async fn heal(
     }
     let own = membership::read(io).await.unwrap_or_default().unwrap_or_default();
     let mut healing = Healing::begin(io, mode, own, sources, entropy).await?;
+    if mode == Mode::Repair {
+        adopt_features(io, listed).await?;
+    }
     healed.unrelated.extend(healing.strangers().cloned());
     if let Some(topic) = topic {
         healing.only = Some(folders_of(io, &topic).await.iter().chain([&topic]).map(|it| layout::topic(it)).collect());

@@ -11,9 +11,11 @@ use crate::effect::{
     CopyId, DirEntry, Effect, EffectId, EffectV2, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
 };
 use crate::event::Now;
+use crate::format::compression::Decoders;
+use crate::format::features::FrameFeatures;
 use crate::format::names;
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::rc::{Rc, Weak};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -94,6 +96,8 @@ pub(crate) enum Owner {
 pub struct Numbers {
     effect: u64,
     file: u64,
+    /// See [`Io::features`].
+    features: FrameFeatures,
 }
 
 /// Disk work that a log starts without a task.
@@ -134,12 +138,28 @@ struct Shared {
     progress: Progress,
     meter: Meter,
     threshold_divisor: u64,
+    decoders: Decoders,
     /// Tasks that have given way, in the order in which they continue (see [`Io::give_way`]).
     gave_way: VecDeque<EffectId>,
     /// Effects that count as failed from a time on (see [`Io::with_timeout`]).
-    deadlines: BTreeMap<EffectId, (u64, Rc<Cell<u64>>)>,
+    deadlines: BTreeMap<EffectId, (u64, Rc<Timeout>)>,
     /// The broker stops, so all of these fail at once.
     is_hurried: bool,
+    features: FrameFeatures,
+    /// See [`Io::lock`].
+    locked: BTreeSet<(Option<CopyId>, &'static str)>,
+}
+
+/// See [`Io::lock`].
+pub(crate) struct FileLock<'a> {
+    io: &'a Io,
+    path: &'static str,
+}
+
+impl Drop for FileLock<'_> {
+    fn drop(&mut self) {
+        self.io.shared.borrow_mut().locked.remove(&(self.io.copy, self.path));
+    }
 }
 
 /// See [`Io::offer`].
@@ -199,6 +219,20 @@ impl Shared {
 /// is dropped, leaves nothing in memory.
 type Results = RefCell<BTreeMap<EffectId, IoResult>>;
 
+/// How long each effect of an [`Io`] may take.
+#[derive(Default)]
+struct Timeout {
+    /// 0 once an effect has timed out.
+    ns: Cell<u64>,
+    outlasts_stop: bool,
+}
+
+impl Timeout {
+    fn allowed_ns(&self, is_hurried: bool) -> u64 {
+        if is_hurried && !self.outlasts_stop { 0 } else { self.ns.get() }
+    }
+}
+
 struct Waiting {
     owner: Owner,
     lane: Option<Lane>,
@@ -224,10 +258,19 @@ pub(crate) struct Io {
     /// The copy of the data directory on which the effects are carried out. `None`: the one from which the broker serves.
     copy: Option<CopyId>,
     /// How many nanoseconds an effect may take. 0 once one has taken longer.
-    timeout: Option<Rc<Cell<u64>>>,
+    timeout: Option<Rc<Timeout>>,
 }
 
 impl Io {
+    /// The decoders for compressed batches.
+    pub(crate) fn decoders(&self) -> Decoders {
+        self.shared.borrow().decoders
+    }
+
+    pub(crate) fn set_decoders(&self, decoders: Decoders) {
+        self.shared.borrow_mut().decoders = decoders;
+    }
+
     pub(crate) fn new() -> Io {
         Io { shared: Rc::default(), owner: Owner::Nobody, lane: None, results: None, copy: None, timeout: None }
     }
@@ -250,18 +293,27 @@ impl Io {
 
     /// Returns an `Io` for a copy whose disk may hang. An effect fails when it has taken this long, and so do all later ones.
     pub(crate) fn with_timeout(self, ns: u64) -> Io {
-        Io { timeout: Some(Rc::new(Cell::new(ns))), ..self }
+        Io { timeout: Some(Rc::new(Timeout { ns: Cell::new(ns), outlasts_stop: false })), ..self }
+    }
+
+    /// As [`Io::with_timeout`], for work that a stop waits for.
+    pub(crate) fn with_full_timeout(self, ns: u64) -> Io {
+        Io { timeout: Some(Rc::new(Timeout { ns: Cell::new(ns), outlasts_stop: true })), ..self }
     }
 
     pub(crate) fn has_timed_out(&self) -> bool {
-        self.timeout.as_ref().is_some_and(|ns| ns.get() == 0 || self.shared.borrow().is_hurried)
+        self.timeout.as_ref().is_some_and(|timeout| timeout.allowed_ns(self.shared.borrow().is_hurried) == 0)
     }
 
-    /// Lets every effect with a timeout fail, now and later.
+    /// Lets every effect of [`Io::with_timeout`] fail, now and later.
     pub(crate) fn hurry(&self) {
         let mut shared = self.shared.borrow_mut();
         shared.is_hurried = true;
-        shared.deadlines.values_mut().for_each(|(at_ns, _)| *at_ns = 0);
+        for (at_ns, timeout) in shared.deadlines.values_mut() {
+            if !timeout.outlasts_stop {
+                *at_ns = 0;
+            }
+        }
     }
 
     /// When the next effect or sleep times out.
@@ -275,7 +327,7 @@ impl Io {
             let shared = self.shared.borrow();
             let (id, (_, timeout)) =
                 shared.deadlines.iter().find(|(_, (at_ns, _))| *at_ns <= shared.now.monotonic_ns)?;
-            timeout.set(0);
+            timeout.ns.set(0);
             *id
         };
         match self.complete(id, Err(IoError { kind: IoErrorKind::Other, detail: "it has not answered".into() })) {
@@ -381,6 +433,12 @@ impl Io {
         }
     }
 
+    /// Counts work, and lets others go first if that ends the turn.
+    pub(crate) async fn work(&self, work: u64) {
+        self.spend(work);
+        self.give_way().await;
+    }
+
     /// The task that has waited longest after giving way. It continues when this id is completed.
     pub(crate) fn next_to_continue(&self) -> Option<EffectId> {
         self.shared.borrow_mut().gave_way.pop_front()
@@ -415,13 +473,35 @@ impl Io {
     /// The numbers that were used last.
     pub(crate) fn last_numbers(&self) -> Numbers {
         let shared = self.shared.borrow();
-        Numbers { effect: shared.next_effect, file: shared.next_file }
+        Numbers { effect: shared.next_effect, file: shared.next_file, features: shared.features }
     }
 
     /// Uses only numbers that come behind these.
     pub(crate) fn go_on_from(&self, last: Numbers) {
         let mut shared = self.shared.borrow_mut();
         (shared.next_effect, shared.next_file) = (last.effect, last.file);
+        shared.features = last.features;
+    }
+
+    /// The features of all frames that this process may write, or bring from one directory to another: those that it has
+    /// seen listed anywhere, or begun to enable. It lists them in every `plimsoll.toml` and `copies.toml` that it writes.
+    pub(crate) fn features(&self) -> FrameFeatures {
+        self.shared.borrow().features
+    }
+
+    #[inline]
+    pub(crate) fn add_features(&self, features: FrameFeatures) {
+        let mut shared = self.shared.borrow_mut();
+        shared.features = shared.features.union(features);
+    }
+
+    /// Waits until no other task replaces this file: both would use the same temporary name.
+    pub(crate) async fn lock(&self, path: &'static str) -> FileLock<'_> {
+        const RETRY_NS: u64 = 5_000_000;
+        while !self.shared.borrow_mut().locked.insert((self.copy, path)) {
+            self.sleep(RETRY_NS).await;
+        }
+        FileLock { io: self, path }
     }
 
     /// Returns a number that was not used before in this process.
@@ -447,7 +527,7 @@ impl Io {
         let id = EffectId(shared.next_effect);
         shared.waiting.insert(id, self.waiting());
         if let Some(timeout) = &self.timeout {
-            let ns = if shared.is_hurried { 0 } else { timeout.get() };
+            let ns = timeout.allowed_ns(shared.is_hurried);
             let at_ns = shared.now.monotonic_ns.saturating_add(ns);
             shared.deadlines.insert(id, (at_ns, timeout.clone()));
             shared.outbox.extend((ns > 0).then(|| (id, self.addressed(effect))));

@@ -35,6 +35,8 @@ pub(crate) struct RecordRules {
     pub(crate) after_ms_max: Option<i64>,
     /// The largest record of a compressed batch.
     pub(crate) decompressed_bytes_max: Option<usize>,
+    /// `compression.type=uncompressed`: batches are stored and fetched without compression.
+    pub(crate) is_uncompressed: bool,
 }
 
 impl KafkaConfigs {
@@ -52,6 +54,7 @@ impl KafkaConfigs {
             before_ms_max: limit(table::TIMESTAMP_BEFORE_MAX),
             after_ms_max: limit(table::TIMESTAMP_AFTER_MAX),
             decompressed_bytes_max: limit(table::MAX_DECOMPRESSED_BYTES).map(|bytes| bytes as usize),
+            is_uncompressed: texts.get(table::COMPRESSION_TYPE).is_some_and(|text| trim(text) == "uncompressed"),
         };
         Ok(KafkaConfigs((!texts.is_empty()).then(|| Arc::new(Shared { texts, rules }))))
     }

@@ -12,6 +12,7 @@ pub(super) const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
 pub(super) const MIN_COMPACTION_LAG: &str = "min.compaction.lag.ms";
 pub(super) const TIMESTAMP_AFTER_MAX: &str = "message.timestamp.after.max.ms";
 pub(super) const TIMESTAMP_BEFORE_MAX: &str = "message.timestamp.before.max.ms";
+pub(super) const COMPRESSION_TYPE: &str = "compression.type";
 pub(super) const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 pub(super) const LOG_APPEND_TIME: &str = "LogAppendTime";
 
@@ -25,7 +26,7 @@ pub(super) static CONFIGS: &[Definition] = &[
     mapped(CLEANUP_POLICY, Values::Policies, SettingV2::V1(Setting::Compact), Mapping::Policy),
     stored("compression.gzip.level", Values::GzipLevel, "-1"),
     stored("compression.lz4.level", Values::Int { min: 1, max: 17 }, "9"),
-    stored("compression.type", Values::Word(&CODECS), "producer"),
+    stored(COMPRESSION_TYPE, Values::Word(&CODECS), "producer"),
     stored("compression.zstd.level", Values::Int { min: -131_072, max: 22 }, "3"),
     mapped("delete.retention.ms", long(0), SettingV2::V1(Setting::TombstoneMs), Mapping::Number),
     stored("errors.deadletterqueue.group.enable", Values::Boolean, "false"),

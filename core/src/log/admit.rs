@@ -6,13 +6,12 @@
 
 use super::capacity::OverTotal;
 use super::dedup::First;
-use super::{Log, Mark, Roll, Trouble};
+use super::{Log, Mark, Roll};
 use crate::budget::memory::Use;
-use crate::effect::{ConnectionId, Effect, IoError};
+use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::format::frame::{self, Kind, Salt};
 use crate::format::layout;
-use crate::io::{Owner, Work};
 use crate::protocol::{Content, Level, Publish};
 use alloc::format;
 use alloc::vec::Vec;
@@ -27,6 +26,17 @@ pub(crate) enum Sender {
     Client(ConnectionId),
     /// It waits while the queue is full, and then its batch gets in whatever its size.
     Patient(ConnectionId),
+    /// It retries a dead letter. The topic has accepted that message before, perhaps compressed, so any size is allowed.
+    Retry(ConnectionId),
+}
+
+impl Sender {
+    fn is_exempt_from(self, refusal: &RequestError) -> bool {
+        match self {
+            Sender::Client(connection) | Sender::Patient(connection) => connection == BROKER,
+            Sender::Retry(_) => refusal.code == Code::TooLarge,
+        }
+    }
 }
 
 /// The result of admitting a publish.
@@ -58,16 +68,16 @@ impl Log {
     /// Admits a message or a batch, or says why that is not possible. The offset is that of the first message. `mark`
     /// is the last batch of this connection (see [`Gather`](super::gather::Gather)).
     pub(crate) fn admit(&mut self, sender: Sender, mark: &mut Option<Mark>, publish: &Publish) -> Admission {
-        let (Sender::Client(connection) | Sender::Patient(connection)) = sender;
+        let (Sender::Client(connection) | Sender::Patient(connection) | Sender::Retry(connection)) = sender;
         if let Some(first) = self.known(publish) {
             return Admission::Known(first);
         }
         let size = frame_bytes(publish);
-        if let Some(refusal) = self.refuse(publish, size).filter(|_| connection != BROKER) {
+        if let Some(refusal) = self.refuse(publish, size).filter(|refusal| !sender.is_exempt_from(refusal)) {
             return Admission::Refused(refusal);
         }
         let admission = match sender {
-            Sender::Client(_) => self.queue_is_full(connection, publish.count(), size),
+            Sender::Client(_) | Sender::Retry(_) => self.queue_is_full(connection, publish.count(), size),
             Sender::Patient(_) => match self.queue_is_full(connection, 1, 0) {
                 Some(Admission::Refused(error)) if error.code != Code::DiskFull => Some(Admission::Wait),
                 other => other,
@@ -152,7 +162,7 @@ impl Log {
             }
             // A batch is one frame with one checksum. So after a crash all of its messages are there, or none.
             Content::Batch(batch) => {
-                let kind = Kind::Batch as u8;
+                let kind = batch.kind_byte();
                 frame::encode(bytes, salt, offset, durable, kind, now.wall_ms, |out| batch.encode(out));
             }
         });
@@ -349,47 +359,6 @@ impl Log {
         let next = self.next();
         let is_first = self.space.probed_at.replace(next) != Some(next);
         self.space.awaits_probe |= is_first && self.stores_progress();
-    }
-
-    /// Reserves the next chunk when less than half a chunk is free, so that no publish has to wait for it.
-    #[inline(always)]
-    fn reserve_ahead(&mut self) {
-        if self.space.coming.is_some() || self.space.full {
-            return;
-        }
-        let end = self.active().end;
-        if self.space.ready < self.rules.segment_bytes && self.space.ready.saturating_sub(end) < self.space_ahead() / 2
-        {
-            self.reserve(end);
-        }
-    }
-
-    fn reserve(&mut self, needed: u64) {
-        let from = self.space.ready.max(self.commit.written_position);
-        let chunk_end = (from + self.space_ahead()).min(self.rules.segment_bytes);
-        let end = chunk_end.max(needed);
-        let file = self.active().file;
-        self.space.coming = Some(end);
-        self.recount_active();
-        let effect = Effect::Reserve { file, position: from, length: end - from };
-        self.io.owned_by(Owner::Log(self.key, Work::Reserve)).start(effect);
-    }
-
-    /// A chunk was reserved, or this has failed.
-    pub(crate) fn reserved(&mut self, result: Result<(), IoError>) -> Result<(), Trouble> {
-        let end = self.space.coming.take().expect("a chunk was under way");
-        match result {
-            Ok(()) => {
-                self.space.ready = end;
-                Ok(())
-            }
-            Err(error) => {
-                let trouble = Trouble::full_or_halt(error);
-                self.space.full = matches!(trouble, Trouble::Full(_));
-                self.recount_active();
-                Err(trouble)
-            }
-        }
     }
 }
 

@@ -50,6 +50,16 @@ impl Sizes {
     }
 }
 
+/// The room for so many `producers` files, which can take `bytes` together, and each at least a block.
+///
+/// Only some get room for their first block. Otherwise each quiet partition would take two more blocks. On a full disk
+/// the removals of the others are repeated when the first have freed their segments, and a start replaces one file at a
+/// time.
+pub(crate) fn for_producers(bytes: u64, files: u64) -> u64 {
+    const FIRST_BLOCKS_MAX: u64 = 256;
+    bytes - files.saturating_sub(FIRST_BLOCKS_MAX) * BLOCK_BYTES
+}
+
 /// No segment that recovery writes is larger than this.
 pub(crate) fn copied_bytes_max(io: &Io, config: &Config) -> u64 {
     io.scaled(COPIED_BYTES_MAX).max(config.copy_whole_bytes_max)

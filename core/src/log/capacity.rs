@@ -205,16 +205,16 @@ impl Log {
         after.saturating_sub(before)
     }
 
-    /// How much space is reserved ahead of the writes. Near the capacity of all topics it is less, so that a few topics
-    /// don't take what is left for space that they may never use.
-    pub(super) fn space_ahead(&self) -> u64 {
+    /// How much the capacity of all topics allows to be reserved ahead of the writes. A few topics must not take what is
+    /// left for space that they may never use.
+    pub(super) fn ahead_max(&self) -> u64 {
         const PARTS_OF_WHAT_IS_LEFT: u64 = 64;
         match self.config.total_capacity_bytes {
-            0 => self.config.space_ahead,
+            0 => u64::MAX,
             capacity => {
                 let ahead = capacity.saturating_sub(self.size.disk.account_bytes()) / PARTS_OF_WHAT_IS_LEFT;
                 // Whole blocks. A part of one would take all of it.
-                self.config.space_ahead.min(ahead - ahead % self.config.block_bytes.max(1))
+                ahead - ahead % self.config.block_bytes.max(1)
             }
         }
     }

@@ -17,13 +17,14 @@ use super::walk::{self, SegmentPosition};
 use super::{Checked, Log, Segment, SharedLog};
 use crate::budget::account::Part;
 use crate::error::RequestError;
-use crate::format::frame::LogId;
+use crate::format::frame::{self, Frame, LogId};
 use crate::format::message::Message;
-use crate::format::packed::Stamp;
+use crate::format::packed::{Stamp, has_key};
 use crate::io::Io;
 use crate::protocol::Item;
 use alloc::collections::BTreeMap;
-use core::cell::Cell;
+use alloc::vec::Vec;
+use core::cell::{Cell, RefCell};
 use core::ops::Range;
 use siphasher::sip128::SipHasher24;
 
@@ -31,7 +32,10 @@ use siphasher::sip128::SipHasher24;
 pub(crate) const KEY_BYTES: u64 = 48;
 const READ_BYTES: u64 = 256 << 10;
 /// The work of looking up one message.
-const MESSAGE_WORK: u64 = 8;
+pub(super) const MESSAGE_WORK: u64 = 8;
+/// A search copies so many bytes of compressed frames before it unpacks them.
+const DEFERRED_BYTES: u64 = 1 << 20;
+pub(super) const DOES_NOT_UNPACK: &str = "a batch that can't be unpacked";
 
 pub(crate) type KeyHash = [u64; 2];
 
@@ -54,6 +58,8 @@ pub(crate) struct Keys {
     /// The time of the oldest stamp of a tombstone that has to stay for now.
     pub(crate) oldest_stamp_ms: Cell<Option<i64>>,
     memory: Part,
+    /// For the one compressed batch that the pass works on.
+    batch_memory: RefCell<Part>,
 }
 
 /// What a pass does with a message.
@@ -69,8 +75,16 @@ pub(super) enum Fate {
 }
 
 impl Keys {
-    pub(crate) fn new(log: &Log, expired_ms: i64, memory: Part) -> Keys {
-        Keys { log: log.id(), latest: BTreeMap::new(), end: 0, expired_ms, oldest_stamp_ms: Cell::new(None), memory }
+    pub(crate) fn new(log: &Log, expired_ms: i64, memory: Part, batch_memory: Part) -> Keys {
+        Keys {
+            log: log.id(),
+            latest: BTreeMap::new(),
+            end: 0,
+            expired_ms,
+            oldest_stamp_ms: Cell::new(None),
+            memory,
+            batch_memory: batch_memory.into(),
+        }
     }
 
     /// Reads the keys of these messages, but no more than `max` different ones.
@@ -107,6 +121,17 @@ impl Keys {
         }
     }
 
+    /// As [`Frame::unpack`], with turns for clients in between.
+    pub(super) async fn unpack<'a>(&self, io: &Io, frame: &Frame<'a>, buffer: &'a mut Vec<u8>) -> Option<Frame<'a>> {
+        frame.unpack_in_steps(buffer, io.decoders(), &async |work, bytes| self.pause(io, work, bytes).await).await
+    }
+
+    /// Counts a step of the work on a compressed batch, and the memory that this takes now (P13).
+    pub(super) async fn pause(&self, io: &Io, work: u64, bytes: usize) {
+        self.batch_memory.borrow_mut().set(bytes as u64);
+        io.work(work).await;
+    }
+
     /// A tombstone with this stamp stays.
     pub(super) fn note(&self, Stamp { since_ms, .. }: Stamp) {
         self.oldest_stamp_ms.update(|oldest| Some(oldest.map_or(since_ms, |oldest| oldest.min(since_ms))));
@@ -117,6 +142,14 @@ impl Keys {
 pub(crate) struct Reader {
     pub(crate) io: Io,
     pub(crate) log: SharedLog,
+}
+
+/// A compressed frame that a walk has met. A walk can't pause, so it is unpacked afterwards.
+struct Deferred {
+    position: u64,
+    offset: u64,
+    payload: Vec<u8>,
+    stamp: Option<Stamp>,
 }
 
 impl Reader {
@@ -147,10 +180,11 @@ impl Reader {
         Ok(found)
     }
 
-    /// The first message from `next` on for which its segment must be rewritten. If the pass is cancelled meanwhile,
-    /// that is the next one.
+    /// A message from `next` on for which its segment must be rewritten, in the first segment that has one. If the pass is
+    /// cancelled meanwhile, that is the next message.
     pub(crate) async fn next_to_change(&self, keys: &Keys, mut next: u64) -> Result<Option<u64>, RequestError> {
         let Reader { io, log } = self;
+        let mut interrupted: Option<(SegmentPosition, Option<Stamp>)> = None;
         loop {
             next = next.max(log.borrow().start);
             if next >= keys.end {
@@ -158,8 +192,11 @@ impl Reader {
             }
             let segment = log.borrow().segment_of(next).map(|segment| SegmentPosition::new(segment, 0));
             let Some(place) = segment.filter(|_| !log.borrow().is_packing_cancelled()) else { return Ok(Some(next)) };
-            let (first, mut stamp, mut found) = (next, None, None);
-            let walked = walk::from(io, log, place, &mut |_, frame| {
+            let (place, mut stamp) =
+                interrupted.take().filter(|(at, _)| at.file == place.file).unwrap_or((place, None));
+            let (first, mut found) = (next, None);
+            let (mut deferred, mut deferred_bytes) = (Vec::new(), 0);
+            let walked = walk::from(io, log, place, &mut |position, frame| {
                 stamp = Stamp::of(&frame).or(stamp);
                 for (offset, message) in frame.messages().into_iter().flatten() {
                     io.spend(MESSAGE_WORK);
@@ -169,9 +206,21 @@ impl Reader {
                     }
                 }
                 next = next.max(frame.offset + frame.count);
+                if next > first && frame.record_batch().is_some() && has_key(&frame) {
+                    deferred.push(Deferred { position, offset: frame.offset, payload: frame.payload.to_vec(), stamp });
+                    deferred_bytes += frame.size() as u64;
+                    if deferred_bytes >= io.scaled(DEFERRED_BYTES) {
+                        interrupted =
+                            Some((SegmentPosition { position: position + frame.size() as u64, ..place }, stamp));
+                        return false;
+                    }
+                }
                 next < keys.end && !log.borrow().is_packing_cancelled()
             })
             .await;
+            if found.is_none() {
+                found = self.next_in_compressed(keys, first, place.origin.base, deferred).await?;
+            }
             if found.is_some() {
                 return Ok(found);
             }
@@ -181,6 +230,34 @@ impl Reader {
                 return Err(read::corrupt(log, next, place.origin.base, position, "a damaged or missing record"));
             }
         }
+    }
+
+    /// As [`Reader::next_to_change`], in these frames of the segment at `base`.
+    async fn next_in_compressed(
+        &self,
+        keys: &Keys,
+        first: u64,
+        base: u64,
+        frames: Vec<Deferred>,
+    ) -> Result<Option<u64>, RequestError> {
+        let Reader { io, log } = self;
+        let mut buffer = Vec::new();
+        for Deferred { position, offset, payload, stamp } in frames {
+            if log.borrow().is_packing_cancelled() {
+                return Ok(Some(offset.max(first)));
+            }
+            let frame = frame::outline(offset, &payload).expect("it was a valid frame");
+            let messages = keys.unpack(io, &frame, &mut buffer).await.and_then(|plain| plain.messages());
+            for (offset, message) in
+                messages.ok_or_else(|| read::corrupt(log, offset, base, position, DOES_NOT_UNPACK))?
+            {
+                io.work(MESSAGE_WORK).await;
+                if offset >= first && keys.fate(offset, &message, stamp) != Fate::Stays {
+                    return Ok(Some(offset));
+                }
+            }
+        }
+        Ok(None)
     }
 }
 

@@ -26,11 +26,16 @@ use siphasher::sip::SipHasher24;
 /// Creates the log in its directory. `toml` is the text of its `topic.toml` or `queue.toml`. On `Full` the files that
 /// were created are removed, as far as possible. The next start removes the rest.
 pub(crate) async fn create(io: Io, parts: Parts, toml: String) -> Result<Log, Trouble> {
+    create_with(io, parts, toml, true).await
+}
+
+/// The same, and a partition gets the directory for work queues only if `has_queues`.
+pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: bool) -> Result<Log, Trouble> {
     let dir = parts.dir.clone();
     let tmp = layout::tmp(&dir);
     forget_name(&io, &tmp).await?;
     remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
-    if let Err(trouble) = fill(&io, &tmp, parts.id, toml).await {
+    if let Err(trouble) = fill(&io, &tmp, parts.id, toml, has_queues).await {
         if let Trouble::Full(_) = trouble {
             remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
         }
@@ -117,8 +122,8 @@ async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId
     Ok((watermark, segment))
 }
 
-async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String) -> Result<(), Trouble> {
-    let inner = layout::inner_dirs(dir);
+async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool) -> Result<(), Trouble> {
+    let inner = layout::inner_dirs_with(dir, has_queues);
     io.call(Effect::MakeDir { path: dir.into() }).await.map_err(Trouble::full_or_halt)?;
     for path in &inner {
         io.call(Effect::MakeDir { path: path.clone() }).await.map_err(Trouble::full_or_halt)?;

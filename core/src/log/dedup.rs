@@ -141,6 +141,8 @@ pub(crate) struct Dedup {
     entries: u64,
     /// The most bytes that the topic's `producers` file can take on the disk.
     pub(crate) room: Part,
+    /// Its 1 in the number of topics that need such room.
+    pub(crate) needs_room: Part,
     /// The producers, by the offset of their last publish.
     by_last: BTreeMap<u64, u64>,
     /// Whether the topic has a `producers` file.
@@ -305,6 +307,7 @@ impl Dedup {
         let room = producers::file_bytes(self.count, 0).next_multiple_of(BLOCK_BYTES);
         if room != self.room.bytes() {
             self.room.set(room);
+            self.needs_room.set(1);
         }
     }
 
@@ -359,13 +362,16 @@ impl Dedup {
         }
     }
 
-    /// Whether the next frame has all marks of a batch of a Kafka producer. A frame does not name its protocol, and a
-    /// start that remembered the whole window of each such producer would fill the memory.
+    /// Whether the next frame has all marks of a batch of a Kafka producer. A plain frame does not name its protocol,
+    /// and a start that remembered the whole window of each such producer would fill the memory.
     ///
     /// The test is narrow, because to remember too much is the harmless mistake: the producer's next batch corrects it.
     fn is_from_kafka(&self, frame: &Frame<'_>, (producer, sequence): Id) -> bool {
         /// An epoch begins at 0, and grows only after rare errors.
         const USUAL_EPOCHS: u64 = 256;
+        if frame.record_batch().is_some() {
+            return true;
+        }
         if producer >> 63 == 0 || producer & 0xffff >= USUAL_EPOCHS || frame.kind != Kind::Batch {
             return false;
         }

@@ -269,7 +269,7 @@ impl Driver {
     fn arm_idle(&mut self, cx: &mut Context) {
         if !self.is_idle_timer_set && !self.log.borrow().deleting && !self.is_anchored_and_clean() {
             self.is_idle_timer_set = true;
-            cx.timers.set(cx.now().after_ms(cx.config.idle_anchor_ms), Timer::Idle(self.log.key()));
+            cx.timers.set(next_idle_check(cx), Timer::Idle(self.log.key()));
         }
     }
 
@@ -328,4 +328,15 @@ impl Driver {
             Ended::Seal(sealing.await)
         });
     }
+}
+
+/// When a log looks again whether it is idle. With many logs, all look at the same times, so that the backend can carry
+/// out their forces together.
+fn next_idle_check(cx: &Context) -> Instant {
+    const MANY_LOGS: u64 = 256;
+    let at = cx.now().after_ms(cx.config.idle_anchor_ms);
+    if cx.disk.logs.bytes() < MANY_LOGS {
+        return at;
+    }
+    Instant(at.0 - at.0 % at.ns_since(cx.now()).max(1))
 }

@@ -34,6 +34,7 @@ impl LogHandle {
     pub(super) fn new(cx: &Context, key: LogKey, shared: SharedLog) -> LogHandle {
         let mut log = shared.borrow_mut();
         log.key = key;
+        log.unpacked = cx.unpacked.clone();
         log.join_memory(&cx.memory);
         if log.name != layout::COMMIT_LOG {
             log.size.join(&cx.disk.used);
@@ -42,6 +43,7 @@ impl LogHandle {
         log.counted.set(1);
         if key.is_of_topic() {
             log.dedup.room.join(&cx.disk.producers);
+            log.dedup.needs_room.join(&cx.disk.producers_files);
         }
         drop(log);
         LogHandle { key, log: shared }
@@ -58,6 +60,11 @@ impl LogHandle {
     /// For a task that works on the log. The log is not deleted, and not marked as clean, while the task has this.
     pub(crate) fn in_use(&self) -> Option<InUse> {
         Some(self.borrow().users.clone())
+    }
+
+    /// The active segment may have got a compressed batch.
+    pub(crate) fn note_compressed(&self) {
+        self.borrow_mut().active_mut().index.note_compressed();
     }
 
     // ---- marks ----
@@ -312,6 +319,7 @@ impl LogHandle {
         let mut log = self.borrow_mut();
         log.size.leave();
         log.dedup.room.leave();
+        log.dedup.needs_room.leave();
         log.counted.leave();
         let waiters = Level::ALL.map(|level| mem::take(&mut log.commit.waiting[level]));
         let mut orphans: Vec<Ticket> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();

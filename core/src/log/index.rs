@@ -5,7 +5,7 @@
 //! The entries of the active segment stay in memory. Those of a closed segment go into its sidecar (`log/sidecar.rs`).
 //! What stays in memory has a fixed size: the range of the timestamps, and the fingerprint that the sidecar must have.
 
-use crate::format::frame::{Frame, Kind};
+use crate::format::frame::{Frame, Kind, KindV2};
 use crate::format::sidecar::take_in;
 use alloc::vec::Vec;
 
@@ -47,19 +47,27 @@ pub(crate) struct Index {
     time_min_ms: Option<i64>,
     time_max_ms: Option<i64>,
     fingerprint: u64,
+    may_have_compressed: bool,
 }
 
 impl Index {
     /// The index of an empty segment.
     pub(crate) fn new(stride: u64) -> Index {
-        Index { stride, places: Places::default(), time_min_ms: None, time_max_ms: None, fingerprint: 0 }
+        Index {
+            stride,
+            places: Places::default(),
+            time_min_ms: None,
+            time_max_ms: None,
+            fingerprint: 0,
+            may_have_compressed: false,
+        }
     }
 
     /// The index of a closed segment that was not read. Only the time of its newest message is known.
     pub(crate) fn unread(newest_ms: i64) -> Index {
         let time_max_ms = (newest_ms > i64::MIN).then_some(newest_ms);
         let time_min_ms = time_max_ms.map(|_| i64::MIN);
-        Index { stride: 0, places: Places::default(), time_min_ms, time_max_ms, fingerprint: 0 }
+        Index { time_min_ms, time_max_ms, may_have_compressed: true, ..Index::new(0) }
     }
 
     /// Adds a frame. Frames must be added in the order of their positions.
@@ -89,6 +97,18 @@ impl Index {
         if frame.kind != Kind::Padding {
             self.note(frame.offset, position, frame.time_ms().unwrap_or(i64::MIN));
         }
+        if frame.kind == Kind::Batch && frame.kind_v2() == KindV2::RecordBatch {
+            self.note_compressed();
+        }
+    }
+
+    pub(super) fn note_compressed(&mut self) {
+        self.may_have_compressed = true;
+    }
+
+    /// If the segment has no compressed batch, READRAW can send it unread.
+    pub(super) fn may_have_compressed(&self) -> bool {
+        self.may_have_compressed
     }
 
     /// The entries. There are none after the segment was closed.

@@ -42,6 +42,8 @@ mod share;
 #[doc(hidden)]
 pub mod sidecar;
 pub(crate) mod snapshot;
+mod space;
+pub(crate) mod unpacked;
 pub(crate) mod walk;
 pub(crate) mod weight;
 
@@ -80,6 +82,7 @@ use read::Damage;
 use retention::Retention;
 use rules::Rules;
 use sidecar::Indexes;
+use unpacked::UnpackedCache;
 use weight::Weight;
 
 /// Why work on the disk has failed.
@@ -172,7 +175,7 @@ pub(crate) enum CleanMark {
     Valid,
 }
 
-/// The space in the active segment that was filled with zeros in advance.
+/// The space in the active segment that was reserved in advance (see [`space`]).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Space {
     /// Where the space that is ready ends.
@@ -187,6 +190,7 @@ pub(crate) struct Space {
     pub(crate) awaits_probe: bool,
     /// The next offset of the log when it last lacked space during a probe.
     pub(crate) probed_at: Option<u64>,
+    pace: space::Pace,
 }
 
 /// A log that is shared with the tasks that work on it.
@@ -216,6 +220,8 @@ pub(crate) struct Log {
     commit: Commit,
     /// The indexes of closed segments, shared with all logs.
     indexes: Indexes,
+    /// Shared with all logs, from when the log gets its handle.
+    unpacked: UnpackedCache,
     watermark: FileId,
     /// The sequence of the slot that was written last.
     sequence: u64,
@@ -315,6 +321,7 @@ impl Log {
             roll: Roll::No,
             commit: Commit::default(),
             indexes,
+            unpacked: UnpackedCache::default(),
             watermark,
             sequence: 0,
             anchored: 0,
@@ -466,6 +473,7 @@ impl Log {
         });
         self.store_closed();
         self.space = Space::default();
+        self.reset_pace();
         self.recount_files();
         self.retention.due = true;
         self.retention.active_since_ns = None;

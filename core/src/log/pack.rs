@@ -21,7 +21,7 @@ use crate::format::frame::Salt;
 use crate::format::layout;
 use crate::format::scan::{Scan, Step};
 use crate::io::Io;
-use crate::log::compact::Keys;
+use crate::log::compact::{DOES_NOT_UNPACK, Keys};
 use crate::log::index::Index;
 use crate::log::{Checked, Log, Segment, SharedLog, Trouble, clean, dedup};
 use alloc::format;
@@ -269,12 +269,17 @@ async fn write(
         };
         let (mut scan, mut read_to) = (Scan::new(salt, 0, base), 0);
         while scan.position() < length {
-            match scan.step() {
-                Step::Frame { frame, .. } => {
-                    out.take(&frame, keep, end);
-                    continue;
+            let needs_bytes = match scan.step() {
+                Step::Frame { position, frame } => {
+                    out.take(io, &frame, keep, end).await.ok_or_else(|| damaged(position, base, DOES_NOT_UNPACK))?;
+                    // The compressed frames of one read can take long, and become much larger (P13).
+                    let is_full = out.bytes.len() as u64 >= io.scaled(READ_BYTES);
+                    if frame.record_batch().is_none() || !(is_full || log.borrow().packing.cancelled) {
+                        continue;
+                    }
+                    false
                 }
-                Step::NeedBytes(_) => {}
+                Step::NeedBytes(_) => true,
                 Step::Invalid(invalid) => {
                     // Only padding is left.
                     if scan.expected() == end {
@@ -282,7 +287,7 @@ async fn write(
                     }
                     return Err(damaged(scan.position(), base, invalid.as_str()));
                 }
-            }
+            };
             if log.borrow().packing.cancelled {
                 return Ok(None);
             }
@@ -290,6 +295,9 @@ async fn write(
             if written - forced >= io.scaled(FORCE_BYTES) {
                 io.force(file).await?;
                 forced = written;
+            }
+            if !needs_bytes {
+                continue;
             }
             let bytes = io.read(old, read_to, (length - read_to).min(io.scaled(READ_BYTES)) as u32).await?;
             if bytes.is_empty() {

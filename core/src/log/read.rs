@@ -6,16 +6,22 @@
 //! next request gets the error. Damage concerns only the messages in the damaged frame: a reader that asks for a
 //! message behind it gets that message.
 
+mod compressed;
+
+use super::unpacked::{BatchLocation, Permit};
 use super::walk::{self, Origin, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, Walked};
 use super::{SharedLog, sidecar};
 use crate::effect::{FileId, FileRange, IoError};
 use crate::error::{Code, RequestError};
-use crate::format::frame::{Frame, Kind, Salt};
+use crate::format::features::FrameFeatures;
+use crate::format::frame::{Frame, Kind, KindV2, Salt};
 use crate::format::message::{Message, Nulls};
+use crate::format::record_batch::RecordBatch;
 use crate::format::sidecar::Entry;
 use crate::io::Io;
-use crate::protocol::{Attributes, Messages};
+use crate::protocol::{Attributes, Item, Messages};
 use crate::recovery::search::{Place, Search};
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 use alloc::{format, vec};
 use bytes::Bytes;
@@ -42,6 +48,15 @@ pub(crate) struct Wanted {
     pub(crate) messages_max: u64,
     pub(crate) bytes_max: u64,
     pub(crate) hint: Option<Hint>,
+}
+
+/// What only readers for Kafka's clients ask for.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Options<'a> {
+    /// Chooses the compressed batches that need not be unpacked: see [`Messages::for_each_stored`].
+    pub(crate) takes_compressed: Option<&'a dyn Fn(&RecordBatch<'_>) -> bool>,
+    /// If the first frame has no more bytes than this, [`Wanted::bytes_max`] does not cut it.
+    pub(crate) whole_frame_bytes_max: u64,
 }
 
 /// What a reader gets.
@@ -81,15 +96,28 @@ pub(crate) struct Raw {
 }
 
 /// Reads messages from `wanted.next` on.
-pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered {
+pub(crate) fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> impl Future<Output = Delivered> {
+    deliver_with(io, log, wanted, Options::default())
+}
+
+pub(crate) async fn deliver_with(io: Io, log: SharedLog, wanted: Wanted, options: Options<'_>) -> Delivered {
     let mut sink = Sink {
         delivered: Delivered { next: wanted.next, hint: wanted.hint, ..Delivered::default() },
         walked: 0,
         full: false,
         log: log.clone(),
         wanted,
+        options,
+        uncut_below: 0,
+        to_unpack: None,
+        needs_permit: false,
+        permit: None,
     };
-    while !sink.is_full() {
+    'reading: while !sink.is_full() {
+        if core::mem::take(&mut sink.needs_permit) {
+            let cache = log.borrow().unpacked.clone();
+            sink.permit = Some(cache.permit(&io).await);
+        }
         // Messages in memory need no effect on the disk, so the task could go on for long.
         io.give_way().await;
         let start = log.borrow().start;
@@ -97,10 +125,20 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
             sink.gap(start);
             continue;
         }
+        if sink.take_cached(&io) {
+            continue;
+        }
         let recent = log.borrow_mut().commit.recent.find(sink.delivered.next);
-        if let Some(batch) = recent.or_else(|| log.borrow().unwritten_from(sink.delivered.next)) {
+        if let Some(batch) = recent.or_else(|| log.borrow().unwritten_from(sink.delivered.next))
+            && let Some(file) = file_of(&log, sink.delivered.next)
+        {
             let origin = Origin { base: batch.base, removed: 0, heals: 0 };
-            if let Walked::Damaged(position) = sink.take_frames(&io, origin, &batch.bytes, batch.salt, batch.position) {
+            let chunk = Chunk { origin, file, salt: batch.salt, position: batch.position, bytes: &batch.bytes };
+            let mut walked = sink.take_frames(&io, &chunk, chunk.position);
+            if sink.to_unpack.is_some() {
+                walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
+            }
+            if let Walked::Damaged(position) = walked {
                 sink.damage(batch.base, position, "a damaged record in memory");
             }
             continue;
@@ -135,8 +173,14 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
                     // Frames above the limit may not be written yet. So a short read is an error only if it ends before
                     // the limit.
                     let is_short = (bytes.len() as u64) < asked;
-                    match sink.take_frames(&io, place.origin, &bytes, place.salt, place.position) {
-                        Walked::Stopped => break,
+                    let SegmentPosition { origin, file, salt, position, .. } = place;
+                    let chunk = Chunk { origin, file, salt, position, bytes: &bytes };
+                    let mut walked = sink.take_frames(&io, &chunk, position);
+                    if sink.to_unpack.is_some() {
+                        walked = Box::pin(sink.unpack_and_continue(&io, &chunk)).await;
+                    }
+                    match walked {
+                        Walked::Stopped => continue 'reading,
                         Walked::Damaged(position) => Some((position, "a damaged record".into())),
                         Walked::NeedBytes { position, .. } if is_short => {
                             Some((position, "the file is shorter than it was".into()))
@@ -150,6 +194,7 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
                             Some((position, "a record that can't be read to its end".into()))
                         }
                         Walked::NeedBytes { position, bytes } => {
+                            sink.full |= sink.has_no_room_for(chunk.rest(position), bytes);
                             place.position = position;
                             // Double the length of each read. With the largest length at once, the last message of a
                             // small reply could cost 1 MiB.
@@ -184,6 +229,10 @@ pub(crate) async fn deliver(io: Io, log: SharedLog, wanted: Wanted) -> Delivered
         }
     }
     sink.delivered
+}
+
+fn file_of(log: &SharedLog, offset: u64) -> Option<FileId> {
+    log.borrow().segment_of(offset).map(|segment| segment.file)
 }
 
 /// After [`deliver`] has met damage: the offset of the next message that may be readable. It is at most `limit`.
@@ -240,7 +289,8 @@ async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expecte
 
 /// Finds whole frames of a closed segment, from the frame that contains `offset` on. `None`: the segment is active.
 ///
-/// Unless the client `decodes_all`, they end before the first empty or null value, and are `None` if that is in the first frame.
+/// They end before the first frame that the client can't decode, and are `None` if that is the first one. No client
+/// decodes a compressed batch, and only one that `decodes_all` an empty or null value.
 pub(crate) async fn raw(
     io: Io,
     log: SharedLog,
@@ -290,16 +340,20 @@ async fn raw_if_unchanged(
         return if place.is_there(log) { Err(damaged(place.end)) } else { Ok(None) };
     };
     let target = position.saturating_add(bytes_max);
-    let end = if target >= place.end && decodes_all {
+    let takes_any_frame = decodes_all && !may_have_compressed(io, log, offset);
+    let end = if target >= place.end && takes_any_frame {
         place.end
     } else {
         let mut from = SegmentPosition { position, ..place };
-        if decodes_all {
+        if takes_any_frame {
             let boundary = sidecar::begin(io, log, place.origin.base, |places| places.boundary_before(target)).await;
             from.position = boundary.position.max(position);
         }
         let mut end = from.position;
         walk::from(io, log, from, &mut |at, frame| {
+            if frame.kind_v2() == KindV2::RecordBatch {
+                return false;
+            }
             if !decodes_all && frame.visit_messages(|_, message| message.has_all_values()) == Some(false) {
                 return false;
             }
@@ -319,6 +373,13 @@ async fn raw_if_unchanged(
     };
     let range = FileRange { file: place.file, position, length: end - position };
     Ok(Some((end > position).then_some(Raw { first, range, salt: place.salt })))
+}
+
+/// Whether the segment with this offset may have a compressed batch.
+fn may_have_compressed(io: &Io, log: &SharedLog, offset: u64) -> bool {
+    // The index of a rewritten segment was not built from its frames alone.
+    let may_have = |it: &super::Segment| it.index.may_have_compressed() || it.removed > 0 || it.heals > 0;
+    io.features().contains(FrameFeatures::RECORD_BATCHES) && log.borrow().segment_of(offset).is_none_or(may_have)
 }
 
 /// The first offset below `limit` whose message was accepted at or after `time_ms`, or `limit` if there is none.
@@ -379,13 +440,37 @@ pub(crate) async fn find_time(io: Io, log: SharedLog, time_ms: i64, limit: u64) 
 }
 
 /// Collects frames until there are enough for one reply.
-struct Sink {
+struct Sink<'a> {
     wanted: Wanted,
+    options: Options<'a>,
     delivered: Delivered,
     /// The offset after the last frame that was read, whether it was wanted or not.
     walked: u64,
     full: bool,
     log: SharedLog,
+    /// The messages below this offset are taken whatever their size.
+    uncut_below: u64,
+    /// The compressed batch at which the last walk has stopped.
+    to_unpack: Option<BatchLocation>,
+    needs_permit: bool,
+    permit: Option<Permit>,
+}
+
+/// Bytes of a segment that begin with a frame.
+struct Chunk<'a> {
+    origin: Origin,
+    file: FileId,
+    salt: Salt,
+    /// Where they are in the file.
+    position: u64,
+    bytes: &'a Bytes,
+}
+
+impl Chunk<'_> {
+    /// Its bytes from this position of the file on.
+    fn rest(&self, position: u64) -> &[u8] {
+        &self.bytes[(position - self.position) as usize..]
+    }
 }
 
 /// Adjacent frames that are delivered together.
@@ -395,7 +480,7 @@ struct Run {
     offsets: Range<u64>,
 }
 
-impl Sink {
+impl Sink<'_> {
     fn is_full(&self) -> bool {
         self.full || self.messages_left() == 0 || self.delivered.next >= self.wanted.limit
     }
@@ -415,14 +500,13 @@ impl Sink {
         self.delivered.next = end;
     }
 
-    /// Takes those of the frames in `bytes` that are wanted. `begin` is the position of `bytes` in the file.
-    fn take_frames(&mut self, io: &Io, origin: Origin, bytes: &Bytes, salt: Salt, begin: u64) -> Walked {
+    /// Takes those of the frames in `chunk` that are wanted, from the position `begin` of the file on.
+    fn take_frames(&mut self, io: &Io, chunk: &Chunk<'_>, begin: u64) -> Walked {
         let mut run = Run::default();
-        let walked = walk::frames(io, bytes, salt, begin, |position, frame| {
-            let at = (position - begin) as usize;
-            self.take(origin, position, &frame, bytes, at, &mut run)
+        let walked = walk::frames(io, chunk.rest(begin), chunk.salt, begin, |position, frame| {
+            self.take(chunk, position, &frame, &mut run)
         });
-        self.end_run(bytes, &mut run);
+        self.end_run(chunk.bytes, &mut run);
         walked
     }
 
@@ -434,15 +518,8 @@ impl Sink {
     }
 
     /// Takes a frame if it is the next one. Returns whether to continue.
-    fn take(
-        &mut self,
-        origin: Origin,
-        position: u64,
-        frame: &Frame<'_>,
-        bytes: &Bytes,
-        at: usize,
-        run: &mut Run,
-    ) -> bool {
+    fn take(&mut self, chunk: &Chunk<'_>, position: u64, frame: &Frame<'_>, run: &mut Run) -> bool {
+        let &Chunk { origin, bytes, .. } = chunk;
         let end = frame.offset + frame.count;
         self.walked = end;
         if end <= self.delivered.next {
@@ -460,7 +537,16 @@ impl Sink {
             self.delivered.hint = Some(Hint { origin, position: behind, offset: end });
             return !self.is_full();
         }
-        let first = self.delivered.next;
+        if frame.kind == Kind::Batch {
+            if frame.kind_v2() == KindV2::RecordBatch {
+                self.end_run(bytes, run);
+                return self.take_compressed(chunk, position, frame);
+            }
+            if self.delivered.count == 0 && frame.size() as u64 <= self.options.whole_frame_bytes_max {
+                self.uncut_below = end;
+            }
+        }
+        let (first, at) = (self.delivered.next, (position - chunk.position) as usize);
         let Some(took_all) = frame.visit_messages(|offset, message| self.take_message(offset, &message)) else {
             self.damage(origin.base, position, "a record that is no message");
             return false;
@@ -486,7 +572,7 @@ impl Sink {
         }
         // Take at least one message, even if it is too large.
         let bytes = message.bytes() as u64 + ITEM_BYTES;
-        if self.delivered.count > 0 && bytes > self.bytes_left() {
+        if self.delivered.count > 0 && bytes > self.bytes_left() && offset >= self.uncut_below {
             self.full = true;
         }
         if self.is_full() {
@@ -561,27 +647,36 @@ pub(crate) struct Stored {
     pub(crate) value: Bytes,
 }
 
+impl Stored {
+    fn of(message: &Message<'_>) -> Stored {
+        Stored {
+            timestamp_ms: message.timestamp_ms,
+            attributes: Attributes::of(message),
+            nulls: message.nulls(),
+            value: Bytes::copy_from_slice(message.value),
+        }
+    }
+}
+
 /// Reads one message below the durable watermark. `None`: it is gone.
 pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Option<Stored>, RequestError> {
     loop {
         let is_gone = || offset < log.borrow().start;
+        if file_of(&log, offset).is_some_and(|file| log.borrow().unpacked.contains(file, offset)) {
+            return Box::pin(compressed_message(io, log, offset)).await;
+        }
         let Some(Located { mut place, offset: mut walked, .. }) = locate(&io, &log, offset, None).await else {
             return if is_gone() { Ok(None) } else { Err(corrupt(&log, offset, 0, 0, "no segment holds it")) };
         };
-        let mut found = None;
+        let (mut found, mut is_compressed) = (None, false);
         let mut visit = |walked: &mut u64, frame: Frame<'_>| {
             if frame.offset + frame.count <= offset {
                 *walked = frame.offset + frame.count;
                 return true;
             }
-            let own = |message: Message<'_>| Stored {
-                timestamp_ms: message.timestamp_ms,
-                attributes: Attributes::of(&message),
-                nulls: message.nulls(),
-                value: Bytes::copy_from_slice(message.value),
-            };
+            is_compressed = frame.kind_v2() == KindV2::RecordBatch;
             let mut messages = frame.messages().into_iter().flatten();
-            let stored = messages.find(|(at, _)| *at == offset).map(|(_, message)| own(message));
+            let stored = messages.find(|(at, _)| *at == offset).map(|(_, message)| Stored::of(&message));
             // A run stands for messages that are gone.
             let is_run = matches!(frame.kind, Kind::LostRun | Kind::RemovedRun);
             found = if is_run { Some(None) } else { stored.map(Some) };
@@ -599,6 +694,7 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
         match found {
             Some(found) => return Ok(found),
             None if is_gone() => return Ok(None),
+            None if is_compressed => return Box::pin(compressed_message(io, log, offset)).await,
             None if place.is_there(&log) => {
                 return Err(corrupt(&log, offset, place.origin.base, place.position, "a record is missing"));
             }
@@ -606,4 +702,17 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
             None => {}
         }
     }
+}
+
+/// [`message`] for one in a compressed batch.
+async fn compressed_message(io: Io, log: SharedLog, offset: u64) -> Result<Option<Stored>, RequestError> {
+    let wanted = Wanted { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
+    let delivered = deliver(io, log, wanted).await;
+    let mut found = None;
+    delivered.messages.for_each(|item| {
+        if let Item::Message { message, .. } = item {
+            found = Some(Stored::of(&message));
+        }
+    });
+    delivered.damage.map_or(Ok(found), Err)
 }

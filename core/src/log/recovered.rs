@@ -44,6 +44,7 @@ impl Log {
         // was over its capacity, so nobody could publish, and a new PURGE had nothing to do.
         log.want_start(start);
         log.retention.active_since_ns = (end > log.active().base).then_some(log.io.now().monotonic_ns);
+        log.reset_pace();
         log
     }
 }

@@ -1,12 +1,14 @@
 //! Searches a log by the time that producers have given their messages. Such times have no order, and the index has only the broker's.
 //!
 //! So the first search after a start reads the log up to the message. It notes the highest time of each stretch, and later ones skip those.
+//! The head of a compressed batch has its highest time, so a search unpacks only near its result.
 
 use super::SharedLog;
 use super::read::{self, Wanted};
 use crate::error::{Code, RequestError};
+use crate::format::record_batch::RecordBatch;
 use crate::io::Io;
-use crate::protocol::Item;
+use crate::protocol::{Item, StoredItem};
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use core::cell::RefCell;
@@ -30,24 +32,44 @@ pub(crate) struct Search<'a> {
     pub(crate) is_wanted: &'a dyn Fn() -> bool,
 }
 
+/// The best message so far.
+#[derive(Clone, Copy)]
+struct Found {
+    offset: u64,
+    time_ms: i64,
+    /// The message is in a compressed batch, at or after `offset`.
+    is_compressed: bool,
+}
+
 impl Search<'_> {
     /// The offset and the time of the first message from this time on. `None`: of the first one with the highest time.
     pub(crate) async fn find(&self, time_ms: Option<i64>) -> Result<Option<(u64, i64)>, RequestError> {
-        if let Some(time_ms) = time_ms {
-            return self.from(time_ms, true).await;
-        }
+        let found = match time_ms {
+            Some(time_ms) => self.from(0, time_ms, true).await?,
+            None => self.latest().await?,
+        };
+        Ok(found.map(|found| (found.offset, found.time_ms)))
+    }
+
+    async fn latest(&self) -> Result<Option<Found>, RequestError> {
         // The message with the highest time that was noted may be gone.
         let noted = self.times.borrow().iter().map(|(_, max)| *max).max().unwrap_or(i64::MIN);
-        match self.from(noted, false).await? {
-            None if noted > i64::MIN => self.from(i64::MIN, false).await,
+        let found = match self.from(0, noted, false).await? {
+            None if noted > i64::MIN => self.from(0, i64::MIN, false).await?,
+            found => found,
+        };
+        match found {
+            // If the message was removed meanwhile, the offset of its batch is the nearest answer.
+            Some(batch) if batch.is_compressed => Ok(self.from(batch.offset, batch.time_ms, true).await?.or(found)),
             found => Ok(found),
         }
     }
 
-    /// Looks at the messages from this time on, and returns the first, or else the latest.
-    async fn from(&self, mut time_ms: i64, takes_first: bool) -> Result<Option<(u64, i64)>, RequestError> {
-        let (mut next, mut found, mut hint) = (self.log.borrow().start, None, None);
-        while self.times.borrow_mut().pop_front_if(|(offsets, _)| offsets.end <= next).is_some() {}
+    /// Looks at the messages from this offset and this time on, and returns the first, or else the latest.
+    async fn from(&self, offset: u64, mut time_ms: i64, takes_first: bool) -> Result<Option<Found>, RequestError> {
+        let start = self.log.borrow().start;
+        let (mut next, mut found, mut hint) = (offset.max(start), None::<Found>, None);
+        while self.times.borrow_mut().pop_front_if(|(offsets, _)| offsets.end <= start).is_some() {}
         let (mut begin, mut reads, mut highest) = (next, 0, i64::MIN);
         while next < self.limit && !(takes_first && found.is_some()) {
             if let Some(end) = self.end_of_earlier(next, time_ms) {
@@ -59,14 +81,22 @@ impl Search<'_> {
             }
             let bytes_max = self.io.scaled(READ_BYTES);
             let wanted = Wanted { next, limit: self.limit, messages_max: u64::MAX, bytes_max, hint };
-            let delivered = read::deliver(self.io.clone(), self.log.clone(), wanted).await;
-            delivered.messages.for_each(|item| {
-                let Item::Message { offset, message, .. } = item else { return };
-                highest = highest.max(message.time_ms());
-                if message.time_ms() >= time_ms
-                    && found.is_none_or(|(_, best)| !takes_first && message.time_ms() > best)
-                {
-                    (found, time_ms) = (Some((offset, message.time_ms())), message.time_ms());
+            let is_head_enough = move |batch: &RecordBatch<'_>| !takes_first || *batch.times_ms().end() < time_ms;
+            let options = read::Options { takes_compressed: Some(&is_head_enough), ..Default::default() };
+            let delivered = read::deliver_with(self.io.clone(), self.log.clone(), wanted, options).await;
+            delivered.messages.for_each_stored(|item| {
+                let seen = match item {
+                    StoredItem::Plain(Item::Message { offset, message, .. }) => {
+                        Found { offset, time_ms: message.time_ms(), is_compressed: false }
+                    }
+                    StoredItem::Compressed { batch, offsets } => {
+                        Found { offset: offsets.start, time_ms: *batch.times_ms().end(), is_compressed: true }
+                    }
+                    StoredItem::Plain(_) => return,
+                };
+                highest = highest.max(seen.time_ms);
+                if seen.time_ms >= time_ms && found.is_none_or(|best| !takes_first && seen.time_ms > best.time_ms) {
+                    (found, time_ms) = (Some(seen), seen.time_ms);
                 }
             });
             delivered.damage.filter(|_| !takes_first || found.is_none()).map_or(Ok(()), Err)?;

@@ -142,7 +142,7 @@ impl Compaction {
         self.last = log.key().partition;
         self.pass = Some(Pass { found: None, rewriting: None });
         log.borrow_mut().begin_pass();
-        let mut keys = Keys::new(&log.borrow(), expired_ms, cx.memory.part(Use::State));
+        let mut keys = Keys::new(&log.borrow(), expired_ms, cx.memory.part(Use::State), cx.memory.part(Use::Caches));
         let max = cx.io.scaled(KEYS_MAX).min(cx.memory.left(Use::State) / 4 / KEY_BYTES).max(1);
         let shared = log.shared();
         self.tasks.spawn(cx, log.in_use(), |io| async move {

@@ -85,7 +85,8 @@ impl DiskFull {
 
     /// How large the ballast and the reserve must be now.
     pub(super) fn sizes(&self, cx: &Context) -> Sizes {
-        let sizes = Sizes::new(&cx.io, &cx.config, cx.disk.logs.bytes() as usize, cx.disk.producers.bytes());
+        let producers = ballast::for_producers(cx.disk.producers.bytes(), cx.disk.producers_files.bytes());
+        let sizes = Sizes::new(&cx.io, &cx.config, cx.disk.logs.bytes() as usize, producers);
         Sizes { reserve: sizes.reserve.max(self.reserve), ..sizes }
     }
 

@@ -4,6 +4,7 @@
 
 mod compaction;
 mod disk_full;
+mod features;
 mod healing;
 mod packing;
 pub(crate) mod replication;
@@ -14,12 +15,14 @@ use crate::context::Context;
 use crate::copies::SharedCopies;
 use crate::effect::{ConnectionId, IoError, IoErrorKind};
 use crate::error::RequestError;
+use crate::format::features::FrameFeatures;
 use crate::io::{PartitionId, TaskId};
 use crate::operation::{HandlerResult, Operation};
 use crate::partition::Partitions;
 use crate::protocol::ScrubStatus;
 use crate::units::Instant;
 use disk_full::DiskFull;
+use features::FeatureUpgrade;
 use healing::Healing;
 use packing::Packing;
 use scrub::Scrub;
@@ -35,6 +38,7 @@ pub(crate) struct Maintenance {
     packing: Packing,
     scrub: Scrub,
     healing: Healing,
+    features: FeatureUpgrade,
 }
 
 impl Maintenance {
@@ -45,6 +49,7 @@ impl Maintenance {
             packing: Packing::new(),
             scrub: Scrub::new(),
             healing: Healing::new(),
+            features: FeatureUpgrade::new(),
         }
     }
 
@@ -56,6 +61,7 @@ impl Maintenance {
         copies: Option<SharedCopies>,
         (ballast, reserve_bytes): (bool, u64),
     ) {
+        self.features.started(cx, copies.clone());
         self.healing.started(copies);
         self.scrub.started(cx, partitions, &mut self.healing);
         self.disk.started(cx, partitions, ballast, reserve_bytes);
@@ -72,6 +78,7 @@ impl Maintenance {
         self.disk.resume(cx, partitions, task);
         self.scrub.resume(cx, &mut self.healing, task, activity);
         self.healing.resume(cx, task);
+        self.features.resume(cx, task);
         let needed_files = self.snapshot.needs_files();
         self.snapshot.resume(cx, partitions, task);
         let has_packed = self.packing.resume(cx, partitions, task);
@@ -100,6 +107,11 @@ impl Maintenance {
         self.packing.stop();
         self.snapshot.give_up();
         self.healing.stop_scrubbing_copies();
+    }
+
+    /// Answers when frames with these features may be stored.
+    pub(crate) fn enable_features(&mut self, cx: &mut Context, features: FrameFeatures) -> HandlerResult {
+        self.features.enable(cx, features)
     }
 
     // ---- a full disk ----

@@ -324,7 +324,7 @@ impl Replication {
 
     // ---- changes of the copies ----
 
-    fn failed(&mut self, cx: &mut Context, partitions: &Partitions, id: CopyId, error: &IoError) {
+    pub(crate) fn failed(&mut self, cx: &mut Context, partitions: &Partitions, id: CopyId, error: &IoError) {
         if error.kind != IoErrorKind::Superseded {
             return self.lose(cx, id, &error.to_string());
         }

@@ -22,7 +22,7 @@ use crate::context::tasks::Tasks;
 use crate::effect::{ConnectionId, Effect, FieldValue, IoError};
 use crate::error::{Code, RequestError};
 use crate::format::layout;
-use crate::format::topic_file::render_format;
+use crate::format::topic_file::{add_features, render_format};
 use crate::io::{Home, Io, TaskId};
 use crate::log::files;
 use crate::log::snapshot::{self, Picture, Unmade};
@@ -98,7 +98,8 @@ impl Snapshot {
             let linking = async {
                 link_all(&io, &pictures, &given_up).await?;
                 // Its logs have everything in their own files, so it needs no commit log.
-                snapshot::put(&io, layout::FORMAT, render_format(history.is_some(), false).into()).await?;
+                let format = add_features(render_format(history.is_some(), false), io.features());
+                snapshot::put(&io, layout::FORMAT, format.into()).await?;
                 if let Some(history) = history {
                     snapshot::put(&io, layout::HISTORY, history.render().into()).await?;
                 }

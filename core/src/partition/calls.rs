@@ -2,14 +2,19 @@
 
 use super::{NotPublished, Partition, publish};
 use crate::context::Context;
+use crate::context::notice::Notice;
 use crate::error::{Code, RequestError};
+use crate::format::compression::Compression;
+use crate::format::frame::KindV2;
 use crate::format::message::Batch;
+use crate::format::record_batch::{RecordBatch, flag};
 use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::read::{self, Wanted};
 use crate::log::sent;
-use crate::operation::{HandlerResult, Operation, Outcome};
+use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::protocol::{
-    AppendOptions, CommandResult, Content, Level, Messages, OffsetQuery, ProduceRules, Publish, Slice,
+    AppendOptions, CommandResult, Content, Level, Messages, OffsetQuery, ProduceRules, Publish, Slice, SliceLimits,
+    Watch,
 };
 use crate::units::Offset;
 
@@ -19,8 +24,13 @@ pub(crate) fn leader_epoch(cx: &Context) -> u32 {
 }
 
 impl Partition {
-    pub(crate) fn produce_rules(&self) -> ProduceRules {
-        ProduceRules { message_bytes_max: self.message_bytes_max(), records: self.topic.kafka_configs().record_rules() }
+    pub(crate) fn produce_rules(&self, cx: &Context) -> ProduceRules {
+        ProduceRules {
+            message_bytes_max: self.message_bytes_max(),
+            records: self.topic.kafka_configs().record_rules(),
+            features: cx.enabled_features,
+            decoders: cx.io.decoders(),
+        }
     }
 
     /// See [`Command::Append`](crate::protocol::Command::Append).
@@ -45,6 +55,9 @@ impl Partition {
             time_ms.set(self.log().borrow().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms));
         }
         let outcome = publish::publish(cx, self.log(), op, batch, Sender::Patient(op.id.connection));
+        if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == KindV2::RECORD_BATCH) {
+            self.log().note_compressed();
+        }
         if let Some((producer, _)) = batch.id {
             self.log().borrow_mut().note_kafka_producer(producer);
         }
@@ -79,10 +92,19 @@ impl Partition {
     }
 
     /// See [`Command::Slice`](crate::protocol::Command::Slice).
-    pub(crate) fn slice(&mut self, cx: &mut Context, op: &Operation, offset: Offset, bytes_max: u64) -> HandlerResult {
+    pub(crate) fn slice(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        offset: Offset,
+        SliceLimits { bytes_max, decodes_zstd }: SliceLimits,
+        watch: &Watch,
+    ) -> HandlerResult {
         let (visible, reply_bytes_max) = (self.topic.visible(cx)?, cx.reply_bytes_max());
         self.topic.check_range(offset)?;
+        self.watches.add(watch);
         let (log, leader_epoch) = (self.log().clone(), leader_epoch(cx));
+        let rules = self.topic.kafka_configs().record_rules();
         let mut slice = Slice {
             start: log.start().0,
             visible: visible.0,
@@ -91,17 +113,26 @@ impl Partition {
             next: offset.0,
             reply_bytes_max,
             delivered: self.commits.delivered.clone(),
-            uses_append_time: self.topic.kafka_configs().record_rules().uses_append_time,
+            uses_append_time: rules.uses_append_time,
         };
         if offset >= visible || bytes_max == 0 {
             return Ok(Outcome::from_result(CommandResult::Slice(slice)));
         }
-        let bytes_max = bytes_max.min(reply_bytes_max);
+        let (bytes_max, whole_frame_bytes_max) =
+            if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
         let wanted =
             Wanted { next: offset.0, limit: visible.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
         let (hint, last_gap) = (self.reads.hint.clone(), self.commits.last_gap.clone());
         self.reads.answer_with(cx, &self.topic, op, |io| async move {
-            let mut delivered = read::deliver(io, log.shared(), wanted).await;
+            let takes = |batch: &RecordBatch<'_>| {
+                let decodes = decodes_zstd || batch.head.compression != Compression::Zstd;
+                decodes && !batch.head.has(flag::HAS_QUEUE_HEADER)
+            };
+            let mut options = read::Options { takes_compressed: None, whole_frame_bytes_max };
+            if !rules.is_uncompressed {
+                options.takes_compressed = Some(&takes);
+            }
+            let mut delivered = read::deliver_with(io, log.shared(), wanted, options).await;
             hint.set(delivered.hint);
             // The client would take a gap at the start for one that compaction has left.
             if offset < log.start() {
@@ -117,7 +148,13 @@ impl Partition {
             slice.next = delivered.next;
             delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(CommandResult::Slice(slice)), Err)
         });
-        Ok(Outcome::Blocking { reply_bytes: bytes_max })
+        Ok(Outcome::Blocking { reply_bytes: bytes_max.max(whole_frame_bytes_max) })
+    }
+
+    /// Call this whenever [`Partition::slice`] may give another result. Until then, connections repeat the last one.
+    #[inline]
+    pub(super) fn wake_fetches(&mut self, cx: &mut Context) {
+        self.watches.fire(|connection| cx.notify(Notice::Wake(Cause::Watched(connection))));
     }
 
     /// Up to where the log has what it had in a leader epoch. `None`: all of it.

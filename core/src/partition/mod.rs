@@ -29,6 +29,7 @@ mod parts;
 mod publish;
 mod queue;
 mod queues;
+mod queues_dir;
 mod reading;
 mod removal;
 mod requests;
@@ -67,7 +68,9 @@ use crate::log::admit::Sender;
 use crate::log::rules::Rules;
 use crate::log::{Driver, LogHandle, Progress, SharedLog, defaults};
 use crate::operation::{Caller, Cause, Operation, Outcome, Waiters};
-use crate::protocol::{Awaited, Contents, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus};
+use crate::protocol::{
+    Awaited, Contents, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus, WatchList,
+};
 use crate::settings::Setting;
 use crate::units::{Instant, Offset};
 use alloc::string::String;
@@ -102,6 +105,7 @@ pub(crate) struct Partition {
     awaits_commits: bool,
     queues: Queues,
     reads: Reads,
+    watches: WatchList,
     alterations: Alterations,
     /// What its groups take of the memory, and of the disk.
     memory: Part,
@@ -126,6 +130,7 @@ impl Partition {
             awaits_commits: false,
             queues: Queues::new(&topic),
             reads: Reads::new(&topic),
+            watches: WatchList::default(),
             alterations: Alterations::new(cx, &topic),
             memory: cx.memory.part(Use::State),
             disk,
@@ -214,6 +219,16 @@ impl Partition {
         publish: &Publish,
     ) -> Result<Outcome, NotPublished> {
         publish::publish(cx, &self.topic.log, op, publish, Sender::Client(op.id.connection))
+    }
+
+    /// See [`Command::Republish`](crate::protocol::Command::Republish).
+    pub(crate) fn republish(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        publish: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        publish::publish(cx, &self.topic.log, op, publish, Sender::Retry(op.id.connection))
     }
 
     /// Publishes a dead letter, for which no client waits. `None`: it has to be tried again.
@@ -316,7 +331,12 @@ impl Partition {
         if let Some(queue) = self.queues.get_mut(key) {
             return queue.resume(cx, &mut self.topic, task);
         }
-        if let Some(progress) = self.driver.resume(cx, task) {
+        let start = self.log().start();
+        let progress = self.driver.resume(cx, task);
+        if self.log().start() != start {
+            self.wake_fetches(cx);
+        }
+        if let Some(progress) = progress {
             return self.progress(cx, key, progress);
         }
         if let Some(alteration) = self.alterations.resume(cx, &mut self.topic, task) {
@@ -354,6 +374,7 @@ impl Partition {
 
     fn wake_consumers(&mut self, cx: &mut Context) {
         self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        self.wake_fetches(cx);
         self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
     }
 
@@ -417,6 +438,8 @@ impl Partition {
         if self.log().visible_level() < visible {
             self.wake_consumers(cx);
         }
+        // The rights of their users may have changed too (P14).
+        self.wake_fetches(cx);
     }
 
     // ---- lists ----
@@ -474,6 +497,7 @@ impl Partition {
         self.log().retire(cx);
         self.topic.wake(cx, &Cause::Room(self.topic.log.key()));
         self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        self.wake_fetches(cx);
         let gone = no_topic(&self.topic.name);
         self.queues.retire_all(cx, &mut self.topic, &gone);
     }

@@ -1,6 +1,7 @@
 //! The work queues of a partition: their names, and how they are created and deleted. One queue is in `queue/`.
 
 use super::queue::Queue;
+use super::queues_dir::QueuesDir;
 use super::removal::{Closed, Removed};
 use super::topic::{Topic, no_topic};
 use crate::context::Context;
@@ -39,6 +40,7 @@ pub(super) struct Queues {
     creating: BTreeMap<String, String>,
     /// The names of those that are being deleted, each with its key and the operations that have asked for it.
     deleting: BTreeMap<String, (LogKey, Vec<Ticket>)>,
+    dir: Rc<QueuesDir>,
     tasks: Tasks<Ended>,
 }
 
@@ -74,6 +76,7 @@ impl Queues {
             names: BTreeMap::new(),
             creating: BTreeMap::new(),
             deleting: BTreeMap::new(),
+            dir: Rc::new(QueuesDir::new(topic.toml.index() == 0)),
             tasks: Tasks::new(Home::Log(topic.log.key())),
         }
     }
@@ -147,6 +150,7 @@ impl Queues {
         log: SharedLog,
         stored: (TopicTomlV2, QueueState),
     ) {
+        self.dir.set_durable();
         let (key, name) = (cx.new_log_key(Some(topic.id())), String::from(names::folder(&full_name)));
         let maker = self.creating.remove(&name).unwrap_or_default();
         assert!(self.names.insert(name.clone(), key).is_none(), "a name has one queue");
@@ -180,10 +184,18 @@ impl Queues {
         let toml = Box::new(toml.named(full_name));
         let parts = Parts::of_journal(cx.io.clone(), &cx.config, &cx.indexes, &topic.name, name, id);
         let (name, opener) = (String::from(full_name), is_open.then_some(op.id));
+        let (dir, log) = (self.dir.clone(), topic.log.shared());
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            let result = create::create(io, parts, toml.render()).await.map(Box::new);
+            let result = match dir.ensure(&io, &log).await {
+                Ok(()) => create::create(io, parts, toml.render()).await.map(Box::new),
+                Err(trouble) => Err(trouble),
+            };
             Ended::Creation { name, toml, opener, result }
         });
+        if !self.dir.is_durable() {
+            // The log loses its clean mark, so it needs its idle timer again.
+            cx.pump_soon(topic.log.key());
+        }
     }
 
     /// Searches the offset for an OPEN at a time. The OPEN continues with that offset.

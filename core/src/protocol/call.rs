@@ -2,9 +2,13 @@
 //! data. Most are for Kafka's clients. `broker/calls.rs` runs them.
 
 use super::script::Client;
+use super::watch::{Watch, Watcher};
 use super::{Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
 use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
+use crate::format::compression::Decoders;
+use crate::format::features::FrameFeatures;
+use crate::format::record_batch::wire;
 use crate::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
 use crate::scram::{Challenge, Proof};
 use crate::settings::{DefinitionV2, Origin};
@@ -47,16 +51,18 @@ impl Call {
             Command::Ensure(topic) => ("CREATE", Some(topic)),
             Command::Contents { topic, .. } => ("STATUS", Some(topic)),
             Command::Topic(topic, TopicCommand::Describe) => ("SETTINGS", Some(topic)),
-            Command::Topic(topic, TopicCommand::Create { .. }) => ("CREATE", Some(topic)),
+            Command::Topic(topic, TopicCommand::Create { .. } | TopicCommand::BeginCreation { .. }) => {
+                ("CREATE", Some(topic))
+            }
             Command::Topic(topic, _) => ("ALTER", Some(topic)),
             Command::Sasl { .. } => ("AUTH", None),
-            Command::Producer => ("PUB", None),
+            Command::Producer | Command::EnableFeatures(_) => ("PUB", None),
             Command::ProduceRules(topic) => ("PUB", Some(topic)),
             Command::May(_, topic) => ("ALTER", Some(topic)),
             Command::Append(place, ..) => ("PUB", Some(&place.topic)),
             Command::Republish(publish) => ("PUB", Some(name_of(&publish.topic))),
             Command::Slice { place, .. } => ("READ", Some(&place.topic)),
-            Command::Await { places, .. } => ("READ", places.first().map(|(place, _)| &*place.topic)),
+            Command::Await { .. } => ("READ", None),
             Command::Locate { place, .. } => ("FIND", Some(&place.topic)),
             Command::Purge(place, _) => ("PURGE", Some(&place.topic)),
             Command::Group(_, GroupCommand::Report(_)) => ("KAFKAGROUPS", None),
@@ -102,6 +108,8 @@ pub(crate) enum Command {
     },
     /// A new number for a producer.
     Producer,
+    /// Waits until frames with these features may be stored. Only for a client whose right to publish was checked.
+    EnableFeatures(FrameFeatures),
     /// Does nothing but check a right for a topic.
     May(Right, Arc<str>),
     /// The client's own rights for this escaped name. For the empty name: those that it has for all topics.
@@ -119,11 +127,13 @@ pub(crate) enum Command {
         place: TopicPartition,
         expected: ExpectedLeader,
         offset: u64,
-        bytes_max: u64,
+        limits: SliceLimits,
+        /// Fires when the result may have become another one.
+        watch: Watch,
     },
-    /// Waits until one of these offsets is visible.
+    /// Waits until a watch has fired.
     Await {
-        places: Vec<(TopicPartition, u64)>,
+        watcher: Watcher,
         wait_ms: u64,
     },
     Locate {
@@ -146,6 +156,11 @@ pub(crate) enum TopicCommand {
         count: Option<u32>,
         change: ConfigChange,
         dry_run: Option<DryRun>,
+    },
+    /// Begins what a `Create` will do, if that is possible now, and does not wait. So several topics share forces.
+    BeginCreation {
+        count: Option<u32>,
+        change: ConfigChange,
     },
     /// Fails if it can't have so many partitions.
     CheckGrowth {
@@ -170,6 +185,9 @@ pub(crate) struct ProduceRules {
     /// 0: the topic has no limit of its own.
     pub(crate) message_bytes_max: u32,
     pub(crate) records: RecordRules,
+    /// Frames with these features may be stored without [`Command::EnableFeatures`].
+    pub(crate) features: FrameFeatures,
+    pub(crate) decoders: Decoders,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -327,8 +345,8 @@ pub(crate) enum CommandResult {
     /// The client has signed in.
     ScramSignature(Vec<u8>),
     Slice(Slice),
-    /// To `Await`: the indexes of the places that have a message or an error.
-    Ready(Vec<usize>),
+    /// To `Await`: a watch has fired.
+    Changed,
     /// `time_ms`: that of the message, if one was sought.
     Located {
         offset: Option<u64>,
@@ -484,6 +502,22 @@ pub(crate) struct Slice {
     pub(crate) delivered: DeliveryCounter,
     /// The topic has `message.timestamp.type=LogAppendTime`.
     pub(crate) uses_append_time: bool,
+}
+
+impl Slice {
+    /// Whether a limit is too small even for a batch without records. A consumer with such a limit relies on the first
+    /// batch being exempt (KIP-74), and gets all of that.
+    pub(crate) fn is_for_one_batch(bytes_max: u64) -> bool {
+        bytes_max < wire::HEAD_BYTES as u64
+    }
+}
+
+/// What a consumer can take in a [`Slice`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct SliceLimits {
+    pub(crate) bytes_max: u64,
+    /// Otherwise it gets those batches unpacked.
+    pub(crate) decodes_zstd: bool,
 }
 
 /// How many messages of a partition Kafka's consumers have got. The codec counts them, because only it knows how many

@@ -3,6 +3,7 @@
 
 use crate::format::frame;
 use crate::format::message::Message;
+use crate::format::record_batch::RecordBatch;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
@@ -25,6 +26,14 @@ enum Part {
     Gap(Range<u64>),
     /// Whole frames, one after the other. Only their messages with these offsets are delivered.
     Frames { frames: Bytes, offsets: Range<u64> },
+    /// The frame of a compressed batch. Its reader wants the records with these offsets, which are its last ones.
+    Compressed { frame: Bytes, offsets: Range<u64> },
+}
+
+/// One entry for a reader that has asked for compressed batches.
+pub(crate) enum StoredItem<'a> {
+    Plain(Item<'a>),
+    Compressed { batch: &'a RecordBatch<'a>, offsets: Range<u64> },
 }
 
 /// One entry of a reply.
@@ -59,7 +68,7 @@ impl Messages {
 
     /// How many entries there are: messages, gaps and topics.
     pub(crate) fn items(&self) -> u64 {
-        self.count + self.parts.iter().filter(|part| !matches!(part, Part::Frames { .. })).count() as u64
+        self.count + self.parts.iter().filter(|part| matches!(part, Part::Topic(..) | Part::Gap(_))).count() as u64
     }
 
     /// Whether there are neither messages nor gaps.
@@ -69,14 +78,18 @@ impl Messages {
 
     /// The size of the frames that have them.
     pub(crate) fn stored_bytes(&self) -> usize {
-        self.parts.iter().map(|part| if let Part::Frames { frames, .. } = part { frames.len() } else { 0 }).sum()
+        let bytes = |part: &Part| match part {
+            Part::Frames { frames: bytes, .. } | Part::Compressed { frame: bytes, .. } => bytes.len(),
+            Part::Topic(..) | Part::Gap(_) => 0,
+        };
+        self.parts.iter().map(bytes).sum()
     }
 
     /// The gaps, in order.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = &Range<u64>> {
         self.parts.iter().filter_map(|part| match part {
             Part::Gap(offsets) => Some(offsets),
-            Part::Frames { .. } | Part::Topic(..) => None,
+            Part::Frames { .. } | Part::Compressed { .. } | Part::Topic(..) => None,
         })
     }
 
@@ -115,6 +128,12 @@ impl Messages {
         self.parts.push(Part::Frames { frames, offsets });
     }
 
+    /// Appends a compressed batch. From now on only [`Messages::for_each_stored`] can read the entries.
+    pub(crate) fn push_compressed(&mut self, frame: Bytes, offsets: Range<u64>) {
+        self.count += offsets.end - offsets.start;
+        self.parts.push(Part::Compressed { frame, offsets });
+    }
+
     /// Sets how often the messages that are appended next were handed out.
     pub(crate) fn push_deliveries(&mut self, deliveries: impl IntoIterator<Item = u32>) {
         self.deliveries.extend(deliveries);
@@ -127,12 +146,15 @@ impl Messages {
         self.count += other.count;
     }
 
-    /// Keeps only some messages. `with_gaps`: gaps stand for the others.
+    /// Keeps only some messages, and all compressed batches. `with_gaps`: gaps stand for the others.
     pub(crate) fn retain(&mut self, keeps: impl Fn(u64) -> bool, with_gaps: bool) {
         let Messages { parts, deliveries, .. } = core::mem::take(self);
         let mut deliveries = deliveries.into_iter();
         for part in parts {
             let Part::Frames { frames, offsets } = part else {
+                if let Part::Compressed { offsets, .. } = &part {
+                    self.count += offsets.end - offsets.start;
+                }
                 self.parts.push(part);
                 continue;
             };
@@ -165,8 +187,10 @@ impl Messages {
     /// Replaces the messages that are for one work queue alone by gaps.
     pub(crate) fn hide_those_for_one_queue(&mut self) {
         let mut hidden = Vec::new();
-        self.for_each(|item| match item {
-            Item::Message { offset, message, .. } if message.only_queue().is_some() => hidden.push(offset),
+        self.for_each_stored(|item| match item {
+            StoredItem::Plain(Item::Message { offset, message, .. }) if message.only_queue().is_some() => {
+                hidden.push(offset)
+            }
             _ => {}
         });
         if !hidden.is_empty() {
@@ -189,18 +213,37 @@ impl Messages {
     /// Calls `visit` for each entry, in order.
     #[inline]
     pub fn for_each(&self, mut visit: impl FnMut(Item<'_>)) {
+        self.for_each_stored(
+            #[inline(always)]
+            |item| match item {
+                StoredItem::Plain(item) => visit(item),
+                StoredItem::Compressed { .. } => {
+                    unreachable!("only a reader that asks for them gets compressed batches")
+                }
+            },
+        );
+    }
+
+    /// The same for a reader that has asked for compressed batches.
+    #[inline]
+    pub(crate) fn for_each_stored(&self, mut visit: impl FnMut(StoredItem<'_>)) {
         let mut deliveries = self.deliveries.iter().copied();
         for part in &self.parts {
             match part {
-                Part::Topic(name, _) => visit(Item::Topic(name)),
-                Part::Gap(offsets) => visit(Item::Gap { first: offsets.start, next: offsets.end }),
+                Part::Topic(name, _) => visit(StoredItem::Plain(Item::Topic(name))),
+                Part::Gap(offsets) => visit(StoredItem::Plain(Item::Gap { first: offsets.start, next: offsets.end })),
+                Part::Compressed { frame, offsets } => {
+                    let batch = frame::decoded_before(frame).and_then(|frame| frame.record_batch());
+                    visit(StoredItem::Compressed { batch: &batch.expect("it was decoded"), offsets: offsets.clone() });
+                }
                 Part::Frames { frames, offsets } => {
                     let mut rest = &frames[..];
                     while let Some(frame) = frame::decoded_before(rest) {
                         rest = &rest[frame.size()..];
                         frame.visit_messages(|offset, message| {
                             if offsets.contains(&offset) {
-                                visit(Item::Message { offset, message, deliveries: deliveries.next() });
+                                let deliveries = deliveries.next();
+                                visit(StoredItem::Plain(Item::Message { offset, message, deliveries }));
                             }
                             true
                         });

@@ -23,6 +23,7 @@ pub mod redis;
 mod reply;
 mod request;
 pub(crate) mod script;
+mod watch;
 
 pub use crate::format::percent;
 pub(crate) use call::{AppendOptions, AppendTime, DryRun, ProduceRules, TopicCommand};
@@ -30,7 +31,7 @@ pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset, SaslStep
 pub use call::{Call, Called};
 pub(crate) use call::{
     Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,
-    GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice,
+    GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice, SliceLimits,
     TopicPartition, TopicView,
 };
 pub use compound::{Compound, Join};
@@ -39,6 +40,7 @@ pub use features::Features;
 pub use input::{Body, BodyReader, Input};
 pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};
+pub(crate) use messages::StoredItem;
 pub use messages::{Item, Messages};
 pub(crate) use partitioned::{FanOut, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest};
 pub use publish::{Attributes, Content, Publish, TopicRef};
@@ -46,6 +48,7 @@ pub use reply::*;
 pub use request::*;
 pub use script::Script;
 pub(crate) use script::{Order, Step};
+pub(crate) use watch::{Watch, WatchList, Watcher};
 
 use crate::effect::ConnectionId;
 use crate::error::{RequestError, RequestErrorV2};
@@ -184,7 +187,7 @@ struct Protocol {
 /// All protocols. They share one port. The first byte from the client decides: the first row that accepts it is used.
 static PROTOCOLS: [Protocol; 3] = [
     // A request begins with its length, and the first one is short.
-    Protocol { begins_with: |byte| byte == 0, codec: |_, _| Box::new(KafkaCodec::default()) },
+    Protocol { begins_with: |byte| byte == 0, codec: |_, connection| Box::new(KafkaCodec::new(connection)) },
     Protocol {
         // No verb of the line protocol begins with X, and every command for streams does.
         begins_with: |byte| matches!(byte, b'*' | b'X' | b'x'),

@@ -146,7 +146,6 @@ impl Request {
                     Content::Batch(batch) | Content::Single(batch) => batch.size() as u64,
                 },
                 Command::Partitioned(TopicRequest::At { request, .. }) => request.memory(),
-                Command::Await { places, .. } => 256 * places.len() as u64,
                 _ => 0,
             },
             Request::Claim { claim, .. } => 8 * claim.only.len() as u64,

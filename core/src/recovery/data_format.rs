@@ -1,9 +1,11 @@
 //! The file `plimsoll.toml`: whether a data directory belongs to Plimsoll, and whether this version knows its format.
 
 use crate::effect::IoError;
+use crate::format::features::FrameFeatures;
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
 use crate::io::Io;
+use crate::log::ballast;
 use crate::log::history;
 use crate::log::{Trouble, files};
 use crate::recovery::reading::read_small;
@@ -38,6 +40,7 @@ pub(crate) struct DataDirectory {
     pub(crate) names_commit_log: bool,
     /// Its logs must not be judged before that heal is finished.
     pub(crate) has_staged_heal: bool,
+    pub(crate) features: FrameFeatures,
 }
 
 impl DataDirectory {
@@ -67,12 +70,15 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
                     let (has_history, names_commit_log) =
                         (topic_file::has_history(&bytes), topic_file::names_commit_log(&bytes));
                     let has_staged_heal = topic_file::has_staged_heal(&bytes);
+                    let features = FrameFeatures::listed_in(&bytes);
+                    io.add_features(features);
                     return Ok(Some(DataDirectory {
                         has_snapshot,
                         has_damaged,
                         has_history,
                         names_commit_log,
                         has_staged_heal,
+                        features,
                     }));
                 }
                 Err(Refusal(format!(
@@ -109,6 +115,7 @@ pub(crate) async fn check_format(io: &Io) -> Result<Option<DataDirectory>, Refus
 /// Whether a directory may take part in healing: no repair is unfinished in it, and no newer version has written it.
 pub(crate) async fn may_heal(io: &Io) -> bool {
     let format = read_small(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
+    io.add_features(FrameFeatures::listed_in(&format));
     let is_newer = matches!(topic_file::check_data_format(&format), Err(FileError::UnknownFormat(_)));
     !is_newer && Marker::read(io).await == Ok(None)
 }
@@ -141,7 +148,38 @@ fn unreadable(error: IoError) -> Refusal {
     Refusal(format!("the data directory can't be read: {error}"))
 }
 
-/// Writes `plimsoll.toml`, and forces it with its name.
+/// Writes `plimsoll.toml`, and forces it with its name. It lists [`Io::features`] too.
 pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
-    files::replace(io, layout::DATA, layout::FORMAT, text.into()).await
+    let _lock = io.lock(layout::FORMAT).await;
+    replace_format(io, text).await
+}
+
+/// Adds [`Io::features`] to `plimsoll.toml`. Returns false if that is missing or damaged, so that every version refuses it.
+pub(crate) async fn list_features(io: &Io) -> Result<bool, Trouble> {
+    let _lock = io.lock(layout::FORMAT).await;
+    // A failed read has changed nothing, so it is no reason to halt.
+    let file = read_small(io, layout::FORMAT).await.map_err(Trouble::Full)?.unwrap_or_default();
+    if topic_file::check_data_format(&file).is_err() {
+        return Ok(false);
+    }
+    replace_format(io, String::from_utf8_lossy(&file).into_owned()).await?;
+    Ok(true)
+}
+
+/// Call this before frames are fetched from copies, which may list more features than the directory's own, `listed`.
+/// A full disk must not prevent the start (P11). Recovery sets the space aside again.
+pub(crate) async fn adopt_features(io: &Io, listed: FrameFeatures) -> Result<(), Trouble> {
+    if listed.contains(io.features()) {
+        return Ok(());
+    }
+    let mut written = list_features(io).await;
+    if let Err(Trouble::Full(_)) = written {
+        ballast::release(io).await?;
+        written = list_features(io).await;
+    }
+    written.map(|_| ())
+}
+
+async fn replace_format(io: &Io, text: String) -> Result<(), Trouble> {
+    files::replace(io, layout::DATA, layout::FORMAT, topic_file::add_features(text, io.features()).into()).await
 }

@@ -35,6 +35,7 @@
 
 use crate::config::Config;
 use crate::effect::{FieldValue, FileId, HaltKind, IoError, IoErrorKind, Report};
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Decoded, Frame, Invalid, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::format::layout;
 use crate::format::offset_file;
@@ -215,6 +216,7 @@ pub struct TopicFindings {
     pub(crate) segments: Vec<FoundSegment>,
     /// A directory is missing that every log has. Tools that copy files may leave out empty ones.
     pub(crate) lacks_directory: bool,
+    pub(crate) has_queues_dir: bool,
     /// The base offsets of segments below the recorded log start.
     pub(crate) below_start: Vec<u64>,
     /// Where in the last segment the frame at the persisted watermark begins. 0 if the watermark is below that segment.
@@ -260,6 +262,7 @@ impl TopicFindings {
             watermark: None,
             segments: Vec::new(),
             lacks_directory: false,
+            has_queues_dir: false,
             below_start: Vec::new(),
             line_position: 0,
             state: QueueState::default(),
@@ -536,6 +539,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
     let (redo, mut commit_log) = (&RefCell::default(), None);
     if let Some(at) = topics.iter().position(|topic| topic.log.name == layout::COMMIT_LOG) {
         commit_log = Some((at, read_segments(io, config, topics.remove(at), redo).await?));
+        io.add_features(redo.borrow().features());
     }
     let read = &RefCell::new(ReadTopics::new(config, |topic: &mut TopicFindings| {
         forget::may_forget(&topic.name).then_some(&mut topic.dedup)
@@ -655,7 +659,8 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         return ended(topic);
     }
     let is_there = |path: &String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
-    topic.lacks_directory = !layout::inner_dirs(&dir).iter().all(is_there);
+    topic.lacks_directory = !layout::inner_dirs_with(&dir, false).iter().all(is_there);
+    topic.has_queues_dir = is_there(&layout::queues(&dir));
     for entry in entries {
         let path = format!("{dir}/{}", entry.name);
         if entry.name.ends_with(layout::TMP) {
@@ -817,6 +822,10 @@ async fn read_segments_of(
             if topic.group.is_none() && matches!(frame.kind, Kind::RemovedRun | Kind::LostRun) {
                 return removed += frame.count;
             }
+            if frame.kind == Kind::Batch {
+                // Somebody may have brought the folder from another directory.
+                io.add_features(FrameFeatures::of(frame));
+            }
             let is_read = match is_commit_log {
                 // A checkpoint has freed the records below the start. A SEEK may have followed.
                 true => frame.offset < topic.start || redo.borrow_mut().add(frame).is_some(),
@@ -962,7 +971,7 @@ async fn scan_segment(
             },
         }
     };
-    let mut search = Search::new(scan.position(), scan.expected(), salt);
+    let mut search = Search::new(scan.position(), scan.expected(), salt).with_features(io.features());
     search.push(scan.rest());
     while let Some(bytes) = reader.next().await? {
         search.push(&bytes);

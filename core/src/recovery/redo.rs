@@ -9,6 +9,7 @@
 //! - A group only moves forward, and only if it has a file. A SEEK or DELETE waits until the group has no record.
 
 use crate::format::commit_record::{self, Entry};
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, Kind, LogId, Salt};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -59,6 +60,12 @@ impl Redo {
     /// The logs for which it has frames.
     pub(crate) fn logs_with_frames(&self) -> impl Iterator<Item = LogId> {
         self.0.iter().filter(|(_, pending)| pending.end > 0).map(|(log, _)| *log)
+    }
+
+    /// What a directory with its frames must list.
+    pub(crate) fn features(&self) -> FrameFeatures {
+        let frames = self.0.values().flat_map(Pending::frames);
+        frames.fold(FrameFeatures::NONE, |features, frame| features.union(FrameFeatures::of(&frame)))
     }
 
     /// What is there for this log.

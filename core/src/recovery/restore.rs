@@ -40,6 +40,7 @@ use crate::recovery::reading::read_whole;
 use crate::units::Offset;
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
+use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::cell::RefCell;
@@ -131,10 +132,24 @@ pub(crate) async fn restore(
     Ok(Rc::new(RefCell::new(Log::recovered(parts, recovered))))
 }
 
+/// The directories that a log has, or must get.
+fn inner_dirs(found: &TopicFindings) -> Vec<String> {
+    layout::inner_dirs_with(&found.dir(), found.has_queues_dir || needs_queues_dir(found))
+}
+
+fn lacks_directory(found: &TopicFindings) -> bool {
+    found.lacks_directory || (needs_queues_dir(found) && !found.has_queues_dir)
+}
+
+/// The other partitions get it with their first work queue.
+fn needs_queues_dir(found: &TopicFindings) -> bool {
+    found.group.is_none() && found.toml.index() == 0
+}
+
 /// Step 3.
 async fn force_everything(io: &Io, found: &TopicFindings, dir: &str) -> Result<(), Trouble> {
-    let mut dirs = layout::inner_dirs(dir);
-    if found.lacks_directory {
+    let mut dirs = inner_dirs(found);
+    if lacks_directory(found) {
         for path in &dirs {
             io.make_dir(path).await.map_err(Trouble::full_or_halt)?;
         }
@@ -187,7 +202,7 @@ pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> R
         }
     }
     if !found.below_start.is_empty() || !found.leftovers.is_empty() {
-        for path in layout::inner_dirs(&dir).into_iter().chain([dir]) {
+        for path in inner_dirs(found).into_iter().chain([dir]) {
             io.force_dir(&path).await.map_err(Trouble::Halt)?;
         }
     }
@@ -241,7 +256,7 @@ pub(crate) fn is_clean(config: &Config, found: &TopicFindings) -> bool {
         && !found.has_moved_group
         && padded
         && !has_leftovers
-        && !found.lacks_directory
+        && !lacks_directory(found)
         && !found.is_toml_outdated
 }
 

@@ -32,8 +32,10 @@ pub(super) struct Room {
 impl Room {
     pub(super) fn new(io: &Io, config: &Config, findings: &DirectoryFindings) -> Room {
         let logs = || findings.topics.iter().flat_map(TopicFindings::with_queues);
-        let sizes =
-            |bytes: fn(&TopicFindings) -> u64| Sizes::new(io, config, logs().count().max(1), logs().map(bytes).sum());
+        let files = logs().map(|log| log.dedup.needs_room.bytes()).sum();
+        let sizes = |bytes: fn(&TopicFindings) -> u64| {
+            Sizes::new(io, config, logs().count().max(1), ballast::for_producers(logs().map(bytes).sum(), files))
+        };
         let ballast = sizes(|log| log.dedup.room.bytes()).ballast;
         // A `producers` file can have more publishes than are remembered now.
         let reserve = sizes(|log| log.dedup.room.bytes().max(log.producers_bytes)).reserve;

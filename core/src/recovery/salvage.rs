@@ -3,10 +3,13 @@
 //!
 //! A start never uses it, because a start never continues behind damage (P7).
 
+use crate::format::compression::Decoders;
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, Invalid, Salt};
 use crate::format::scan::{Scan, Step};
 use crate::recovery::search::{Place, Search};
 use alloc::boxed::Box;
+use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// What a [`Salvage`] finds next.
@@ -71,6 +74,10 @@ pub struct Salvage {
     state: State,
     /// The last call of `push` has brought no bytes.
     at_end: bool,
+    /// Those of the directory, and of the frames so far.
+    features: FrameFeatures,
+    /// See [`Salvage::unpacking`].
+    decoders: Option<Decoders>,
 }
 
 #[derive(Debug)]
@@ -90,7 +97,29 @@ enum State {
 impl Salvage {
     /// Begins at the start of a segment. `next_base` is the base offset of the next segment, if there is one.
     pub fn new(salt: Salt, base: u64, next_base: Option<u64>) -> Salvage {
-        Salvage { salt, next_base, state: State::Frames(Scan::new(salt, 0, base)), at_end: false }
+        Salvage {
+            salt,
+            next_base,
+            state: State::Frames(Scan::new(salt, 0, base)),
+            at_end: false,
+            features: FrameFeatures::NONE,
+            decoders: None,
+        }
+    }
+
+    /// For a segment of the directory with this `plimsoll.toml`. That says whether damage can hide a compressed batch,
+    /// after which the offsets may be much higher.
+    pub fn with_format(self, file: &[u8]) -> Salvage {
+        self.with_features(FrameFeatures::listed_in(file))
+    }
+
+    pub(crate) fn with_features(self, features: FrameFeatures) -> Salvage {
+        Salvage { features, ..self }
+    }
+
+    /// A compressed batch that does not unpack counts as unreadable, although its checksum is right.
+    pub(crate) fn unpacking(self, decoders: Decoders) -> Salvage {
+        Salvage { decoders: Some(decoders), ..self }
     }
 
     /// Takes the bytes that the last [`Piece::NeedBytes`] asked for. No bytes mean that the file ends there.
@@ -125,7 +154,8 @@ impl Salvage {
                     self.state = match invalid {
                         None => State::Ended(begin),
                         Some(invalid) => {
-                            let mut search = Search::new(begin.position, begin.offset, self.salt);
+                            let mut search =
+                                Search::new(begin.position, begin.offset, self.salt).with_features(self.features);
                             if let Some(next_base) = self.next_base {
                                 search = search.below(next_base);
                             }
@@ -158,6 +188,12 @@ impl Salvage {
         };
         let State::Frames(scan) = &self.state else { unreachable!("only a scan finds a frame") };
         let frame = frame::decoded_before(scan.passed(size)).expect("the scan has decoded it");
+        self.features = self.features.union(FrameFeatures::of(&frame));
+        if self.decoders.is_some_and(|decoders| frame.unpack(&mut Vec::new(), decoders).is_none()) {
+            let begin = Place { position, offset: frame.offset };
+            let next = Some(Place { position: scan.position(), offset: scan.expected() });
+            return Piece::Unreadable(Unreadable { begin, invalid: Invalid::UnknownKind, next });
+        }
         Piece::Frame { position, frame }
     }
 }
@@ -168,7 +204,6 @@ mod tests {
     use crate::format::frame::Kind;
     use alloc::format;
     use alloc::string::String;
-    use alloc::vec::Vec;
 
     const SALT: Salt = Salt(7);
 

@@ -34,8 +34,12 @@
 //! frame that begins n bytes behind the place of the offset `expected` has at most the offset `expected + n / 5`. An
 //! older version of the same file may have had more messages in these bytes, so its frames may be above this limit.
 //! They prove only that messages before the invalid place were durable, and these are the same in both versions.
+//!
+//! A compressed batch can have more messages than bytes. So in a directory with that feature the limit is much higher.
 
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Decoded, Frame, HEADER_BYTES, LENGTH_MAX, LENGTH_MIN, Salt};
+use crate::format::record_batch::{self, RECORDS_MAX};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::array;
@@ -107,6 +111,8 @@ pub struct Search {
     expected: u64,
     /// Frames at or above this offset are ignored. `None`: see the module documentation.
     limit: Option<u64>,
+    /// Those of the frames that the damage may hide.
+    features: FrameFeatures,
     /// The position in the file where the frame with the expected offset should begin.
     begin: u64,
     /// The position in the file of the window's first byte.
@@ -125,6 +131,8 @@ pub struct Search {
 /// byte and at least one more: six bytes ([`message::is_batch`](crate::format::message::is_batch) accepts no
 /// less).
 const OFFSET_BYTES_MIN: u64 = 4 + 1;
+/// No compressed batch has so many messages for each byte of its frame.
+const OFFSETS_A_BYTE_MAX: u64 = RECORDS_MAX as u64 / record_batch::HEAD_BYTES as u64;
 /// The size of the smallest frame.
 const FRAME_BYTES_MIN: usize = HEADER_BYTES + LENGTH_MIN as usize;
 /// The largest size of the window when a piece arrives.
@@ -138,6 +146,7 @@ impl Search {
             salt,
             expected,
             limit: None,
+            features: FrameFeatures::NONE,
             begin: position,
             position,
             window: Vec::new(),
@@ -152,6 +161,10 @@ impl Search {
     /// runs, each of which stands for many offsets.
     pub fn below(self, limit: u64) -> Search {
         Search { limit: Some(limit), ..self }
+    }
+
+    pub(crate) fn with_features(self, features: FrameFeatures) -> Search {
+        Search { features, ..self }
     }
 
     /// Takes the next bytes of the file.
@@ -233,7 +246,11 @@ impl Search {
     /// Whether a frame with this offset can begin at the first undecided position.
     fn is_possible(&self, offset: u64) -> bool {
         let behind = self.position + self.decided as u64 - self.begin;
-        let limit = self.limit.unwrap_or_else(|| self.expected.saturating_add(behind / OFFSET_BYTES_MIN + 1));
+        let hidden_max = match self.features.contains(FrameFeatures::RECORD_BATCHES) {
+            true => behind.saturating_mul(OFFSETS_A_BYTE_MAX),
+            false => behind / OFFSET_BYTES_MIN,
+        };
+        let limit = self.limit.unwrap_or_else(|| self.expected.saturating_add(hidden_max).saturating_add(1));
         (self.expected..limit).contains(&offset)
     }
 

@@ -14,7 +14,7 @@ use crate::io::{Io, IoResult, Owner};
 use crate::log::create::{self, new_log_id};
 use crate::log::sidecar::Indexes;
 use crate::log::{Parts, SharedLog, Trouble, files};
-use crate::recovery::data_format::{Refusal, check_format, write_format};
+use crate::recovery::data_format::{Refusal, adopt_features, check_format, write_format};
 use crate::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
 use crate::recovery::partitions;
 use crate::recovery::restore::{self, remove_leftover};
@@ -93,6 +93,9 @@ pub(crate) async fn start(
     if found.is_some_and(|found| found.has_staged_heal) {
         stage::finish(&io).await.map_err(|trouble| halt(trouble, "healing"))?;
     }
+    if let Some(found) = found {
+        adopt_features(&io, found.features).await.map_err(|trouble| halt(trouble, "healing"))?;
+    }
     let findings = inspecting.await;
     let mut findings = findings.map_err(|error| halt(Trouble::Halt(error), "recovery"))?;
     if let Some(found) = found.filter(|_| findings.commit_log().is_none())
@@ -115,7 +118,9 @@ pub(crate) async fn start(
     let has_commit_log = findings.commit_log().is_some();
     let format = Format {
         text: topic_file::render_format(has_history, has_commit_log),
-        is_outdated: has_commit_log && !found.is_some_and(|found| found.names_commit_log),
+        // Enabling a feature changes no log. So its force may have failed although all logs are marked as clean.
+        is_outdated: !io.features().is_empty()
+            || (has_commit_log && !found.is_some_and(|found| found.names_commit_log)),
     };
     let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
     let torn_tails = logs.filter(|log| log.conclusion == Conclusion::TruncatedTail).count() as u64;
@@ -184,7 +189,7 @@ fn quarantine(io: &Io, findings: &mut DirectoryFindings) -> Vec<Quarantined> {
 /// What `plimsoll.toml` has to say.
 struct Format {
     text: String,
-    /// It says something else.
+    /// It may say something else on the device.
     is_outdated: bool,
 }
 

@@ -1,6 +1,6 @@
 //! Runs a task of recovery for a tool, without a broker.
 
-use crate::effect::Effects;
+use crate::effect::{Effects, Outcome};
 use crate::event::{Event, Now};
 use crate::io::{Io, Owner, Task, TaskId, poll};
 use alloc::boxed::Box;
@@ -30,7 +30,15 @@ impl<T> Tool<T> {
             }
             _ => return None,
         }
-        let ended = if self.started { poll(self.task.as_mut()) } else { None };
+        let mut ended = if self.started { poll(self.task.as_mut()) } else { None };
+        // A tool has no clients to give way to.
+        while ended.is_none()
+            && let Some(id) = self.io.next_to_continue()
+        {
+            self.io.begin_turn();
+            self.io.complete(id, Ok(Outcome::Done));
+            ended = poll(self.task.as_mut());
+        }
         self.io.drain(effects);
         ended
     }

@@ -97,6 +97,8 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
             }
         },
         Command::Sasl { .. } => Ok(()),
+        // `ProduceRules` comes first.
+        Command::EnableFeatures(_) => Ok(()),
         // Lists have only what the client may see.
         Command::Topics(_) | Command::Groups | Command::Producer | Command::Rights(_) => Ok(()),
         // Without `--auto-create on`, the second of these is checked again.
@@ -115,7 +117,8 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
             may(Right::Consume, &place.topic)
         }
         Command::Locate { place, .. } => may(Right::Observe, &place.topic),
-        Command::Await { places, .. } => places.iter().try_for_each(|(place, _)| may(Right::Consume, &place.topic)),
+        // Only `Slice` sets a watch.
+        Command::Await { .. } => Ok(()),
         Command::Purge(place, _) => may(Right::Manage, &place.topic),
         Command::Group(group, command) => {
             let may_for_group =

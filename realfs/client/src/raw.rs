@@ -23,7 +23,7 @@ impl Client {
     /// bytes.
     ///
     /// The reply has no frames if `offset` is in the active segment: read on with [`Client::read`]. The same holds for a frame with an
-    /// empty or null value, and the reply ends before one.
+    /// empty or null value and for a compressed batch of a Kafka producer, and the reply ends before one.
     ///
     /// # Errors
     /// Every kind of [`Error`].

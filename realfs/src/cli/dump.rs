@@ -214,6 +214,8 @@ struct Segment {
     salt: Salt,
     /// For a segment of the commit log: the names of the logs beside it.
     names: Option<Names>,
+    /// The `plimsoll.toml` of its data directory. Empty if there is none.
+    format: Vec<u8>,
 }
 
 impl Segment {
@@ -234,11 +236,13 @@ impl Segment {
         let next_base = bases.into_iter().find(|other| *other > base);
         let commit_log = log.and_then(Path::parent).filter(|dir| dir.ends_with(layout::COMMIT_LOG));
         let names = commit_log.and_then(Path::parent).map(segment::names);
-        Ok(Segment { file, length, base, next_base, salt, names })
+        let topics = log.and_then(Path::parent).and_then(Path::parent);
+        let format = topics.and_then(Path::parent).map(segment::format_file).unwrap_or_default();
+        Ok(Segment { file, length, base, next_base, salt, names, format })
     }
 
     fn dump(&self, lines: &mut Lines<impl Write>) -> Result<(), Failure> {
-        let mut salvage = Salvage::new(self.salt, self.base, self.next_base);
+        let mut salvage = Salvage::new(self.salt, self.base, self.next_base).with_format(&self.format);
         loop {
             match salvage.next() {
                 Piece::Frame { position, frame } => match &self.names {
@@ -320,7 +324,12 @@ fn dump_record(position: u64, record: &Frame<'_>, names: &Names, lines: &mut Lin
 fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl Write>) -> io::Result<()> {
     lines.line(&[place, &frame_fields(frame)].concat())?;
     if frame.kind == Kind::Batch {
-        for (offset, message) in frame.messages().into_iter().flatten() {
+        let mut buffer = Vec::new();
+        let Some(messages) = frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages())
+        else {
+            return lines.line(&[("batch", frame.offset.into()), ("damage", "unknown-kind".into())]);
+        };
+        for (offset, message) in messages {
             let mut fields = vec![("batch", frame.offset.into()), ("offset", offset.into())];
             fields.extend(message_fields(&message));
             lines.line(&fields)?;
@@ -446,6 +455,10 @@ fn frame_fields(frame: &Frame<'_>) -> Vec<(&'static str, Value)> {
         }
         let value = &frame.payload[PREFIX_BYTES..];
         fields.push(("valueBytes", value.len().into()));
+        if let Some(batch) = frame.record_batch() {
+            fields.push(("compression", batch.head.compression.name().into()));
+            fields.push(("unpackedBytes", batch.head.unpacked_bytes.into()));
+        }
         if !matches!(frame.kind, Kind::Padding | Kind::Batch) {
             fields.push(("value", preview(value)));
         }

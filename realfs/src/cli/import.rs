@@ -277,7 +277,8 @@ impl Import {
         let (bytes, max) = (line.content.bytes() as u64, self.payload_bytes_max);
         if bytes > max {
             return Err(Failure::Refused(format!(
-                "key, headers and value have {bytes} bytes, over the broker's limit of {max}; start it with a larger --max-payload"
+                "key, headers and value have {bytes} bytes, over the broker's limit of {max}; raise the topic's \
+                 max-message-bytes, or start the broker with a larger --max-payload"
             )));
         }
         self.without_origin += u64::from(line.origin.is_none());

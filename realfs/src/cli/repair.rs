@@ -181,7 +181,7 @@ fn print_healed(out: &mut impl Write, args: &Args, healed: &Healed) -> io::Resul
 }
 
 fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) -> io::Result<()> {
-    let (dir, status) = (args.dir.display(), status(args, healed, repair));
+    let status = status(args, healed, repair);
     if status == "OK" {
         return writeln!(out, "{}: nothing is damaged", args.output.as_ref().unwrap_or(&args.dir).display());
     }
@@ -233,14 +233,33 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
     }
     if let Some(copy) = &args.output {
         writeln!(out, "The copy is complete, but not repaired. Repair it with:")?;
-        return writeln!(out, "  plimsoll repair {} --in-place", copy.display());
+        return writeln!(out, "  {} --in-place", command_for(copy, args));
     }
     if args.in_place {
         return writeln!(out, "Nothing {}was changed.", if healed.files.is_empty() { "" } else { "else " });
     }
     writeln!(out, "Nothing was changed. To repair, run one of these:")?;
-    writeln!(out, "  plimsoll repair {dir} --output NEW   repairs a copy")?;
-    writeln!(out, "  plimsoll repair {dir} --in-place     keeps the damaged files beside")
+    let command = command_for(&args.dir, args);
+    writeln!(out, "  {command} --output NEW   repairs a copy")?;
+    writeln!(out, "  {command} --in-place     keeps the damaged files beside")
+}
+
+/// The command that repairs `dir` as this report says. Without the same options it could lose more.
+fn command_for(dir: &Path, args: &Args) -> String {
+    let mut command = format!("plimsoll repair {}", escape::shell_word(&dir.to_string_lossy()));
+    for copy in &args.copy {
+        command.push_str(&format!(" --copy {}", escape::shell_word(copy)));
+    }
+    if let Some(topic) = &args.topic {
+        command.push_str(&format!(" --topic {}", escape::shell_word(topic)));
+    }
+    match args.group_offset {
+        Some(GroupOffset::Start) => command.push_str(" --group-offset start"),
+        Some(GroupOffset::End) => command.push_str(" --group-offset end"),
+        Some(GroupOffset::At(offset)) => command.push_str(&format!(" --group-offset {offset}")),
+        None => {}
+    }
+    command
 }
 
 /// A topic can be given by its name or by its folder.

@@ -9,8 +9,7 @@ use super::failure::{Failure, exit_code, output};
 use super::progress::{self, Unit};
 use crate::owner::Owner;
 use crate::server::Directory;
-use plimsoll_core::format::topic_file::{check_data_format, render_format_with_history};
-use plimsoll_core::format::{layout, restored_history};
+use plimsoll_core::format::{layout, restored_format, restored_history};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -59,11 +58,9 @@ fn restore(args: &Args) -> Result<(), Failure> {
     Copier::new(None, owner, Pace::Full, bar).copy_data(&backup, &growing)?;
     let damage = damage_in("restore", &growing, Pace::Full)?;
     let held = held_in(&growing)?;
-    // Offsets above the backup will be used again, so the first start has to record an epoch.
     let format = growing.join(layout::FORMAT);
-    if fs::read(&format).is_ok_and(|file| check_data_format(&file).is_ok()) {
-        let written =
-            fs::write(&format, render_format_with_history()).and_then(|()| fs::File::open(&format)?.sync_all());
+    if let Some(restored) = fs::read(&format).ok().and_then(|file| restored_format(&file)) {
+        let written = fs::write(&format, restored).and_then(|()| fs::File::open(&format)?.sync_all());
         written.map_err(cannot("write", &format))?;
     }
     // The members of Kafka's groups have read on since the backup, so they have to join again (P23).

@@ -24,7 +24,7 @@ Examples:
 If damage was found, the output of the broker has a line DAMAGED for each place. To get the other messages back, stop the \
 broker and run plimsoll repair.
 
-Exit codes: 0 no damage, 3 damage was found, 6 cannot connect.")]
+Exit codes: 0 no damage or all healed, 3 damage is left, 6 cannot connect.")]
 pub(crate) struct Args {
     /// Check all closed segments now, and wait for the result
     #[arg(long)]

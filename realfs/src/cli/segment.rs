@@ -27,6 +27,11 @@ pub(crate) fn log_id(dir: &Path) -> Option<LogId> {
     written.map(|toml| toml.log_id).or_else(|| Some(watermark(dir)?.current()?.log_id))
 }
 
+/// The `plimsoll.toml` of a data directory. Empty if it can't be read.
+pub(crate) fn format_file(data: &Path) -> Vec<u8> {
+    fs::read(data.join(layout::FORMAT)).unwrap_or_default()
+}
+
 /// The topics and work queues in this directory of topics, by their log ids.
 pub(crate) fn names(topics: &Path) -> Names {
     let inside = |dir: &Path| {

@@ -26,7 +26,7 @@ mod together;
 
 use crate::calls::{self, Reading, failure};
 use bytes::Bytes;
-use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
 use plimsoll_core::format::layout;
 use pool::{Class, Pool};
 use rustix::fd::{AsFd, OwnedFd};
@@ -35,7 +35,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use together::{Forced, Together};
+use together::{Force, Forced, Together};
 
 /// Writes up to this size run in the calling thread. Copying 256 KiB into existing pages takes about 30 µs, as long as handing the work to
 /// another thread (measured).
@@ -75,9 +75,11 @@ pub struct Disk {
     warmed: Vec<u64>,
     /// How many jobs the threads have, or have finished and not been asked about.
     out: usize,
+    /// How many of them are reads, and how many work on names without forcing them.
+    reads_out: usize,
+    names_out: usize,
     forces: Forces,
-    /// The forces of a start, until it has ended (see `disk/together.rs`).
-    together: Option<Together>,
+    together: Together,
 }
 
 /// Work that waits for a descriptor.
@@ -102,6 +104,8 @@ struct Descriptors {
     limit: usize,
     /// Files that may lose their descriptor, by `File::used`.
     idle: BTreeMap<u64, FileId>,
+    /// Files that could lose it after a force, each with its `File::used`, the oldest last. Some may be outdated.
+    unforced: Vec<(u64, FileId)>,
     /// Counts uses of files.
     clock: u64,
 }
@@ -157,6 +161,8 @@ enum Work {
 struct Names {
     queue: VecDeque<(EffectId, NameWork)>,
     running: bool,
+    /// How many forces at the front of the queue end with the one that is running.
+    joined: usize,
     waiting: bool,
 }
 
@@ -179,7 +185,7 @@ enum Finished {
     Write { file: FileId, effect: EffectId, result: Result<(), IoError> },
     Read { file: FileId, effect: EffectId, result: Result<Outcome, IoError> },
     Force { file: FileId, effect: EffectId, changes: u64, took: Duration, result: Result<(), IoError> },
-    Together { forced: Vec<Forced>, result: Result<(), IoError> },
+    Together(Vec<(Forced, Result<(), Errno>)>),
     Name { dir: String, effect: EffectId, work: NameWork, result: Result<(Outcome, Option<OwnedFd>), IoError> },
     Warm { token: u64 },
 }
@@ -200,20 +206,28 @@ impl Disk {
         wake: impl Fn() + Send + Sync + 'static,
     ) -> std::io::Result<Disk> {
         Ok(Disk {
+            together: Together::new(root.as_fd(), threads),
             root: Arc::new(root),
             shown,
             files: BTreeMap::new(),
             names: BTreeSet::new(),
             dirs: BTreeMap::new(),
-            descriptors: Descriptors { open: 0, limit: descriptors.max(1), idle: BTreeMap::new(), clock: 0 },
+            descriptors: Descriptors {
+                open: 0,
+                limit: descriptors.max(1),
+                idle: BTreeMap::new(),
+                unforced: Vec::new(),
+                clock: 0,
+            },
             waiting: VecDeque::new(),
             pool: Pool::start(threads, wake)?,
             finished: VecDeque::new(),
             completed: VecDeque::new(),
             warmed: Vec::new(),
             out: 0,
+            reads_out: 0,
+            names_out: 0,
             forces: Forces { lone: false, deferred: None, slow: 0 },
-            together: None,
         })
     }
 
@@ -288,6 +302,7 @@ impl Disk {
                     self.pump(file);
                 }
                 Finished::Read { file, effect, result } => {
+                    self.reads_out -= 1;
                     self.change(file, |file| file.reading -= 1);
                     self.completed.push_back((effect, result));
                     self.pump(file);
@@ -295,9 +310,15 @@ impl Disk {
                 Finished::Force { file, effect, changes, took, result } => {
                     self.end_force(file, effect, changes, took, result);
                 }
-                Finished::Together { forced, result } => self.end_together(forced, &result),
-                Finished::Name { dir, effect, work, result } => self.end_name(dir, effect, work, result),
-                Finished::Warm { token } => self.warmed.push(token),
+                Finished::Together(results) => self.end_together(results),
+                Finished::Name { dir, effect, work, result } => {
+                    self.names_out -= usize::from(!matches!(work, NameWork::Force));
+                    self.end_name(dir, effect, work, result);
+                }
+                Finished::Warm { token } => {
+                    self.reads_out -= 1;
+                    self.warmed.push(token);
+                }
             }
         }
         self.retry_waiting();
@@ -315,6 +336,7 @@ impl Disk {
             && self.finished.is_empty()
             && self.warmed.is_empty()
             && self.forces.deferred.is_none()
+            && !self.has_due_forces()
             && (self.out == 0 || self.pool.fall_asleep())
     }
 
@@ -326,7 +348,9 @@ impl Disk {
 
     /// Runs the forces that were deferred, if there are any. To be called after replies have been sent.
     pub fn run_deferred(&mut self) {
-        self.force_together();
+        if self.together.is_collecting() {
+            self.force_together();
+        }
         let Some(id) = self.forces.deferred.take() else { return };
         if !self.forces.lone {
             self.send_force(id);
@@ -372,12 +396,12 @@ impl Disk {
 
     /// A start begins: until [`Disk::started`], forces are carried out together.
     pub fn starting(&mut self) {
-        self.together = Some(Together::default());
+        self.together.is_starting = true;
     }
 
     /// The start has ended: closes the files that are not in use. They are opened again when they are needed.
     pub fn started(&mut self) {
-        if self.together.take().is_some() {
+        if std::mem::take(&mut self.together.is_starting) {
             self.give_back_descriptors(self.descriptors.idle.len());
         }
     }
@@ -501,6 +525,10 @@ impl Disk {
                 let inline = bytes.len() <= INLINE_WRITE_BYTES;
                 self.write(id, fd, effect, inline, "write", move |fd| calls::write(fd, position, &bytes));
             }
+            // The ballast is always written: some file systems accept fallocate, and reserve nothing.
+            Work::Reserve { position, length } if length > ZEROED_BYTES_MAX && self.is_segment(id) => {
+                self.write(id, fd, effect, false, "write", move |fd| calls::allocate(fd, position, length));
+            }
             Work::Reserve { position, length } => {
                 let inline = length <= INLINE_RESERVE_BYTES;
                 self.write(id, fd, effect, inline, "write", move |fd| calls::reserve(fd, position, length));
@@ -551,8 +579,8 @@ impl Disk {
             return;
         }
         file.forcing = true;
-        if let Some(together) = &mut self.together {
-            return together.add_file(id);
+        if self.collects_forces() && !self.is_urgent(id) {
+            return self.together.add(Force::File(id));
         }
         match self.forces.deferred.take() {
             None if alone => self.forces.deferred = Some(id),
@@ -594,6 +622,7 @@ impl Disk {
 
     fn run(&mut self, class: Class, job: impl FnOnce() -> Finished + Send + 'static) {
         self.out += 1;
+        self.reads_out += usize::from(class == Class::Read);
         self.pool.run(class, job);
     }
 
@@ -601,6 +630,10 @@ impl Disk {
         if let Some(file) = self.files.get_mut(&id) {
             with(file);
         }
+    }
+
+    fn is_segment(&self, id: FileId) -> bool {
+        self.files.get(&id).is_some_and(|file| file.path.ends_with(layout::LOG_SUFFIX))
     }
 
     /// The path of a file, for messages.
@@ -659,8 +692,7 @@ impl Disk {
 
     /// Whether work is running that may free a descriptor when it ends.
     fn is_busy(&self) -> bool {
-        let has_together = self.together.as_ref().is_some_and(|together| !together.is_empty());
-        self.out > 0 || self.forces.deferred.is_some() || has_together
+        self.out > 0 || self.forces.deferred.is_some() || !self.together.is_empty()
     }
 
     /// Work has ended and may have freed descriptors. Continues the work that waits for one, in order, until one has to wait again.
@@ -707,9 +739,18 @@ impl Disk {
     /// than there are topics in use.
     fn force_one_to_close(&mut self) -> Option<FileId> {
         loop {
-            let quiet = self.files.iter_mut().filter(|(_, file)| file.is_quiet() && file.force_failed.is_none());
-            let (id, file) = quiet.filter(|(_, file)| file.can_be_reopened()).min_by_key(|(_, file)| file.used)?;
-            let id = *id;
+            // One search serves many calls. Otherwise the work would grow with the square of the number of files.
+            let unforced = &mut self.descriptors.unforced;
+            if unforced.is_empty() {
+                let files = self.files.iter().filter(|(_, file)| file.can_be_forced_and_closed());
+                unforced.extend(files.map(|(id, file)| (file.used, *id)));
+                unforced.sort_unstable_by_key(|(used, _)| std::cmp::Reverse(*used));
+            }
+            let (used, id) = unforced.pop()?;
+            let Some(file) = self.files.get_mut(&id) else { continue };
+            if file.used != used || !file.can_be_forced_and_closed() {
+                continue;
+            }
             let result = file.fd.as_ref().map(|fd| calls::force(fd.as_fd()))?;
             match result {
                 Ok(()) => {
@@ -772,6 +813,10 @@ impl File {
             && self.forces.is_empty()
     }
 
+    fn can_be_forced_and_closed(&self) -> bool {
+        self.can_be_reopened() && self.is_quiet() && self.force_failed.is_none()
+    }
+
     /// Whether its descriptor can be closed, and the file opened again by its path.
     fn can_be_reopened(&self) -> bool {
         self.fd.is_some() && !self.nameless
@@ -808,11 +853,15 @@ impl Disk {
         let Some(names) = self.dirs.get_mut(&dir) else { return };
         let Some((effect, mut work)) = names.queue.pop_front() else { return };
         names.running = true;
-        // The parent of the data directory can be on another file system.
-        if let (NameWork::Force, Some(together)) = (&work, &mut self.together)
-            && dir != layout::DATA_PARENT
-        {
-            return together.add_dir(dir, effect);
+        if let NameWork::Force = work {
+            // No name changes between forces that follow each other, so one call is enough for all.
+            names.joined = names.queue.iter().take_while(|(_, work)| matches!(work, NameWork::Force)).count();
+            // All creations of partitions queue up behind a force of the directory of topics.
+            let is_urgent = dir == layout::TOPICS && !self.together.is_starting;
+            // The parent of the data directory can be on another file system.
+            if self.collects_forces() && !is_urgent && dir != layout::DATA_PARENT {
+                return self.together.add(Force::Dir(dir, effect));
+            }
         }
         match &mut work {
             NameWork::Remove(path) => self.hold_on_to(path),
@@ -845,7 +894,8 @@ impl Disk {
             });
             Finished::Name { dir, effect, work, result }
         };
-        if self.together.is_some() && !is_force {
+        self.names_out += usize::from(!is_force);
+        if self.together.is_starting && !is_force {
             // A start has many such effects, and no client waits meanwhile. Handing them to a thread takes longer than doing
             // them.
             self.out += 1;
@@ -884,7 +934,13 @@ impl Disk {
             Err(error) => (Err(error), None),
         };
         let succeeded = result.is_ok();
-        self.completed.push_back((effect, result));
+        match self.dirs.get_mut(&dir).filter(|names| names.joined > 0) {
+            Some(names) => {
+                let joined = names.queue.drain(..std::mem::take(&mut names.joined)).map(|(id, _)| id);
+                self.completed.extend([effect].into_iter().chain(joined).map(|id| (id, result.clone())));
+            }
+            None => self.completed.push_back((effect, result)),
+        }
         match work {
             NameWork::Create(file, _) | NameWork::Open(file, _) => self.end_open(file, fd.map(Arc::new)),
             NameWork::Rename { from, to, moved } => {

@@ -171,6 +171,7 @@ impl Driver {
         secured.warnings.into_iter().for_each(|warning| options.log.warn(warning));
         options.config.users = secured.users;
         let mut broker = Broker::new_v2(options.config.clone()).map_err(io::Error::other)?;
+        broker.use_decoders(crate::decoders::fastest());
         broker.serve_from(&choice);
         broker.locate_copies(locations);
         Ok(Driver {

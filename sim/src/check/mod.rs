@@ -5,6 +5,7 @@
 //! | promises | file |
 //! |---|---|
 //! | P1, P18, P19: what a start must have | `survival.rs` |
+//! | P1: a directory lists the features of its frames | `format.rs` |
 //! | P2, P16: one message for each offset, one offset for each message | `offsets.rs` |
 //! | P3, P4, P5, P18: a reply is as safe as it says | `durability.rs` |
 //! | P4: leader epochs | `epochs.rs` |
@@ -22,6 +23,7 @@
 mod atomicity;
 mod durability;
 mod epochs;
+pub(crate) mod format;
 mod membership;
 mod offsets;
 pub(crate) mod queues;

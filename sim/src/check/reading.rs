@@ -5,7 +5,8 @@ use super::queues::{self, Job};
 use super::{offsets, removal};
 use crate::disk::SimDisk;
 use crate::history::call::{Delivery, Group, LogOp};
-use crate::history::register::Cell;
+use crate::history::log::RecordRule;
+use crate::history::register::{Cell, NONE};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 use plimsoll_core::protocol::Level;
@@ -28,6 +29,15 @@ pub(super) fn delivered(
             queues::delivered(history, sent, *op, Job { log, queue: *queue, offset: *offset }, disk)?;
         }
     }
+    for ((offset, _), time) in delivery.messages.iter().zip(&delivery.times) {
+        has_its_time(history, log, *offset, *time)?;
+    }
+    if let Some(first) = delivery.first_sent.filter(|first| *first < history.logs[log].start(sent.moment)) {
+        return broken("P12", format!("offset {first} of {} was removed, and is sent", history.address(log)));
+    }
+    if let Some(assumed_end) = delivery.assumed_end {
+        has_no_news(history, sent, log, assumed_end)?;
+    }
     if let Some(last) = delivery.messages.iter().map(|(offset, _)| *offset).max() {
         // It can have become visible at any time since it was published.
         let sent = history.batches[history.messages[history.logs[log].entries[&last].message].batch].made;
@@ -47,6 +57,43 @@ pub(super) fn delivered(
         LogOp::Fetch { .. } => fetched(history, sent, log, delivery, disk),
         _ => Ok(()),
     }
+}
+
+/// A Kafka producer gives each record its number as its time. All other times are the broker's.
+fn has_its_time(history: &mut History, log: usize, offset: u64, time: i64) -> Check {
+    if !history.is_live(log) {
+        return Ok(());
+    }
+    let number = history.logs[log].entries[&offset].message;
+    let (batch, topic) = (&history.batches[history.messages[number].batch], history.topic_of(log));
+    let may_stamp = topic.plan.record_rule == Some(RecordRule::LogAppendTime);
+    let must_stamp = may_stamp && !history.logs[topic.logs[0]].cells.may_be(Cell::KafkaConfig, NONE, batch.made);
+    let is_right = match time == number as i64 {
+        true => !must_stamp,
+        // Only a compressed batch is known to be from a Kafka producer.
+        false => (may_stamp || !batch.is_compressed()) && (batch.made_ms..=history.wall_max_ms).contains(&time),
+    };
+    if !is_right {
+        return broken(
+            "P2",
+            format!("message {number} at offset {offset} of {} has the time {time}", history.address(log)),
+        );
+    }
+    if must_stamp && batch.is_compressed() {
+        history.count("compressed records with the append time");
+    }
+    Ok(())
+}
+
+/// A session may omit a log only if its reader knows where that ends.
+fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64) -> Check {
+    history.count("partitions omitted by sessions");
+    let end = history.logs[log].durable_end(sent.moment);
+    if assumed_end < end && history.is_live(log) && !history.plan_of(log).shows_only_replicated {
+        let name = history.address(log);
+        return broken("P6", format!("a session omits {name}, whose end has moved from {assumed_end} to {end}"));
+    }
+    Ok(())
 }
 
 fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery: &Delivery, disk: &SimDisk) -> Check {

@@ -14,6 +14,8 @@ use std::ops::Range;
 
 /// No message takes more bytes in a segment beside its value.
 const OVERHEAD_BYTES_MAX: u64 = 120;
+/// The same in a compressed batch, which has a longer head and its codec's framing.
+const COMPRESSED_OVERHEAD_BYTES_MAX: u64 = 200;
 
 /// A reader has passed these offsets without a message, or the platter lacks them.
 pub(super) fn passed(history: &mut History, log: usize, offsets: Range<u64>, disk: &SimDisk) -> Check {
@@ -162,8 +164,14 @@ fn bytes_max(history: &History, log: usize, from: u64) -> u64 {
     }
     let batches = known.batches.iter().map(|batch| &history.batches[*batch]);
     let later = batches.filter(|batch| batch.offset.is_none_or(|first| first + batch.messages.len() as u64 > from));
-    let messages = later.flat_map(|batch| &history.messages[batch.messages.clone()]);
-    messages.map(|message| message.content.value.len() as u64 + OVERHEAD_BYTES_MAX + history.padding_bytes).sum()
+    let mut bytes = 0;
+    for batch in later {
+        let overhead = if batch.is_compressed() { COMPRESSED_OVERHEAD_BYTES_MAX } else { OVERHEAD_BYTES_MAX };
+        for message in &history.messages[batch.messages.clone()] {
+            bytes += message.content.value.len() as u64 + overhead + history.padding_bytes;
+        }
+    }
+    bytes
 }
 
 fn key_of(message: &Message) -> Option<&str> {

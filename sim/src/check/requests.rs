@@ -295,6 +295,10 @@ fn answered_on_log(
         (LogOp::Queue(_, QueueOp::Retry), Outcome::Done { value: Some(1..), .. }) => {
             queues::retried(history, log, disks.primary())?;
         }
+        // A copy can be between storing the group and deleting it.
+        (LogOp::DeleteGroup, Outcome::Done { .. }) => {
+            history.logs[log].cells.add_intermediate(Cell::Committed(Group::Ordered), 0, sent.moment);
+        }
         (LogOp::Commit { member: Some(member), .. }, _) => membership::committed(history, sent, member, outcome)?,
         (LogOp::GetCommitted { group }, Outcome::Done { value: Some(offset), .. }) if history.is_live(log) => {
             let cell = Cell::Committed(*group);
@@ -321,6 +325,10 @@ fn published(history: &mut History, disks: Disks<'_>, claim: Claim, number: usiz
         history.acted(claim.log, Feature::Dedup);
         history.count("batches repeated");
     }
+    if history.batches[number].is_compressed() {
+        history.acted(claim.log, Feature::Compression);
+        history.count("compressed batches");
+    }
     offsets::placed(history, number, offset, claim.level)?;
     let now = history.tick();
     let batch = &mut history.batches[number];
@@ -344,6 +352,9 @@ fn note_features(history: &mut History, disks: Disks<'_>, sent: &Sent, operation
         Outcome::Refused(Refusal::Denied) => features.push(Feature::Users),
         Outcome::Refused(Refusal::OverCapacity | Refusal::OverMemory | Refusal::QueueFull) => {
             features.push(Feature::Limits);
+        }
+        Outcome::Delivered(_) if sent.call.session.as_ref().is_some_and(|session| session.id != 0) => {
+            features.push(Feature::Sessions);
         }
         Outcome::Done { level, .. } => {
             match operation {

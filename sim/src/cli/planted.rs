@@ -342,9 +342,10 @@ mod hunt {
         // `hunt` finds the bugs of the copies.
         for (bug, expected) in Planted::ALL.into_iter().filter(|(_, promise)| promise[1..].parse().is_ok_and(|number: u32| number < 18)) {
             let name = name_of(bug);
-            // Stories find those of the commit log. Its creation alone takes more decisions than a tape may have.
+            // Stories find those of partitions and of the commit log. Its creation alone takes more decisions than a
+            // tape may have.
             // `hunt` finds those of other protocols and of jobs. A merge needs too many rolls for a short tape.
-            let kinds = ["CommitLog", "Stream", "Job", "Kafka", "Merge", "Past"];
+            let kinds = ["CommitLog", "QueuesDir", "Stream", "Job", "Kafka", "Merge", "Past"];
             let is_told = kinds.iter().any(|kind| format!("{bug:?}").starts_with(kind));
             if !args.bug.contains(&name) && (!args.bug.is_empty() || is_told) {
                 continue;

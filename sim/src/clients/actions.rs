@@ -6,6 +6,7 @@ use crate::feature::Feature::{self, Kafka, Line, Redis};
 use crate::history::History;
 use crate::history::call::{Call, Group, LogOp, Operation, TopicOp};
 use crate::history::log::PARTITIONS_MAX;
+use crate::history::register::Cell;
 use plimsoll_core::protocol::Level;
 use std::collections::BTreeSet;
 
@@ -52,6 +53,8 @@ pub(crate) const ACTIONS: &[Action] = &[
     action("grow a topic", 6, Some(Feature::Partitions), &[Line, Kafka], |actor| actor.grow()),
     action("delete a topic", 8, Some(Feature::Deletion), ANY, |actor| actor.change_topic(|_| Some(TopicOp::Delete))),
     action("set a config", 6, None, &[Kafka], |actor| actor.set_kafka_config()),
+    action("set a record rule", 30, None, &[Kafka], |actor| actor.set_record_rule()),
+    action("poll", 100, Some(Feature::Sessions), &[Kafka], |actor| actor.poll()),
 ];
 
 /// A client that is about to act.
@@ -115,6 +118,12 @@ impl Actor<'_> {
     fn set_kafka_config(&mut self) -> Option<Call> {
         let value = 100_000 + self.history.tick() as i64;
         self.change_topic(|_| Some(TopicOp::SetKafkaConfig { value }))
+    }
+
+    fn set_record_rule(&mut self) -> Option<Call> {
+        let call = self.set_kafka_config()?;
+        let topic = &self.history.topics[self.history.topic_in(&call.operations[0])?];
+        (topic.plan.record_rule.is_some() && !self.history.is_set(topic.logs[0], Cell::KafkaConfig)).then_some(call)
     }
 
     fn grow(&mut self) -> Option<Call> {

@@ -1,6 +1,7 @@
 //! What a client remembers, and what it makes of a reply.
 
 use super::codec::Codec;
+use super::fetch_session::FetchSession;
 use crate::history::call::{
     Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, Refusal,
 };
@@ -18,6 +19,7 @@ pub(crate) struct Client {
     pub(crate) waits_since_ns: u64,
     pub(crate) producer: Producer,
     pub(crate) consumer: Consumer,
+    pub(crate) session: FetchSession,
 }
 
 #[derive(Default)]
@@ -39,6 +41,8 @@ pub(super) struct Stream {
 pub(crate) struct Consumer {
     /// By group and log.
     pub(super) positions: BTreeMap<(Group, usize), Position>,
+    /// By log: where its last read without a group has ended.
+    pub(super) read_until: BTreeMap<usize, u64>,
     /// The log, the queue and the offset of each message that it has reserved.
     pub(super) held: BTreeSet<(usize, Queue, u64)>,
     pub(super) membership: Membership,
@@ -75,6 +79,7 @@ impl Client {
             waits_since_ns: 0,
             producer,
             consumer,
+            session: FetchSession::default(),
         }
     }
 
@@ -88,6 +93,7 @@ impl Client {
 
     pub(crate) fn disconnected(&mut self) {
         self.connection = None;
+        self.session = FetchSession::default();
         self.consumer.held.clear();
         self.consumer.positions.retain(|(group, _), _| *group != Group::Ordered);
         for stream in self.producer.streams.values_mut() {
@@ -107,6 +113,12 @@ impl Client {
 
 impl Consumer {
     fn answered_on_log(&mut self, log: usize, op: &LogOp, outcome: &Outcome) {
+        if let LogOp::Read { from, reader: Reader::Anybody, .. } = *op {
+            match outcome {
+                Outcome::Delivered(delivery) => self.read_until.insert(log, delivery.span().map_or(from, |it| it.end)),
+                _ => self.read_until.remove(&log),
+            };
+        }
         let group = match *op {
             LogOp::Read { reader: Reader::Of(group), .. } | LogOp::GetCommitted { group } => group,
             _ => Group::Ordered,

@@ -2,6 +2,7 @@
 
 use super::actions::Actor;
 use super::client::{Phase, Position};
+use super::fetch_session::FetchSession;
 use crate::feature::Feature;
 use crate::history::call::{Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Operation, Queue, QueueOp, Reader};
 use crate::history::log::FollowerStep;
@@ -16,6 +17,33 @@ impl Actor<'_> {
             logs.into_iter().map(|log| Operation::Log(log, LogOp::Read { from: self.offset(log), max, reader }));
         let reads = reads.collect();
         self.waiting(reads)
+    }
+
+    /// A consumer without a group reads on in all logs, most of which are quiet.
+    pub(super) fn poll(&mut self) -> Option<Call> {
+        let (max, mut reads) = (self.dice.weighted("most", &[(50, 9), (3, 1)]), Vec::new());
+        for log in self.history.live_logs() {
+            let position = self.client.consumer.read_until.get(&log).copied();
+            let from = position.unwrap_or_else(|| self.offset(log));
+            reads.push(Operation::Log(log, LogOp::Read { from, max, reader: Reader::Anybody }));
+        }
+        self.waiting(reads)
+    }
+
+    /// Often makes a Kafka client's read a request of its session.
+    pub(crate) fn in_session(&mut self, call: Call) -> Call {
+        let is_fetch =
+            self.speaks(Feature::Kafka) && matches!(call.operations[0], Operation::Log(_, LogOp::Read { .. }));
+        if !is_fetch || self.client.open.iter().any(|moment| self.history.open[moment].call.session.is_some()) {
+            return call;
+        }
+        let often = self.with(Feature::Sessions, 1);
+        match self.dice.weighted("session", &[("none", 2), ("continues", 30 * often), ("begins", often)]) {
+            "none" => return call,
+            "begins" => self.client.session = FetchSession::default(),
+            _ => {}
+        }
+        Call { session: Some(self.client.session.next_fetch(&call, self.history)), ..call }
     }
 
     fn max(&mut self) -> u64 {

@@ -5,8 +5,10 @@ use crate::feature::Feature;
 use crate::history::call::{
     Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, Reader, Refusal, SESSION_MS, TopicOp,
 };
+use crate::history::log::RecordRule;
 use crate::history::{History, PublishId, Sent};
 use crate::kafka::codes::*;
+use crate::kafka::compression::{NONE, ZSTD};
 use crate::kafka::records::{self, Record};
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::{Content, text};
@@ -16,6 +18,8 @@ use serde_json::{Value, json};
 /// A fetch counts bytes, and asks for so many in place of one message.
 const BYTES_A_MESSAGE: u64 = 100;
 const EARLIEST: i64 = -2;
+/// A consumer that sends an older Fetch does not know zstd.
+const ZSTD_FETCH_VERSION: i16 = 10;
 
 pub(super) struct Kafka;
 
@@ -33,17 +37,7 @@ impl Codec for Kafka {
 
     fn encode(&self, sent: &Sent, history: &History) -> Vec<u8> {
         let (name, body) = request(sent, history);
-        let api = wire::api(name);
-        let versions = match (name, sent.on_logs().next()) {
-            (_, Some((_, LogOp::Read { reader: Reader::Follower { .. }, .. }))) => 9..=12,
-            ("Produce", _) => 3..=9,
-            ("Fetch", _) => 4..=12,
-            ("OffsetFetch", _) => 1..=7,
-            ("Metadata", _) => 7..=12,
-            _ => api.versions.clone(),
-        };
-        let version = versions.start() + (sent.moment % versions.len() as u64) as i16;
-        wire::request(api, version, sent.moment as u16, &body)
+        wire::request(wire::api(name), version(name, sent, history), sent.moment as u16, &body)
     }
 
     fn decode(&self, sent: &Sent, history: &History, received: &mut Vec<u8>) -> Option<Decoded> {
@@ -53,16 +47,41 @@ impl Codec for Kafka {
     }
 }
 
+fn version(name: &str, sent: &Sent, history: &History) -> i16 {
+    let has_zstd = |op: &LogOp| matches!(op, LogOp::Publish { batch, .. } if history.batches[*batch].codec == ZSTD);
+    let versions = match (name, sent.on_logs().next()) {
+        (_, Some((_, LogOp::Read { reader: Reader::Follower { .. }, .. }))) => 9..=12,
+        ("Produce", _) if sent.on_logs().any(|(_, op)| has_zstd(op)) => 7..=9,
+        ("Produce", _) => 3..=9,
+        ("Fetch", _) if sent.call.session.is_some() => 7..=12,
+        ("Fetch", _) => 4..=12,
+        ("OffsetFetch", _) => 1..=7,
+        ("Metadata", _) => 7..=12,
+        _ => wire::api(name).versions.clone(),
+    };
+    versions.start() + (sent.moment % versions.len() as u64) as i16
+}
+
 fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
     let topic = |(log, op)| json!({"name": history.topic_of(log).name, "partitions": [partition(log, op, history)]});
-    let topics: Value = sent.on_logs().map(topic).collect();
+    let is_named = |log: &usize| sent.call.session.as_ref().is_none_or(|session| !session.unchanged.contains(log));
+    let topics: Value = sent.on_logs().filter(|(log, _)| is_named(log)).map(topic).collect();
     match &sent.call.operations[0] {
         Operation::Log(_, LogOp::Publish { batch, .. }) => {
             let is_all = sent.call.level == Level::Replicated || history.batches[*batch].id.is_some();
             ("Produce", json!({"acks": if is_all { -1 } else { 1 }, "timeout": 200, "topics": topics}))
         }
         Operation::Log(_, LogOp::Read { max, .. }) => {
-            ("Fetch", json!({"wait": sent.call.wait_ms, "min": 1, "max": max * BYTES_A_MESSAGE, "topics": topics}))
+            let mut body = json!({"wait": sent.call.wait_ms, "min": 1, "max": fetch_bytes(*max), "topics": topics});
+            if let Some(session) = &sent.call.session {
+                body["session"] = session.id.into();
+                body["session_epoch"] = session.epoch.into();
+                let forgotten = session.forgotten.iter();
+                body["forgotten"] = forgotten
+                    .map(|it| json!({"name": history.topics[it.topic].name, "partitions": [it.index]}))
+                    .collect();
+            }
+            ("Fetch", body)
         }
         Operation::Log(_, LogOp::Commit { group, member, .. }) => {
             let (generation, id) = member.as_ref().map_or((-1, ""), |it| (it.generation.number, &it.id));
@@ -79,7 +98,11 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
             ("CreatePartitions", json!({"topics": [{"name": history.topics[*topic].name, "count": partitions}]}))
         }
         Operation::Topic(topic, TopicOp::SetKafkaConfig { value }) => {
-            let configs = json!([{"config": "flush.ms", "value": value.to_string()}]);
+            let mut configs = vec![json!({"config": "flush.ms", "value": value.to_string()})];
+            configs.extend(history.topics[*topic].plan.record_rule.map(|rule| match rule {
+                RecordRule::LogAppendTime => json!({"config": "message.timestamp.type", "value": "LogAppendTime"}),
+                RecordRule::Uncompressed => json!({"config": "compression.type", "value": "uncompressed"}),
+            }));
             let resource = json!({"kind": 2, "name": history.topics[*topic].name, "configs": configs});
             ("IncrementalAlterConfigs", json!({"resources": [resource]}))
         }
@@ -94,6 +117,11 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
     }
 }
 
+/// The limit of a fetch for so many messages. A smaller one would get a whole batch, and never stop inside it.
+fn fetch_bytes(messages: u64) -> u64 {
+    (messages * BYTES_A_MESSAGE).max(122)
+}
+
 fn partition(log: usize, op: &LogOp, history: &History) -> Value {
     let index = history.logs[log].index;
     match *op {
@@ -102,7 +130,7 @@ fn partition(log: usize, op: &LogOp, history: &History) -> Value {
         }
         LogOp::Read { from, max, reader } => {
             let epoch = if let Reader::Follower { leader } = reader { leader } else { -1 };
-            json!({"index": index, "epoch": epoch, "offset": from, "max": max * BYTES_A_MESSAGE})
+            json!({"index": index, "epoch": epoch, "offset": from, "max": fetch_bytes(max)})
         }
         LogOp::Commit { next: offset, .. } | LogOp::Purge { before: offset } => {
             json!({"index": index, "offset": offset})
@@ -125,10 +153,11 @@ fn records_of(batch: usize, history: &History) -> Vec<u8> {
             headers: headers.into_iter().map(|(name, value)| (name.into(), Some(value.into()))).collect(),
         });
     }
-    match batch.id {
-        Some(PublishId::Numbers { producer, sequence }) => records::batch((producer, 0, sequence), &all),
-        _ => records::batch(records::ANYBODY, &all),
-    }
+    let sender = match batch.id {
+        Some(PublishId::Numbers { producer, sequence }) => (producer, 0, sequence),
+        _ => records::ANYBODY,
+    };
+    if batch.codec == NONE { records::batch(sender, &all) } else { records::compressed(sender, batch.codec, &all) }
 }
 
 fn of_member(member: &Membership, op: &MemberOp, history: &History) -> (&'static str, Value) {
@@ -189,6 +218,7 @@ fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome
             Some(part) if part.int("error") == 0 => Outcome::value(part.int("epoch")),
             _ => Outcome::Refused(Refusal::NoTopic),
         },
+        Operation::Log(_, LogOp::Read { .. }) => return outcomes_of_fetch(sent, history, reply),
         Operation::Log(..) => {
             return sent.on_logs().map(|(log, op)| on_log(sent, op, part_for(log, history, reply)?, reply)).collect();
         }
@@ -207,6 +237,26 @@ fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome
     Some(vec![outcome])
 }
 
+fn outcomes_of_fetch(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome>> {
+    let knows_zstd = version("Fetch", sent, history) >= ZSTD_FETCH_VERSION;
+    let (mut outcomes, mut parts_wanted) = (Vec::new(), 0);
+    for (log, op) in sent.on_logs() {
+        if let Some(part) = part_for(log, history, reply) {
+            outcomes.push(on_log(sent, op, part, reply)?);
+            parts_wanted += 1;
+            if !knows_zstd && records::codecs(&part.bytes("records")).contains(&ZSTD) {
+                return None;
+            }
+        } else {
+            let assumed_end = Some(*sent.call.session.as_ref()?.known_ends.get(&log)?);
+            let is_crowded_out = reply.partitions().any(|part| !part.text("records").is_empty());
+            outcomes.push(Outcome::Delivered(Delivery { assumed_end, is_crowded_out, ..Delivery::default() }));
+        }
+    }
+    // Java's client discards a response with a partition that it does not want.
+    (reply.partitions().count() == parts_wanted).then_some(outcomes)
+}
+
 fn part_for<'a>(log: usize, history: &History, reply: &'a Value) -> Option<&'a Value> {
     let topics = reply.list("topics").iter().filter(|topic| topic.text("name") == history.topic_of(log).name);
     topics.flat_map(|topic| topic.list("partitions")).find(|part| part.int("index") == history.logs[log].index as i64)
@@ -219,7 +269,7 @@ fn on_log(sent: &Sent, op: &LogOp, part: &Value, reply: &Value) -> Option<Outcom
     Some(match *op {
         LogOp::Publish { .. } => Outcome::Done { level: sent.call.level, value: Some(part.int("offset")) },
         LogOp::Commit { .. } => Outcome::Done { level: sent.call.level, value: None },
-        LogOp::Read { from, max, .. } => Outcome::Delivered(fetched(from, max * BYTES_A_MESSAGE, part, reply)?),
+        LogOp::Read { from, max, .. } => Outcome::Delivered(fetched(from, fetch_bytes(max), part, reply)?),
         LogOp::GetEndOfEpoch { .. } => {
             Outcome::EpochEnded { epoch: part.int("epoch"), end: part.int("end").try_into().ok()? }
         }
@@ -235,7 +285,13 @@ fn fetched(from: u64, bytes_max: u64, part: &Value, reply: &Value) -> Option<Del
     if all_bytes as u64 > bytes_max && !bytes.is_empty() && bytes.len() < all_bytes {
         return None;
     }
-    let fetched = records::decode(&bytes).filter(|fetched| fetched.next <= Some(part.int("end")))?;
+    let mut fetched = records::decode(&bytes)?;
+    let first_sent = fetched.records.first().map(|(offset, _)| *offset as u64);
+    fetched.skip_before(from as i64);
+    if fetched.next.is_some_and(|next| next <= from as i64 || next > part.int("end")) {
+        return None;
+    }
+    let times = fetched.records.iter().map(|(_, record)| record.time).collect();
     let mut messages = Vec::new();
     for (offset, Record { key, value, headers, .. }) in fetched.records {
         let headers = headers.into_iter().map(|(name, value)| (text(&name), text(&value.unwrap_or_default())));
@@ -244,7 +300,13 @@ fn fetched(from: u64, bytes_max: u64, part: &Value, reply: &Value) -> Option<Del
         messages.push((offset as u64, Content { key: key.as_deref().map(text), value, headers: headers.collect() }));
     }
     let delivery = Delivery::with_silent_gaps(messages, from, fetched.next.map_or(from, |next| next as u64));
-    Some(Delivery { is_crowded_out: all_bytes > 0, leader_epoch: records::leader_epoch(&bytes), ..delivery })
+    Some(Delivery {
+        is_crowded_out: all_bytes > 0,
+        leader_epoch: records::leader_epoch(&bytes),
+        times,
+        first_sent,
+        ..delivery
+    })
 }
 
 fn failure(error: i64, reply: &Value) -> Option<Outcome> {

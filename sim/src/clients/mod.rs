@@ -5,12 +5,15 @@ pub(crate) mod actions;
 pub(crate) mod client;
 mod codec;
 mod consuming;
+mod fetch_session;
 mod kafka;
 mod line;
 mod producing;
 mod redis;
 mod resp;
 mod whole_topic;
+
+pub(crate) use producing::draw_codec;
 
 use client::Client;
 use codec::Codec;

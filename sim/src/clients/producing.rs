@@ -2,10 +2,12 @@
 
 use super::actions::Actor;
 use super::client::Producer;
+use crate::dice::Dice;
 use crate::feature::Feature;
 use crate::history::call::{Call, Group, LogOp, Operation, QueueOp};
 use crate::history::log::{PARTITIONS_MAX, Retention};
 use crate::history::{NUMBER_HEADER, PublishId};
+use crate::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD};
 use crate::stored::image::Content;
 use plimsoll_core::protocol::Level;
 
@@ -13,6 +15,19 @@ use plimsoll_core::protocol::Level;
 const KEYS: [(&str, i32); 3] = [("abc", 479_470_107), ("21", -973_932_308), ("foobar", -790_332_482)];
 /// So many batches of a log can be without an acknowledgement, as in Kafka's clients.
 const IN_FLIGHT: usize = 5;
+
+/// `weight`: that of each codec, against 2 for none.
+pub(crate) fn draw_codec(dice: &mut Dice, weight: u32) -> i16 {
+    match dice
+        .weighted("codec", &[("none", 2), ("gzip", weight), ("snappy", weight), ("lz4", weight), ("zstd", weight)])
+    {
+        "gzip" => GZIP,
+        "snappy" => SNAPPY,
+        "lz4" => LZ4,
+        "zstd" => ZSTD,
+        _ => NONE,
+    }
+}
 
 impl Actor<'_> {
     pub(super) fn publish(&mut self) -> Option<Call> {
@@ -126,7 +141,16 @@ impl Actor<'_> {
 
     fn new_batch(&mut self, log: usize) -> usize {
         let count = if self.speaks(Feature::Redis) { 1 } else { self.dice.pick("messages", &[1, 1, 1, 1, 2, 4]) };
-        self.batch_of(log, count)
+        if !self.speaks(Feature::Kafka) {
+            return self.batch_of(log, count);
+        }
+        let weight = self.with(Feature::Compression, 1);
+        let codec = draw_codec(self.dice, weight);
+        // Readers, compaction and packing are to meet the middle of a batch.
+        let more = if codec == NONE { 0 } else { self.dice.pick("more messages", &[0, 0, 1, 2, 5]) };
+        let batch = self.batch_of(log, count + more);
+        self.history.set_codec(batch, codec);
+        batch
     }
 
     fn batch_of(&mut self, log: usize, count: usize) -> usize {

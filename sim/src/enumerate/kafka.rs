@@ -4,6 +4,7 @@
 
 use super::contents::Contents;
 use crate::disk::StateHash;
+use crate::kafka::compression::LZ4;
 use crate::kafka::records::{self, ANYBODY, Record};
 use crate::kafka::wire::{self, Parts};
 use crate::promise::{Broken, broken};
@@ -21,6 +22,8 @@ pub(super) enum Request {
     /// A new value for this key.
     Put(&'static str),
     Tombstone(&'static str),
+    /// New values for these keys, in one compressed batch.
+    Compressed(&'static [&'static str]),
     /// The next records. [`Ledger::rewind`] begins again.
     Fetch,
     Commit {
@@ -51,6 +54,7 @@ pub(super) struct Ledger {
 struct Sent {
     key: &'static str,
     is_tombstone: bool,
+    begins_batch: bool,
 }
 
 impl Ledger {
@@ -60,9 +64,19 @@ impl Ledger {
         let topics = |partition: Value| json!([{"name": "default", "partitions": [partition]}]);
         let (name, version, body) = match request {
             Request::Put(key) | Request::Tombstone(key) => {
-                let sent = Sent { key, is_tombstone: matches!(request, Request::Tombstone(_)) };
+                let sent = Sent { key, is_tombstone: matches!(request, Request::Tombstone(_)), begins_batch: true };
                 let batch = records::batch(ANYBODY, &[sent.record(self.sent.len() as i64)]);
                 self.sent.push(sent);
+                ("Produce", 9, json!({"acks": -1, "topics": topics(json!({"records": wire::from_bytes(&batch)}))}))
+            }
+            Request::Compressed(keys) => {
+                let mut all = Vec::new();
+                for key in keys {
+                    let sent = Sent { key, is_tombstone: false, begins_batch: all.is_empty() };
+                    all.push(sent.record(self.sent.len() as i64));
+                    self.sent.push(sent);
+                }
+                let batch = records::compressed(ANYBODY, LZ4, &all);
                 ("Produce", 9, json!({"acks": -1, "topics": topics(json!({"records": wire::from_bytes(&batch)}))}))
             }
             Request::Fetch => {
@@ -94,7 +108,8 @@ impl Ledger {
                 return broken("P14", format!("{request:?} was answered {response}"));
             };
             match request {
-                Request::Put(_) | Request::Tombstone(_) => self.produced(result.int("offset"))?,
+                Request::Put(_) | Request::Tombstone(_) => self.produced(result.int("offset"), 1)?,
+                Request::Compressed(keys) => self.produced(result.int("offset"), keys.len())?,
                 Request::Fetch => self.fetched(result)?,
                 Request::Commit { group, offset } => *self.commits_of(group) = vec![offset],
                 Request::DeleteGroup(group) => *self.commits_of(group) = vec![NO_COMMIT],
@@ -125,6 +140,7 @@ impl Ledger {
         for sent in &self.sent {
             hash.bytes(sent.key.as_bytes());
             hash.number(sent.is_tombstone.into());
+            hash.number(sent.begins_batch.into());
         }
         for (group, offsets) in &self.commits {
             hash.bytes(group.as_bytes());
@@ -133,8 +149,8 @@ impl Ledger {
         }
     }
 
-    fn produced(&mut self, offset: i64) -> Result<(), Broken> {
-        let expected = self.sent.len() as i64 - 1;
+    fn produced(&mut self, offset: i64, count: usize) -> Result<(), Broken> {
+        let expected = (self.sent.len() - count) as i64;
         if offset != expected {
             return broken("P2", format!("a record has got the offset {offset} instead of {expected}"));
         }
@@ -144,7 +160,7 @@ impl Ledger {
 
     fn fetched(&mut self, partition: &Value) -> Result<(), Broken> {
         let from = self.read.end;
-        let Some(fetched) = records::decode(&partition.bytes("records")) else {
+        let Some(fetched) = records::decode_from(&partition.bytes("records"), from as i64) else {
             return broken("P7", format!("a fetch from offset {from} has a malformed batch"));
         };
         for (offset, record) in fetched.records {
@@ -174,6 +190,9 @@ impl Ledger {
         }
         if end > self.sent.len() {
             return broken("P2", format!("the log ends at {end}, but only {} records were sent", self.sent.len()));
+        }
+        if self.sent.get(end).is_some_and(|next| !next.begins_batch) {
+            return broken("P2", format!("the log ends at {end}, in the middle of a batch"));
         }
         self.sent.truncate(end);
         (self.promised_end, self.has_read_all) = (end, true);

@@ -5,7 +5,9 @@ use super::kafka::Request;
 use super::ledger::{LETTERS, Ledger};
 use super::machine::{Blind, Machine, Observer};
 use super::{Search, topics, workload};
+use crate::check::format;
 use crate::promise::{Broken, broken};
+use crate::stored::Layer;
 use plimsoll_core::effect::HaltKind;
 
 impl Search<'_> {
@@ -19,6 +21,9 @@ impl Search<'_> {
         observer: &mut dyn Observer,
     ) -> Result<Contents, Broken> {
         let groups = self.workload.groups;
+        if self.workload.compresses() {
+            format::features_are_listed("the disk", &machine.process.disk, Layer::Platter)?;
+        }
         machine.run(ledger, observer, usize::MAX)?;
         match &machine.process.halted {
             Some(_) if machine.process.disk.is_damaged() => {
@@ -163,6 +168,10 @@ impl Search<'_> {
         // Compaction goes on from whatever the crash has left.
         machine.advance(workload::COMPACTED_MS, ledger, observer)?;
         machine.ask_kafka(Request::Put("after-restart"), ledger, observer)?;
+        if self.workload.compresses() {
+            machine.ask_kafka(Request::Compressed(&["compressed", "after-restart"]), ledger, observer)?;
+            format::features_are_listed("the disk", &machine.process.disk, Layer::Platter)?;
+        }
         if let Some(group) = self.workload.groups.first() {
             machine.ask_kafka(Request::Commit { group, offset: contents.end as i64 + 1 }, ledger, observer)?;
         }

@@ -102,6 +102,11 @@ impl Workload {
         self.steps.iter().any(|step| matches!(step, Step::Topic(..)))
     }
 
+    pub(super) fn compresses(&self) -> bool {
+        let mut steps = self.before.unwrap_or_default().iter().chain(self.steps);
+        steps.any(|step| matches!(step, Step::Kafka(kafka::Request::Compressed(_))))
+    }
+
     /// Whether its client speaks the protocol of Kafka. Then it has no other client, and its groups are Kafka's.
     pub(super) fn uses_kafka(&self) -> bool {
         self.steps.iter().any(|step| matches!(step, Step::Kafka(_)))

@@ -1,6 +1,6 @@
 //! The workloads, and the configurations that they need.
 
-use super::kafka::Request::{Commit, DeleteGroup, Put, Tombstone};
+use super::kafka::Request::{Commit, Compressed, DeleteGroup, Put, Tombstone};
 use super::workload::Step::{Begins, Compacted, Effects, Kafka, Ms, Quiet, Reboot, Restart, Send, Stop, Topic};
 use super::workload::{BESIDE, COMPACTED_MS, Fails, Keeps, LATER_MS, Step, Workload};
 use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
@@ -993,7 +993,7 @@ pub static WORKLOADS: [Workload; 49] = [
 ];
 
 /// [`WORKLOADS`] is closed (decision 21). A new workload goes here.
-static ADDED: [Workload; 7] = [
+static ADDED: [Workload; 9] = [
     Workload {
         name: "merging",
         about: "three packed segments are merged, and their runs are joined",
@@ -1020,6 +1020,28 @@ static ADDED: [Workload; 7] = [
             Ms(COMPACTED_MS),
             Compacted(&[2, 4, 5]),
         ],
+        ..PLAIN
+    },
+    Workload {
+        name: "first-compressed",
+        about: "the first compressed batch adds a feature to the format, and is stored whole or not at all",
+        depth: 1,
+        before: Some(&[Kafka(Put("a")), Ms(20)]),
+        steps: &[Kafka(Compressed(&["b", "c", "d"])), Kafka(Compressed(&["e", "f"]))],
+        ..PLAIN
+    },
+    Workload {
+        name: "split-batch",
+        about: "compaction removes a value from the middle of a compressed batch",
+        depth: 1,
+        config: compacting,
+        before: Some(&[
+            Kafka(Compressed(&["a", "b", "replaced", "c"])),
+            Kafka(Put("replaced")),
+            Kafka(Put("d")),
+            Ms(20),
+        ]),
+        steps: &[Kafka(Put("e")), Ms(COMPACTED_MS), Compacted(&[0, 1, 3, 4, 5, 6])],
         ..PLAIN
     },
     Workload {

@@ -6,8 +6,7 @@ use crate::disk::{Options, SimDisk};
 use crate::feature::{Feature, Hazard};
 use crate::machine::Store;
 use plimsoll_core::effect::{Effect, FileId};
-use plimsoll_core::format::topic_file::render_format_with_history;
-use plimsoll_core::format::{layout, restored_history};
+use plimsoll_core::format::{layout, restored_format, restored_history};
 
 impl World {
     pub(super) fn back_up(&mut self) -> Flow {
@@ -39,7 +38,7 @@ impl World {
                 None => vec![Effect::MakeDir { path }],
                 Some(bytes) => {
                     let bytes = match &path[..] {
-                        layout::FORMAT => render_format_with_history().into(),
+                        layout::FORMAT => restored_format(&bytes).map_or(bytes, String::into_bytes).into(),
                         // A power loss can have torn it. Then the backup fails at its end.
                         layout::HISTORY => restored_history(&bytes).map_or(bytes, String::into_bytes).into(),
                         _ => bytes.into(),

@@ -1,11 +1,12 @@
 //! Faults that matter only together and in one order, which single random incidents would hardly ever line up.
 
 use super::state::{Flow, World, fail};
-use crate::clients::{KAFKA, LINE};
+use crate::clients::{KAFKA, LINE, draw_codec};
 use crate::disk::{SimDisk, Vandal};
-use crate::feature::Hazard;
+use crate::feature::{Feature, Hazard};
 use crate::history::NUMBER_HEADER;
 use crate::history::call::{Call, LogOp};
+use crate::kafka::compression::NONE;
 use crate::machine::Condition;
 use crate::stored::image::{Content, LogImage};
 use crate::stored::{Layer, StoredLog};
@@ -215,8 +216,12 @@ impl World {
         logs.retain(|log| self.history.plan_of(*log).compacts);
         let Some(log) = logs.get(self.dice.below("log", logs.len())).copied() else { return Ok(None) };
         let name = format!("key{}", self.history.messages.len());
-        let mut call = self.publish_of(log, Some(&name), 0);
-        if self.dice.percent("in a transaction", 50) {
+        let codec = draw_codec(&mut self.dice, self.plan.with(Feature::Kafka, self.plan.with(Feature::Compression, 1)));
+        let mut call = match codec {
+            NONE => self.publish_of(log, Some(&name), 0),
+            _ => self.compressed_publish_of(log, &name, codec),
+        };
+        if codec == NONE && self.dice.percent("in a transaction", 50) {
             call.operations.extend(self.publish_of(log, None, 0).operations);
             call.is_transaction = true;
         }
@@ -258,10 +263,23 @@ impl World {
         Call::on_log(log, LogOp::publish(self.history.add_batch(log, vec![(content, None)])))
     }
 
+    /// A value of this key, and two fillers. So compaction has to split the batch.
+    fn compressed_publish_of(&mut self, log: usize, key: &str, codec: i16) -> Call {
+        let mut messages = Vec::new();
+        for (number, key) in (self.history.messages.len()..).zip([Some(key.to_owned()), None, None]) {
+            let value = format!("{number}.{}", "-".repeat(FILLER_BYTES));
+            messages.push((Content { key, value, headers: Vec::new() }, None));
+        }
+        let batch = self.history.add_batch(log, messages);
+        self.history.set_codec(batch, codec);
+        Call::on_log(log, LogOp::publish(batch))
+    }
+
     /// Sends the call that publishes the newest batches, and returns the offset of the first. `None`: it was refused.
     fn offset_of(&mut self, call: Call) -> Flow<Option<u64>> {
         let batch = self.history.batches.len() - call.operations.len();
-        self.send(LINE, call)?;
+        let client = if self.history.batches[batch].is_compressed() { KAFKA } else { LINE };
+        self.send(client, call)?;
         self.expect("a publish is answered", |world| world.history.open.is_empty())?;
         self.until_quiet(None)?;
         Ok(self.history.batches[batch].offset)

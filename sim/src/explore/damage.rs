@@ -4,6 +4,7 @@ use super::state::{Flow, World, fail};
 
 use crate::disk::{Seeded, SimDisk, Vandal};
 use crate::feature::{Feature, Hazard};
+use crate::history::History;
 use crate::history::call::{Group, Queue};
 use crate::history::register::{Cell, NONE};
 use crate::kafka::wire::{self, Parts};
@@ -96,7 +97,10 @@ impl World {
             Victim::Segment => {
                 // The decoder stops at the damaged frame, which has at most one batch.
                 let first = LogImage::read(&known.folder(), self.machine.disk(CopyId(self.copies.primary))).end;
-                let hit = before.messages.range(first..first + BATCH_MESSAGES_MAX).map(|(offset, _)| *offset);
+                let number = before.messages.range(first..).next().and_then(|(_, content)| History::number_in(content));
+                let batch = number.map(|number| &self.history.batches[self.history.messages[number].batch]);
+                let count = BATCH_MESSAGES_MAX.max(batch.map_or(0, |batch| batch.messages.len() as u64));
+                let hit = before.messages.range(first..first + count).map(|(offset, _)| *offset);
                 known.destroyed.extend(hit.filter(|offset| !healable.contains_key(offset)));
                 self.commits_are_not_denied(log)?;
             }
@@ -222,5 +226,5 @@ impl World {
     }
 }
 
-/// No client makes a larger batch.
+/// Only a compressed batch can be larger.
 const BATCH_MESSAGES_MAX: u64 = 5;

@@ -2,11 +2,13 @@
 
 use super::havoc::is_kept_aside;
 use super::state::{Flow, Order, World, fail};
+use crate::check::format;
 use crate::check::survival::{self, Survival};
 use crate::disk::{Replay, SimDisk};
 use crate::feature::{Feature, Hazard};
 use crate::machine::{Condition, Machine, Stall};
 use crate::promise::Broken;
+use crate::stored::Layer;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::CopyId;
@@ -198,6 +200,19 @@ impl World {
         Ok(())
     }
 
+    /// See `check/format.rs`.
+    pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
+        if self.history.has_compression && !self.history.is_damaged {
+            let name = self.machine.name_of(place);
+            if place == self.machine.store_id() {
+                self.machine.inspect_store(|stored| format::features_are_listed(&name, stored, Layer::Cache))?;
+            } else {
+                format::features_are_listed(&name, self.machine.disk(place), Layer::Platter)?;
+            }
+        }
+        Ok(())
+    }
+
     /// A machine beside the world that has only this disk, and reads all of it at a start.
     pub(super) fn second_machine(&self, disk: SimDisk) -> Machine {
         let config = Config { check_before_ready_bytes: 0, ..self.machine.config.clone() };
@@ -209,6 +224,7 @@ impl World {
 
     /// A second broker starts on this disk alone, and must have what had to survive.
     pub(super) fn serves_alone(&self, name: &str, disk: SimDisk, survival: Survival) -> Flow {
+        format::features_are_listed(name, &disk, Layer::Cache)?;
         let mut alone = self.second_machine(disk);
         alone.start();
         if !alone.run_until(Machine::is_ready) {

@@ -2,10 +2,15 @@
 
 use super::state::{Flow, MILLIS, World, fail};
 use crate::check::requests::{self, Disks};
+use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Operation, Outcome, QueueOp, SESSION_MS};
+use crate::kafka::scram;
+use crate::kafka::wire::{self, Parts};
+use crate::machine::Machine;
 use crate::trace::{Kind, Lane};
 use plimsoll_core::access::Identity;
 use plimsoll_core::effect::ConnectionId;
+use serde_json::{Value, json};
 
 /// How long a reply may take beyond the waits that the request and the settings name (P22).
 const REPLY_MS: u64 = 5000;
@@ -20,6 +25,9 @@ impl World {
         let Some(connection) = client.connection else { return Ok(()) };
         let text = format_args!("{} sends {:?} {}", client.name, call.operations, call.level.as_str());
         self.trace.tell(now_ns, Lane::Client(number), Kind::Plain, text);
+        if let Some(session) = &call.session {
+            self.trace.tell(now_ns, Lane::Client(number), Kind::Plain, format_args!("as {session:?}"));
+        }
         let moment = requests::sent(&mut self.history, number, client.has_rights, call);
         let bytes = client.codec.encode(&self.history.open[&moment], &self.history);
         if client.open.is_empty() {
@@ -59,7 +67,13 @@ impl World {
         let user = self.machine.config.users.as_ref().map(|_| if client.has_rights { "worker" } else { "guest" });
         let connection = self.machine.connect_as(Identity::Unknown);
         let greeting = client.codec.greeting(user);
-        if !greeting.is_empty() {
+        let has_scram = |user: &&str| self.machine.config.users.as_ref().is_some_and(|users| users.has_scram(user));
+        if let Some(user) = user.filter(has_scram).filter(|_| client.codec.protocol() == Feature::Kafka) {
+            if sign_in_with_scram(&mut self.machine, connection, user).is_none() {
+                return fail("P14", format!("{} can't sign in with SCRAM", client.name));
+            }
+            self.history.count("sign-ins with SCRAM");
+        } else if !greeting.is_empty() {
             self.machine.send_bytes(connection, &greeting);
         }
         // It needs no disk, so it has been answered.
@@ -115,6 +129,9 @@ impl World {
             return fail("P14", format!("{} gets a reply without a request", client.name));
         };
         self.trace.bytes(received);
+        if self.history.open[moment].call.session.is_some() {
+            client.session.note_response(received, &self.history);
+        }
         let Some(decoded) = client.codec.decode(&self.history.open[moment], &self.history, received) else {
             return Ok(false);
         };
@@ -168,4 +185,14 @@ impl World {
         }
         Ok(())
     }
+}
+
+fn sign_in_with_scram(machine: &mut Machine, connection: ConnectionId, user: &str) -> Option<()> {
+    let mut exchange = |name: &str, body: Value| {
+        machine.send_bytes(connection, &wire::request(wire::api(name), 1, 0, &body));
+        let (_, response) = wire::take(machine.received(connection)?)?;
+        (response.int("error") == 0).then(|| response.text("secret").to_owned())
+    };
+    exchange("SaslHandshake", json!({"mechanism": "SCRAM-SHA-256"}))?;
+    scram::sign_in(user, |token| exchange("SaslAuthenticate", json!({"secret": token})))
 }

@@ -6,7 +6,8 @@ use crate::clients::actions::ACTIONS;
 use crate::dice::Dice;
 use crate::disk::{Options, Profile};
 use crate::feature::{Feature, Hazard};
-use crate::history::log::{Retention, Topic, TopicPlan};
+use crate::history::log::{RecordRule, Retention, Topic, TopicPlan};
+use crate::kafka::scram;
 use plimsoll_core::access::Users;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
@@ -88,7 +89,7 @@ impl Plan {
             let percent = match feature {
                 _ if preset.with.contains(feature) => 100,
                 _ if preset.without.contains(feature) => 0,
-                Feature::Line | Feature::Kafka | Feature::Takeover => 75,
+                Feature::Line | Feature::Kafka | Feature::Takeover | Feature::Compression => 75,
                 Feature::Copies => 30,
                 Feature::Store | Feature::Users | Feature::Limits | Feature::Packing => 20,
                 Feature::Purge | Feature::Deletion | Feature::Backup => 30,
@@ -149,7 +150,7 @@ impl Plan {
             segment_bytes: dice.pick("segment bytes", &[512, 512, 512, 2048, 64 << 20]),
             journal_bytes: dice.pick("journal bytes", &[512, 4096]),
             commit_log_bytes: dice.pick("commit log bytes", &[64 << 20, 0, 1500, 6000]),
-            space_ahead: dice.pick("space ahead", &[0, 512]),
+            space_ahead: dice.weighted("space ahead", &[(0, 30), (512, 30), (256 << 10, 1)]),
             pad_forces: dice.weighted("pad forces", &[(0, 15), (512, 1)]),
             ballast_bytes: dice.pick("ballast bytes", &[0, 8192]),
             recent_bytes: dice.pick("recent bytes", &[4096, 0]),
@@ -176,7 +177,10 @@ impl Plan {
             ..Config::default()
         };
         if dice.percent("a file of users", self.with(Feature::Users, 100)) {
-            config.users = Some(Users::parse(USERS).expect("a valid file"));
+            let users = config.users.insert(Users::parse(USERS).expect("a valid file"));
+            if dice.percent("scram", 50) {
+                scram::add_credentials(users);
+            }
         }
         // The topics of clients have their own settings. These must not reach those that the broker makes.
         if dice.percent("compact by default", self.with(Feature::Compaction, 30)) {
@@ -209,6 +213,11 @@ impl Plan {
             (Retention::DropOldest, retains),
             (Retention::Reject, self.with(Feature::Limits, 1)),
         ];
+        let rules = [
+            (None, 9),
+            (Some(RecordRule::LogAppendTime), self.with(Feature::Kafka, 2)),
+            (Some(RecordRule::Uncompressed), self.with(Feature::Compression, 1)),
+        ];
         let packs = dice.percent("packs", self.with(Feature::Packing, 80));
         TopicPlan {
             partitions: dice.weighted("partitions", &[(1, 2), (2, partitions), (3, partitions / 2)]),
@@ -219,6 +228,7 @@ impl Plan {
             roll_ms: dice.pick("roll ms", &[0, 0, 30]),
             shows_only_replicated: self.has_copies() && dice.percent("visible when replicated", 20),
             packs,
+            record_rule: dice.weighted("record rule", &rules),
         }
     }
 }

@@ -159,6 +159,9 @@ impl World {
             self.restart_followers();
         }
         self.machine.execute_with(effect, fault);
+        if matches!(kind, Some(EffectKind::Write | EffectKind::Rename)) {
+            self.features_are_listed(effect.0)?;
+        }
         self.observe()?;
         if let Some(trigger) = fired.filter(|it| it.hazard != Hazard::IoError) {
             self.dice.scope = trigger.scope;

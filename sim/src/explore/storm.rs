@@ -127,7 +127,8 @@ impl World {
             let features = &self.plan.features;
             let mut actor = Actor { dice: &mut self.dice, history: &mut self.history, client, features, level_max };
             let Some(call) = request(&mut actor) else { return Ok(false) };
-            let call = if actor.client.codec.names_topics() { actor.for_whole_topic(call) } else { call };
+            let call =
+                if actor.client.codec.names_topics() { actor.for_whole_topic(call) } else { actor.in_session(call) };
             // Anybody may have an id.
             if self.clients[number].has_rights || !matches!(call.operations[0], Operation::NewProducer) {
                 self.send(number, call)?;

@@ -3,6 +3,7 @@
 use crate::stored::image::Content;
 use plimsoll_core::format::names;
 use plimsoll_core::protocol::Level;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// Counts requests, replies and starts, and so gives their order.
@@ -77,11 +78,39 @@ pub(crate) struct Call {
     pub(crate) level: Level,
     /// How long the broker may wait for messages.
     pub(crate) wait_ms: u64,
+    pub(crate) session: Option<SessionFetch>,
+}
+
+/// A read that tells the broker only what has changed since the last one. Its operations are still all that it wants.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SessionFetch {
+    /// 0 opens a session.
+    pub(crate) id: i64,
+    pub(crate) epoch: i64,
+    /// The logs that the request does not name.
+    pub(crate) unchanged: Vec<usize>,
+    pub(crate) forgotten: Vec<TopicPartition>,
+    /// By log: the end that the session was told last.
+    pub(crate) known_ends: BTreeMap<usize, u64>,
+}
+
+/// Unlike the number of a log, it stays the same when its topic is deleted and created again.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct TopicPartition {
+    pub(crate) topic: usize,
+    pub(crate) index: usize,
 }
 
 impl Call {
     pub(crate) fn of(operations: Vec<Operation>) -> Call {
-        Call { operations, is_transaction: false, is_for_topic: false, level: Level::Durable, wait_ms: 0 }
+        Call {
+            operations,
+            is_transaction: false,
+            is_for_topic: false,
+            level: Level::Durable,
+            wait_ms: 0,
+            session: None,
+        }
     }
 
     pub(crate) fn on_topic(logs: &[usize], op: &LogOp) -> Call {
@@ -300,6 +329,12 @@ pub(crate) struct Delivery {
     /// Other logs have used up the size of the reply.
     pub(crate) is_crowded_out: bool,
     pub(crate) leader_epoch: Option<i64>,
+    /// The timestamp of each message, if the protocol has that.
+    pub(crate) times: Vec<i64>,
+    /// The first offset in the reply. A Kafka consumer skips those before the one that it has asked for.
+    pub(crate) first_sent: Option<u64>,
+    /// The reply of a session omits the log, so its reader still takes this for the end.
+    pub(crate) assumed_end: Option<u64>,
 }
 
 impl Delivery {

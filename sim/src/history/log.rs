@@ -35,6 +35,15 @@ pub(crate) struct TopicPlan {
     pub(crate) shows_only_replicated: bool,
     /// It has only work queues, because any group would prevent packing.
     pub(crate) packs: bool,
+    /// It takes effect when a Kafka client first sets a config.
+    pub(crate) record_rule: Option<RecordRule>,
+}
+
+/// A config of Kafka that changes how records are stored.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum RecordRule {
+    LogAppendTime,
+    Uncompressed,
 }
 
 #[derive(Clone, Debug)]

@@ -6,7 +6,7 @@ pub(crate) mod register;
 
 use crate::feature::{Feature, Meetings};
 use crate::stored::image::Content;
-use call::{Call, Generation, LogOp, Membership, Moment, Operation, TopicOp};
+use call::{Call, Generation, LogOp, Membership, Moment, Operation, TopicOp, TopicPartition};
 use log::{Log, Topic, TopicPlan};
 use register::{Cell, NONE};
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,6 +51,8 @@ pub(crate) struct History {
     pub(crate) has_total_capacity: bool,
     /// How far the wall clock was set back in all.
     pub(crate) set_back_ms: i64,
+    /// A producer has made a compressed batch.
+    pub(crate) has_compression: bool,
     pub(crate) was_ever_full: bool,
     pub(crate) was_ever_unreadable: bool,
     /// A start has gone back to an earlier state, or a repair has given something up.
@@ -102,6 +104,8 @@ pub(crate) struct Batch {
     pub(crate) log: usize,
     pub(crate) messages: Range<usize>,
     pub(crate) id: Option<PublishId>,
+    /// One of [`crate::kafka::compression`].
+    pub(crate) codec: i16,
     /// The batch of the same producer that has to be stored before it.
     pub(crate) follows: Option<usize>,
     /// Its producer has a bug: an earlier batch of another size had the same sequence.
@@ -115,6 +119,12 @@ pub(crate) struct Batch {
     pub(crate) attempts: u32,
     pub(crate) offset: Option<u64>,
     pub(crate) acknowledged: Option<Moment>,
+}
+
+impl Batch {
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.codec != crate::kafka::compression::NONE
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -163,6 +173,11 @@ impl History {
         batch
     }
 
+    pub(crate) fn set_codec(&mut self, batch: usize, codec: i16) {
+        self.batches[batch].codec = codec;
+        self.has_compression |= self.batches[batch].is_compressed();
+    }
+
     /// Somebody publishes a message, and does not read the reply. Returns its value.
     pub(crate) fn add_unanswered(&mut self, log: usize) -> String {
         let value = format!("{}.", self.messages.len());
@@ -173,6 +188,10 @@ impl History {
 
     pub(crate) fn topic_of(&self, log: usize) -> &Topic {
         &self.topics[self.logs[log].topic]
+    }
+
+    pub(crate) fn partition_of(&self, log: usize) -> TopicPartition {
+        TopicPartition { topic: self.logs[log].topic, index: self.logs[log].index }
     }
 
     pub(crate) fn plan_of(&self, log: usize) -> TopicPlan {

@@ -112,6 +112,11 @@ impl Cells {
         self.0.entry(cell).or_default().push(Write { value, sent, ended, certain: ended });
     }
 
+    /// A request that is settled may have written this value first. Whoever must see its result can't see this one.
+    pub(crate) fn add_intermediate(&mut self, cell: Cell, value: i64, sent: Moment) {
+        self.0.entry(cell).or_default().push(Write { value, sent, ended: sent - 1, certain: Moment::MAX });
+    }
+
     /// The process has ended, so no request can take effect any more.
     pub(crate) fn end_all(&mut self, now: Moment) {
         for write in self.0.values_mut().flatten() {
@@ -137,6 +142,15 @@ mod tests {
         cells.end_all(8);
         cells.settle(Cell::Setting, 30, 9, 9);
         assert_eq!(possible(&cells, 10), [30]);
+    }
+
+    #[test]
+    fn an_intermediate_value_is_hidden_by_the_result_of_its_request() {
+        let mut cells = Cells::default();
+        cells.settle(Cell::Setting, 10, 2, 4);
+        cells.add_intermediate(Cell::Setting, 0, 2);
+        assert!(cells.may_be(Cell::Setting, 0, 3));
+        assert!(!cells.may_be(Cell::Setting, 0, 5));
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! Kafka's wire format, as simulated clients and scripted tests use it.
 
 pub mod codes;
+pub mod compression;
 pub mod copies;
 pub mod records;
 pub mod schema;
+pub(crate) mod scram;
 pub mod wire;
 
 use crate::explore::{self, Preset};

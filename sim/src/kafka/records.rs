@@ -1,5 +1,6 @@
 //! Kafka's record batches, as a client writes and reads them.
 
+use super::compression::{compress, decompress};
 use super::wire::{number, put_varint, varint};
 
 /// A record. `None` is null.
@@ -20,9 +21,18 @@ pub type Sender = (i64, i16, i32);
 /// A producer that is not idempotent.
 pub const ANYBODY: Sender = (-1, -1, -1);
 
+const CODEC_BITS: i64 = 7;
+const LOG_APPEND_TIME: i64 = 8;
+
 /// A batch without compression.
 pub fn batch(sender: Sender, records: &[Record]) -> Vec<u8> {
     seal(sender, 0, records.len() as i32, &encode(records))
+}
+
+/// A batch with one of the [codecs](super::compression).
+pub fn compressed(sender: Sender, codec: i16, records: &[Record]) -> Vec<u8> {
+    let max_time = records.iter().map(|record| record.time).max().unwrap_or(0);
+    seal_with_time(sender, codec, records.len() as i32, max_time, &compress(codec, &encode(records)))
 }
 
 /// The records of a batch whose base time is 0.
@@ -45,8 +55,13 @@ pub fn encode(records: &[Record]) -> Vec<u8> {
 }
 
 /// A batch with a right checksum, whatever `records` are.
-pub fn seal((producer, epoch, sequence): Sender, compression: i16, count: i32, records: &[u8]) -> Vec<u8> {
-    let (last, times) = (count.wrapping_sub(1).to_be_bytes(), [0; 16]);
+pub fn seal(sender: Sender, compression: i16, count: i32, records: &[u8]) -> Vec<u8> {
+    seal_with_time(sender, compression, count, 0, records)
+}
+
+fn seal_with_time(sender: Sender, compression: i16, count: i32, max_time: i64, records: &[u8]) -> Vec<u8> {
+    let (producer, epoch, sequence) = sender;
+    let (last, times) = (count.wrapping_sub(1).to_be_bytes(), [[0; 8], max_time.to_be_bytes()].concat());
     let sender = [&producer.to_be_bytes()[..], &epoch.to_be_bytes(), &sequence.to_be_bytes()].concat();
     let checked = [&compression.to_be_bytes()[..], &last, &times, &sender, &count.to_be_bytes(), records].concat();
     let (length, checksum) = (checked.len() as u32 + 9, crc32c::crc32c(&checked));
@@ -62,26 +77,53 @@ pub struct Fetched {
     pub next: Option<i64>,
 }
 
-/// Reads batches without compression. `None`: one is malformed.
+impl Fetched {
+    pub(crate) fn skip_before(&mut self, offset: i64) {
+        let skipped = self.records.iter().take_while(|(at, _)| *at < offset).count();
+        self.records.drain(..skipped);
+    }
+}
+
+/// Reads batches as a consumer does that has asked for `offset`: the first one may begin before it.
+pub fn decode_from(bytes: &[u8], offset: i64) -> Option<Fetched> {
+    let mut fetched = decode(bytes)?;
+    fetched.skip_before(offset);
+    Some(fetched)
+}
+
+/// Reads all records of these batches. `None`: one is malformed.
 pub fn decode(mut bytes: &[u8]) -> Option<Fetched> {
-    const LOG_APPEND_TIME: i64 = 8;
     let mut fetched = Fetched::default();
     while !bytes.is_empty() {
         let (base, length) = (number(&mut bytes, 8)?, number(&mut bytes, 4)?);
         let rest = &mut bytes.split_off(..length as usize)?;
         let (_epoch, magic, checksum) = (number(rest, 4)?, number(rest, 1)?, number(rest, 4)?);
-        let is_plain = magic == 2 && checksum as u32 == crc32c::crc32c(rest);
-        let attributes = number(rest, 2).filter(|attributes| [0, LOG_APPEND_TIME].contains(attributes))?;
+        let is_intact = magic == 2 && checksum as u32 == crc32c::crc32c(rest);
+        let attributes = number(rest, 2).filter(|attributes| attributes & !(CODEC_BITS | LOG_APPEND_TIME) == 0)?;
         let (last, base_time, max_time) = (number(rest, 4)?, number(rest, 8)?, number(rest, 8)?);
         rest.split_off(..8 + 2 + 4)?;
-        for _ in 0..number(rest, 4)? {
+        let count = number(rest, 4)?;
+        let plain = decompress((attributes & CODEC_BITS) as i16, rest)?;
+        let rest = &mut &plain[..];
+        for _ in 0..count {
             let (delta, record) = record(&sized(rest)??, base_time).filter(|(delta, _)| (0..=last).contains(delta))?;
-            let time = if attributes == LOG_APPEND_TIME { max_time } else { record.time };
+            let time = if attributes & LOG_APPEND_TIME == 0 { record.time } else { max_time };
             fetched.records.push((base + delta, Record { time, ..record }));
         }
-        fetched.next = Some((is_plain && rest.is_empty()).then_some(base + last + 1)?);
+        fetched.next = Some((is_intact && rest.is_empty()).then_some(base + last + 1)?);
     }
     Some(fetched)
+}
+
+/// The codec of each batch. Panics if one is cut short.
+pub fn codecs(mut bytes: &[u8]) -> Vec<i16> {
+    let mut all = Vec::new();
+    while number(&mut bytes, 8).is_some() {
+        let batch = number(&mut bytes, 4).and_then(|length| bytes.split_off(..length as usize)).expect("a whole batch");
+        // The attributes follow the leader epoch, the magic byte and the checksum.
+        all.push(i16::from(batch[4 + 1 + 4 + 1]) & CODEC_BITS as i16);
+    }
+    all
 }
 
 /// The leader epoch of the first batch.

@@ -12,7 +12,7 @@ use std::rc::Rc;
 
 /// The store itself.
 pub struct Store {
-    stored: SimDisk,
+    pub(super) stored: SimDisk,
     /// What a process had sent when it was killed. It can still arrive until another one claims the store.
     late: Option<SimDisk>,
     claims: u64,

@@ -34,6 +34,11 @@ impl Machine {
         content
     }
 
+    /// Looks at what the store has, without a copy of it. Its page cache counts as durable.
+    pub(crate) fn inspect_store<T>(&self, inspect: impl FnOnce(&SimDisk) -> T) -> T {
+        inspect(&self.store.as_ref().expect("it has a store").store.borrow().stored)
+    }
+
     /// Changes a directory or the store behind the back of the process. A store has several versions, which all change.
     pub fn tamper(&mut self, place: CopyId, change: &dyn Fn(&mut SimDisk)) {
         match self.directories.get_mut(place.0 as usize) {

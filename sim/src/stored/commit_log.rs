@@ -49,6 +49,10 @@ impl Recorded {
         })
     }
 
+    pub(super) fn all(&self) -> impl Iterator<Item = Frame<'_>> {
+        self.frames.iter().filter_map(|(offset, payload)| frame::interpret(*offset, payload))
+    }
+
     /// The highest offset of a group. 0: it has no record.
     pub(super) fn group(&self, name: &str) -> u64 {
         self.groups.get(name).copied().unwrap_or(0)

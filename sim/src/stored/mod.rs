@@ -9,6 +9,7 @@ pub(crate) mod image;
 
 use crate::disk::SimDisk;
 use commit_log::Recorded;
+use plimsoll_core::format::compression::Decoders;
 use plimsoll_core::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
 use plimsoll_core::format::layout;
 use plimsoll_core::format::message::Message;
@@ -32,7 +33,7 @@ pub(crate) enum Layer {
 
 impl Layer {
     /// At most `length` bytes of a file. `None`: there is no file of this name.
-    fn file(self, disk: &SimDisk, path: &str, position: u64, length: u64) -> Option<Vec<u8>> {
+    pub(crate) fn file(self, disk: &SimDisk, path: &str, position: u64, length: u64) -> Option<Vec<u8>> {
         match self {
             Layer::Cache => disk.cached_file(path, position, length),
             Layer::Platter => disk.forced_file(path, position, length),
@@ -65,7 +66,14 @@ fn frames(bytes: &[u8], salt: Salt) -> impl Iterator<Item = (usize, Frame<'_>)> 
     })
 }
 
-/// The offset and the work queue, if the frame is a retry.
+/// A part of each message of any frame, with its offset. Panics if a frame with a right checksum does not unpack.
+pub(crate) fn messages_in<T>(frame: &Frame<'_>, part: impl Fn(&Message<'_>) -> T) -> Vec<(u64, T)> {
+    let mut buffer = Vec::new();
+    let plain = frame.unpack(&mut buffer, Decoders::default()).expect("the broker stores only batches that unpack");
+    plain.messages().into_iter().flatten().map(|(offset, message)| (offset, part(&message))).collect()
+}
+
+/// The offset and the work queue, if the frame is a retry. The broker writes those as plain frames.
 fn retry(frame: &Frame<'_>) -> Option<(u64, String)> {
     let (offset, message) = frame.messages()?.next()?;
     let (_, queue) = message.headers().find(|(name, _)| *name == b"plimsoll-queue")?;
@@ -157,17 +165,28 @@ impl StoredLog {
                 if frame.offset != expected {
                     break;
                 }
-                for (offset, message) in frame.messages().into_iter().flatten() {
-                    messages.push((offset, part(&message)));
-                }
+                messages.extend(messages_in(&frame, &part));
                 expected += frame.count;
             }
         }
         for frame in Recorded::read(self.layer, &log_id, disk).behind(expected) {
-            messages.extend(frame.messages().into_iter().flatten().map(|(at, message)| (at, part(&message))));
+            messages.extend(messages_in(&frame, &part));
             expected += frame.count;
         }
         (messages, expected)
+    }
+
+    /// Whether a segment or the commit log has a batch of Kafka's records for it.
+    pub(crate) fn has_record_batch(&mut self, disk: &SimDisk) -> bool {
+        let Some(log_id) = self.log_id(disk) else { return false };
+        for base in self.bases(disk) {
+            if frames(&self.segment(disk, base), Salt::new(&log_id, base))
+                .any(|(_, frame)| frame.record_batch().is_some())
+            {
+                return true;
+            }
+        }
+        Recorded::read(self.layer, &log_id, disk).all().any(|frame| frame.record_batch().is_some())
     }
 
     /// The offsets that packing has removed from a segment.

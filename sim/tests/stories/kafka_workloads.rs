@@ -1,4 +1,4 @@
-//! The exhaustive mode finds planted bugs of compaction, and of Kafka's commits.
+//! The exhaustive mode finds planted bugs of compaction, of compressed batches, and of Kafka's commits.
 
 use plimsoll_core::config::Config;
 use plimsoll_core::planted::Planted;
@@ -13,6 +13,8 @@ fn each_workload_finds_its_planted_bugs() {
         (Planted::KafkaCommitAnsweredEarly, "kafka-first-commit", "P5"),
         (Planted::KafkaCommitAnsweredEarly, "kafka-commits", "P5"),
         (Planted::RenameBeforePackForce, "kafka-commits", "P8"),
+        (Planted::KafkaBatchBeforeFeature, "first-compressed", "P1"),
+        (Planted::RenameBeforePackForce, "split-batch", "P8"),
     ] {
         let workload = workloads_v2().find(|workload| workload.name == name).unwrap();
         let settings = Settings { depth: Some(1), threads: 1, states_max: 100_000, first_only: true };

@@ -106,6 +106,7 @@ stories! {
     the_older_log_under_newer_groups(plain()) { GroupsNoEvidence => "P7" }
     the_index_of_another_life(indexed()) { SidecarBelieved => "P6" }
     the_topic_without_a_name(plain()) { NoTopicsForce => "P1" }
+    the_directory_that_was_only_found(plain()) { QueuesDirBelieved => "P15", QueuesDirNotForced => "P15" }
     the_name_that_came_back(plain()) { NameComesBack => "P8" }
     the_segment_that_came_back(Config { threshold_divisor: 4, ..plain() }) { MergeNameComesBack => "P8" }
     the_checkpoint_that_was_not_there_yet(Config { journal_bytes: 512, ..plain() }) { RemovalBeforeCheckpoint => "P15" }
@@ -631,6 +632,34 @@ fn the_topic_without_a_name(config: Config) -> Told {
         scene.lose_power_in_every_way()?;
     }
     unreachable!("a start comes to an end")
+}
+
+/// The force of a partition's new directory for work queues fails, or succeeds.
+fn the_directory_that_was_only_found(config: Config) -> Told {
+    for fails in [false, true] {
+        let mut scene = Scene::started(config.clone(), &POSIX);
+        assert_eq!(scene.ask("CREATE @t partitions=2\nPUB @t#1 DURABLE job"), "CREATED t\nOK 0 DURABLE");
+        if fails {
+            scene.fail(|effect, path| matches!(effect, Effect::ForceDir { .. }) && path == "topics/t%231", error());
+            scene.ask("OPEN @t#1 q start");
+            assert!(scene.halted.is_some());
+            scene.kill();
+            scene.start()?;
+        }
+        let worker = scene.connect();
+        scene.ask_as(worker, "RESERVE @t#1 q 1 0 1000");
+        assert_eq!(scene.ask_as(worker, "CONFIRM @t#1 q 0"), "CONFIRMED 1");
+        let before = scene.disk.clone();
+        for seed in 0..64 {
+            scene.disk = before.clone();
+            scene.lose_power_by_seed(seed);
+            scene.start()?;
+            if scene.ask("RESERVE @t#1 q 1 0 1000") != "END 0" {
+                return broken("P15", "a confirmed job is delivered again");
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Seed 33117: the slot that marks the topic as finished is torn or has stale content, and the other slot is older. The topic was

@@ -12,6 +12,7 @@ class Reason(Enum):
     # `run` checks that the table "What is refused" in docs/kafka.md has the entry's words.
     REFUSED = "refused"
     NOT_YET = "not built yet"
+    MORE_LENIENT = "more lenient than Kafka's default"
     # `run --kafka` checks this.
     AS_ON_KAFKA = "as on one Kafka node"
 
@@ -30,10 +31,6 @@ FRANZ_GO = {
     # Its producer is refused at once, and its consumers wait for ever.
     **entries("UNFINISHED", Reason.NOT_YET, "transactions", "TestTxnEtl"),
     **entries(
-        "FAIL", Reason.NOT_YET, "fetches of compressed batches",
-        "TestConsumeMaxDecompressBatchBytes", "TestPooling",
-    ),
-    **entries(
         "SKIP", Reason.NOT_YET, "the new consumer protocol (KIP-848)",
         "Test848RegexBrokerResolves", "TestGroupETL/range/848", "TestGroupETL/sticky/848", "TestGroupSimple/848",
     ),
@@ -51,10 +48,9 @@ FRANZ_GO = {
 }
 KAFKA_GO = {
     **entries("FAIL", Reason.NOT_YET, "transactions", "TestClientFindCoordinator"),
-    # It expects a whole batch beyond the limit of its fetch. The broker builds batches anew, within the limit.
     **entries(
-        "FAIL", Reason.NOT_YET, "fetches of batches as they were produced",
-        "TestConn/read_a_batch_with_no_explicit_min_or_max_bytes",
+        "FAIL", Reason.MORE_LENIENT, "a session timeout of 3 s is valid",
+        "TestConn/test_join_group_with_an_invalid_refreshTimeout",
     ),
     **entries("FAIL", Reason.REFUSED, "ACLs", "TestClientCreateACLs", "TestClientDeleteACLs", "TestClientDescribeACLs"),
     **entries("FAIL", Reason.REFUSED, "quotas", "TestClientAlterClientQuotas"),

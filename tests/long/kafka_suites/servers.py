@@ -6,17 +6,16 @@ somebody else's Kafka: a test starts only while our own processes listen on both
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import errno
 import os
-import runpy
 import socket
 import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
+import kafka_servers
 import packages
 from harness import Broker, plimsoll, until
 
@@ -85,7 +84,6 @@ def plimsoll_brokers(ports: Ports, scratch: Path) -> Iterator[list[Listener]]:
 @contextlib.contextmanager
 def kafka_node(ports: Ports, scratch: Path) -> Iterator[list[Listener]]:
     """One real Kafka with both listeners. It has no SCRAM users."""
-    start = runpy.run_path(str(packages.HERE.parent / "peers/kafka"))["kafka"]
     login = "org.apache.kafka.common.security.plain.PlainLoginModule"
     settings = {
         "listener.security.protocol.map":
@@ -95,7 +93,7 @@ def kafka_node(ports: Ports, scratch: Path) -> Iterator[list[Listener]]:
     }
     addresses = f",OPEN://localhost:{ports.without_users},USERS://localhost:{ports.with_users}"
     options = [*packages.LIGHT, "-Djava.net.preferIPv4Stack=true"]
-    with start(argparse.Namespace(dir=scratch), options, settings, addresses) as server:
+    with kafka_servers.kafka(scratch, options, settings, addresses) as server:
         listeners = [Listener(server.process.pid, port) for port in ports]
         until("Kafka listens on both ports", lambda: all(listener.is_listening() for listener in listeners))
         yield listeners

@@ -7,7 +7,7 @@
 //!
 //! If a step fails, the pending partitions are removed before the client is refused.
 
-use super::{Catalogue, Ended, LOGS_AT_ONCE, new_toml};
+use super::{Catalogue, Ended, logs_at_once, new_toml};
 use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
@@ -114,9 +114,10 @@ impl Catalogue {
 
     /// Takes the next step of one growth. Returns false if all have to wait.
     pub(super) fn advance_growths(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
+        let has_room = self.tasks.len() < logs_at_once(cx);
         let can_advance = |(key, growth): &(&String, &Growth)| match growth.step {
             Step::Draining => partitions.of_topic(key).all(Partition::has_stable_template),
-            Step::Creating => growth.running < if growth.to_create.is_empty() { 1 } else { LOGS_AT_ONCE },
+            Step::Creating => growth.running == 0 || (has_room && !growth.to_create.is_empty()),
             Step::Committing => false,
             Step::Undoing(_) => growth.running == 0 && !self.deleting.contains_key(*key),
         };
@@ -221,7 +222,7 @@ impl Catalogue {
         if let Some(alter) = &growth.alter {
             cx.outbox.answer(alter.operation, Reply::Altered { topic: key.into() });
         }
-        cx.notify(Notice::TopicsChanged);
+        cx.notify(if growth.alter.is_some() { Notice::TopicsChanged } else { Notice::TopicCreated(key.into()) });
         self.release(cx, partitions, &growth);
         cx.notify(Notice::Room);
     }
@@ -250,7 +251,8 @@ impl NewPartition {
             journals.push((toml.named(&queue.name), journal, queue.name));
         }
         let dir = parts.dir.clone();
-        self.log = Some((create::create(io.clone(), parts, toml.render()).await?, toml));
+        let has_queues = toml.index() == 0 || !journals.is_empty();
+        self.log = Some((create::create_with(io.clone(), parts, toml.render(), has_queues).await?, toml));
         for (toml, journal, name) in journals {
             self.queues.push((name, create::create(io.clone(), journal, toml.render()).await?, toml));
         }

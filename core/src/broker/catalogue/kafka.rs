@@ -1,7 +1,7 @@
 //! Creates, describes and changes topics in Kafka's terms. A request that only validates passes the same checks.
 
 use super::growth::lacks_partition;
-use super::{Catalogue, settings_of_new};
+use super::{CREATION_BYTES, Catalogue, settings_of_new};
 use crate::broker::capacity;
 use crate::budget::memory::Use;
 use crate::budget::meter;
@@ -35,9 +35,7 @@ impl Catalogue {
             TopicCommand::Describe => Ok(described(cx, name, &partitions.topic(name)?.config())),
             _ if name == layout::KAFKA_COMMITS => Err(only_for_commits()),
             TopicCommand::Create { count, change, dry_run } => {
-                let mut settings = Settings::NONE;
-                settings.set(Setting::Partitions, count.map(u64::from));
-                let mut config = match change.apply(&settings.into(), &defaults::for_kafka(name, &cx.config)) {
+                let mut config = match config_of_new(cx, name, *count, change) {
                     Ok(config) => config,
                     Err(reason) => return Ok(invalid(reason)),
                 };
@@ -47,6 +45,20 @@ impl Catalogue {
                 let new = count_new(cx, partitions, name, 0, config.settings.partitions())?;
                 self.check_room(cx, partitions, new + dry_run.earlier_partitions, op.caller.address())?;
                 Ok(described(cx, name, &config))
+            }
+            TopicCommand::BeginCreation { count, change } => {
+                let logs =
+                    self.creating.len() as u64 + u64::from(count.unwrap_or(cx.config.topic_defaults.partitions()));
+                // What a name of dead letters means depends on the topics before it, so it waits for its turn.
+                if cx.memory.left(Use::State) >= logs * CREATION_BYTES
+                    && !layout::is_of_dead_letters(name)
+                    && partitions.named(name).is_none()
+                    && let Ok(config) = config_of_new(cx, name, *count, change)
+                {
+                    check_settings(cx, name, &config.settings)?;
+                    self.begin_topic(cx, partitions, name, config, op.caller.address())?;
+                }
+                Ok(Outcome::from_result(CommandResult::Done))
             }
             TopicCommand::CheckGrowth { count, dry_run } => {
                 check_settings(cx, name, &Settings::NONE.with(Setting::Partitions, (*count).into()))?;
@@ -102,6 +114,12 @@ impl Catalogue {
         cx.memory.check(Use::State)?;
         capacity::check_room_for_topic(cx, partitions, (self.creating.len() + new).saturating_sub(1))
     }
+}
+
+fn config_of_new(cx: &Context, name: &str, count: Option<u32>, change: &ConfigChange) -> Result<TopicConfig, String> {
+    let mut settings = Settings::NONE;
+    settings.set(Setting::Partitions, count.map(u64::from));
+    change.apply(&settings.into(), &defaults::for_kafka(name, &cx.config))
 }
 
 /// How many logs a topic needs to have `count` partitions. Fails if one of their names is not free.

@@ -41,8 +41,15 @@ use dead_letters::DeadLetterChange;
 use deletion::Deletion;
 use growth::{Alter, Growth, NewPartition};
 
-/// How many partitions are created, or store their settings, at the same time.
-const LOGS_AT_ONCE: usize = 32;
+/// The memory of a log counts only when it is complete. So many are created at the same time only if this much is free
+/// for each (P13).
+const CREATION_BYTES: u64 = 64 << 10;
+
+/// How many partitions are created, or store their settings, at the same time. The backend carries out their forces
+/// together, so more are faster.
+fn logs_at_once(cx: &Context) -> usize {
+    (cx.memory.left(Use::State) / CREATION_BYTES).clamp(32, 256) as usize
+}
 
 /// The changes to the table of partitions that are under way.
 pub(super) struct Catalogue {
@@ -118,7 +125,7 @@ impl Catalogue {
                 self.creating.remove(&name);
                 partitions.add(Partition::new(cx, Rc::new(RefCell::new(log)), toml, Vec::new()));
                 self.dead_letter_step_ended(cx, &name, Ok(()));
-                cx.notify(Notice::TopicsChanged);
+                cx.notify(Notice::TopicCreated(name.clone()));
                 cx.notify(Notice::Wake(Cause::Topic(name)));
                 cx.notify(Notice::Room);
             }
@@ -334,7 +341,8 @@ impl Catalogue {
         }
         let have = if new == 1 { "have created" } else { "would with these partitions have more than" };
         let message = format!(
-            "clients at {maker} {have} {max} topics, the most that --max-topics-per-client allows; DELETE some"
+            "clients at {maker} {have} {max} topics, the most that --max-topics-per-client allows; DELETE some, or \
+             raise it"
         );
         Err(cx.over_quota(Limit::Topics, message))
     }
@@ -344,10 +352,10 @@ impl Catalogue {
     /// Sets the timer that checks the age of messages and segments. The topic with the shortest time limit decides: there
     /// are eight checks within its limit. There is at least one check a minute, so that a change of the wall clock is
     /// noticed.
-    pub(super) fn arm_age(&mut self, cx: &mut Context, partitions: &Partitions) {
+    pub(super) fn arm_age<'a>(&mut self, cx: &mut Context, partitions: impl Iterator<Item = &'a Partition>) {
         const MIN_MS: u64 = 10;
         const MAX_MS: u64 = 60_000;
-        let limit_ms = partitions.iter().filter_map(|partition| partition.log().borrow().age_interval_ms()).min();
+        let limit_ms = partitions.filter_map(|partition| partition.log().borrow().age_interval_ms()).min();
         if let Some(limit_ms) = limit_ms.filter(|_| cx.is_serving()) {
             cx.timers.advance(&mut self.age_timer, cx.now().after_ms((limit_ms / 8).clamp(MIN_MS, MAX_MS)), Timer::Age);
         }
@@ -361,7 +369,7 @@ impl Catalogue {
                 cx.pump_soon(log.key());
             }
         }
-        self.arm_age(cx, partitions);
+        self.arm_age(cx, partitions.iter());
     }
 }
 

@@ -3,7 +3,7 @@
 //! The partitions follow partition 0 at once, and store their copies afterwards. If a crash or a full disk comes
 //! between, the next start writes them.
 
-use super::{Catalogue, LOGS_AT_ONCE};
+use super::{Catalogue, logs_at_once};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::io::PartitionId;
@@ -21,7 +21,7 @@ impl Catalogue {
 
     /// Lets the next partition store its copy of the settings. Returns false if none can begin.
     pub(super) fn copy_next(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
-        if self.copying >= LOGS_AT_ONCE {
+        if self.copying >= logs_at_once(cx) {
             return false;
         }
         let Some(id) = self.to_copy.pop_first() else { return false };

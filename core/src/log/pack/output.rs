@@ -3,8 +3,10 @@
 use super::{Keep, within};
 use crate::format::frame::{self, Frame, Kind, Salt};
 use crate::format::message::Batch;
-use crate::format::packed::{RemovedRun, Stamp};
-use crate::log::compact::{Fate, Keys};
+use crate::format::packed::{RemovedRun, Stamp, has_key, has_tombstone};
+use crate::format::piece;
+use crate::io::Io;
+use crate::log::compact::{Fate, Keys, MESSAGE_WORK};
 use crate::log::index::Index;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -42,8 +44,8 @@ impl Output {
         }
     }
 
-    /// Takes the next frame of a segment whose offsets end at `segment_end`.
-    pub(super) fn take(&mut self, frame: &Frame<'_>, keep: &Keep, segment_end: u64) {
+    /// Takes the next frame of a segment whose offsets end at `segment_end`. `None`: it does not unpack.
+    pub(super) async fn take(&mut self, io: &Io, frame: &Frame<'_>, keep: &Keep, segment_end: u64) -> Option<()> {
         let offsets = frame.offset..frame.offset + frame.count;
         match (frame.kind, keep) {
             // Other padding was needed only for an earlier force.
@@ -51,19 +53,29 @@ impl Output {
             (Kind::RemovedRun, _) => {
                 self.remove(offsets, RemovedRun::of(frame).is_some_and(|it| it.may_hide_tombstone))
             }
-            (Kind::Message | Kind::Batch, Keep::Latest(keys)) => self.compact(frame, keys, segment_end),
+            (Kind::Message | Kind::Batch, Keep::Latest(keys)) if frame.offset < keys.end && has_key(frame) => {
+                self.compact(io, frame, keys, segment_end).await?;
+            }
             (Kind::Message | Kind::Batch, Keep::Offsets(live)) if within(live, offsets.clone()).is_empty() => {
                 self.remove(offsets, has_tombstone(frame));
             }
             _ => self.copy(frame, self.stamp_read),
         }
+        Some(())
     }
 
-    /// Makes a frame of each row of messages that stay.
-    fn compact(&mut self, frame: &Frame<'_>, keys: &Keys, segment_end: u64) {
+    /// Makes a frame of each row of messages that stay. If all stay, the frame keeps its bytes.
+    async fn compact(&mut self, io: &Io, frame: &Frame<'_>, keys: &Keys, segment_end: u64) -> Option<()> {
+        let mut buffer = Vec::new();
+        let plain = keys.unpack(io, frame, &mut buffer).await?;
+        // The size of a read bounds the work on plain frames, but not that on compressed ones (P13).
+        let is_compressed = frame.record_batch().is_some();
         let read = self.stamp_read;
         let (mut stamp, mut is_whole) = (read, true);
-        for (offset, message) in frame.messages().into_iter().flatten() {
+        for (offset, message) in plain.messages()? {
+            if is_compressed {
+                io.work(MESSAGE_WORK).await;
+            }
             match keys.fate(offset, &message, read) {
                 Fate::Stays => {}
                 Fate::NeedsStamp => {
@@ -75,21 +87,27 @@ impl Output {
             }
         }
         if is_whole {
-            return self.copy(frame, stamp);
+            self.copy(frame, stamp);
+            return Some(());
         }
+        let pause = async |work, bytes: usize| keys.pause(io, work, plain.payload.len() + bytes).await;
         let (mut piece, mut first, mut has_tombstone) = (Batch::default(), frame.offset, false);
-        for (offset, message) in frame.messages().into_iter().flatten() {
+        for (offset, message) in plain.messages()? {
+            if is_compressed {
+                io.work(MESSAGE_WORK).await;
+            }
             let fate = keys.fate(offset, &message, read);
             if let Fate::Stays | Fate::NeedsStamp = fate {
                 piece.push_stored(&message);
                 has_tombstone |= message.is_null();
                 continue;
             }
-            self.push_piece(frame, first, &piece, stamp.filter(|_| has_tombstone));
+            self.push_piece(frame, first, piece, stamp.filter(|_| has_tombstone), &pause).await;
             self.remove(offset..offset + 1, fate == Fate::Expired);
             (piece, first, has_tombstone) = (Batch::default(), offset + 1, false);
         }
-        self.push_piece(frame, first, &piece, stamp.filter(|_| has_tombstone));
+        self.push_piece(frame, first, piece, stamp.filter(|_| has_tombstone), &pause).await;
+        Some(())
     }
 
     /// `stamp`: for its tombstones, if it has any.
@@ -100,11 +118,21 @@ impl Output {
         self.append(|bytes, salt| frame::seal(bytes, salt, frame.offset, frame.payload));
     }
 
-    fn push_piece(&mut self, frame: &Frame<'_>, first: u64, piece: &Batch, stamp: Option<Stamp>) {
+    async fn push_piece(
+        &mut self,
+        frame: &Frame<'_>,
+        first: u64,
+        mut piece: Batch,
+        stamp: Option<Stamp>,
+        pause: &impl AsyncFn(u64, usize),
+    ) {
+        if let Some(batch) = frame.record_batch() {
+            piece = piece::compress(piece, &batch.head, pause).await;
+        }
         if piece.count() > 0 {
             self.begin_frame(first, stamp);
             self.index.note(first, self.position, frame.stamped_ms());
-            self.append(|bytes, salt| frame.encode_piece(bytes, salt, first, piece));
+            self.append(|bytes, salt| frame.encode_piece(bytes, salt, first, &piece));
         }
     }
 
@@ -136,8 +164,4 @@ impl Output {
         encode(&mut self.bytes, self.salt);
         self.position += (self.bytes.len() - before) as u64;
     }
-}
-
-fn has_tombstone(frame: &Frame<'_>) -> bool {
-    frame.visit_messages(|_, message| !message.is_null() || message.key.is_none()) == Some(false)
 }

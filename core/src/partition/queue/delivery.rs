@@ -412,7 +412,8 @@ async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offs
             let wanted = Wanted { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint };
             let mut delivered = read::deliver(io.clone(), log.clone(), wanted).await;
             hint = delivered.hint;
-            let is_gone = |offset: &u64| delivered.messages.gaps().any(|gap| gap.contains(offset));
+            let gaps = Vec::from_iter(delivered.messages.gaps());
+            let is_gone = |offset: &u64| gaps.iter().any(|gap| gap.contains(offset));
             let offsets: Vec<u64> = (first..delivered.next.min(end)).filter(|offset| !is_gone(offset)).collect();
             read.messages.push_deliveries(offsets.iter().map(|offset| run[(offset - begin) as usize].deliveries));
             read.offsets.extend(offsets.into_iter().map(Offset));

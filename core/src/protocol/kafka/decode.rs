@@ -4,7 +4,7 @@
 //! A nullable field is an `Option`. In any other, null counts as empty: some clients send it where the protocol has
 //! none.
 
-use super::wire::varint;
+use crate::format::varint::varint;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::{Buf, Bytes};
@@ -32,13 +32,13 @@ pub(super) struct Reader {
     pub(super) version: i16,
     pub(super) is_flexible: bool,
     entries: usize,
-    /// The memory for the strings and bytes that were read.
-    copied: usize,
+    /// The memory for the entries, strings and bytes that were read.
+    memory: usize,
 }
 
 impl Reader {
     pub(super) fn new(rest: Bytes) -> Reader {
-        Reader { rest, version: 0, is_flexible: false, entries: 0, copied: 0 }
+        Reader { rest, version: 0, is_flexible: false, entries: 0, memory: 0 }
     }
 
     /// How many entries of arrays were read.
@@ -48,12 +48,18 @@ impl Reader {
 
     /// The memory for what was read, beside the bytes of the request (P13).
     pub(super) fn memory(&self) -> usize {
-        ENTRY_BYTES * self.entries + self.copied
+        self.memory
     }
 
     /// Lets go of the bytes of the request.
     pub(super) fn drop_rest(&mut self) {
         self.rest = Bytes::new();
+    }
+
+    /// The same, when all that was read has been dropped too.
+    pub(super) fn release(&mut self) {
+        self.drop_rest();
+        self.memory = 0;
     }
 
     pub(super) fn read<T: Decode>(&mut self) -> Option<T> {
@@ -82,6 +88,7 @@ impl Reader {
 
     fn count(&mut self, entries: usize) -> Option<()> {
         self.entries = self.entries.checked_add(entries).filter(|all| *all <= ENTRIES_MAX)?;
+        self.memory += ENTRY_BYTES * entries;
         Some(())
     }
 
@@ -101,6 +108,10 @@ impl Reader {
 
     #[inline(never)]
     pub(super) fn skip_tagged_fields(&mut self) -> Option<()> {
+        if self.is_flexible && self.rest.first() == Some(&0) {
+            self.rest.advance(1);
+            return Some(());
+        }
         self.tagged_fields(&mut |_, _| Some(()))
     }
 }
@@ -133,7 +144,7 @@ impl Decode for Option<String> {
         let Some(length) = length else { return Some(None) };
         // It may be sent back in a version that is not flexible.
         let bytes = reader.take(length).filter(|bytes| bytes.len() <= i16::MAX as usize)?;
-        reader.copied += STRING_COPIES * bytes.len();
+        reader.memory += STRING_COPIES * bytes.len();
         str::from_utf8(&bytes).ok().map(|text| Some(text.into()))
     }
 }
@@ -154,7 +165,7 @@ impl Decode for SharedBytes {
 impl Decode for Bytes {
     fn decode(reader: &mut Reader) -> Option<Self> {
         let SharedBytes(bytes) = reader.read()?;
-        reader.copied += bytes.len();
+        reader.memory += bytes.len();
         Some(Bytes::copy_from_slice(&bytes))
     }
 }

@@ -3,10 +3,11 @@
 //! A response is not built as a tree and then encoded: that would copy the records of a fetch, hold memory that nobody
 //! counts, and take one long turn (P13). Its long arrays are [`Streamed`] instead.
 
-use super::wire::put_varint;
+use crate::format::varint::put_varint;
 use alloc::vec::Vec;
 use core::any::type_name;
 use core::marker::PhantomData;
+use core::ops::Range;
 
 /// A type that a field of a response can have.
 pub(super) trait Encode {
@@ -59,7 +60,13 @@ pub(super) struct Writer {
 
 struct OpenArray {
     entry_type: &'static str,
+    /// The length that was written, at `length_at` in `out`.
+    length: usize,
+    length_at: usize,
     entries_left: usize,
+    entries_omitted: usize,
+    /// Where the structure that has it begins in `out`.
+    owner_at: usize,
     /// Where its entries begin in `out`.
     entries_at: usize,
     /// Where the fields after it begin in `suffixes`.
@@ -69,26 +76,56 @@ struct OpenArray {
 impl Writer {
     /// Writes a response, or the next entry of a [`Streamed`] array.
     pub(super) fn write<T: Encode>(&mut self, value: &T) {
-        self.write_any(value, type_name::<T>());
+        self.write_any(value, type_name::<T>(), None);
+    }
+
+    /// Writes an entry without a streamed array, and omits it again unless `keep` then returns true. An entry of an
+    /// outer array is omitted too if all entries of its own array are.
+    pub(super) fn write_if<T: Encode>(&mut self, value: &T, keep: &dyn Fn() -> bool) {
+        self.write_any(value, type_name::<T>(), Some(keep));
     }
 
     #[inline(never)]
-    fn write_any(&mut self, value: &dyn Encode, its_type: &'static str) {
+    fn write_any(&mut self, value: &dyn Encode, its_type: &'static str, keep: Option<&dyn Fn() -> bool>) {
         if let Some(array) = self.open.last_mut() {
             debug_assert_eq!(array.entry_type, its_type);
             array.entries_left -= 1;
         }
-        let depth = self.open.len();
+        let (depth, begin) = (self.open.len(), self.out.len());
         value.encode(self);
         assert!(self.open.len() <= depth + 1, "{its_type} has several streamed arrays");
-        if let Some(opened) = self.open.get(depth) {
+        if let Some(opened) = self.open.get_mut(depth) {
+            opened.owner_at = begin;
             self.suffixes.extend_from_slice(&self.out[opened.entries_at..]);
             self.out.truncate(opened.entries_at);
+        } else if keep.is_some_and(|keep| !keep()) {
+            self.omit_entry_at(begin);
         }
         while let Some(complete) = self.open.pop_if(|array| array.entries_left == 0) {
             self.out.extend_from_slice(&self.suffixes[complete.suffix_at..]);
             self.suffixes.truncate(complete.suffix_at);
+            if complete.entries_omitted == complete.length && !self.open.is_empty() {
+                self.omit_entry_at(complete.owner_at);
+            } else if complete.entries_omitted > 0 {
+                self.replace_length(
+                    complete.length_at..complete.entries_at,
+                    complete.length - complete.entries_omitted,
+                );
+            }
         }
+    }
+
+    fn omit_entry_at(&mut self, begin: usize) {
+        self.out.truncate(begin);
+        self.open.last_mut().expect("only entries are omitted").entries_omitted += 1;
+    }
+
+    /// That moves the bytes after it only if the new length takes more or less room than the old one.
+    #[inline(never)]
+    fn replace_length(&mut self, old: Range<usize>, length: usize) {
+        let mut new = self.scratch();
+        new.length(Some(length));
+        self.out.splice(old, new.out);
     }
 
     /// Whether every streamed array has all its entries.
@@ -98,10 +135,19 @@ impl Writer {
 
     #[inline(never)]
     fn open_array(&mut self, length: usize, entry_type: &'static str) {
+        let length_at = self.out.len();
         self.length(Some(length));
         if length > 0 {
-            let (entries_at, suffix_at) = (self.out.len(), self.suffixes.len());
-            self.open.push(OpenArray { entry_type, entries_left: length, entries_at, suffix_at });
+            self.open.push(OpenArray {
+                entry_type,
+                length,
+                length_at,
+                entries_left: length,
+                entries_omitted: 0,
+                owner_at: length_at,
+                entries_at: self.out.len(),
+                suffix_at: self.suffixes.len(),
+            });
         }
     }
 
@@ -190,10 +236,10 @@ impl Encode for InPlace<'_> {
         writer.length(Some(self.expected));
         let bytes_at = writer.out.len();
         (self.append)(&mut writer.out);
-        let mut length = writer.scratch();
-        length.length(Some(writer.out.len() - bytes_at));
-        // That moves the bytes only if the real length takes more or less room than the expected one.
-        writer.out.splice(length_at..bytes_at, length.out);
+        let length = writer.out.len() - bytes_at;
+        if length != self.expected {
+            writer.replace_length(length_at..bytes_at, length);
+        }
     }
 }
 

@@ -3,9 +3,11 @@
 use super::decode::Reader;
 use super::encode::Writer;
 use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
+use super::fetch_session::FetchSessions;
 use super::scram::Conversation;
 use crate::access::Right;
 use crate::budget::meter;
+use crate::effect::ConnectionId;
 use crate::error::RequestErrorV2;
 use crate::format::names;
 use crate::protocol::script::Client;
@@ -61,6 +63,9 @@ pub(super) struct Connection {
     pub(super) software: String,
     /// The topics that it has fetched by id.
     topics: BTreeMap<u128, Arc<str>>,
+    /// One of those may have been deleted.
+    pub(super) has_outdated_topics: bool,
+    pub(super) fetches: FetchSessions,
     /// The memory of `topics` and `sasl`.
     bytes: usize,
     /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
@@ -70,6 +75,10 @@ pub(super) struct Connection {
 }
 
 impl Connection {
+    pub(super) fn new(id: ConnectionId) -> Connection {
+        Connection { fetches: FetchSessions::new(id), ..Connection::default() }
+    }
+
     pub(super) fn replace_sasl(&mut self, next: Sasl) -> Sasl {
         self.bytes = self.bytes - self.sasl.memory() + next.memory();
         core::mem::replace(&mut self.sasl, next)
@@ -78,6 +87,8 @@ impl Connection {
     pub(super) fn signed_in(&mut self, user: &str) {
         self.user = Some(user.into());
         self.has_bare_tokens = false;
+        // They have what the previous user was allowed to read (P14).
+        self.fetches.clear();
     }
 
     pub(super) fn topics(&self) -> &BTreeMap<u128, Arc<str>> {
@@ -87,11 +98,12 @@ impl Connection {
     pub(super) fn set_topics(&mut self, topics: BTreeMap<u128, Arc<str>>) {
         self.bytes = self.sasl.memory() + topics.values().map(|name| MAP_ENTRY_BYTES + name.len()).sum::<usize>();
         self.topics = topics;
+        self.has_outdated_topics = false;
     }
 
     /// What it keeps between requests (P13).
     pub(super) fn memory(&self) -> usize {
-        self.bytes + self.refused.len() * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
+        self.bytes + self.fetches.memory() + self.refused.len() * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
     }
 }
 

@@ -45,8 +45,8 @@ macro_rules! structure {
         $($(#[$doc:meta])* $field:ident: $type:ty $([$versions:pat $(, tag $tag:literal)?])? $(= $default:expr)?,)*
     }) => {
         $(#[$attribute])*
-        pub(super) struct $name $(<$life>)? {
-            $($(#[$doc])* pub(super) $field: $type,)*
+        pub(in crate::protocol) struct $name $(<$life>)? {
+            $($(#[$doc])* pub(in crate::protocol) $field: $type,)*
         }
 
         impl $(<$life>)? Default for $name $(<$life>)? {

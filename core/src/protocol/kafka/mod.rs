@@ -15,23 +15,25 @@ mod duplicates;
 mod encode;
 mod exchange;
 mod failure;
+mod fetch_session;
+mod fetch_set;
 mod groups;
 mod message;
 mod offsets;
 mod prelude;
+mod produced;
 mod records;
 mod requests;
 #[cfg(test)]
 mod sample;
 mod sasl;
 mod scram;
-mod unpack;
-mod wire;
 
 pub(super) use assignment::Assignment;
 pub(crate) use assignment::subscribed_topics;
 pub(super) use groups::{GROUP_NAME_BYTES, state_name};
 
+use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::event::RECEIVED_BYTES_MAX;
 use crate::protocol::{Codec, Input, Level, Limits, Next, Order, Reply, Request, Script, Traits};
@@ -59,7 +61,6 @@ message::request! {
 }
 
 /// The codec of one connection. See the module.
-#[derive(Default)]
 pub(super) struct KafkaCodec {
     connection: Rc<RefCell<Connection>>,
     traits: Traits,
@@ -103,6 +104,7 @@ impl Codec for KafkaCodec {
 
     fn drop_unfinished(&mut self) {
         self.script = None;
+        self.connection.borrow_mut().fetches.clear();
     }
 
     /// Only the error before the end of a connection comes here.
@@ -116,6 +118,11 @@ impl Codec for KafkaCodec {
 }
 
 impl KafkaCodec {
+    pub(super) fn new(connection: ConnectionId) -> KafkaCodec {
+        let connection = Rc::new(RefCell::new(Connection::new(connection)));
+        KafkaCodec { connection, traits: Traits::default(), script: None }
+    }
+
     fn script_for(&self, bytes: Bytes) -> Option<Script> {
         let (connection, length, mut request) = (self.connection.clone(), bytes.len(), Reader::new(bytes.clone()));
         let Traits { has_copies, message_bytes_max } = self.traits;

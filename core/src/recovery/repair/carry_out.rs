@@ -138,7 +138,9 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
         None => None,
     };
     if let Some((mut original, salt)) = source {
-        let mut salvage = Salvage::new(salt, segment.offsets.start, segment.next_base);
+        let mut salvage = Salvage::new(salt, segment.offsets.start, segment.next_base)
+            .with_features(kept.io.features())
+            .unpacking(kept.io.decoders());
         loop {
             match salvage.next() {
                 Piece::Frame { frame, .. } if frame.offset >= segment.offsets.end => break,

@@ -1,10 +1,14 @@
 //! Reads `plimsoll.toml`, which may be damaged, and plans its repair.
 
 use super::originals::Originals;
-use super::plan::{Hurt, Plan};
+use super::plan::{Content, Hurt, Plan};
 use crate::effect::IoError;
+use crate::format::features::FrameFeatures;
 use crate::format::layout;
 use crate::format::topic_file::{self, FileError};
+use crate::heal::records::Records;
+use crate::heal::small;
+use crate::io::Io;
 use crate::recovery::data_format::{DataDirectory, UNFINISHED_HEAL};
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -21,6 +25,8 @@ pub(super) struct Format {
 
 pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
     let (text, is_hurt) = originals.read(layout::FORMAT).await?.unwrap_or_default();
+    let features = FrameFeatures::listed_in(&text);
+    originals.io.add_features(features);
     let (has_history, names_commit_log) = match topic_file::check_data_format(&text) {
         Ok(()) => (topic_file::has_history(&text), topic_file::names_commit_log(&text)),
         Err(_) => {
@@ -35,6 +41,7 @@ pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
         has_history,
         names_commit_log,
         has_staged_heal: false,
+        features,
     };
     Ok(Format { text, is_hurt, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
 }
@@ -44,7 +51,9 @@ impl Format {
     pub(super) fn check(&self) -> Result<(), String> {
         match topic_file::check_data_format(&self.text) {
             Err(FileError::UnknownFormat(format))
-                if topic_file::has_history(&self.text) || topic_file::names_commit_log(&self.text) =>
+                if topic_file::has_history(&self.text)
+                    || topic_file::names_commit_log(&self.text)
+                    || !FrameFeatures::listed_in(&self.text).is_empty() =>
             {
                 Err(format!(
                     "{}: the directory {}; use the version that has written it; if that is this version, the file is damaged: remove it",
@@ -76,4 +85,20 @@ impl Format {
             plan.write(layout::FORMAT.into(), topic_file::render_format(self.has_history, has_commit_log).into());
         }
     }
+}
+
+/// If the plan writes the file again, lists the features of the frames that the repair has seen, and of those in the
+/// topics that it has left out, which are in the folders `unread`.
+pub(super) async fn add_features(io: &Io, plan: &mut Plan, unread: impl Iterator<Item = &String>) {
+    let change = plan.changes.iter_mut().find(|change| change.path == layout::FORMAT);
+    let Some(Content::Small(text)) = change.map(|change| &mut change.content) else { return };
+    for dir in unread.map(|folder| layout::topic(folder)) {
+        let Some(id) = small::log_id(io, &dir).await else { continue };
+        let (mut records, mut offset) = (Records::open(io, &dir, id).await, 0);
+        while let Some(record) = records.seek(offset).await {
+            io.add_features(FrameFeatures::of(&record.frame()));
+            offset = record.offsets.end;
+        }
+    }
+    *text = topic_file::add_features(String::from_utf8_lossy(text).into_owned(), io.features()).into();
 }

@@ -236,7 +236,7 @@ async fn has_frames_of(originals: &Originals, files: &[(u64, String)], id: &LogI
     let mut is_empty = true;
     for (base, path) in files {
         let Some(mut file) = originals.open(path).await? else { continue };
-        let mut salvage = Salvage::new(Salt::new(id, *base), *base, None);
+        let mut salvage = Salvage::new(Salt::new(id, *base), *base, None).with_features(originals.io.features());
         loop {
             match salvage.next() {
                 Piece::Frame { .. } => return Ok(true),

@@ -143,6 +143,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         format.plan(&mut plan, commit_log.is_some());
     }
     let redo = redo.unwrap_or_default();
+    io.add_features(redo.features());
     let mut survey = Survey {
         originals: &originals,
         options: &options,
@@ -155,7 +156,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
     let is_in_scope =
         |folder: &str| (options.topic.is_none() || scope.contains(folder)) && !would_be_whole(&layout::topic(folder));
     let mut knows_all_formats = true;
-    for entry in names.filter(|entry| is_in_scope(&entry.name)) {
+    for entry in names.clone().filter(|entry| is_in_scope(&entry.name)) {
         match survey.topic(&entry.name).await {
             Ok(()) => {}
             Err(Obstacle::Newer(question)) => {
@@ -177,6 +178,8 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
     if !options.in_place || !plan.repair.questions.is_empty() {
         return Ok(plan.repair);
     }
+    let unread = names.map(|entry| &entry.name).filter(|folder| !is_in_scope(folder));
+    format_file::add_features(&io, &mut plan, unread).await;
     if unfinished.is_some() || !plan.changes.is_empty() {
         let marker = match unfinished {
             Some(marker) => marker,

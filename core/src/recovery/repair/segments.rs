@@ -16,6 +16,7 @@ use super::identify::FoundLog;
 use super::originals::{Originals, READ_BYTES};
 use super::plan::{Change, Content, Hurt, NewSegment, Plan};
 use crate::effect::IoError;
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, Invalid, Salt};
 use crate::format::layout::{self, LogName};
 use crate::format::packed::{self, RemovedRun};
@@ -98,12 +99,14 @@ async fn read_one(
     let Some(mut file) = originals.open(&source.path).await? else { return Ok(found) };
     found.length = file.length;
     let is_behind = |offset: u64| next_base.is_some_and(|next| offset >= next);
-    let mut salvage = Salvage::new(source.salt, base, next_base);
+    let io = &originals.io;
+    let mut salvage = Salvage::new(source.salt, base, next_base).with_features(io.features()).unpacking(io.decoders());
     loop {
         match salvage.next() {
             Piece::Frame { frame, .. } if is_behind(frame.offset) => break,
             Piece::Frame { frame, .. } => {
                 visit(&frame);
+                io.add_features(FrameFeatures::of(&frame));
                 found.end = frame.offset + frame.count;
                 if RemovedRun::of(&frame).is_some_and(|run| run.may_hide_tombstone) {
                     found.tombstones_end = found.end;

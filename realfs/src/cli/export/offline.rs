@@ -337,7 +337,8 @@ impl Walk<'_> {
 
     fn frame(&mut self, frame: &Frame<'_>, is_behind_tail: bool, place: Place<'_>) -> Result<ControlFlow<()>, Failure> {
         let end = frame.offset + frame.count;
-        match (frame.messages(), frame.kind) {
+        let mut buffer = Vec::new();
+        match (frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages()), frame.kind) {
             (Some(messages), _) => {
                 for (offset, message) in messages.filter(|(offset, _)| *offset >= self.next) {
                     match self.range.wants(offset, message.timestamp_ms) {
@@ -384,6 +385,8 @@ struct Segment<'a> {
     base: u64,
     next_base: Option<u64>,
     salt: Salt,
+    /// The `plimsoll.toml` of its data directory.
+    format: Vec<u8>,
     progress: &'a dyn Fn(u64),
     /// What the device could not read: positions and errors.
     errors: RefCell<Vec<(u64, String)>>,
@@ -408,12 +411,13 @@ impl Segment<'_> {
                 Err(error) => return Err(error.to_string()),
             },
         };
-        Ok(Segment { file, length, base, next_base, salt, progress, errors: RefCell::default() })
+        let format = segment::format_file(topic.root);
+        Ok(Segment { file, length, base, next_base, salt, format, progress, errors: RefCell::default() })
     }
 
     /// Calls `visit` for each piece, up to and including the end.
     fn walk(&self, visit: &mut dyn FnMut(Piece<'_>) -> Result<ControlFlow<()>, Failure>) -> Result<(), Failure> {
-        let mut salvage = Salvage::new(self.salt, self.base, self.next_base);
+        let mut salvage = Salvage::new(self.salt, self.base, self.next_base).with_format(&self.format);
         loop {
             match salvage.next() {
                 Piece::NeedBytes { position } => {
@@ -444,7 +448,13 @@ impl Segment<'_> {
     /// The line, or a higher one that a frame of this segment proves.
     fn proven_line(&self, line: u64) -> Result<u64, Failure> {
         let mut proven = line;
-        let quiet = Segment { file: self.file.try_clone()?, progress: &|_| (), errors: RefCell::default(), ..*self };
+        let quiet = Segment {
+            file: self.file.try_clone()?,
+            progress: &|_| (),
+            errors: RefCell::default(),
+            format: self.format.clone(),
+            ..*self
+        };
         quiet.walk(&mut |piece| {
             if let Piece::Frame { frame, .. } = piece {
                 proven = proven.max(frame.evidence().unwrap_or(0));

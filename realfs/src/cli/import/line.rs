@@ -107,6 +107,9 @@ struct Fields<'a> {
 
 impl Fields<'_> {
     fn parse(text: &[u8]) -> Result<Fields<'_>, String> {
+        if let [0x1f, 0x8b, ..] = text {
+            return Err("the file is compressed with gzip; pipe it through zcat".into());
+        }
         let text = std::str::from_utf8(text).map_err(|_| "the text is not UTF-8; save it as UTF-8")?;
         match text.trim_start().chars().next() {
             Some('{') => {}

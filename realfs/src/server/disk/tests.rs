@@ -395,3 +395,38 @@ fn a_range_to_send_outlives_its_file() {
     bench.disk.collect();
     assert_eq!(bench.disk.take_warmed(), [7]);
 }
+
+#[test]
+fn allocated_space_takes_blocks_and_reads_as_zeros() {
+    use std::os::unix::fs::MetadataExt;
+    const LENGTH: u64 = 4 * ZEROED_BYTES_MAX;
+    let mut bench = Bench::new(100);
+    let file = bench.create(1, "0.log");
+    bench.done(write(file, 0, b"kept, and a rest"));
+    bench.done(Effect::Reserve { file, position: 4, length: LENGTH });
+    assert!(bench.content("0.log") == [&b"kept"[..], &vec![0; LENGTH as usize]].concat());
+    assert!(std::fs::metadata(bench.dir.path().join("0.log")).unwrap().blocks() * 512 >= LENGTH);
+}
+
+#[test]
+fn of_many_forces_only_those_of_deleted_files_and_directories_fail() {
+    for descriptors in [20, 200] {
+        let mut bench = Bench::new(descriptors);
+        for number in 0..100 {
+            bench.done(Effect::MakeDir { path: format!("{number}") });
+            let file = bench.create(number, &format!("{number}/file"));
+            bench.done(write(file, 0, b"x"));
+        }
+        std::fs::remove_dir_all(bench.dir.path().join("90")).unwrap();
+        let mut forces = Vec::new();
+        for number in 0..100 {
+            forces.push((number, bench.emit(Effect::Force { file: FileId(number) })));
+            for _ in 0..3 {
+                forces.push((number, bench.emit(Effect::ForceDir { dir: format!("{number}") })));
+            }
+        }
+        for (number, force) in forces {
+            assert_eq!(bench.wait(force).is_err(), number == 90, "{number}");
+        }
+    }
+}

@@ -1,91 +1,202 @@
-//! The forces of a start. A start forces several files and directories of each topic, and restores many topics at the same
-//! time. With 5,000 topics, forcing each file alone takes half a minute. So the forces are collected until nothing else is left
-//! to do. Then one system call, syncfs, forces the whole file system. That covers more than what was asked for, and never less.
+//! Carries out many forces with one system call, syncfs, which forces the whole file system. That covers more than was
+//! asked for, and never less. A disk may write anything down early, so a power loss leaves no state that it could not
+//! leave otherwise. If the call fails, all these forces fail (P10).
 //!
-//! After the start each file is forced alone again. Otherwise the messages of one client would wait until the unforced data of all
-//! other programs is on the device.
+//! - **A start** forces several files and directories of each topic. With 5,000 topics, forcing each alone takes half a
+//!   minute. So its forces are collected until nothing else is left to do.
+//! - **Afterwards** forces are collected only if the threads can't keep up with them, as when hundreds of partitions
+//!   are created or anchored. syncfs also waits for the unforced data of other programs, so it is used only while there
+//!   is little of that. The commit log never waits here.
 
-use super::{Class, Disk, Finished, NameWork};
+use super::{Class, Disk, Finished, NameWork, Shown};
 use crate::calls::{self, failure};
 use plimsoll_core::effect::{EffectId, FileId, IoError, Outcome};
-use rustix::fd::AsFd;
-use std::time::Duration;
+use plimsoll_core::format::layout;
+use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
+use rustix::io::Errno;
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 /// With fewer forces, each file is forced alone: that takes less time, and doesn't wait for data of other programs.
 const TOGETHER_MIN: usize = 32;
+/// The machine may have this much unforced data for each force that syncfs replaces.
+const DIRTY_BYTES_PER_FORCE: u64 = 1 << 20;
+/// After this time a force no longer waits for others to join it.
+const COLLECT_MAX: Duration = Duration::from_millis(20);
 
-/// Forces that wait until there is nothing else to do.
-#[derive(Default)]
+/// The forces that wait for a thread, or for each other.
 pub(super) struct Together {
-    waiting: Vec<Forced>,
+    pub(super) is_starting: bool,
+    /// With this many jobs, the threads can't keep up. Reads don't count, because they never occupy all threads.
+    jobs_max: usize,
+    waiting: VecDeque<Force>,
+    /// Since when they are being collected.
+    since: Instant,
+    state: State,
 }
 
-/// One force.
-pub(super) enum Forced {
-    /// The next force in the queue of this file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    /// A force begins at once, unless the threads can't keep up.
+    Idle,
+    Collecting,
+    /// syncfs runs. Only one does, because the kernel reports an error only once.
+    Running,
+}
+
+/// A force that waits.
+pub(super) enum Force {
+    /// The next one in the queue of this file.
     File(FileId),
-    /// The same, running. It covers this many changes of the file.
-    RunningFile(FileId, EffectId, u64),
+    Dir(String, EffectId),
+}
+
+/// A force that runs.
+pub(super) enum Forced {
+    /// It covers this many `changes` of the file.
+    File {
+        id: FileId,
+        effect: EffectId,
+        changes: u64,
+        fd: Arc<OwnedFd>,
+    },
     Dir(String, EffectId),
 }
 
 impl Together {
+    pub(super) fn new(root: BorrowedFd<'_>, threads: usize) -> Together {
+        let jobs_max = if calls::syncfs_replaces_forces(root) { 2 * threads.max(1) } else { usize::MAX };
+        Together { is_starting: false, jobs_max, waiting: VecDeque::new(), since: Instant::now(), state: State::Idle }
+    }
+
+    /// Whether [`Disk::force_together`] has to look.
+    pub(super) fn is_collecting(&self) -> bool {
+        self.state == State::Collecting
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.waiting.is_empty()
     }
 
-    pub(super) fn add_file(&mut self, id: FileId) {
-        self.waiting.push(Forced::File(id));
-    }
-
-    pub(super) fn add_dir(&mut self, dir: String, effect: EffectId) {
-        self.waiting.push(Forced::Dir(dir, effect));
+    pub(super) fn add(&mut self, force: Force) {
+        if self.state == State::Idle {
+            (self.state, self.since) = (State::Collecting, Instant::now());
+        }
+        self.waiting.push_back(force);
     }
 }
 
 impl Disk {
-    /// Runs the forces of a start, if no other work is left.
+    fn is_congested(&self) -> bool {
+        self.out - self.reads_out >= self.together.jobs_max
+    }
+
+    /// Whether a new force may have to wait for others.
+    #[inline]
+    pub(super) fn collects_forces(&self) -> bool {
+        self.together.is_starting || self.together.state != State::Idle || self.is_congested()
+    }
+
+    /// Whether this file is forced at once even so, because producers are likely to wait for it.
+    #[cold]
+    pub(super) fn is_urgent(&self, id: FileId) -> bool {
+        let Some(file) = self.files.get(&id).filter(|_| !self.together.is_starting) else { return false };
+        let topic = file.path.split('/').nth(1).unwrap_or_default();
+        let has_messages = self.is_segment(id) && file.changes > 0;
+        topic == layout::COMMIT_LOG || (has_messages && !self.is_congested())
+    }
+
+    /// Whether work is under way after which the broker may ask for more forces.
+    fn expects_forces(&self) -> bool {
+        !self.completed.is_empty() || if self.together.is_starting { self.out > 0 } else { self.names_out > 0 }
+    }
+
+    /// Whether forces wait only for the next call of [`Disk::force_together`].
+    pub(super) fn has_due_forces(&self) -> bool {
+        self.together.is_collecting() && !self.expects_forces()
+    }
+
+    /// Begins the forces that wait, unless more are about to join them.
     pub(super) fn force_together(&mut self) {
-        let Some(together) = &mut self.together else { return };
-        if self.out > 0 || !self.completed.is_empty() || together.waiting.is_empty() {
+        let Together { is_starting, since, .. } = self.together;
+        let count = self.together.waiting.len();
+        if self.expects_forces() && (is_starting || since.elapsed() < COLLECT_MAX) {
             return;
         }
-        let mut forces = std::mem::take(&mut together.waiting);
-        if forces.len() < TOGETHER_MIN || !calls::syncfs_reports_errors() {
-            for force in forces {
-                match force {
-                    Forced::File(id) | Forced::RunningFile(id, ..) => self.send_force(id),
-                    Forced::Dir(dir, effect) => self.run_name(dir, effect, NameWork::Force),
+        let is_worthwhile = || match is_starting {
+            true => calls::syncfs_reports_errors(),
+            false => calls::dirty_bytes().is_some_and(|bytes| bytes <= count as u64 * DIRTY_BYTES_PER_FORCE),
+        };
+        if count >= TOGETHER_MIN && is_worthwhile() {
+            return self.begin_syncfs();
+        }
+        self.together.state = State::Idle;
+        while let Some(force) = self.together.waiting.pop_front() {
+            match force {
+                Force::File(id) => self.send_force(id),
+                Force::Dir(dir, effect) => self.run_name(dir, effect, NameWork::Force),
+            }
+        }
+    }
+
+    fn begin_syncfs(&mut self) {
+        self.together.state = State::Running;
+        let mut forces = Vec::new();
+        for force in std::mem::take(&mut self.together.waiting) {
+            match force {
+                Force::File(id) => {
+                    let Some(file) = self.files.get_mut(&id) else { continue };
+                    let (Some(effect), Some(fd)) = (file.forces.pop_front(), file.fd.clone()) else { continue };
+                    forces.push(Forced::File { id, effect, changes: file.changes, fd });
                 }
-            }
-            return;
-        }
-        for force in &mut forces {
-            if let Forced::File(id) = *force
-                && let Some(file) = self.files.get_mut(&id)
-                && let Some(effect) = file.forces.pop_front()
-            {
-                *force = Forced::RunningFile(id, effect, file.changes);
+                Force::Dir(dir, effect) => forces.push(Forced::Dir(dir, effect)),
             }
         }
-        let (root, shown) = (self.root.clone(), self.shown(FileId(0)));
+        let root = self.root.clone();
         self.run(Class::Commit, move || {
-            let result = calls::sync_file_system(root.as_fd()).map_err(|errno| failure("syncfs", shown, errno));
-            Finished::Together { forced: forces, result }
+            let device = calls::sync_file_system(root.as_fd());
+            let mut results = Vec::with_capacity(forces.len());
+            for forced in forces {
+                let result = device.and_then(|device| forced.finish(root.as_fd(), device));
+                results.push((forced, result));
+            }
+            Finished::Together(results)
         });
     }
 
-    pub(super) fn end_together(&mut self, forced: Vec<Forced>, result: &Result<(), IoError>) {
-        for force in forced {
-            match force {
-                Forced::File(_) => {}
-                Forced::RunningFile(id, effect, changes) => {
-                    self.end_force(id, effect, changes, Duration::ZERO, result.clone());
+    pub(super) fn end_together(&mut self, results: Vec<(Forced, Result<(), Errno>)>) {
+        // The tasks that continue now will ask for their next forces at about the same time.
+        (self.together.state, self.together.since) = (State::Collecting, Instant::now());
+        let error = |path: Shown, errno| -> IoError { failure("syncfs", path, errno) };
+        for (forced, result) in results {
+            match forced {
+                Forced::File { id, effect, changes, fd } => {
+                    drop(fd);
+                    // This says nothing about the time of a single force.
+                    let slow = self.forces.slow;
+                    let result = result.map_err(|errno| error(self.shown(id), errno));
+                    self.end_force(id, effect, changes, Duration::ZERO, result);
+                    self.forces.slow = slow;
                 }
                 Forced::Dir(dir, effect) => {
-                    self.end_name(dir, effect, NameWork::Force, result.clone().map(|()| (Outcome::Done, None)));
+                    let shown = || Shown { root: self.shown.clone(), path: dir.clone() };
+                    let result = result.map(|()| (Outcome::Done, None)).map_err(|errno| error(shown(), errno));
+                    self.end_name(dir, effect, NameWork::Force, result);
                 }
             }
+        }
+    }
+}
+
+impl Forced {
+    /// The file system on `device` was forced. What lies on another one, or has lost its name, gets its own force, and
+    /// that force's error.
+    fn finish(&self, root: BorrowedFd<'_>, device: u64) -> Result<(), Errno> {
+        match self {
+            Forced::File { fd, .. } if !calls::is_on(device, fd.as_fd(), "") => calls::force(fd.as_fd()),
+            Forced::Dir(dir, _) if !calls::is_on(device, root, dir) => calls::force_dir(root, dir),
+            _ => Ok(()),
         }
     }
 }

@@ -3,6 +3,7 @@
 use crate::disk::{SimDisk, Tree};
 use crate::history::log::Log;
 use crate::machine::Machine;
+use crate::stored::messages_in;
 use plimsoll_core::format::commit_record::{self, Entry};
 use plimsoll_core::format::frame::{self, Decoded, Frame, Kind, LogId, Salt};
 use plimsoll_core::format::layout;
@@ -43,12 +44,11 @@ impl Census {
         let mut records = Vec::new();
         for id in self.0.get(&log).into_iter().flatten() {
             for frame in frames(bytes, Salt::new(id, base)) {
-                let record = |offset, content: &[u8]| Record { log: log.clone(), offset, content: content.to_vec() };
-                match frame.messages() {
-                    Some(messages) => records.extend(messages.map(|(offset, message)| record(offset, message.value))),
-                    None if frame.kind == Kind::Padding => {}
-                    None => records.push(record(frame.offset, frame.payload)),
+                let messages = records_in(&log, &frame);
+                if messages.is_empty() && frame.kind != Kind::Padding {
+                    records.push(Record { log: log.clone(), offset: frame.offset, content: frame.payload.to_vec() });
                 }
+                records.extend(messages);
             }
         }
         records
@@ -62,12 +62,7 @@ impl Census {
             for entry in frame::interpret(0, &payload).and_then(|it| commit_record::parse(&it)).unwrap_or_default() {
                 let Entry::Frames { log, bytes } = entry else { continue };
                 let Some((log, _)) = self.0.iter().find(|(_, ids)| ids.contains(&log)) else { continue };
-                let messages = commit_record::frames(bytes).filter_map(|frame| frame.messages()).flatten();
-                carried.extend(messages.map(|(offset, it)| Record {
-                    log: log.clone(),
-                    offset,
-                    content: it.value.into(),
-                }));
+                carried.extend(commit_record::frames(bytes).flat_map(|frame| records_in(log, &frame)));
             }
         }
         records.extend(carried);
@@ -90,6 +85,12 @@ impl Census {
         }
         records
     }
+}
+
+/// The messages of a frame.
+fn records_in(log: &str, frame: &Frame<'_>) -> Vec<Record> {
+    let values = messages_in(frame, |message| message.value.to_vec());
+    values.into_iter().map(|(offset, content)| Record { log: log.into(), offset, content }).collect()
 }
 
 /// The valid frames of a segment, also those behind damage.

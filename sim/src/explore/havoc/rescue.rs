@@ -1,10 +1,11 @@
 //! What the operator does about damage that no copy heals: `--serve-healthy`, and then a repair.
 
-use crate::check::survival;
+use crate::check::{format, survival};
 use crate::disk::Vandal;
 use crate::explore::state::{Flow, World, fail};
 
 use crate::machine::Ended;
+use crate::stored::Layer;
 use crate::stored::image::LogImage;
 use plimsoll_core::effect::CopyId;
 use plimsoll_core::format::names::escape;
@@ -33,6 +34,9 @@ impl World {
         self.restart_as_it_is()?;
         let is_complete = self.run_until(20_000, World::are_copies_complete)?;
         self.nothing_was_destroyed()?;
+        if self.is_serving() {
+            format::features_are_listed("a repaired directory", self.disk(), Layer::Platter)?;
+        }
         if copies.is_empty() || !self.extent().knows_the_past() {
             return Ok(());
         }

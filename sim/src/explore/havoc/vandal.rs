@@ -5,6 +5,8 @@ use crate::check::removal;
 use crate::disk::{SimDisk, Tree, Vandal};
 use crate::explore::state::{Flow, World, fail};
 use crate::feature::Hazard;
+use crate::paths;
+use crate::stored::{Layer, StoredLog};
 use plimsoll_core::effect::CopyId;
 use plimsoll_core::format::copies_file::Membership;
 use plimsoll_core::format::layout;
@@ -76,7 +78,7 @@ impl World {
         let is_in_use = place == self.primary() && self.machine.is_running() && path.ends_with(layout::LOG_SUFFIX);
         self.extent().needs_current_copy |= deed == "is removed" && is_in_use;
         self.strike(Hazard::Damage, format_args!("{}: {path} {deed} ({at})", self.machine.name_of(place)));
-        let has_sectors = place != self.machine.store_id();
+        let has_sectors = place != self.machine.store_id() && !is_only_in_page_cache(self.machine.disk(place), path);
         self.machine.tamper(place, &|disk: &mut SimDisk| {
             let Some(length) = disk.read_file(path).map(|file| file.len() as u64) else { return };
             let mut vandal = Vandal::new(disk);
@@ -178,6 +180,15 @@ impl World {
         !self.extent().destroyed.contains(record)
             && removal::may_be_gone(&mut self.history, log, record.offset, self.machine.disk(primary)).is_err()
     }
+}
+
+/// Whether this is a segment with nothing durable, in its file or in the commit log. No scrub reads such a segment, and
+/// writing it back would replace a bad sector.
+fn is_only_in_page_cache(disk: &SimDisk, path: &str) -> bool {
+    let Some((_, base)) = paths::segment(path) else { return false };
+    let Some(folder) = layout::parent(layout::parent(path)).strip_prefix("topics/") else { return false };
+    let is_blank = disk.forced_file(path, 0, 512).is_none_or(|bytes| bytes.iter().all(|byte| *byte == 0));
+    is_blank && StoredLog::new(Layer::Platter, folder).end(disk, base + 1) <= base
 }
 
 /// How many epochs the history of a directory has, and the last run that it has begun.

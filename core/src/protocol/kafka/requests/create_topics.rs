@@ -8,10 +8,15 @@ use crate::protocol::kafka::duplicates::{self, Occurrence};
 use crate::protocol::kafka::exchange::new_topic;
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::{Command, CommandResult, DryRun, TopicCommand};
+use alloc::collections::VecDeque;
 use alloc::format;
+use alloc::sync::Arc;
 
 pub(super) const API: Api =
     Api { key: 19, versions: 2..=7, flexible_from: Some(5), handle: |exchange| Box::pin(handle(exchange)) };
+
+/// So many topics of a request are created at the same time.
+const TOPICS_AT_ONCE: usize = 64;
 
 request! {
     struct CreateTopicsRequest {
@@ -74,9 +79,19 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange
         .response
         .write(&CreateTopicsResponse { topics: Streamed::new(request.topics.len()), ..Default::default() });
-    for (new, occurrence) in request.topics.iter().zip(occurrences) {
-        exchange.next_entry().await;
-        let created = create(exchange, new, occurrence, dry_run).await;
+    let begins_early = request.topics.len() > 1 && dry_run.is_none();
+    let (mut unplanned, mut plans) = (request.topics.iter().zip(occurrences), VecDeque::new());
+    for new in &request.topics {
+        while plans.len() < TOPICS_AT_ONCE
+            && let Some((later, occurrence)) = unplanned.next()
+        {
+            exchange.next_entry().await;
+            plans.push_back(plan(exchange, later, occurrence, begins_early).await);
+        }
+        let created = match plans.pop_front().expect("it was planned") {
+            Ok(plan) => create(exchange, new, plan, dry_run).await,
+            Err(failure) => Err(failure),
+        };
         let mut configs = Vec::new();
         let mut response = TopicResponse {
             name: &new.name,
@@ -115,18 +130,20 @@ struct Created {
     configs: Vec<DescribedConfig>,
 }
 
-async fn create(
-    exchange: &Exchange,
-    new: &NewTopic,
-    occurrence: Occurrence,
-    dry_run: Option<DryRun>,
-) -> Outcome<Created> {
+/// An entry that has passed the checks of the request.
+struct Plan {
+    escaped: Arc<str>,
+    count: Option<u32>,
+    change: ConfigChange,
+}
+
+/// `begins`: its creation begins now, beside those of earlier entries.
+async fn plan(exchange: &Exchange, new: &NewTopic, occurrence: Occurrence, begins: bool) -> Outcome<Plan> {
     occurrence.check("topic")?;
     exchange.authorize(Right::Manage, &new.name).await?;
     let escaped = new_topic(&new.name)?;
-    let exists = || Failure::new(TOPIC_ALREADY_EXISTS, format!("Topic '{}' already exists.", new.name));
     match exchange.topic(&new.name).await {
-        Ok(_) => return Err(exists()),
+        Ok(_) => return Err(exists(new)),
         Err(failure) if failure.code != UNKNOWN_TOPIC_OR_PARTITION => return Err(failure),
         Err(_) => {}
     }
@@ -137,9 +154,18 @@ async fn create(
         let value = config.value.clone().ok_or_else(|| configs::invalid(configs::needs_value(&config.name)))?;
         change.add(&config.name, Edit::Set(value)).map_err(configs::invalid)?;
     }
+    if begins {
+        let begin = TopicCommand::BeginCreation { count, change: change.clone() };
+        exchange.command(Command::Topic(escaped.clone(), begin)).await?;
+    }
+    Ok(Plan { escaped, count, change })
+}
+
+async fn create(exchange: &Exchange, new: &NewTopic, plan: Plan, dry_run: Option<DryRun>) -> Outcome<Created> {
+    let Plan { escaped, count, change } = plan;
     match exchange.command(Command::Topic(escaped, TopicCommand::Create { count, change, dry_run })).await {
         // Another client was faster.
-        Err(failure) if failure.code == POLICY_VIOLATION && exchange.topic(&new.name).await.is_ok() => Err(exists()),
+        Err(failure) if failure.code == POLICY_VIOLATION && exchange.topic(&new.name).await.is_ok() => Err(exists(new)),
         Err(failure) => Err(failure),
         Ok(CommandResult::Configs { partitions, configs }) => Ok(Created { id: 0, partitions, configs }),
         Ok(_) => {
@@ -149,6 +175,10 @@ async fn create(
             Ok(Created { id, partitions, configs: configs::of_topic(exchange, &new.name).await.unwrap_or_default() })
         }
     }
+}
+
+fn exists(new: &NewTopic) -> Failure {
+    Failure::new(TOPIC_ALREADY_EXISTS, format!("Topic '{}' already exists.", new.name))
 }
 
 /// `None`: the default. An assignment may name any brokers, such as those of the cluster that the topic comes from.

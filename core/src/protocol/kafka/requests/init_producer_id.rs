@@ -1,9 +1,9 @@
 //! InitProducerId gives an idempotent producer its id. That is random, so it needs no disk, and no restore can give it
 //! out again.
 
+use crate::format::record_batch::PRODUCER_BITS;
 use crate::protocol::kafka::cluster::no_transactions;
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::kafka::records::PRODUCER_BITS;
 use crate::protocol::{Command, CommandResult};
 
 pub(super) const API: Api =

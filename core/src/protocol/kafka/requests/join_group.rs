@@ -10,8 +10,6 @@ pub(super) const API: Api =
     Api { key: 11, versions: 0..=9, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
 
 const SESSION_MS: RangeInclusive<i32> = 100..=30 * 60_000;
-/// Kafka allows no shorter session unless it is told to.
-const KAFKA_SESSION_MS_MIN: i32 = 6_000;
 const PROTOCOLS_MAX: usize = 32;
 
 request! {
@@ -91,9 +89,7 @@ async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<Command
     if request.group_id.is_empty() {
         return Err(Failure::new(INVALID_GROUP_ID, ""));
     }
-    // A join without protocols fails in any case, so it gets the error that Kafka would find first.
-    let is_short_for_kafka = request.protocols.is_empty() && request.session_timeout_ms < KAFKA_SESSION_MS_MIN;
-    if is_short_for_kafka || !SESSION_MS.contains(&request.session_timeout_ms) {
+    if !SESSION_MS.contains(&request.session_timeout_ms) {
         return Err(Failure::new(INVALID_SESSION_TIMEOUT, ""));
     }
     if request.protocols.len() > PROTOCOLS_MAX {

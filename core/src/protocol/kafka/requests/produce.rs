@@ -5,10 +5,11 @@
 
 use crate::budget::meter;
 use crate::error::RequestErrorV2;
+use crate::format::features::FrameFeatures;
 use crate::protocol::kafka::decode::SharedBytes;
 use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::kafka::records::{Converted, Produced, id_in};
+use crate::protocol::kafka::produced::{Checked, Produced, id_in};
 use crate::protocol::{
     AppendOptions, AppendTime, Call, Command, CommandResult, Content, Level, ProduceRules, Publish, Refusal, Reply,
     Request, TopicPartition,
@@ -179,7 +180,8 @@ async fn prepare(
     part.order = id_in(bytes).map(|(producer, sequence)| ((place.clone(), producer), sequence));
     let rules = target.rules.as_ref().map_err(Failure::clone)?;
     let own_limit = Some(rules.message_bytes_max).filter(|max| *max > 0);
-    let produced = Produced::parse(bytes, own_limit.unwrap_or(exchange.message_bytes_max))?;
+    let message_bytes_max = own_limit.unwrap_or(exchange.message_bytes_max);
+    let produced = Produced::parse(bytes, rules, message_bytes_max)?;
     // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second
     // must not overtake it.
     if let Some((key, sequence)) = &part.order {
@@ -189,14 +191,37 @@ async fn prepare(
         }
         refused.remove(key);
     }
-    let Converted { batch, refusal_if_new } =
-        produced.convert(&exchange.client, exchange.memory(), &rules.records).await?;
+    let Checked { batch, refusal_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
     exchange.client.keep_only(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
     part.append_time_ms = rules.records.uses_append_time.then(AppendTime::default);
     let options = AppendOptions { wait_ms, refusal_if_new, append_time_ms: part.append_time_ms.clone() };
-    let publish = Publish { topic: None, level: target.level, id: produced.id, content: Content::Batch(batch) };
+    let publish = Publish { topic: None, level: target.level, id: id_in(bytes), content: Content::Batch(batch) };
     Ok(Command::Append(place, publish, options))
+}
+
+/// Checks a batch. The first that stays compressed waits until the data directory lists that feature of the format.
+async fn check(
+    exchange: &Exchange,
+    produced: &Produced<'_>,
+    rules: &ProduceRules,
+    message_bytes_max: u32,
+) -> Outcome<Checked> {
+    const FEATURE: FrameFeatures = FrameFeatures::RECORD_BATCHES;
+    let client = &exchange.client;
+    let checked = produced.check(client, exchange.memory(), !rules.records.is_uncompressed).await?;
+    let Some(head) = checked.batch.head().filter(|_| !rules.features.contains(FEATURE)) else { return Ok(checked) };
+    client.keep_only(exchange.memory() + checked.batch.size());
+    match client.call(Request::Call(Call::new(Command::EnableFeatures(FEATURE)))).await {
+        Ok(_) => Ok(checked),
+        // As a plain message it would be too large, and the producer would not try again.
+        Err(error) if head.largest_bytes > message_bytes_max => Err(Failure::of_topic(error)),
+        // A log can have reserved space on a disk that is too full for a new file.
+        Err(_) => {
+            drop(checked);
+            produced.check(client, exchange.memory(), false).await
+        }
+    }
 }
 
 fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {

@@ -1,0 +1,238 @@
+//! The head of a [record batch](super::record_batch): all that is known of it without unpacking it.
+
+use super::compression::Compression;
+use super::job;
+use super::kafka_record::Record;
+use alloc::vec::Vec;
+use bytes::{Buf, BufMut};
+
+/// The size of the head, after the prefix of the frame.
+pub const HEAD_BYTES: usize = 61;
+/// No topic takes a larger message, however well it compresses.
+pub(super) const MESSAGE_BYTES_MAX: u32 = 16 << 20;
+/// The most bytes of a batch's records, unpacked and as plain messages: the largest message, with the lengths of a
+/// thousand headers. Its dead letter still fits into a frame.
+pub const UNPACKED_BYTES_MAX: usize = (16 << 20) + (8 << 10);
+/// The most records of a batch. That can be more than its frame has bytes.
+pub const RECORDS_MAX: u32 = (UNPACKED_BYTES_MAX / RECORD_BYTES_MIN) as u32;
+pub(crate) const RECORD_BYTES_MIN: usize = 7;
+/// The bits of a producer id. With the epoch and one bit that is always set, they are no id that was made from a text.
+pub(crate) const PRODUCER_BITS: u32 = 47;
+
+/// The head of a batch in Kafka's protocol.
+pub(crate) mod wire {
+    pub(crate) const HEAD_BYTES: usize = 61;
+    /// The length of a batch counts from here.
+    pub(crate) const LENGTH_FROM: usize = 12;
+    /// Its checksum covers everything from here on.
+    pub(crate) const CHECKED_FROM: usize = 21;
+    pub(crate) const MAGIC: u8 = 2;
+    /// The attribute of a batch whose records all have its highest time, which the broker has given them.
+    pub(crate) const LOG_APPEND_TIME: u16 = 8;
+}
+
+/// The flags of a [`BatchHead`]. Those named `HAS_` say that at least one record has that.
+pub(crate) mod flag {
+    /// The records have the time of their frame, whatever their bytes say.
+    pub(crate) const APPEND_TIME: u16 = 0x01;
+    pub(crate) const HAS_KEY: u16 = 0x02;
+    /// A key and a null value.
+    pub(crate) const HAS_TOMBSTONE: u16 = 0x04;
+    /// An empty or null value.
+    pub(crate) const HAS_EMPTY_VALUE: u16 = 0x08;
+    pub(crate) const HAS_NULL_HEADER: u16 = 0x10;
+    /// Any header that work queues act on.
+    pub(crate) const HAS_JOB_HEADER: u16 = 0x20;
+    /// The header that hides a message from all but one work queue.
+    pub(crate) const HAS_QUEUE_HEADER: u16 = 0x40;
+    /// A reader refuses any other. 0x100 is reserved for a transaction's records, and 0x200 for its marker.
+    pub(super) const KNOWN: u16 = 0x7f;
+}
+
+/// What is known of a batch without unpacking it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct BatchHead {
+    /// How many records it has. Their offsets have no gaps.
+    pub count: u32,
+    /// The codec of the records.
+    pub compression: Compression,
+    pub(crate) flags: u16,
+    /// These three are Kafka's, and -1 if there is none.
+    pub(crate) producer_id: i64,
+    pub(crate) producer_epoch: i16,
+    pub(crate) sequence: i32,
+    /// The time to which each record adds its delta.
+    pub(crate) base_ms: i64,
+    pub(super) min_ms: i64,
+    pub(super) max_ms: i64,
+    /// The size of Kafka's records without compression.
+    pub unpacked_bytes: u32,
+    /// The size of the plain frame, after its prefix.
+    pub plain_bytes: u32,
+    /// The largest record, as `max-message-bytes` counts it.
+    pub(crate) largest_bytes: u32,
+    /// Kafka's checksum of the batch as a fetch sends it. Unused with [`flag::APPEND_TIME`].
+    pub(crate) wire_checksum: u32,
+}
+
+impl BatchHead {
+    /// A head without a producer. [`add`](Self::add) each record, set `unpacked_bytes`, and [`seal`](Self::seal) it.
+    pub(crate) fn new(compression: Compression, base_ms: i64, has_append_time: bool) -> BatchHead {
+        BatchHead {
+            count: 0,
+            compression,
+            flags: if has_append_time { flag::APPEND_TIME } else { 0 },
+            producer_id: -1,
+            producer_epoch: -1,
+            sequence: -1,
+            base_ms,
+            min_ms: i64::MAX,
+            max_ms: i64::MIN,
+            unpacked_bytes: 0,
+            plain_bytes: 4,
+            largest_bytes: 0,
+            wire_checksum: 0,
+        }
+    }
+
+    /// Counts the next record.
+    #[inline(always)]
+    pub(crate) fn add(&mut self, record: &Record<'_>) {
+        let has_producer = self.count == 0 && self.id().is_some();
+        self.plain_bytes += plain_bytes(record, has_producer, self.sent_ms(record).is_some()) as u32;
+        self.count += 1;
+        let time_ms = self.base_ms.wrapping_add(record.delta_ms);
+        (self.min_ms, self.max_ms) = (self.min_ms.min(time_ms), self.max_ms.max(time_ms));
+        let mut bytes = record.value.map_or(0, <[u8]>::len);
+        self.set_if(flag::HAS_EMPTY_VALUE, bytes == 0);
+        if let Some(key) = record.key {
+            bytes += key.len();
+            self.flags |= flag::HAS_KEY;
+            self.set_if(flag::HAS_TOMBSTONE, record.value.is_none());
+        }
+        if record.header_count > 0 {
+            bytes += job::counted_bytes(record.headers().map(|(name, value)| (name, value.unwrap_or_default())));
+            for (name, value) in record.headers() {
+                self.set_if(flag::HAS_NULL_HEADER, value.is_none());
+                self.set_if(flag::HAS_JOB_HEADER, job::is_header(name));
+                self.set_if(flag::HAS_QUEUE_HEADER, name == job::QUEUE.as_bytes());
+            }
+        }
+        self.largest_bytes = self.largest_bytes.max(bytes as u32);
+    }
+
+    #[inline(always)]
+    fn set_if(&mut self, flag: u16, condition: bool) {
+        self.flags |= if condition { flag } else { 0 };
+    }
+
+    /// Computes Kafka's checksum, from the complete head and the compressed records.
+    pub(crate) fn seal(&mut self, records: &[u8]) {
+        if !self.has(flag::APPEND_TIME) {
+            self.wire_checksum = crc32c::crc32c_append(crc32c::crc32c(&self.checked_wire_fields(0)), records);
+        }
+    }
+
+    /// Whether it has any of these [flags](flag).
+    #[inline]
+    pub(crate) fn has(&self, flags: u16) -> bool {
+        self.flags & flags != 0
+    }
+
+    /// The producer and the sequence that identify the publish (P16).
+    #[inline]
+    pub(crate) fn id(&self) -> Option<(u64, u32)> {
+        Some((producer_number(self.producer_id, self.producer_epoch)?, self.sequence.try_into().ok()?))
+    }
+
+    /// The own time of one of its records. Without one, a message has that of its frame.
+    #[inline(always)]
+    pub(crate) fn sent_ms(&self, record: &Record<'_>) -> Option<i64> {
+        Some(self.base_ms.wrapping_add(record.delta_ms)).filter(|ms| *ms != -1 && !self.has(flag::APPEND_TIME))
+    }
+
+    /// The part of Kafka's head that its checksum covers. `stamped_ms`: the time of the frame.
+    pub(crate) fn checked_wire_fields(&self, stamped_ms: i64) -> [u8; wire::HEAD_BYTES - wire::CHECKED_FROM] {
+        let has_append_time = self.has(flag::APPEND_TIME);
+        let mut fields = [0; _];
+        let mut out = &mut fields[..];
+        out.put_u16(self.compression as u16 | if has_append_time { wire::LOG_APPEND_TIME } else { 0 });
+        out.put_u32(self.count - 1);
+        out.put_i64(if has_append_time { stamped_ms } else { self.base_ms });
+        out.put_i64(if has_append_time { stamped_ms } else { self.max_ms });
+        out.put_i64(self.producer_id);
+        out.put_i16(self.producer_epoch);
+        out.put_i32(self.sequence);
+        out.put_u32(self.count);
+        fields
+    }
+
+    /// Appends all but the count, with which the frame of any batch begins.
+    pub(super) fn encode_after_count(&self, out: &mut Vec<u8>) {
+        out.put_u8(self.compression as u8);
+        out.put_u16(self.flags);
+        out.put_i64(self.producer_id);
+        out.put_i16(self.producer_epoch);
+        out.put_i32(self.sequence);
+        for time_ms in [self.base_ms, self.min_ms, self.max_ms] {
+            out.put_i64(time_ms);
+        }
+        for number in [self.unpacked_bytes, self.plain_bytes, self.largest_bytes, self.wire_checksum] {
+            out.put_u32(number);
+        }
+    }
+
+    /// Reads the head from a frame's bytes after the prefix. `None` if a reader must refuse it.
+    #[inline(never)]
+    pub(super) fn parse(body: &[u8]) -> Option<BatchHead> {
+        let (count, rest) = body.split_first_chunk()?;
+        BatchHead::parse_after_count(u32::from_be_bytes(*count), rest)
+    }
+
+    pub(super) fn parse_after_count(count: u32, rest: &[u8]) -> Option<BatchHead> {
+        let (mut fields, records) = rest.split_at_checked(HEAD_BYTES - 4)?;
+        let head = BatchHead {
+            count,
+            compression: Compression::from_number(fields.get_u8())?,
+            flags: fields.get_u16(),
+            producer_id: fields.get_i64(),
+            producer_epoch: fields.get_i16(),
+            sequence: fields.get_i32(),
+            base_ms: fields.get_i64(),
+            min_ms: fields.get_i64(),
+            max_ms: fields.get_i64(),
+            unpacked_bytes: fields.get_u32(),
+            plain_bytes: fields.get_u32(),
+            largest_bytes: fields.get_u32(),
+            wire_checksum: fields.get_u32(),
+        };
+        let is_valid = !head.has(!flag::KNOWN)
+            && (1..=head.unpacked_bytes / RECORD_BYTES_MIN as u32).contains(&count)
+            && head.unpacked_bytes.max(head.plain_bytes) as usize <= UNPACKED_BYTES_MAX
+            && (-1..1 << PRODUCER_BITS).contains(&head.producer_id)
+            && head.min_ms <= head.max_ms
+            && !records.is_empty();
+        is_valid.then_some(head)
+    }
+}
+
+/// A Kafka producer as P16 knows it: its id and its epoch in one number. `None`: it is not idempotent.
+#[inline]
+pub(crate) fn producer_number(id: i64, epoch: i16) -> Option<u64> {
+    Some(1 << 63 | u64::try_from(id).ok()? << 16 | u64::from(epoch as u16))
+}
+
+/// How many bytes [`put_record`](super::message::put_record) appends.
+#[inline(always)]
+fn plain_bytes(record: &Record<'_>, has_producer: bool, has_time: bool) -> usize {
+    const SIZE_AND_KIND: usize = 5;
+    let value = record.value.map_or(0, <[u8]>::len);
+    let fields = usize::from(has_time || value == 0) + 10 * usize::from(has_time) + record.value.map_or(2, |_| 0);
+    let key = record.key.map_or(0, |key| 4 + key.len());
+    let mut headers = if record.header_count == 0 { 0 } else { 2 };
+    for (name, value) in record.headers() {
+        headers += 6 + name.len() + value.map_or(0, <[u8]>::len);
+    }
+    SIZE_AND_KIND + 12 * usize::from(has_producer) + fields + key + headers + value
+}

@@ -1,0 +1,68 @@
+//! gzip (RFC 1952). Portable input is one member with the right checksum and size: librdkafka reads no second one.
+
+use super::{Output, STEP_BYTES, little, take};
+use alloc::boxed::Box;
+use miniz_oxide::inflate::TINFLStatus;
+use miniz_oxide::inflate::core::{self as inflate, DecompressorOxide, inflate_flags};
+
+const HAS_HEADER_CHECKSUM: u8 = 2;
+const HAS_EXTRA: u8 = 4;
+const HAS_NAME: u8 = 8;
+const HAS_COMMENT: u8 = 16;
+const OPTIONS: u32 = inflate_flags::TINFL_FLAG_USING_NON_WRAPPING_OUTPUT_BUF | inflate_flags::TINFL_FLAG_HAS_MORE_INPUT;
+/// The input of one call. An empty block has a few bytes, and its tables take as long as unpacking a thousand.
+const INPUT_BYTES: usize = 2 << 10;
+/// Go's decoder refuses long names and comments.
+const PORTABLE_TEXT_BYTES: usize = 255;
+
+pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
+    out.reserve_for(input);
+    let mut end = 0;
+    while !input.is_empty() {
+        out.is_portable &= take_header(&mut input)?;
+        let mut state = Box::<DecompressorOxide>::default();
+        let mut checksum = crc32fast::Hasher::new();
+        loop {
+            out.grow_to(end + STEP_BYTES);
+            let piece = &input[..input.len().min(INPUT_BYTES)];
+            let (status, read, written) = inflate::decompress(&mut state, piece, &mut out.bytes, end, OPTIONS);
+            if out.is_portable {
+                checksum.update(&out.bytes[end..end + written]);
+            }
+            (input, end) = (&input[read..], end + written);
+            out.check(end)?;
+            out.worked(written + 4 * INPUT_BYTES, 0).await;
+            match status {
+                TINFLStatus::Done => break,
+                TINFLStatus::HasMoreOutput => {}
+                TINFLStatus::NeedsMoreInput if !input.is_empty() => {}
+                _ => return None,
+            }
+        }
+        let trailer = (little(&mut input, 4)?, little(&mut input, 4)?);
+        out.is_portable &= trailer == (checksum.finalize() as usize, end) && input.is_empty();
+    }
+    out.bytes.truncate(end);
+    Some(())
+}
+
+/// Returns whether the header is portable.
+fn take_header(input: &mut &[u8]) -> Option<bool> {
+    let [0x1f, 0x8b, 8, flags, ..] = *take(input, 10)? else { return None };
+    let mut is_portable = flags & (0xe0 | HAS_HEADER_CHECKSUM) == 0;
+    if flags & HAS_EXTRA != 0 {
+        let length = little(input, 2)?;
+        take(input, length)?;
+    }
+    for flag in [HAS_NAME, HAS_COMMENT] {
+        if flags & flag != 0 {
+            let length = memchr::memchr(0, input)?;
+            is_portable &= length <= PORTABLE_TEXT_BYTES;
+            take(input, length + 1)?;
+        }
+    }
+    if flags & HAS_HEADER_CHECKSUM != 0 {
+        take(input, 2)?;
+    }
+    Some(is_portable)
+}

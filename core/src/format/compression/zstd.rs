@@ -1,0 +1,199 @@
+//! zstd (RFC 8878). Portable input is one frame with the right checksum and size, whose literals are exact.
+//!
+//! The core's own decoder, ruzstd, decides what is accepted. A backend's [`ZstdDecoder`] is a shortcut for frames on
+//! which the two can't differ: those that pass [`survey`], and whose content fits into their window.
+
+use super::huffman::CodeLengths;
+use super::{Output, STEP_BYTES, ZstdDecoder, little, take};
+use alloc::boxed::Box;
+use core::hash::Hasher;
+use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
+use ruzstd::io::Read;
+use twox_hash::XxHash64;
+
+const BLOCK_BYTES: usize = 128 << 10;
+const HAS_CHECKSUM: u8 = 4;
+const RESERVED: u8 = 8;
+const IS_SINGLE_SEGMENT: u8 = 32;
+/// By default libzstd refuses a larger window.
+const PORTABLE_WINDOW_BYTES: usize = 128 << 20;
+/// The backend's decoder takes a frame in one step, so it gets none with more content or blocks (P13).
+const ONE_STEP_BYTES: usize = 2 << 20;
+const ONE_STEP_BLOCKS: usize = 256;
+/// The tables of a block take as long as unpacking so many bytes.
+const TABLE_BYTES: usize = 2 << 10;
+
+pub(super) async fn decompress(
+    mut input: &[u8],
+    backend: Option<&dyn ZstdDecoder>,
+    out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+) -> Option<()> {
+    let outline = survey(input, out).await;
+    out.is_portable &= outline.is_some();
+    let mut refused_room = None;
+    if let Some((backend, outline)) = backend.zip(outline)
+        && let Some(room) = outline.room_for_one_step(out.bytes_max, out.is_stored)
+    {
+        out.bytes.reserve_exact(room);
+        if backend.decompress(input, &mut out.bytes) && out.bytes.len() <= room {
+            out.is_portable &= outline.header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len());
+            out.unpaused_bytes += out.bytes.len() / 2;
+            return Some(());
+        }
+        out.bytes.clear();
+        out.worked(room / 2, 0).await;
+        refused_room = Some(room);
+    }
+    while !input.is_empty() {
+        decompress_frame(&mut input, out).await?;
+    }
+    // If the backend had enough room it has found a flaw, and consumers may use the same library.
+    out.is_portable &= refused_room.is_none_or(|room| out.bytes.len() > room);
+    Some(())
+}
+
+/// Unpacks with ruzstd, which keeps back a window of its output until the frame ends.
+async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
+    // A window that holds the largest batch, and its code.
+    let (widest_bytes, widest): (usize, u8) =
+        if out.bytes_max <= 8 << 20 { (8 << 20, 13 << 3) } else { (18 << 20, (14 << 3) + 1) };
+    let whole = *input;
+    let header = Header::take(input)?;
+    let mut header_bytes = whole[..whole.len() - input.len()].to_vec();
+    // Encoders that don't know the size ask for a large window. No batch that is accepted needs more than the limit.
+    if header.flags & IS_SINGLE_SEGMENT == 0 {
+        header_bytes[5] = widest.min(header_bytes[5]);
+    }
+    let is_wide = header.flags & IS_SINGLE_SEGMENT != 0 || header.window_bytes >= widest_bytes;
+    let mut decoder = Box::new(FrameDecoder::new());
+    decoder.init(&header_bytes[..]).ok()?;
+    out.check(out.bytes.len().saturating_add(header.content_bytes.unwrap_or(0)))?;
+    let mut checksum = XxHash64::with_seed(0);
+    while !decoder.is_finished() {
+        decoder.decode_blocks(&mut *input, BlockDecodingStrategy::UptoBlocks(1)).ok()?;
+        let ready = decoder.can_collect();
+        // With the largest window, any output before the end of the frame is over the limit.
+        let held = if is_wide && !decoder.is_finished() && ready > 0 { out.bytes_max } else { 0 };
+        let end = out.bytes.len() + ready;
+        out.check(end.saturating_add(held))?;
+        out.reserve(end);
+        let decoder_bytes = widest_bytes.min(decoder.blocks_decoded() * BLOCK_BYTES);
+        while out.bytes.len() < end {
+            let from = out.bytes.len();
+            out.grow_to(end.min(from + STEP_BYTES));
+            decoder.read_exact(&mut out.bytes[from..]).ok()?;
+            if out.is_portable && header.flags & HAS_CHECKSUM != 0 {
+                checksum.write(&out.bytes[from..]);
+            }
+            out.worked((out.bytes.len() - from) / 4, decoder_bytes).await;
+        }
+        out.worked(STEP_BYTES / 4, decoder_bytes).await;
+    }
+    out.is_portable &= header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len())
+        && decoder.get_checksum_from_data().is_none_or(|stated| stated == checksum.finish() as u32);
+    Some(())
+}
+
+#[derive(Clone, Copy)]
+struct Header {
+    flags: u8,
+    window_bytes: usize,
+    content_bytes: Option<usize>,
+}
+
+impl Header {
+    fn take(input: &mut &[u8]) -> Option<Header> {
+        let [0x28, 0xb5, 0x2f, 0xfd, flags] = *take(input, 5)? else { return None };
+        let window_code = if flags & IS_SINGLE_SEGMENT == 0 { Some(little(input, 1)?) } else { None };
+        let dictionary = little(input, [0, 1, 2, 4][usize::from(flags & 3)])?;
+        let content_bytes = match flags >> 6 {
+            0 if window_code.is_some() => None,
+            1 => Some(little(input, 2)? + 256),
+            code => Some(little(input, 1 << code)?),
+        };
+        let window_bytes = window_code.map(|code| (8 + (code & 7)) << (7 + (code >> 3))).or(content_bytes)?;
+        (dictionary == 0).then_some(Header { flags, window_bytes, content_bytes })
+    }
+}
+
+/// What [`survey`] learns of a frame.
+#[derive(Clone, Copy)]
+struct Outline {
+    header: Header,
+    blocks: usize,
+}
+
+impl Outline {
+    /// How much room the backend's decoder gets. `None`: the frame is not for it.
+    fn room_for_one_step(&self, bytes_max: usize, is_stored: bool) -> Option<usize> {
+        // libzstd follows a match beyond the window, and ruzstd doesn't. Content that fits the window has none.
+        let window_bytes = if is_stored { usize::MAX } else { self.header.window_bytes };
+        let room_max = ONE_STEP_BYTES.min(window_bytes).min(bytes_max).min(self.blocks * BLOCK_BYTES);
+        let room = if is_stored { bytes_max } else { self.header.content_bytes.unwrap_or(room_max) };
+        (room <= room_max && self.blocks <= ONE_STEP_BLOCKS).then_some(room)
+    }
+}
+
+/// Walks over the blocks without unpacking them. `None`: the input is not one portable frame.
+async fn survey(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<Outline> {
+    const RAW: usize = 0;
+    const RUN: usize = 1;
+    const COMPRESSED: usize = 2;
+    let header = Header::take(&mut input)?;
+    if header.flags & RESERVED != 0 || header.window_bytes > PORTABLE_WINDOW_BYTES {
+        return None;
+    }
+    let block_bytes_max = BLOCK_BYTES.min(header.window_bytes);
+    let (mut blocks, mut code, mut is_last) = (0, None, false);
+    while !is_last {
+        let head = little(&mut input, 3)?;
+        let (kind, size) = (head >> 1 & 3, head >> 3);
+        is_last = head & 1 != 0;
+        blocks += 1;
+        if size > block_bytes_max || ![RAW, RUN, COMPRESSED].contains(&kind) {
+            return None;
+        }
+        let block = take(&mut input, if kind == RUN { 1 } else { size })?;
+        if kind == COMPRESSED && !out.is_stored {
+            out.unpaused_bytes += TABLE_BYTES + 2 * size;
+            check_block(block, block_bytes_max, &mut code)?;
+        }
+        out.worked(0, 0).await;
+    }
+    let trailer_bytes = if header.flags & HAS_CHECKSUM == 0 { 0 } else { 4 };
+    (input.len() == trailer_bytes).then_some(Outline { header, blocks })
+}
+
+/// Checks the literals of a compressed block, and the header of its sequences. `code`: the last Huffman code.
+fn check_block(mut block: &[u8], bytes_max: usize, code: &mut Option<CodeLengths>) -> Option<()> {
+    const RUN: u8 = 1;
+    const NEW_CODE: u8 = 2;
+    let first = *block.first()?;
+    let (kind, size_format) = (first & 3, usize::from(first >> 2 & 3));
+    let literals;
+    if kind < NEW_CODE {
+        let (header_bytes, shift) = [(1, 3), (2, 4), (1, 3), (3, 4)][size_format];
+        literals = little(&mut block, header_bytes)? >> shift;
+        take(&mut block, if kind == RUN { 1 } else { literals })?;
+    } else {
+        let (header_bytes, size_bits) = [(3, 10), (3, 10), (4, 14), (5, 18)][size_format];
+        let sizes = little(&mut block, header_bytes)? >> 4;
+        literals = sizes & ((1 << size_bits) - 1);
+        let mut streams = take(&mut block, sizes >> size_bits)?;
+        if kind == NEW_CODE {
+            *code = Some(CodeLengths::take(&mut streams)?);
+        }
+        match size_format {
+            0 => code.as_ref()?.check_one_stream(streams, literals)?,
+            _ => code.as_ref()?.check_four_streams(streams, literals)?,
+        }
+    }
+    // The number of sequences, and their modes, of which two bits are reserved.
+    let is_header_exact = match *block {
+        [0] => true,
+        [128, 0, ..] => false,
+        [1..=127, modes, ..] | [128..=254, _, modes, ..] | [255, _, _, modes, ..] => modes & 3 == 0,
+        _ => false,
+    };
+    (is_header_exact && literals <= bytes_max).then_some(())
+}

@@ -1,0 +1,58 @@
+//! The features of the format that stand for added kinds of frames. An older version would take such a frame for a torn
+//! tail, so `plimsoll.toml` and `copies.toml` list its feature first (`maintenance/features.rs`).
+//!
+//! A directory gets a feature with its first such frame, and keeps it. To add one, give it a constant, a row in
+//! [`NAMES`], and an arm in [`FrameFeatures::of`].
+
+use super::frame::{Frame, KindV2};
+
+/// A set of these features.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct FrameFeatures(u8);
+
+const NAMES: [(FrameFeatures, &str); 1] = [(FrameFeatures::RECORD_BATCHES, "record-batches")];
+
+impl FrameFeatures {
+    pub(crate) const NONE: FrameFeatures = FrameFeatures(0);
+    /// Batches of Kafka's records, stored as they came.
+    pub(crate) const RECORD_BATCHES: FrameFeatures = FrameFeatures(1);
+
+    /// What a directory with this frame must list.
+    pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
+        match frame.kind_v2() {
+            KindV2::V1(_) => FrameFeatures::NONE,
+            KindV2::RecordBatch => FrameFeatures::RECORD_BATCHES,
+        }
+    }
+
+    /// Those that a `plimsoll.toml` or `copies.toml` lists. The rest of the file may be damaged.
+    pub(crate) fn listed_in(file: &[u8]) -> FrameFeatures {
+        let mut listed = FrameFeatures::NONE;
+        for (feature, name) in NAMES {
+            if file.split(|byte| *byte == b'"').any(|quoted| quoted == name.as_bytes()) {
+                listed = listed.union(feature);
+            }
+        }
+        listed
+    }
+
+    pub(crate) fn union(self, other: FrameFeatures) -> FrameFeatures {
+        FrameFeatures(self.0 | other.0)
+    }
+
+    pub(crate) fn contains(self, other: FrameFeatures) -> bool {
+        self.union(other) == self
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self == FrameFeatures::NONE
+    }
+
+    pub(super) fn names(self) -> impl Iterator<Item = &'static str> {
+        NAMES.into_iter().filter(move |(feature, _)| self.contains(*feature)).map(|(_, name)| name)
+    }
+
+    pub(super) fn all_names() -> [&'static str; NAMES.len()] {
+        NAMES.map(|(_, name)| name)
+    }
+}

@@ -1,0 +1,106 @@
+//! The decoders of compressed batches that the program supplies to the core: libzstd.
+
+use plimsoll_core::format::compression::{Decoders, ZstdDecoder};
+use std::cell::RefCell;
+use zstd_safe::DCtx;
+
+/// Before 1.6.0, libzstd accepts blocks that unpack to more than the format allows.
+const STRICT_VERSION: u32 = 10_600;
+
+pub(crate) fn fastest() -> Decoders {
+    let own = Decoders::default();
+    // A packager can link the system's library in place of the bundled one.
+    if zstd_safe::version_number() >= STRICT_VERSION { own.with_zstd(&Libzstd) } else { own }
+}
+
+#[derive(Debug)]
+struct Libzstd;
+
+thread_local! {
+    /// Its size is fixed, whatever the window of a frame is.
+    static CONTEXT: RefCell<DCtx<'static>> = RefCell::new(DCtx::create());
+}
+
+impl ZstdDecoder for Libzstd {
+    fn decompress(&self, frame: &[u8], out: &mut Vec<u8>) -> bool {
+        CONTEXT.with_borrow_mut(|context| context.decompress(out, frame).is_ok())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plimsoll_core::format::compression::{Compression, DecompressError, Decompressed};
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+    use proptest::sample::{Index, select};
+    use zstd_safe::{CCtx, CParameter};
+
+    const BYTES_MAX: usize = 8 << 20;
+
+    /// Unpacks with and without libzstd, and requires the same result.
+    fn by_both(frame: &[u8]) -> Result<Decompressed, DecompressError> {
+        assert_ne!(fastest(), Decoders::default());
+        let [own, fast] = [Decoders::default(), fastest()].map(|it| it.decompress(Compression::Zstd, frame, BYTES_MAX));
+        assert!(own.as_ref().map(|it| &it.bytes) == fast.as_ref().map(|it| &it.bytes), "{}", hex::encode(frame));
+        // libzstd can find one more flaw, a block whose last literals make it too large, but never one less.
+        assert!(own.is_ok_and(|it| it.is_portable) || !fast.as_ref().is_ok_and(|it| it.is_portable));
+        fast
+    }
+
+    /// Text with matches and literals, and its frame.
+    fn compressed() -> impl Strategy<Value = (Vec<u8>, Vec<u8>)> {
+        let options = (select(&[-1, 1, 3, 6, 16][..]), 10..16_u32, any::<[bool; 2]>());
+        (vec(any::<u32>(), 1..200), 0..3, options).prop_map(|(numbers, style, (level, window, [checksum, size]))| {
+            let part = |number: &u32| match style {
+                0 => format!("{{\"order\":{number}}}").into_bytes(),
+                1 => format!("{number:x}").repeat(*number as usize % 4 + 1).into_bytes(),
+                _ => number.to_le_bytes().map(|byte| byte % 11).into(),
+            };
+            let text: Vec<u8> = numbers.iter().flat_map(part).collect();
+            let (mut context, mut frame) = (CCtx::create(), Vec::with_capacity(2 * text.len() + 99));
+            for option in [
+                CParameter::CompressionLevel(level),
+                CParameter::WindowLog(window),
+                CParameter::ChecksumFlag(checksum),
+                CParameter::ContentSizeFlag(size),
+            ] {
+                context.set_parameter(option).unwrap();
+            }
+            context.compress2(&mut frame, &text).unwrap();
+            (text, frame)
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn both_decoders_accept_the_same_bytes(
+            (text, frame) in compressed(),
+            changes in vec(vec((any::<Index>(), 0..8_u8), 1..3), 24),
+        ) {
+            let intact = by_both(&frame).unwrap();
+            prop_assert!(intact.is_portable && intact.bytes == text);
+            for flips in changes {
+                let mut changed = frame.clone();
+                for (position, bit) in flips {
+                    changed[position.index(frame.len())] ^= 1_u8 << bit;
+                }
+                if let Ok(Decompressed { bytes, is_portable: true, .. }) = by_both(&changed)
+                    && !bytes.is_empty()
+                {
+                    let mut read = Vec::with_capacity(bytes.len());
+                    prop_assert!(Libzstd.decompress(&changed, &mut read) && read == bytes, "{}", hex::encode(changed));
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn frames_around_the_size_of_one_step_are_portable() {
+        for bytes in [2 << 20, (2 << 20) + 1] {
+            let (text, mut frame) = (&b"an order ".repeat(bytes / 8)[..bytes], Vec::with_capacity(bytes));
+            zstd_safe::compress(&mut frame, text, 3).unwrap();
+            assert!(by_both(&frame).is_ok_and(|it| it.is_portable && it.bytes == text));
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! A directory lists a feature of the format durably before it has a frame that needs it. Otherwise an older release
+//! would open it, and cut off acknowledged messages as a torn tail (P1).
+
+use crate::disk::SimDisk;
+use crate::promise::{Check, broken};
+use crate::stored::image::text;
+use crate::stored::{Layer, StoredLog};
+use plimsoll_core::format::layout;
+
+const RECORD_BATCHES: &str = "\"record-batches\"";
+
+/// `name`: what the disk is called in the error. `durable`: the layer that would outlast a crash.
+pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    let lists_it = |file: Option<Vec<u8>>| file.is_some_and(|file| text(&file).contains(RECORD_BATCHES));
+    for path in [layout::FORMAT, layout::COPIES] {
+        if lists_it(durable.file(disk, path, 0, 8192)) && lists_it(disk.cached_file(path, 0, 8192)) {
+            return Ok(());
+        }
+    }
+    for folder in disk.cached_names(layout::TOPICS).unwrap_or_default() {
+        if StoredLog::new(Layer::Cache, &folder).has_record_batch(disk) {
+            return broken(
+                "P1",
+                format!("{name} has a compressed batch of {folder}, and does not list {RECORD_BATCHES}"),
+            );
+        }
+    }
+    Ok(())
+}
