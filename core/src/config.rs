@@ -215,8 +215,8 @@ settings! {
         /// Maximum time that a force waits for the next producer that is about to send again, and never more than half the
         /// duration of a recent force. While such producers keep coming, it waits up to eight times that.
         gather_ns_max: u64 = 100_000, "gather", Or("off", &Nanoseconds), 0..=60_000_000_000, Applied;
-        /// How far the active segment is filled with zeros ahead of the writes, at most. This makes small forces faster.
-        /// With 256KiB or more, the space for large forces is allocated without zeros.
+        /// How far the active segment is filled with zeros ahead of the writes, at most. This makes small forces
+        /// faster. With 256KiB or more, the space for large forces is allocated without zeros.
         space_ahead: u64 = 256 << 10, "space-ahead", Or("off", &Bytes), 0..=1 << 30,
             NeedsRestart("the active segments were extended by the old value");
         /// Pad the log to a multiple of this size at each force. For devices on which a power loss during a write can damage

@@ -42,9 +42,7 @@ mod tests {
     fn by_both(frame: &[u8]) -> Result<Decompressed, DecompressError> {
         assert_ne!(fastest(), Decoders::default());
         let [own, fast] = [Decoders::default(), fastest()].map(|it| it.decompress(Compression::Zstd, frame, BYTES_MAX));
-        assert!(own.as_ref().map(|it| &it.bytes) == fast.as_ref().map(|it| &it.bytes), "{}", hex::encode(frame));
-        // libzstd can find one more flaw, a block whose last literals make it too large, but never one less.
-        assert!(own.is_ok_and(|it| it.is_portable) || !fast.as_ref().is_ok_and(|it| it.is_portable));
+        assert!(own == fast, "{}", hex::encode(frame));
         fast
     }
 
@@ -102,5 +100,34 @@ mod tests {
             zstd_safe::compress(&mut frame, text, 3).unwrap();
             assert!(by_both(&frame).is_ok_and(|it| it.is_portable && it.bytes == text));
         }
+    }
+
+    #[test]
+    fn a_block_that_its_last_literals_make_too_large_is_not_portable() {
+        // A run of literals, of which the one sequence takes the first, and repeats it three times.
+        let block = |bytes: u32| {
+            let literals = ((bytes - 3) << 4 | 0b1101).to_le_bytes();
+            [&[10 << 3 | 2 << 1, 0, 0], &literals[..3], &[b'x', 1, 0x54, 1, 0, 0, 1][..]].concat()
+        };
+        for (window_code, max) in [(0, 1 << 10), (7 << 3, 128 << 10), (11 << 3, 128 << 10)] {
+            for earlier in [&[][..], &[99], &[max], &[99, max], &[max; 17]] {
+                for bytes in [max, max + 1] {
+                    let mut frame = vec![0x28, 0xb5, 0x2f, 0xfd, 0, window_code];
+                    frame.extend(earlier.iter().copied().chain([bytes]).flat_map(block));
+                    frame.extend([1, 0, 0]);
+                    assert_eq!(by_both(&frame).unwrap().is_portable, bytes == max, "{earlier:?} {bytes}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn matches_reach_back_over_many_blocks() {
+        let numbers = (0..50_000_u64).flat_map(|n| (n * n).wrapping_mul(0x9e37_79b9_7f4a_7c15).to_le_bytes());
+        let text = Vec::from_iter(numbers).repeat(8);
+        let mut frame = Vec::with_capacity(text.len());
+        zstd_safe::compress(&mut frame, &text, 3).unwrap();
+        assert!(frame.len() < text.len() / 4);
+        assert!(by_both(&frame).is_ok_and(|it| it.is_portable && it.bytes == text));
     }
 }

@@ -185,7 +185,7 @@ fn transcript(config: &Config, codecs: [i16; 4]) -> Vec<String> {
         ("ACK g 16", ""),
         ("FETCH g 50 0", "END 50"),
         ("OPEN @default keyed start order=key", "new"),
-        ("RESERVE @default keyed 99 0 60000", "END 7"),
+        ("RESERVE @default keyed 99 0 60000", if config.threshold_divisor == 1 { "END 7" } else { "END 2" }),
         ("OPEN @default q start max-deliveries=1", "new"),
         ("RESERVE @default q 9 0 60000 META", "END 9"),
         ("ABORT @default q 5", ""),

@@ -76,8 +76,8 @@ pub(crate) fn changed_length(run: &Run) -> String {
     let log = Log::new(run, "1MiB");
     write_at(&log.segments()[0], log.position(20), &60_000_u32.to_be_bytes());
     let told = log.assert_refused(run);
-    // The reserved space ends after the end of this length, so the file is long enough for it.
-    assert_eq!(told, log.record_20_is_damaged());
+    // The file ends before the end of this length, as after a torn write.
+    assert_eq!(told, log.record_20_is_damaged().replace("crc-mismatch", "short-payload"));
     format!("{REFUSED}: `{told}`")
 }
 

@@ -45,8 +45,8 @@ pub fn restored_history(file: &[u8]) -> Option<alloc::string::String> {
     Some(restored.render())
 }
 
-/// What a restore makes of a backup's file [`layout::FORMAT`]. Offsets above the backup will be used again, so the first
-/// start has to record an epoch. `None`: the file is damaged, or a newer version has written it.
+/// What a restore makes of a backup's file [`layout::FORMAT`]. Offsets above the backup will be used again, so the
+/// first start has to record an epoch. `None`: the file is damaged, or a newer version has written it.
 pub fn restored_format(file: &[u8]) -> Option<alloc::string::String> {
     topic_file::check_data_format(file).ok()?;
     let features = features::FrameFeatures::listed_in(file);

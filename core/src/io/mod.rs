@@ -483,8 +483,9 @@ impl Io {
         shared.features = last.features;
     }
 
-    /// The features of all frames that this process may write, or bring from one directory to another: those that it has
-    /// seen listed anywhere, or begun to enable. It lists them in every `plimsoll.toml` and `copies.toml` that it writes.
+    /// The features of all frames that this process may write, or bring from one directory to another: those that it
+    /// has seen listed anywhere, or begun to enable. It lists them in every `plimsoll.toml` and `copies.toml` that it
+    /// writes.
     pub(crate) fn features(&self) -> FrameFeatures {
         self.shared.borrow().features
     }

@@ -26,7 +26,8 @@ pub(crate) enum Sender {
     Client(ConnectionId),
     /// It waits while the queue is full, and then its batch gets in whatever its size.
     Patient(ConnectionId),
-    /// It retries a dead letter. The topic has accepted that message before, perhaps compressed, so any size is allowed.
+    /// It retries a dead letter. The topic has accepted that message before, perhaps compressed, so any size is
+    /// allowed.
     Retry(ConnectionId),
 }
 

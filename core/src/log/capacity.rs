@@ -205,8 +205,8 @@ impl Log {
         after.saturating_sub(before)
     }
 
-    /// How much the capacity of all topics allows to be reserved ahead of the writes. A few topics must not take what is
-    /// left for space that they may never use.
+    /// How much the capacity of all topics allows to be reserved ahead of the writes. A few topics must not take what
+    /// is left for space that they may never use.
     pub(super) fn ahead_max(&self) -> u64 {
         const PARTS_OF_WHAT_IS_LEFT: u64 = 64;
         match self.config.total_capacity_bytes {

@@ -180,8 +180,8 @@ impl Reader {
         Ok(found)
     }
 
-    /// A message from `next` on for which its segment must be rewritten, in the first segment that has one. If the pass is
-    /// cancelled meanwhile, that is the next message.
+    /// A message from `next` on for which its segment must be rewritten, in the first segment that has one. If the pass
+    /// is cancelled meanwhile, that is the next message.
     pub(crate) async fn next_to_change(&self, keys: &Keys, mut next: u64) -> Result<Option<u64>, RequestError> {
         let Reader { io, log } = self;
         let mut interrupted: Option<(SegmentPosition, Option<Stamp>)> = None;

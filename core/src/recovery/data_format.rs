@@ -154,7 +154,8 @@ pub(crate) async fn write_format(io: &Io, text: String) -> Result<(), Trouble> {
     replace_format(io, text).await
 }
 
-/// Adds [`Io::features`] to `plimsoll.toml`. Returns false if that is missing or damaged, so that every version refuses it.
+/// Adds [`Io::features`] to `plimsoll.toml`. Returns false if that is missing or damaged, so that every version refuses
+/// it.
 pub(crate) async fn list_features(io: &Io) -> Result<bool, Trouble> {
     let _lock = io.lock(layout::FORMAT).await;
     // A failed read has changed nothing, so it is no reason to halt.

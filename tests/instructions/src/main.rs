@@ -19,6 +19,8 @@ use std::process::ExitCode;
 
 /// So many messages are in flight, or in one reply.
 const AT_ONCE: u64 = 64;
+/// A force can wait this long for more producers.
+const GATHER_NS: u64 = 100_000;
 const CLIENT: ConnectionId = ConnectionId(1);
 
 /// What is counted for [`AT_ONCE`] messages, and what has to be done before it. `{…}` are the offsets of these messages.
@@ -82,8 +84,9 @@ impl Run {
                     panic!("the broker has halted: {}", halt.reason);
                 }
             }
-            let is_due = self.broker.next_wake().is_some_and(|at_ns| at_ns <= self.now.monotonic_ns);
-            if self.events.is_empty() && is_due {
+            let soon = self.broker.next_wake().filter(|at_ns| *at_ns <= self.now.monotonic_ns + GATHER_NS);
+            if let Some(at_ns) = soon.filter(|_| self.events.is_empty()) {
+                self.now.monotonic_ns = self.now.monotonic_ns.max(at_ns);
                 self.events.push_back(Event::Wake);
             }
         }

@@ -12,6 +12,8 @@ use ruzstd::io::Read;
 use twox_hash::XxHash64;
 
 const BLOCK_BYTES: usize = 128 << 10;
+/// Stands in a header for a window of [`BLOCK_BYTES`].
+const BLOCK_WINDOW_CODE: u8 = 7 << 3;
 const HAS_CHECKSUM: u8 = 4;
 const RESERVED: u8 = 8;
 const IS_SINGLE_SEGMENT: u8 = 32;
@@ -52,26 +54,38 @@ pub(super) async fn decompress(
     Some(())
 }
 
-/// Unpacks with ruzstd, which keeps back a window of its output until the frame ends.
+/// Unpacks with ruzstd. A window of the output stays in the decoder until the frame ends.
 async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<()> {
-    // A window that holds the largest batch, and its code.
-    let (widest_bytes, widest): (usize, u8) =
-        if out.bytes_max <= 8 << 20 { (8 << 20, 13 << 3) } else { (18 << 20, (14 << 3) + 1) };
+    // Encoders that don't know the size ask for a large window. No batch that is accepted needs more than the limit.
+    let widest_bytes: usize = if out.bytes_max <= 8 << 20 { 8 << 20 } else { 18 << 20 };
     let whole = *input;
     let header = Header::take(input)?;
-    let mut header_bytes = whole[..whole.len() - input.len()].to_vec();
-    // Encoders that don't know the size ask for a large window. No batch that is accepted needs more than the limit.
-    if header.flags & IS_SINGLE_SEGMENT == 0 {
-        header_bytes[5] = widest.min(header_bytes[5]);
-    }
-    let is_wide = header.flags & IS_SINGLE_SEGMENT != 0 || header.window_bytes >= widest_bytes;
+    let (window_bytes, block_bytes_max) = (header.window_bytes.min(widest_bytes), header.window_bytes.min(BLOCK_BYTES));
+    // ruzstd counts only the output beyond its window, but follows matches into all that was not read from it. So it is
+    // told a window of one block, which shows the size of each block.
+    let narrow_header = [0x28, 0xb5, 0x2f, 0xfd, header.flags & HAS_CHECKSUM, BLOCK_WINDOW_CODE];
+    let header_bytes = if window_bytes > BLOCK_BYTES { &narrow_header } else { &whole[..whole.len() - input.len()] };
+    let is_wide = header.flags & IS_SINGLE_SEGMENT != 0 || window_bytes == widest_bytes;
     let mut decoder = Box::new(FrameDecoder::new());
-    decoder.init(&header_bytes[..]).ok()?;
+    decoder.init(header_bytes).ok()?;
     out.check(out.bytes.len().saturating_add(header.content_bytes.unwrap_or(0)))?;
     let mut checksum = XxHash64::with_seed(0);
+    let (blocks, mut last_block_end) = (*input, None);
     while !decoder.is_finished() {
+        let earlier_blocks = &blocks[..blocks.len() - input.len()];
         decoder.decode_blocks(&mut *input, BlockDecodingStrategy::UptoBlocks(1)).ok()?;
-        let ready = decoder.can_collect();
+        let (uncounted, to_keep) = if decoder.is_finished() { (0, 0) } else { (block_bytes_max, window_bytes) };
+        let buffered = decoder.can_collect() + uncounted;
+        // ruzstd accepts a block whose last literals make it too large. Consumers refuse it.
+        let block_end = out.bytes.len() + buffered;
+        if out.is_portable && block_end > block_bytes_max {
+            let block_begin = match last_block_end.replace(block_end) {
+                Some(end) => end,
+                None => content_bytes_of(header_bytes, earlier_blocks, out).await?,
+            };
+            out.is_portable &= block_end - block_begin <= block_bytes_max;
+        }
+        let ready = buffered.saturating_sub(to_keep);
         // With the largest window, any output before the end of the frame is over the limit.
         let held = if is_wide && !decoder.is_finished() && ready > 0 { out.bytes_max } else { 0 };
         let end = out.bytes.len() + ready;
@@ -92,6 +106,23 @@ async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u
     out.is_portable &= header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len())
         && decoder.get_checksum_from_data().is_none_or(|stated| stated == checksum.finish() as u32);
     Some(())
+}
+
+/// Unpacks the first blocks of a frame again, to learn their size. Together they have at most that of one block.
+async fn content_bytes_of(
+    header: &[u8],
+    mut blocks: &[u8],
+    out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+) -> Option<usize> {
+    const EMPTY_LAST_BLOCK_AND_CHECKSUM: &[u8] = &[1, 0, 0, 0, 0, 0, 0];
+    let mut decoder = Box::new(FrameDecoder::new());
+    decoder.init(header).ok()?;
+    while !blocks.is_empty() {
+        decoder.decode_blocks(&mut blocks, BlockDecodingStrategy::UptoBlocks(1)).ok()?;
+        out.worked(STEP_BYTES / 4, 3 * BLOCK_BYTES).await;
+    }
+    decoder.decode_blocks(EMPTY_LAST_BLOCK_AND_CHECKSUM, BlockDecodingStrategy::All).ok()?;
+    Some(decoder.can_collect())
 }
 
 #[derive(Clone, Copy)]
