@@ -5,7 +5,7 @@ use crate::common::{plain, salt, segment};
 use crate::kafka_client::{Kafka, at, only_partition, record};
 use crate::streams::resp;
 use plimsoll_core::config::Config;
-use plimsoll_core::effect::Effect;
+use plimsoll_core::effect::{ConnectionId, Effect};
 use plimsoll_core::format::frame::{self, Decoded};
 use plimsoll_core::format::record_batch;
 use plimsoll_sim::kafka::compression::{GZIP, LZ4, NONE, SNAPPY, ZSTD};
@@ -161,6 +161,21 @@ fn a_search_by_time_finds_the_record_inside_its_batch() {
 
 // ---- the other protocols ----
 
+/// With small thresholds a queue looks only two jobs ahead. This joins single deliveries into one reply.
+fn reserve_one_by_one(k: &mut Kafka, line: ConnectionId, request: &str) -> String {
+    let mut words = Vec::from_iter(request.split(' '));
+    let max: usize = std::mem::replace(&mut words[3], "1").parse().unwrap();
+    let mut jobs = Vec::new();
+    while jobs.len() < max {
+        let reply = k.h.ask(line, format!("{}\n", words.join(" ")).as_bytes());
+        if reply == "END 0\n" {
+            break;
+        }
+        jobs.push(reply.strip_suffix("END 1\n").expect("one job").to_owned());
+    }
+    format!("{}END {}\n", jobs.concat(), jobs.len())
+}
+
 /// The replies to the same requests, with 120 orders in batches of these codecs. Some have unusual parts.
 fn transcript(config: &Config, codecs: [i16; 4]) -> Vec<String> {
     let (mut k, mut all) = (Kafka::new(config.clone()), orders(0..120));
@@ -185,7 +200,7 @@ fn transcript(config: &Config, codecs: [i16; 4]) -> Vec<String> {
         ("ACK g 16", ""),
         ("FETCH g 50 0", "END 50"),
         ("OPEN @default keyed start order=key", "new"),
-        ("RESERVE @default keyed 99 0 60000", if config.threshold_divisor == 1 { "END 7" } else { "END 2" }),
+        ("RESERVE @default keyed 99 0 60000", "END 7"),
         ("OPEN @default q start max-deliveries=1", "new"),
         ("RESERVE @default q 9 0 60000 META", "END 9"),
         ("ABORT @default q 5", ""),
@@ -193,7 +208,11 @@ fn transcript(config: &Config, codecs: [i16; 4]) -> Vec<String> {
         ("FAILED @default q 0 9", "END 2"),
         ("RESERVE @default q 999 0 60000", ""),
     ] {
-        let reply = k.h.ask(line, format!("{request}\n").as_bytes());
+        let reply = if request.starts_with("RESERVE") && config.threshold_divisor > 1 {
+            reserve_one_by_one(&mut k, line, request)
+        } else {
+            k.h.ask(line, format!("{request}\n").as_bytes())
+        };
         assert!(reply.ends_with(&format!("{end}\n")) && !reply.starts_with("ERR"), "{request}: {reply:.999}");
         // The id of a dead letter is random.
         let is_random = |word: &&str| request.starts_with("FAILED") && word.starts_with("id=");
