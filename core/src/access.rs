@@ -48,9 +48,8 @@ impl Right {
 pub enum RightV2 {
     /// One of the closed set.
     V1(Right),
-    /// Only for the tests of this crate.
-    #[cfg(test)]
-    Test,
+    /// Use a transactional id of Kafka's. This right names ids where the others name topics.
+    Transact,
 }
 
 impl RightV2 {
@@ -60,16 +59,14 @@ impl RightV2 {
         (RightV2::V1(Right::Consume), "consume"),
         (RightV2::V1(Right::Manage), "manage"),
         (RightV2::V1(Right::Observe), "observe"),
-        #[cfg(test)]
-        (RightV2::Test, "test"),
+        (RightV2::Transact, "transact"),
     ];
 
     /// Its index in [`RightV2::ALL`].
     fn index(self) -> usize {
         match self {
             RightV2::V1(right) => right as usize,
-            #[cfg(test)]
-            RightV2::Test => RightV2::ALL.len() - 1,
+            RightV2::Transact => Right::ALL.len(),
         }
     }
 }
@@ -417,11 +414,11 @@ nobody $argon2id$third
 
     #[test]
     fn an_added_right_is_kept_in_the_file_and_gives_no_other() {
-        let line = "anna $argon2id$hash manage=bills test=orders";
+        let line = "anna $argon2id$hash manage=bills transact=orders";
         let users = Users::parse(line).expect("a valid file");
         let anna = users.get("anna").expect("a user");
         assert_eq!(anna.line().expose(), line);
-        assert!(anna.rights.allow(RightV2::Test, "orders") && !anna.rights.allow(RightV2::Test, "bills"));
+        assert!(anna.rights.allow(RightV2::Transact, "orders") && !anna.rights.allow(RightV2::Transact, "bills"));
         assert!(Right::ALL.iter().all(|(right, _)| !anna.rights.allow(*right, "orders")));
     }
 

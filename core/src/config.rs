@@ -338,6 +338,12 @@ settings! {
         kafka_groups_max: u32 = 100_000, "max-kafka-groups", Count, 0..=u32::MAX as u64, Applied;
         /// Delete the commits of a Kafka group that has had no member and no commit for this time.
         kafka_group_expiry_ms: u64 = 0, "kafka-group-expiry", Or("off", &Milliseconds), 0..=MS_MAX, Applied;
+        /// Maximum transaction.timeout.ms of a Kafka producer. An open transaction can hold readers back for so long.
+        transaction_timeout_ms_max: u64 = 3_600_000, "max-transaction-timeout", Milliseconds, 1..=24 * 24 * 3_600_000,
+            Applied;
+        /// Forget the transactional id of a Kafka producer that has not used it for this time.
+        transactional_id_expiry_ms: u64 = 7 * 24 * 3_600_000, "transactional-id-expiry", Milliseconds, 1..=MS_MAX,
+            Applied;
     }
     "Tests" {
         /// Only for the tests of this crate.

@@ -45,7 +45,8 @@ pub struct EffectId(pub u64);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct FileId(pub u64);
 
-/// Identifies a client connection. Chosen by the backend, and never reused while the process runs.
+/// Identifies a client connection. Chosen by the backend, and never reused while the process runs. A later connection
+/// should have a higher number: the broker recognises delayed requests of Kafka's transactions by that (P24).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ConnectionId(pub u64);
 

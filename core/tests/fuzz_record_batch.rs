@@ -46,9 +46,12 @@ fn a_changed_frame_is_refused_or_unpacks_whole() {
 
 #[test]
 fn what_a_later_version_may_write_is_refused() {
-    for (position, byte, what) in
-        [(4, 0x16, "a flag of the kind"), (17, 5, "a codec"), (18, 1, "a transaction"), (18, 2, "a marker")]
-    {
+    for (position, byte, what) in [
+        (4, 0x16, "a flag of the kind"),
+        (17, 5, "a codec"),
+        (18, 1, "a transaction without a producer"),
+        (18, 4, "a flag"),
+    ] {
         let mut payload = payload();
         payload[position] = byte;
         assert_eq!(frame::interpret(5, &payload), None, "{what}");

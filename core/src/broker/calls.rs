@@ -3,8 +3,9 @@
 use super::catalogue::Catalogue;
 use crate::access::Right;
 use crate::budget::meter;
+use crate::commit_log::CommitLog;
 use crate::context::Context;
-use crate::coordinator::Coordinator;
+use crate::coordinator::{Coordinator, NotDone, Storage};
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::io::PartitionId;
@@ -15,9 +16,9 @@ use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partition, Partitions, leader_epoch};
 use crate::protocol::{
     Cluster, Command, CommandResult, ExpectedLeader, GrantedRights, GroupCommand, Refusal, Request, TopicPartition,
-    TopicView, name_of,
+    TopicView, TransactionCommand, name_of,
 };
-use crate::session::{Sessions, audit_kafka_group, audit_request};
+use crate::session::{Sessions, audit_kafka_group, audit_request, audit_transaction_abort};
 use crate::units::Offset;
 use alloc::format;
 use alloc::sync::Arc;
@@ -32,11 +33,12 @@ pub(super) struct Calls<'a> {
     pub(super) partitions: &'a mut Partitions,
     pub(super) catalogue: &'a mut Catalogue,
     pub(super) coordinator: &'a mut Coordinator,
+    pub(super) commit_log: &'a mut CommitLog,
 }
 
 impl Calls<'_> {
     pub(super) fn run(self, op: &Operation, command: &Command) -> HandlerResult {
-        let Calls { cx, sessions, partitions, catalogue, coordinator } = self;
+        let Calls { cx, sessions, partitions, catalogue, coordinator, commit_log } = self;
         match command {
             Command::Topics(names) => {
                 Ok(Outcome::from_result(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
@@ -51,7 +53,7 @@ impl Calls<'_> {
                 let random = u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a producer"));
                 Ok(Outcome::from_result(CommandResult::Producer(random as u64)))
             }
-            Command::May(..) => Ok(Outcome::from_result(CommandResult::Done)),
+            Command::May(..) | Command::MayTransact(_) => Ok(Outcome::from_result(CommandResult::Done)),
             Command::Rights(name) => {
                 let may = |right| cx.allows(&op.caller, right, name);
                 Ok(Outcome::from_result(CommandResult::Rights(GrantedRights {
@@ -73,8 +75,13 @@ impl Calls<'_> {
             ))),
             Command::Append(place, batch, options) => {
                 cx.can_reach(batch.level)?;
+                let check = |id| coordinator.check_batch(cx, partitions, op, id, place, batch);
+                let serial = match options.transactional_id.as_ref().map(check).transpose() {
+                    Ok(serial) => serial,
+                    Err(not_done) => return not_done.into_result(),
+                };
                 let partition = partitions.at(place)?;
-                let (id, appended) = (partition.id(), partition.append(cx, op, batch, options));
+                let (id, appended) = (partition.id(), partition.append(cx, op, batch, options, serial));
                 appended.or_else(|why| not_published(cx, partitions, id, why))
             }
             Command::Slice { place, expected, offset, limits, watch } => {
@@ -83,10 +90,12 @@ impl Calls<'_> {
                     None => partitions.at(place)?.slice(cx, op, Offset(*offset), *limits, watch),
                 }
             }
-            Command::Locate { place, expected, query } => match outdated(cx, partitions, place, *expected)? {
-                Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
-                None => partitions.at(place)?.seek_offset(cx, op, *query),
-            },
+            Command::Locate { place, expected, query, isolation } => {
+                match outdated(cx, partitions, place, *expected)? {
+                    Some(refusal) => Ok(Outcome::from_result(CommandResult::Refused(refusal))),
+                    None => partitions.at(place)?.seek_offset(cx, op, *query, *isolation),
+                }
+            }
             Command::Await { watcher, .. } if watcher.has_fired() => Ok(Outcome::from_result(CommandResult::Changed)),
             Command::Await { watcher, wait_ms } => {
                 watcher.wake_at_next_change(op.id.connection);
@@ -99,6 +108,28 @@ impl Calls<'_> {
                 let outcome = partition.purge(cx, op, Offset(before))?;
                 audit_request(cx, &op.caller, &Request::Purge { topic: Some(partition.full_name().into()), before });
                 Ok(outcome)
+            }
+            Command::Producers(place) => {
+                Ok(Outcome::from_result(CommandResult::Producers(partitions.at(place)?.producers(cx))))
+            }
+            Command::Transactions { only_open, after } => coordinator
+                .list_transactions(cx, partitions, &op.caller, *only_open, after.as_deref())
+                .or_else(NotDone::into_result),
+            Command::TransactionIn(place, producer) => {
+                coordinator.transaction_in(cx, partitions, &op.caller, place, *producer).or_else(NotDone::into_result)
+            }
+            Command::Transaction(_, TransactionCommand::Init { .. })
+                if partitions.named(layout::KAFKA_COMMITS).is_none() =>
+            {
+                catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
+            }
+            Command::Transaction(id, command) => {
+                let mut storage = Storage { partitions, commit_log, is_deleting: catalogue.is_deleting() };
+                let result = coordinator.run_transaction(cx, &mut storage, op, id, command);
+                if result.is_ok() && matches!(command, TransactionCommand::Abort { .. }) {
+                    audit_transaction_abort(cx, &op.caller, id);
+                }
+                result.or_else(NotDone::into_result)
             }
             Command::Groups => coordinator.list(cx, partitions, op),
             Command::Group(_, GroupCommand::Commit(_, commits) | GroupCommand::Reset(commits))

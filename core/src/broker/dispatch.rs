@@ -4,6 +4,7 @@ use super::{Broker, Ended};
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
+use crate::coordinator::Storage;
 use crate::effect::EffectId;
 use crate::io::{Home, IoResult, LogKey, Owner, PartitionId, TaskId};
 use crate::log::Progress;
@@ -45,7 +46,10 @@ impl Broker {
             Notice::Continue(next) => self.run(&next.0, &next.1),
             Notice::Ready(queue) => self.wake_consumer(queue),
 
-            Notice::Room => dead_letters.advance(cx, catalogue, partitions),
+            Notice::Room => {
+                dead_letters.advance(cx, catalogue, partitions);
+                self.coordinator.room_changed(cx, partitions);
+            }
             Notice::Durable(key) if cx.sharing.log == Some(key) => self.commit_log.durable_moved(cx, partitions),
             Notice::Durable(key) => {
                 self.coordinator.durable_moved(cx, partitions, key);
@@ -53,6 +57,7 @@ impl Broker {
                     partitions.log(key).into_iter().for_each(|log| replication.durable_moved(log));
                 }
             }
+            Notice::Aborted => maintenance.transaction_aborted(cx, partitions),
             Notice::Rolled => maintenance.rolled(cx, partitions),
             Notice::Confirmed(partition) => maintenance.confirmed(cx, partitions, partition),
             Notice::DeadLetter(letter) => dead_letters.add(cx, catalogue, partitions, *letter),
@@ -205,6 +210,10 @@ impl Broker {
 
             Timer::Members => self.coordinator.timer_fired(cx, partitions),
             Timer::Commits => self.coordinator.commits_timer(cx, partitions, catalogue.is_deleting()),
+            Timer::Transactions => {
+                let (commit_log, is_deleting) = (&mut self.commit_log, catalogue.is_deleting());
+                self.coordinator.transactions_timer(cx, &mut Storage { partitions, commit_log, is_deleting });
+            }
 
             Timer::Compact => maintenance.compact_timer(cx, partitions),
             Timer::Pack => maintenance.pack_timer(cx, partitions),

@@ -5,6 +5,7 @@
 
 use crate::budget::limits::Limit;
 use crate::context::Context;
+use crate::coordinator::TransactionStatus;
 use crate::copies::CopyStatus;
 use crate::error::Code;
 use crate::format::names::unescape;
@@ -14,12 +15,15 @@ use crate::partition::Partition;
 use crate::protocol::{GroupStatus, LEVELS, Level, QueueStatus, ScrubStatus, TopicStatus};
 use alloc::boxed::Box;
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem;
 
 /// The most values in one reply (P13). A reply with more would take the event loop away from producers for too long. What
 /// is left out is counted.
 const VALUES_MAX: usize = 100_000;
+/// A younger transaction is not named. Flink takes a new id for each one, and each name is a series in Prometheus.
+const NAMED_AFTER_MS: u64 = 30_000;
 
 /// What the last start has found.
 #[derive(Clone, Copy, Default)]
@@ -40,6 +44,9 @@ pub(super) struct OfBroker<'a> {
     pub(super) topics: usize,
     pub(super) quarantined: usize,
     pub(super) commit_log: crate::commit_log::Status,
+    pub(super) kafka_transactions: TransactionStatus,
+    /// The id of the one that has been open longest.
+    pub(super) oldest_transaction: Option<Arc<str>>,
     pub(super) healed: u64,
     pub(super) start: StartResult,
     pub(super) copies: Vec<(String, CopyStatus)>,
@@ -57,10 +64,12 @@ pub struct Scope {
 
 /// All kinds of things that are measured.
 pub fn scopes_v2() -> impl Iterator<Item = &'static Scope> {
-    SCOPES.iter().chain([&LIMIT_SCOPE])
+    SCOPES.iter().chain([&LIMIT_SCOPE, &TRANSACTION_SCOPE])
 }
 
 static LIMIT_SCOPE: Scope = Scope { name: "limit", labels: &["limit"], metrics: || metrics_of(&LIMIT) };
+static TRANSACTION_SCOPE: Scope =
+    Scope { name: "oldest_kafka_transaction", labels: &["id"], metrics: || metrics_of(&TRANSACTION) };
 
 /// Kinds of things that are measured. The array is closed (decision 21): see [`scopes_v2`].
 pub static SCOPES: [Scope; 9] = [
@@ -94,7 +103,7 @@ fn histogram(histogram: &Histogram) -> Value {
     Value::Histogram(Box::new(histogram.clone()))
 }
 
-fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 20] {
+fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 25] {
     [
         row("connections", Gauge, "Clients that are connected", |of| number(of.connections)),
         row("connections_total", Counter, "Clients that have connected", |of| number(of.connections_total)),
@@ -141,6 +150,30 @@ fn broker_rows<'a>() -> [Row<OfBroker<'a>>; 20] {
         row("total_capacity_bytes", Gauge, "Bytes that all topics may have together. 0: no limit", |of| {
             number(of.cx.config.total_capacity_bytes)
         }),
+        row(
+            "kafka_transactional_ids",
+            Gauge,
+            "Transactional ids of Kafka's producers that the broker remembers",
+            |of| number(of.kafka_transactions.ids),
+        ),
+        row("kafka_transactions_open", Gauge, "Kafka's transactions that are open", |of| {
+            number(of.kafka_transactions.open)
+        }),
+        row("kafka_transactions_committed_total", Counter, "Kafka's transactions that were committed", |of| {
+            number(of.kafka_transactions.committed)
+        }),
+        row(
+            "kafka_transactions_aborted_total",
+            Counter,
+            "Kafka's transactions that were aborted, for any reason",
+            |of| number(of.kafka_transactions.aborted),
+        ),
+        row(
+            "kafka_transactions_timed_out_total",
+            Counter,
+            "Kafka's transactions that were aborted at their timeout",
+            |of| number(of.kafka_transactions.timed_out),
+        ),
     ]
 }
 
@@ -180,6 +213,13 @@ static LIMIT: [Row<OfLimit>; 2] = [
     }),
     row("refusals_total", Counter, "Requests that were refused for this limit", |of| number(of.refusals)),
 ];
+
+static TRANSACTION: [Row<u64>; 1] = [row(
+    "age_seconds",
+    Gauge,
+    "Age of the oldest open transaction. 0: there is none. The id is empty for its first 30 seconds",
+    |age_ms| Value::Number(Decimal::ms(*age_ms)),
+)];
 
 static COPY: [Row<CopyStatus>; 3] = [
     row("complete", Gauge, "1 if the copy has everything and REPLICATED waits for it, else 0", |of| {
@@ -331,6 +371,9 @@ impl List {
             let of_limit = OfLimit { refusals: refusals.count, is_reached: refusals.are_recent(broker.cx.now()) };
             list.add(&LIMIT_SCOPE, &[name], &LIMIT, &of_limit);
         }
+        let age_ms = broker.kafka_transactions.oldest_open_ms;
+        let id = broker.oldest_transaction.as_deref().filter(|_| age_ms >= NAMED_AFTER_MS);
+        list.add(&TRANSACTION_SCOPE, &[id.unwrap_or_default()], &TRANSACTION, &age_ms);
         for (directory, status) in &broker.copies {
             list.add(of_copy, &[directory], &COPY, status);
         }

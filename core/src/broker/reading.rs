@@ -19,7 +19,7 @@ impl Broker {
         wait_ms: u64,
         meta: bool,
     ) -> HandlerResult {
-        let mut read = Read { from: Vec::new(), names_topics: from.len() > 1, max, meta };
+        let mut read = Read { from: Vec::new(), resolved: Vec::new(), max, wait_ms, meta };
         let (mut causes, mut resolved) = (Vec::new(), Vec::new());
         for (topic, place) in from {
             let set = if op.knows_partitions { self.partitions.set_of(name_of(topic)) } else { None };
@@ -36,7 +36,7 @@ impl Broker {
             resolved.push((topic.clone(), ReadFrom::Offset(next.0)));
         }
         if let Some(first) = read.from.first().and_then(|first| self.partitions.get_mut(first.log.key().partition)) {
-            return Ok(first.read(&mut self.cx, op, read));
+            return Ok(first.read(&mut self.cx, op, Read { resolved, ..read }));
         }
         let mut outcome = Outcome::no_messages(&self.cx.config, self.cx.now(), causes, wait_ms);
         if let Outcome::Wait(wait) = &mut outcome {

@@ -206,8 +206,8 @@ impl Broker {
             let deadline = Some(self.cx.now().after_ms(options.wait_ms));
             return Ok(Outcome::Wait(Wait { causes: [Cause::Copies].into(), deadline, request: None }));
         }
-        let Broker { cx, sessions, partitions, catalogue, coordinator, .. } = self;
-        Calls { cx, sessions, partitions, catalogue, coordinator }.run(op, command)
+        let Broker { cx, sessions, partitions, catalogue, coordinator, commit_log, .. } = self;
+        Calls { cx, sessions, partitions, catalogue, coordinator, commit_log }.run(op, command)
     }
 
     /// Whether a batch must not be stored now. Kafka's clients send a batch again that has not reached its level, so
@@ -297,6 +297,8 @@ impl Broker {
             topics: self.partitions.len(),
             quarantined: self.partitions.quarantined().len(),
             commit_log: self.commit_log.status(),
+            kafka_transactions: self.coordinator.transaction_status(&self.cx),
+            oldest_transaction: self.coordinator.oldest_transaction(&self.cx),
             healed: self.maintenance.healed(),
             start: self.lifecycle.start_result(),
             copies: self.replication.iter().flat_map(|replication| replication.status(&self.cx)).collect(),

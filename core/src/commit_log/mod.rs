@@ -10,6 +10,7 @@
 //! | `create.rs` | creates the commit log |
 //! | `checkpoint.rs` | brings the records into the topics' files, and frees them |
 //! | `transaction.rs` | checks all parts of a transaction, and stores them as one record |
+//! | `markers.rs` | the same for the end of one of Kafka's transactions |
 //! | `log/share.rs`, `recovery/redo.rs` | the side of a log, and that of a start |
 //!
 //! If the commit log is full, or the disk is, every log and group forces its own file. That is slower, and needs no space
@@ -19,6 +20,7 @@
 
 mod checkpoint;
 mod create;
+mod markers;
 mod transaction;
 
 use crate::context::notice::Notice;
@@ -39,6 +41,7 @@ use alloc::vec::Vec;
 use checkpoint::Checkpoints;
 use core::mem;
 use create::Creation;
+pub(crate) use markers::{Decision, NoRecord};
 pub(crate) use transaction::NotBegun;
 
 /// A round takes no further log when it has this many bytes.

@@ -13,9 +13,9 @@ use crate::error::{Code, RequestErrorV2};
 use crate::format::commit_record::{self, FRAMES_HEAD_BYTES};
 use crate::format::frame::{self, LENGTH_MAX};
 use crate::io::LogKey;
-use crate::log::LogHandle;
 use crate::log::admit::{Admission, frame_bytes};
 use crate::log::capacity::OverTotal;
+use crate::log::{Log, LogHandle};
 use crate::operation::{Cause, Consumer, Operation, Outcome, ReplyAt};
 use crate::partition::{Confirmation, Partitions};
 use crate::protocol::{Level, Publish, Request, Transaction, name_of};
@@ -83,9 +83,7 @@ impl CommitLog {
         }
         let mut plan = Plan::check(cx, partitions, op, transaction)?;
         let Some(log) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
-            if self.log.is_none() {
-                self.creation.begin(cx);
-            }
+            self.prepare(cx);
             return Err(NotBegun::Wait(Cause::CommitLog));
         };
         plan.make_room(cx, op, transaction)?;
@@ -106,19 +104,8 @@ impl CommitLog {
         plan: Plan<'_>,
         level: Level,
     ) -> Outcome {
-        let (log, mut forced_first) = (&self.log.clone().expect("it has room"), Vec::new());
-        cx.sharing.has_transactions = true;
-        for (key, need) in &plan.needs {
-            need.log.borrow_mut().set_barrier();
-            if !need.is_carried {
-                need.log.borrow_mut().cover_by_own_force();
-                forced_first.push((*key, need.log.next()));
-            }
-        }
-        if !forced_first.is_empty() {
-            log.borrow_mut().set_barrier();
-            self.barred.push_back((log.next(), forced_first));
-        }
+        let log = &self.log.clone().expect("it has room");
+        self.set_barriers(cx, log, plan.needs.values().map(|need| (&need.log, need.is_carried)));
         let (mut results, mut acks) = (Vec::with_capacity(plan.parts.len()), Vec::new());
         for part in plan.parts {
             results.push(match part {
@@ -145,6 +132,36 @@ impl CommitLog {
         cx.sharing.expect(&mut op.caller.usage().batch);
         if blocks { Outcome::BLOCKING } else { Outcome::Pending }
     }
+
+    /// Keeps the parts of the next record out of their files. `log` is the commit log. Each of `logs` comes with
+    /// whether the record also takes its earlier frames.
+    pub(super) fn set_barriers<'a>(
+        &mut self,
+        cx: &mut Context,
+        log: &LogHandle,
+        logs: impl IntoIterator<Item = (&'a LogHandle, bool)>,
+    ) {
+        let mut forced_first = Vec::new();
+        cx.sharing.has_transactions = true;
+        for (sharer, is_carried) in logs {
+            sharer.borrow_mut().set_barrier();
+            if !is_carried {
+                sharer.borrow_mut().cover_by_own_force();
+                forced_first.push((sharer.key(), sharer.next()));
+            }
+        }
+        if !forced_first.is_empty() {
+            log.borrow_mut().set_barrier();
+            self.barred.push_back((log.next(), forced_first));
+        }
+    }
+}
+
+/// What a record needs for the frames of a log that nothing covers, if it has `carried` such bytes of other logs.
+/// `None`: the log has to force them itself.
+pub(super) fn carried_bytes(cx: &Context, log: &Log, carried: u64) -> Option<u64> {
+    let bytes = log.uncovered_bytes()? + log.padding_bytes_max();
+    (carried + bytes <= cx.io.scaled(CARRIED_BYTES_MAX)).then_some(bytes)
 }
 
 /// `None`: the transaction has no id, or one that is new (P16).
@@ -234,8 +251,7 @@ impl<'a> Plan<'a> {
                 growth += log.growth(need.bytes);
                 log.over_total_by(growth).map_or(Ok(()), |over| Err(NotBegun::OverTotal(need.log.clone(), over)))?;
             }
-            let before = log.uncovered_bytes().map(|bytes| bytes + log.padding_bytes_max());
-            let before = before.filter(|bytes| carried + bytes <= cx.io.scaled(CARRIED_BYTES_MAX));
+            let before = carried_bytes(cx, &log, carried);
             (need.is_carried, carried) = (before.is_some(), carried + before.unwrap_or(0));
             self.bytes += FRAMES_HEAD_BYTES + before.unwrap_or(0) + need.bytes;
         }

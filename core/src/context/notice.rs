@@ -43,6 +43,8 @@ pub(crate) enum Notice {
     Durable(LogKey),
     /// A topic has a new closed segment.
     Rolled,
+    /// One of Kafka's transactions was aborted.
+    Aborted,
     /// Confirmations in a work queue of this partition have become durable.
     Confirmed(PartitionId),
     /// A work queue gives up on a message.

@@ -35,6 +35,8 @@ pub(crate) enum Timer {
     Members,
     /// Delete the commits of Kafka's groups whose topic is gone, or whose group has expired.
     Commits,
+    /// Check the time limits of Kafka's transactions and their ids.
+    Transactions,
     /// Check the next piece of a closed segment.
     Scrub,
     /// Check whether a client has kept its time limits.

@@ -10,6 +10,9 @@
 //! | a takeover by another directory | the path of the primary |
 //!
 //! All of these are durable before READY, so a crash can't bring back what a start has rejected.
+//!
+//! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
+//! with transactions always records one.
 
 use crate::context::Context;
 use crate::format::frame::LogId;
@@ -24,6 +27,12 @@ pub(crate) struct Origin {
     pub(crate) primary: String,
     /// Empty with copies, and before the first repair.
     pub(crate) next_repair: String,
+}
+
+/// Identifies the last restore or repair. 0: none is known.
+pub(super) fn last_break(cx: &Context) -> u64 {
+    let epoch = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break());
+    epoch.map_or(0, |epoch| SipHasher24::new_with_key(&epoch.id).hash(&epoch.number.to_be_bytes()).max(1))
 }
 
 impl Origin {

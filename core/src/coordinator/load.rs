@@ -19,6 +19,7 @@ use crate::format::group_commit::{CommitKey, CommitValue, GroupCommit, LOST_GROU
 use crate::format::group_members::{StoredGeneration, group_of};
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::message::Message;
+use crate::format::transactional_id::{IdState, id_of};
 use crate::io::{Home, PartitionId, TaskId};
 use crate::log::LogHandle;
 use crate::log::read::{self, Delivered, Hint, Wanted};
@@ -47,6 +48,15 @@ pub(super) struct Load {
     /// The groups whose last message so far is a generation. `None`: it is not restored.
     generations: BTreeMap<Arc<str>, Option<Restored>>,
     memory: Part,
+    transactional_ids: BTreeMap<Arc<str>, LoadedId>,
+}
+
+/// The last message of a transactional id.
+pub(super) struct LoadedId {
+    pub(super) state: IdState,
+    pub(super) changed_ms: i64,
+    /// A lost run follows it.
+    pub(super) may_be_outdated: bool,
 }
 
 /// A group with the members that it had before the start.
@@ -68,6 +78,7 @@ impl Load {
             lineage: 0,
             generations: BTreeMap::new(),
             memory: cx.memory.part(Use::State),
+            transactional_ids: BTreeMap::new(),
         }
     }
 
@@ -132,6 +143,11 @@ impl Load {
         core::mem::take(&mut self.generations)
     }
 
+    /// Call this when all is read.
+    pub(super) fn take_transactional_ids(&mut self) -> BTreeMap<Arc<str>, LoadedId> {
+        core::mem::take(&mut self.transactional_ids)
+    }
+
     fn read(&mut self, cx: &mut Context, log: &LogHandle, next: u64, hint: Option<Hint>, after_ns: u64) {
         let wanted =
             Wanted { next, limit: log.durable().0, messages_max: u64::MAX, bytes_max: cx.io.scaled(READ_BYTES), hint };
@@ -149,6 +165,9 @@ impl Load {
         self.losses.push((run, is_announced));
         for restored in self.generations.values_mut() {
             *restored = None;
+        }
+        for loaded in self.transactional_ids.values_mut() {
+            loaded.may_be_outdated = true;
         }
         self.memory.set(0);
     }
@@ -175,6 +194,16 @@ impl Load {
         self.generations.insert(name, restored);
     }
 
+    fn take_transactional_id(&mut self, cx: &Context, id: Arc<str>, message: &Message<'_>) {
+        cx.io.spend(meter::bytes(message.value.len()));
+        if let Some(state) = IdState::parse(message.value) {
+            let loaded = LoadedId { state, changed_ms: message.timestamp_ms, may_be_outdated: false };
+            self.transactional_ids.insert(id, loaded);
+        } else {
+            self.transactional_ids.remove(&id);
+        }
+    }
+
     fn take_message(
         &mut self,
         cx: &mut Context,
@@ -188,6 +217,8 @@ impl Load {
                 self.losses.retain(|(run, _)| *run != loss);
             } else if let Some(name) = group_of(message) {
                 self.take_generation(cx, name, message);
+            } else if let Some(id) = id_of(message) {
+                self.take_transactional_id(cx, id, message);
             }
             return;
         };

@@ -1,4 +1,4 @@
-//! The coordinator of Kafka's consumer groups.
+//! The coordinator of Kafka's consumer groups and transactions.
 //!
 //! | file | what it does |
 //! |---|---|
@@ -12,8 +12,10 @@
 //! | `index.rs` | which commits each group has |
 //! | `load.rs` | reads the commits and the members after a start |
 //! | `upkeep.rs` | deletes the commits of deleted topics and of expired groups |
+//! | `transactions/` | transactional ids, which are stored beside the commits |
 //!
-//! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
+//! Architecture invariant: nothing here knows a session or the broker. It gets the partitions and the commit log as
+//! arguments.
 
 mod emptied;
 mod generations;
@@ -23,9 +25,11 @@ mod lineage;
 mod load;
 mod schedule;
 mod store;
+mod transactions;
 mod upkeep;
 
 pub(crate) use lineage::Origin;
+pub(crate) use transactions::{NotDone, Storage, TransactionStatus};
 
 use crate::access::Right;
 use crate::budget::account::Part;
@@ -52,6 +56,7 @@ use group::Group;
 use load::{Load, Restored};
 use schedule::WRITE_SOON_MS;
 use store::Store;
+use transactions::Transactions;
 use upkeep::Upkeep;
 
 /// For so long after READY, members wait until the groups are read. Some clients give up their id at any error.
@@ -70,6 +75,7 @@ pub(crate) struct Coordinator {
     load: Load,
     load_wait_end: Instant,
     upkeep: Upkeep,
+    transactions: Transactions,
 }
 
 impl Coordinator {
@@ -85,6 +91,7 @@ impl Coordinator {
             load: Load::new(cx),
             load_wait_end: Instant::default(),
             upkeep: Upkeep::default(),
+            transactions: Transactions::new(cx),
         }
     }
 
@@ -94,12 +101,17 @@ impl Coordinator {
         self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
         self.load.begin(cx, partitions, self.generations.lineage);
         self.upkeep.is_loading = partitions.awaits_commits();
+        self.transactions.last_break = lineage::last_break(cx);
+        if !partitions.awaits_commits() {
+            self.recover_transactions(cx, partitions);
+        }
     }
 
     pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
         if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, task) {
             self.upkeep.loaded(cx, &self.store, losses);
             self.restore_members(cx, partitions);
+            self.recover_transactions(cx, partitions);
             cx.notify(Notice::Wake(load_cause()));
         }
     }
@@ -125,6 +137,7 @@ impl Coordinator {
         if self.store.durable_moved(cx, partitions, log) {
             self.upkeep.arm(cx, &self.store);
         }
+        self.continue_changes(cx, partitions, log);
     }
 
     /// A topic with these groups has lost its name.
@@ -141,6 +154,7 @@ impl Coordinator {
 
     /// The broker has new settings.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
+        self.transactions.arm(cx);
         self.upkeep.arm(cx, &self.store);
     }
 
@@ -149,8 +163,9 @@ impl Coordinator {
         self.upkeep.timer_fired(cx, partitions, &mut self.store, &self.groups, &self.generations, is_deleting);
     }
 
-    /// The broker stops, so those who wait for other members wait in vain.
-    pub(crate) fn stop(&mut self, cx: &mut Context) {
+    /// The broker stops, so those who wait for other members, or for a queued marker, wait in vain.
+    pub(crate) fn stop(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.check_markers(cx, partitions);
         let refusal = cx.refusal();
         self.groups.values_mut().for_each(|(group, ..)| group.refuse_waiting(cx, &refusal));
     }
@@ -224,6 +239,11 @@ impl Coordinator {
             GroupCommand::Settle => return Ok(self.store.settle(cx, op)),
             GroupCommand::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
             GroupCommand::Reset(_) if self.group(name).is_some_and(Group::has_members) => Err(Refusal::HasMembers),
+            // The commit of that transaction would undo it.
+            GroupCommand::Reset(_) if self.store.is_unstable(name) => Err(Refusal::HasPendingOffsets),
+            GroupCommand::Forget(places) if self.store.is_unstable_in(name, places.as_deref()) => {
+                Err(Refusal::HasPendingOffsets)
+            }
             GroupCommand::Reset(commits) => return self.commit(cx, partitions, op, name, commits),
             GroupCommand::Forget(places) => return self.forget(cx, partitions, op, name, places.as_deref()),
         };

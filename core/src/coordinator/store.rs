@@ -23,9 +23,10 @@ use crate::format::group_commit::{CommitKey, CommitValue, GroupCommit};
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::message::Batch;
 use crate::format::names;
+use crate::format::transactional_id::Parts;
 use crate::io::LogKey;
-use crate::log::LogHandle;
 use crate::log::commit::Answer;
+use crate::log::{LogHandle, Mark};
 use crate::operation::{Cause, Operation, Outcome, Output};
 use crate::partition::{NotPublished, Partition, Partitions};
 use crate::protocol::{
@@ -44,6 +45,9 @@ pub(super) struct Store {
     pending: VecDeque<(LogHandle, Offset, Vec<GroupCommit>)>,
     /// The last value of each key in these batches, with the offset after its batch.
     in_flight: BTreeMap<CommitKey, (Offset, Option<CommitValue>)>,
+    /// The keys for which unfinished transactions have offsets, each with how many states hold it. They count the
+    /// memory.
+    unstable: BTreeMap<CommitKey, u32>,
     /// The keys whose last message differs from what the broker goes by. `upkeep.rs` writes them again.
     pub(super) outdated: BTreeSet<CommitKey>,
     /// The partitions that the members of each group have. The group holds retention in their topics before its first
@@ -79,6 +83,7 @@ impl Store {
             index: Index::default(),
             pending: VecDeque::new(),
             in_flight: BTreeMap::new(),
+            unstable: BTreeMap::new(),
             outdated: BTreeSet::new(),
             assigned: BTreeMap::new(),
             assigned_bytes: 0,
@@ -120,23 +125,35 @@ impl Store {
                 return Err(NotPublished::Refused(error));
             }
         }
+        if !self.register(cx, partitions, group, topics, commits.len()).map_err(NotPublished::Refused)? {
+            return Ok(Outcome::wait([Cause::Room(own_partition(partitions).log().key())]));
+        }
+        self.append(cx, partitions, op, batch)
+    }
+
+    /// Step 2. `announced`: how many commits the next batch has. `false`: it has to wait for room.
+    fn register(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        group: &Arc<str>,
+        topics: BTreeSet<&Arc<str>>,
+        announced: usize,
+    ) -> Result<bool, RequestError> {
         let mut registrations = CommitBatch::default();
         for topic in topics {
             let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: None };
-            let log = partitions.topic(topic).map_err(NotPublished::Refused)?.first_log_number();
+            let log = partitions.topic(topic)?.first_log_number();
             let is_registered = match self.in_flight.get(&key) {
                 Some((_, value)) => value.as_ref().is_some_and(|value| value.log == log),
                 None => self.index.contains(&key),
             };
             if !is_registered {
-                let value = CommitValue { offset: commits.len() as i64, log, ..CommitValue::default() };
+                let value = CommitValue { offset: announced as i64, log, ..CommitValue::default() };
                 registrations.push(key, Some(value));
             }
         }
-        if !self.append_unawaited(cx, partitions, registrations).map_err(NotPublished::Refused)? {
-            return Ok(Outcome::wait([Cause::Room(own_partition(partitions).log().key())]));
-        }
-        self.append(cx, partitions, op, batch)
+        self.append_unawaited(cx, partitions, registrations)
     }
 
     /// What is stored for a commit.
@@ -220,7 +237,8 @@ impl Store {
         cx.io.spend(partitions.quarantined().len() as u64 * meter::TOPIC);
         let visible = partitions.quarantined().keys().filter(|folder| may_see(partitions, folder));
         let set_aside = visible.map(|folder| names::folder(&partitions.topics().address_of(folder)).into()).collect();
-        CommandResult::Committed { commits, unreadable, set_aside }
+        let unstable = self.unstable_of(group).filter(|key| may_see(partitions, &key.topic)).map(place_of).collect();
+        CommandResult::Committed { commits, unreadable, set_aside, unstable }
     }
 
     /// When the newest partition was created among the topics that the group is known to read.
@@ -273,6 +291,72 @@ impl Store {
         topics.into_iter().collect()
     }
 
+    // ---- offsets in transactions (P24) ----
+
+    /// Checks commits, and returns what a transaction has to store for them. The group holds retention from now on,
+    /// because it reads these messages again after an abort (P12). `None`: it has to wait for room.
+    pub(super) fn stage(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        group: &Arc<str>,
+        commits: &[Commit],
+    ) -> Result<Option<BTreeMap<CommitKey, CommitValue>>, RequestError> {
+        cx.io.spend(commits.len() as u64 * meter::TOPIC);
+        let mut staged = BTreeMap::new();
+        for commit in commits {
+            let TopicPartition { topic, index } = &commit.place;
+            let partition = partitions.at(&commit.place)?;
+            check_room(cx, partition, group, &commit.metadata)?;
+            let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
+            let value = self.value_of(cx, partition, &key, commit);
+            staged.insert(key, value);
+        }
+        let topics = commits.iter().map(|commit| &commit.place.topic).collect();
+        Ok(self.register(cx, partitions, group, topics, 0)?.then_some(staged))
+    }
+
+    /// These offsets count as unstable until [`Store::release_offsets`].
+    pub(super) fn hold_offsets(&mut self, parts: &Parts) {
+        for (key, _) in parts.offsets() {
+            *self.unstable.entry(key.clone()).or_default() += 1;
+        }
+    }
+
+    pub(super) fn release_offsets(&mut self, parts: &Parts) {
+        for (key, _) in parts.offsets() {
+            let holders = self.unstable.get_mut(key).expect("it was held");
+            *holders -= 1;
+            if *holders == 0 {
+                self.unstable.remove(key);
+            }
+        }
+    }
+
+    /// Whether an unfinished transaction has an offset of this group.
+    pub(super) fn is_unstable(&self, group: &Arc<str>) -> bool {
+        self.unstable_of(group).next().is_some()
+    }
+
+    /// The same for these partitions, or for all.
+    pub(super) fn is_unstable_in(&self, group: &Arc<str>, places: Option<&[TopicPartition]>) -> bool {
+        let Some(places) = places else { return self.is_unstable(group) };
+        places.iter().any(|TopicPartition { topic, index }| {
+            let key = CommitKey { group: group.clone(), topic: topic.clone(), partition: Some(*index) };
+            self.unstable.contains_key(&key)
+        })
+    }
+
+    fn unstable_of(&self, group: &Arc<str>) -> impl Iterator<Item = &CommitKey> {
+        let first = CommitKey { group: group.clone(), topic: Arc::default(), partition: None };
+        self.unstable.range(first..).map(|(key, _)| key).take_while(move |key| key.group == *group)
+    }
+
+    /// This batch ends a transaction, and was just appended.
+    pub(super) fn outcome_appended(&mut self, partitions: &mut Partitions, batch: CommitBatch) {
+        self.appended(own_partition(partitions).log(), batch.commits);
+    }
+
     // ---- writing ----
 
     fn append(
@@ -301,14 +385,25 @@ impl Store {
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,
+        batch: CommitBatch,
+    ) -> Result<bool, RequestError> {
+        self.append_as(cx, partitions, batch, &mut None)
+    }
+
+    /// The same for a sender that group commit knows by `mark`.
+    pub(super) fn append_as(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
         CommitBatch { commits, batch }: CommitBatch,
+        mark: &mut Option<Mark>,
     ) -> Result<bool, RequestError> {
         if batch.count() == 0 {
             return Ok(true);
         }
         cx.io.spend(u64::from(batch.count()) * meter::TOPIC);
         let partition = own_partition(partitions);
-        let is_appended = partition.append_unawaited(cx, batch)?;
+        let is_appended = partition.append_unawaited(cx, batch, mark)?;
         if is_appended {
             self.appended(partition.log(), commits);
         }

@@ -140,6 +140,8 @@ impl Upkeep {
         let idle = store.index.idle_since(cx.io.now().wall_ms.saturating_sub_unsigned(expiry_ms));
         // Otherwise a restart could bring back members without their commits (P23).
         let idle = idle.filter(|group| !generations.is_outdated(group));
+        // If that transaction aborts, the group continues from its commits (P24).
+        let idle = idle.filter(|group| !store.is_unstable(group));
         for group in idle.filter(|group| !with_members.contains_key(*group) && !store.is_committing(group)) {
             for key in store.index.of_group(group) {
                 if batch.batch.count() == BATCH_MAX {

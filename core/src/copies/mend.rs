@@ -65,6 +65,7 @@ impl Mend {
         let open_merger = async |leaders: Option<Leaders>| {
             let mut merger = Merger::open(io, &config, &history, &sources, &dir, id).await;
             (merger.leaders, merger.runs_end) = (leaders, log.borrow().end_of_runs().max(offsets.end));
+            merger.transactions = Some(log.borrow().transactions().clone());
             // A checkpoint also writes into a file that was unlinked, and then frees the only other record of these frames.
             let open = log.borrow().segment_of(offsets.start).map(|segment| (segment.file, segment.end));
             if let Some((file, length)) = open {
@@ -215,7 +216,11 @@ pub(crate) async fn mend_root(
 }
 
 fn no_copy(hole: u64, merger: &Merger<'_>) -> Mended {
-    let except = if merger.has_refused { ", except where a deleted value could come back" } else { "" };
+    let except = match &merger.transactions {
+        _ if !merger.has_refused => "",
+        Some(index) if index.end() > 0 => ", except where a deleted value or an aborted record could come back",
+        _ => ", except where a deleted value could come back",
+    };
     Mended::Failed(format!("no copy that can be read has offset {hole} whole{except}"))
 }
 

@@ -10,7 +10,8 @@ use super::{SharedCopies, membership, open_sources};
 use crate::config::ConfigV2;
 use crate::effect::Halt;
 use crate::format::copies_file::Membership;
-use crate::format::history::{History, Removal};
+use crate::format::features::FrameFeatures;
+use crate::format::history::{History, Removal, UNBROKEN};
 use crate::format::{layout, topic_file};
 use crate::heal::aside::{Aside, report};
 use crate::heal::directory::{Healing, Mode};
@@ -66,6 +67,9 @@ pub(crate) async fn start(
         None => history::read(&io).await.unwrap_or_default().unwrap_or_else(|| History::unknown(new_id())),
     };
     history.epoch_mut().last_run = (own.set, own.served_run());
+    if !started.has_history {
+        begin_history(&io, &mut history).await.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
+    }
     unfinished.into_iter().for_each(|removal| history.add_removal(removal));
     // While a topic is quarantined, all records without a log stay in the commit log.
     if started.quarantined.is_empty() && !not_found.iter().all(|removal| history.is_removed(removal)) {
@@ -89,6 +93,17 @@ pub(crate) async fn start(
     let saved = save(&io, &mut started, &recorder, is_outdated.then_some(served)).await;
     saved.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
     Ok((started, Some(recorder)))
+}
+
+/// Lets open transactions survive the first start with copies (P24). In a directory with transactions, a restore or a
+/// repair would have named the history in the format. The file is written before step 1, because a crash after that
+/// step would look like a restore.
+async fn begin_history(io: &Io, history: &mut History) -> Result<(), Trouble> {
+    if history.epoch().number > 0 || !io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        return Ok(());
+    }
+    history.epoch_mut().broken_run = UNBROKEN;
+    Recorder::new(history.clone()).save_if_room(io).await
 }
 
 /// The first checkpoint frees the records of a log that has vanished, and they may be all that is left of it (P20).

@@ -8,7 +8,7 @@
 //! |---|---|---|
 //! | anything | has the same, or has recorded its removal | it goes |
 //! | a whole record or small file | is damaged there | the copy stays as it is, until the primary is healed |
-//! | a value that may be deleted, so that healing refuses it | has given it up | the file is kept aside |
+//! | a value that may be deleted or aborted, so that healing refuses it | has given it up | the file is kept aside |
 //! | a log | lacks it, and would know of its removal | the same, unless the log names offsets that were used again |
 //! | anything else | has another message there, or nothing | the file is kept aside |
 //!
@@ -18,11 +18,12 @@ use crate::config::Config;
 use crate::format::frame::{Frame, Kind, LogId};
 use crate::format::history::Removal;
 use crate::format::{layout, packed};
-use crate::heal::deleted::{LogPair, Missed, Verdict};
+use crate::heal::deleted::{Missed, Verdict};
 use crate::heal::freed::Freed;
+use crate::heal::outcomes::{Fetch, Outcomes};
 use crate::heal::records::{self, Record, Records};
 use crate::heal::small::{self, SmallFile, Target, marks};
-use crate::heal::source::Source;
+use crate::heal::source::{LogPair, Source};
 use crate::io::{Io, IoResult, side_by_side};
 use crate::log::history::Recorder;
 use crate::recovery::reading::list_or_nothing;
@@ -216,7 +217,7 @@ impl Comparison<'_> {
         let is_current = self.source.is_current(&self.recorder.get(), &id);
         let pair =
             LogPair { primary: &self.primary, copy: &self.copy, config: self.config, dir, id, shared_end, is_current };
-        let (mut own, mut missed) = (Records::open(&self.primary, dir, id).await, None);
+        let (mut own, mut checks) = (Records::open(&self.primary, dir, id).await, HealChecks::default());
         let mut old = Records::of_segment(&self.copy, dir, id, base, next);
         let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);
         if dir == layout::topic(layout::COMMIT_LOG) && shared_end < start {
@@ -253,7 +254,7 @@ impl Comparison<'_> {
             let is_lacking = match (record, ours) {
                 (_, None) => offset < line,
                 (Some(record), Some(ours)) if is_given_up && !record.is_run() && offset < shared_end => {
-                    can_heal(&pair, &mut missed, &record.frame(), offset..ours.offsets.end).await
+                    can_heal(&pair, &mut checks, &record.frame(), offset..ours.offsets.end).await
                 }
                 _ => false,
             };
@@ -264,7 +265,7 @@ impl Comparison<'_> {
                     return Some(Objection::Lacks(dir.into(), Some(Target::Segment(offset))));
                 }
             } else if let Some(record) = record.filter(|record| !record.is_run() && !was_never_durable) {
-                differs |= ours.is_none_or(|ours| ours.kind != Kind::RemovedRun && ours.payload != record.payload);
+                differs |= ours.is_none_or(|ours| !supersedes(ours, &record.frame()));
             }
             offset = record.or(ours).map_or(offset + 1, |passed| passed.offsets.end).max(start);
         }
@@ -272,9 +273,28 @@ impl Comparison<'_> {
     }
 }
 
+/// Whether the primary's record is this frame of the copy, or what a rewrite has made of it.
+fn supersedes(ours: &Record, frame: &Frame<'_>) -> bool {
+    ours.kind == Kind::RemovedRun
+        || ours.payload == frame.payload
+        || packed::settled_payload(frame).is_some_and(|settled| settled == ours.payload)
+        || packed::settled_payload(&ours.frame()).is_some_and(|settled| settled == frame.payload)
+}
+
+/// What [`can_heal`] has found out about one log so far.
+#[derive(Default)]
+struct HealChecks {
+    missed: Option<Missed>,
+    outcomes: Outcomes,
+}
+
 /// Whether healing gets anything from a frame of the copy for these offsets, which a repair has given up. Calls with
-/// the same `missed` must ascend.
-async fn can_heal(pair: &LogPair<'_>, missed: &mut Option<Missed>, frame: &Frame<'_>, lost: Range<u64>) -> bool {
+/// the same `checks` must ascend.
+async fn can_heal(pair: &LogPair<'_>, checks: &mut HealChecks, frame: &Frame<'_>, lost: Range<u64>) -> bool {
+    let HealChecks { missed, outcomes } = checks;
+    if let Fetch::Refused = outcomes.judge(pair, None, frame).await {
+        return false;
+    }
     if !packed::has_key(frame) {
         return true;
     }
@@ -289,14 +309,15 @@ async fn can_heal(pair: &LogPair<'_>, missed: &mut Option<Missed>, frame: &Frame
 async fn compare_frames(pair: &LogPair<'_>, pending: &Pending) -> Frames {
     let LogPair { primary, dir, id, shared_end, .. } = *pair;
     let (mut start, line) = marks(primary, dir, &id).await;
-    let (mut own, mut missed, mut found) = (Records::open(primary, dir, id).await, None, Frames::Superseded);
+    let mut own = Records::open(primary, dir, id).await;
+    let (mut checks, mut found) = (HealChecks::default(), Frames::Superseded);
     for frame in pending.frames() {
         let offset = frame.offset.max(start);
         if offset >= frame.offset + frame.count {
             continue;
         }
         let ours = own.seek(offset).await.filter(|ours| ours.offsets.start <= offset);
-        if ours.is_some_and(|ours| ours.kind == Kind::RemovedRun || ours.payload == frame.payload) {
+        if ours.is_some_and(|ours| supersedes(ours, &frame)) {
             continue;
         }
         // Retention may have removed it meanwhile.
@@ -307,7 +328,7 @@ async fn compare_frames(pair: &LogPair<'_>, pending: &Pending) -> Frames {
         let is_lacking = match ours {
             _ if offset >= shared_end => false,
             Some(ours) => {
-                ours.kind == Kind::LostRun && can_heal(pair, &mut missed, &frame, offset..ours.offsets.end).await
+                ours.kind == Kind::LostRun && can_heal(pair, &mut checks, &frame, offset..ours.offsets.end).await
             }
             None => offset < line,
         };

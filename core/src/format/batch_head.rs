@@ -6,8 +6,13 @@ use super::kafka_record::Record;
 use alloc::vec::Vec;
 use bytes::{Buf, BufMut};
 
-/// The size of the head, after the prefix of the frame.
+/// The size of the head, after the prefix of the frame. That of a transaction's frame is longer.
 pub const HEAD_BYTES: usize = 61;
+/// That of a marker, which also has a serial and a first offset.
+pub(super) const HEAD_BYTES_MAX: usize = HEAD_BYTES + 8 + 8;
+/// Where the flags are in the head.
+pub(super) const FLAGS_FROM: usize = 5;
+pub(super) const MARKER_RECORD_BYTES: usize = 17;
 /// No topic takes a larger message, however well it compresses.
 pub(super) const MESSAGE_BYTES_MAX: u32 = 16 << 20;
 /// The most bytes of a batch's records, unpacked and as plain messages: the largest message, with the lengths of a
@@ -29,6 +34,10 @@ pub(crate) mod wire {
     pub(crate) const MAGIC: u8 = 2;
     /// The attribute of a batch whose records all have its highest time, which the broker has given them.
     pub(crate) const LOG_APPEND_TIME: u16 = 8;
+    /// The attribute of a transaction's records and of its marker.
+    pub(crate) const TRANSACTIONAL: u16 = 0x10;
+    /// The attribute of a marker.
+    pub(crate) const CONTROL: u16 = 0x20;
 }
 
 /// The flags of a [`BatchHead`]. Those named `HAS_` say that at least one record has that.
@@ -45,8 +54,12 @@ pub(crate) mod flag {
     pub(crate) const HAS_JOB_HEADER: u16 = 0x20;
     /// The header that hides a message from all but one work queue.
     pub(crate) const HAS_QUEUE_HEADER: u16 = 0x40;
-    /// A reader refuses any other. 0x100 is reserved for a transaction's records, and 0x200 for its marker.
-    pub(super) const KNOWN: u16 = 0x7f;
+    /// The records or the marker of a transaction.
+    pub(crate) const TRANSACTIONAL: u16 = 0x100;
+    /// Only together with [`TRANSACTIONAL`].
+    pub(crate) const MARKER: u16 = 0x200;
+    /// A reader refuses any other.
+    pub(super) const KNOWN: u16 = 0x37f;
 }
 
 /// What is known of a batch without unpacking it.
@@ -74,6 +87,10 @@ pub struct BatchHead {
     pub(crate) largest_bytes: u32,
     /// Kafka's checksum of the batch as a fetch sends it. Unused with [`flag::APPEND_TIME`].
     pub(crate) wire_checksum: u32,
+    /// With [`flag::TRANSACTIONAL`]: which transaction of its producer. The log sets it when it admits the batch.
+    pub(super) serial: u64,
+    /// With [`flag::MARKER`]: where the transaction begins in this log.
+    pub(super) first_offset: u64,
 }
 
 impl BatchHead {
@@ -93,6 +110,8 @@ impl BatchHead {
             plain_bytes: 4,
             largest_bytes: 0,
             wire_checksum: 0,
+            serial: 0,
+            first_offset: 0,
         }
     }
 
@@ -140,6 +159,12 @@ impl BatchHead {
         self.flags & flags != 0
     }
 
+    /// Its size in a frame.
+    #[inline]
+    pub(super) fn encoded_bytes(&self) -> usize {
+        HEAD_BYTES + 8 * usize::from(self.has(flag::TRANSACTIONAL)) + 8 * usize::from(self.has(flag::MARKER))
+    }
+
     /// The producer and the sequence that identify the publish (P16).
     #[inline]
     pub(crate) fn id(&self) -> Option<(u64, u32)> {
@@ -157,7 +182,10 @@ impl BatchHead {
         let has_append_time = self.has(flag::APPEND_TIME);
         let mut fields = [0; _];
         let mut out = &mut fields[..];
-        out.put_u16(self.compression as u16 | if has_append_time { wire::LOG_APPEND_TIME } else { 0 });
+        let mut attributes = self.compression as u16 | if has_append_time { wire::LOG_APPEND_TIME } else { 0 };
+        attributes |= if self.has(flag::TRANSACTIONAL) { wire::TRANSACTIONAL } else { 0 };
+        attributes |= if self.has(flag::MARKER) { wire::CONTROL } else { 0 };
+        out.put_u16(attributes);
         out.put_u32(self.count - 1);
         out.put_i64(if has_append_time { stamped_ms } else { self.base_ms });
         out.put_i64(if has_append_time { stamped_ms } else { self.max_ms });
@@ -181,6 +209,12 @@ impl BatchHead {
         for number in [self.unpacked_bytes, self.plain_bytes, self.largest_bytes, self.wire_checksum] {
             out.put_u32(number);
         }
+        if self.has(flag::TRANSACTIONAL) {
+            out.put_u64(self.serial);
+        }
+        if self.has(flag::MARKER) {
+            out.put_u64(self.first_offset);
+        }
     }
 
     /// Reads the head from a frame's bytes after the prefix. `None` if a reader must refuse it.
@@ -191,8 +225,8 @@ impl BatchHead {
     }
 
     pub(super) fn parse_after_count(count: u32, rest: &[u8]) -> Option<BatchHead> {
-        let (mut fields, records) = rest.split_at_checked(HEAD_BYTES - 4)?;
-        let head = BatchHead {
+        let (mut fields, mut records) = rest.split_at_checked(HEAD_BYTES - 4)?;
+        let mut head = BatchHead {
             count,
             compression: Compression::from_number(fields.get_u8())?,
             flags: fields.get_u16(),
@@ -206,7 +240,12 @@ impl BatchHead {
             plain_bytes: fields.get_u32(),
             largest_bytes: fields.get_u32(),
             wire_checksum: fields.get_u32(),
+            serial: 0,
+            first_offset: 0,
         };
+        if head.has(flag::TRANSACTIONAL | flag::MARKER) {
+            head.parse_transaction(&mut records)?;
+        }
         let is_valid = !head.has(!flag::KNOWN)
             && (1..=head.unpacked_bytes / RECORD_BYTES_MIN as u32).contains(&count)
             && head.unpacked_bytes.max(head.plain_bytes) as usize <= UNPACKED_BYTES_MAX
@@ -215,12 +254,36 @@ impl BatchHead {
             && !records.is_empty();
         is_valid.then_some(head)
     }
+
+    /// Takes the fields of a transaction off the front of the records.
+    fn parse_transaction(&mut self, rest: &mut &[u8]) -> Option<()> {
+        self.serial = rest.try_get_u64().ok()?;
+        let mut is_valid = self.producer_id >= 0;
+        if self.has(flag::MARKER) {
+            self.first_offset = rest.try_get_u64().ok()?;
+            is_valid &= self.flags == flag::TRANSACTIONAL | flag::MARKER
+                && (self.count, self.compression, self.sequence) == (1, Compression::None, -1)
+                && (**rest == marker_record(true) || **rest == marker_record(false));
+        }
+        is_valid.then_some(())
+    }
+}
+
+/// Kafka's control record. Its key has the version 0 and the outcome, and its value the version 0 and the coordinator
+/// epoch 0.
+pub(crate) fn marker_record(commits: bool) -> [u8; MARKER_RECORD_BYTES] {
+    [0x20, 0, 0, 0, 0x08, 0, 0, 0, u8::from(commits), 0x0c, 0, 0, 0, 0, 0, 0, 0]
 }
 
 /// A Kafka producer as P16 knows it: its id and its epoch in one number. `None`: it is not idempotent.
 #[inline]
 pub(crate) fn producer_number(id: i64, epoch: i16) -> Option<u64> {
     Some(1 << 63 | u64::try_from(id).ok()? << 16 | u64::from(epoch as u16))
+}
+
+/// Kafka's id in a [`producer_number`].
+pub(crate) fn producer_id_of(number: u64) -> i64 {
+    (number << 1 >> 17) as i64
 }
 
 /// How many bytes [`put_record`](super::message::put_record) appends.

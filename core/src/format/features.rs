@@ -10,17 +10,21 @@ use super::frame::{Frame, KindV2};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u8);
 
-const NAMES: [(FrameFeatures, &str); 1] = [(FrameFeatures::RECORD_BATCHES, "record-batches")];
+const NAMES: [(FrameFeatures, &str); 2] =
+    [(FrameFeatures::RECORD_BATCHES, "record-batches"), (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions")];
 
 impl FrameFeatures {
     pub(crate) const NONE: FrameFeatures = FrameFeatures(0);
     /// Batches of Kafka's records, stored as they came.
     pub(crate) const RECORD_BATCHES: FrameFeatures = FrameFeatures(1);
+    /// The records and markers of Kafka's transactions. They are record batches, so this includes that feature.
+    pub(crate) const KAFKA_TRANSACTIONS: FrameFeatures = FrameFeatures(2 | FrameFeatures::RECORD_BATCHES.0);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
         match frame.kind_v2() {
             KindV2::V1(_) => FrameFeatures::NONE,
+            KindV2::RecordBatch if frame.is_transactional() => FrameFeatures::KAFKA_TRANSACTIONS,
             KindV2::RecordBatch => FrameFeatures::RECORD_BATCHES,
         }
     }

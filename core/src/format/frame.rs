@@ -152,6 +152,13 @@ impl<'a> Frame<'a> {
 
     /// Appends a frame with some of the messages of this batch: those from `first` on that are in `piece`.
     pub(crate) fn encode_piece(&self, out: &mut Vec<u8>, salt: Salt, first: u64, piece: &message::Batch) {
+        if self.lag == LAG_SATURATED {
+            // That marks settled records of a transaction (`packed.rs`), so the piece keeps it.
+            let mut payload = self.payload[..PREFIX_BYTES].to_vec();
+            payload[4] = piece.kind_byte();
+            piece.encode(&mut payload);
+            return seal(out, salt, first, &payload);
+        }
         let durable = self.evidence().unwrap_or(0);
         encode(out, salt, first, durable, piece.kind_byte(), self.stamped_ms(), |out| piece.encode(out));
     }

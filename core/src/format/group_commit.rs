@@ -8,6 +8,7 @@
 //! - A **loss** has the key `lost <first offset>` and the value `<end offset>`. It says that the broker has acted on a
 //!   run of this topic that a repair has given up.
 //! - A **generation** has the members of a group: see `group_members.rs`.
+//! - For the state of a **transactional id**, see `transactional_id.rs`.
 //!
 //! Earlier releases skip the header, registrations and losses, and read the commits as they always did.
 

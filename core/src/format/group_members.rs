@@ -148,7 +148,7 @@ impl StoredGeneration {
     }
 }
 
-fn push_line(out: &mut Vec<u8>, start: &str, words: &[impl AsRef<[u8]>]) {
+pub(super) fn push_line(out: &mut Vec<u8>, start: &str, words: &[impl AsRef<[u8]>]) {
     out.extend_from_slice(start.as_bytes());
     for word in words {
         out.push(b' ');
@@ -162,7 +162,7 @@ fn bytes(word: &str) -> Option<Bytes> {
     Some(percent::decode(word.as_bytes())?.into_boxed_slice().into())
 }
 
-fn text(word: &str) -> Option<String> {
+pub(super) fn text(word: &str) -> Option<String> {
     str::from_utf8(&bytes(word)?).ok().map(String::from)
 }
 

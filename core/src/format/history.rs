@@ -24,6 +24,8 @@ const ORIGIN_S: i64 = 1_767_225_600;
 
 /// The `broken_run` of the last epoch of a restored backup. No run has this number, so earlier releases ignore it.
 pub(crate) const RESTORED: u64 = u64::MAX;
+/// The `broken_run` of epoch 0 if the directory was neither restored nor repaired before its history began.
+pub(crate) const UNBROKEN: u64 = u64::MAX - 1;
 
 /// The time from one start or repair to the next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -110,7 +112,8 @@ impl History {
 
     /// The last epoch at which a restore or a repair may have lost messages, or before which nothing is known.
     pub(crate) fn last_break(&self) -> Option<Epoch> {
-        let is_break = |epoch: &&Epoch| epoch.number == 0 || epoch.is_repair || epoch.broken_run == RESTORED;
+        let is_unknown = |epoch: &Epoch| epoch.number == 0 && epoch.broken_run != UNBROKEN;
+        let is_break = |epoch: &&Epoch| is_unknown(epoch) || epoch.is_repair || epoch.broken_run == RESTORED;
         self.epochs.iter().rfind(is_break).copied()
     }
 

@@ -252,7 +252,7 @@ impl Batch {
 
     /// A batch that stays compressed.
     pub(crate) fn of_records(head: &BatchHead, records: &[u8], due: Due) -> Batch {
-        let mut bytes = Vec::with_capacity(batch_head::HEAD_BYTES + records.len());
+        let mut bytes = Vec::with_capacity(head.encoded_bytes() + records.len());
         head.encode_after_count(&mut bytes);
         bytes.extend_from_slice(records);
         let batch = Batch { count: head.count, bytes, due, layout: Layout::Records };
@@ -325,7 +325,7 @@ impl Batch {
     /// compressed message counts no more than its whole batch did in the request.
     pub(crate) fn largest(&self) -> usize {
         if let Some(head) = self.head() {
-            let sent_bytes = self.size() - batch_head::HEAD_BYTES + batch_head::wire::HEAD_BYTES;
+            let sent_bytes = self.size() - head.encoded_bytes() + batch_head::wire::HEAD_BYTES;
             return sent_bytes.min(head.largest_bytes as usize);
         }
         let bytes = |message: Message<'_>| {
@@ -363,6 +363,13 @@ impl Batch {
     pub fn encode(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(&self.count.to_be_bytes());
         out.extend_from_slice(&self.bytes);
+    }
+
+    /// The same for the records of the transaction with this serial. Kafka's checksum does not cover that.
+    pub(crate) fn encode_with_serial(&self, out: &mut Vec<u8>, serial: u64) {
+        let serial_from = out.len() + batch_head::HEAD_BYTES;
+        self.encode(out);
+        out[serial_from..][..size_of::<u64>()].copy_from_slice(&serial.to_be_bytes());
     }
 }
 

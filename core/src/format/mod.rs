@@ -24,6 +24,7 @@ pub mod message;
 pub mod names;
 mod nulls;
 pub mod offset_file;
+pub(crate) mod offset_tally;
 pub(crate) mod packed;
 pub mod percent;
 pub(crate) mod piece;
@@ -34,6 +35,9 @@ pub mod scan;
 pub mod sidecar;
 pub(crate) mod staged_list;
 pub mod topic_file;
+pub mod transaction;
+pub mod transaction_index;
+pub(crate) mod transactional_id;
 pub(crate) mod varint;
 pub mod watermark;
 

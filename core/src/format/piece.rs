@@ -23,11 +23,19 @@ const ENCODER_WORK: u64 = 512;
 
 /// Compresses plain messages that were part of the batch `original`, unless that saves nothing. So the result fits a
 /// frame. After each step it calls `pause` with the work of that step and the memory in use (P13).
+///
+/// A piece of a transaction's records always stays a record batch: a plain one would count as committed (P24).
 pub(crate) async fn compress(piece: Batch, original: &BatchHead, pause: &impl AsyncFn(u64, usize)) -> Batch {
-    if piece.size() < PIECE_BYTES_MIN {
+    let is_transactional = original.has(flag::TRANSACTIONAL) && piece.count() > 0;
+    if !is_transactional && (piece.size() < PIECE_BYTES_MIN || original.compression == Compression::None) {
         return piece;
     }
     let mut head = BatchHead::new(Compression::Gzip, original.base_ms, original.has(flag::APPEND_TIME));
+    if is_transactional {
+        head.flags |= flag::TRANSACTIONAL;
+        (head.producer_id, head.producer_epoch) = (original.producer_id, original.producer_epoch);
+        head.serial = original.serial;
+    }
     let (mut encoder, mut records, mut body) = (GzipEncoder::new(), Vec::new(), Vec::new());
     pause(ENCODER_WORK, piece.size() + ENCODER_BYTES).await;
     for message in piece.messages() {
@@ -48,7 +56,7 @@ pub(crate) async fn compress(piece: Batch, original: &BatchHead, pause: &impl As
     }
     head.unpacked_bytes = encoder.input_bytes;
     let compressed = encoder.finish();
-    if HEAD_BYTES + compressed.len() >= piece.size() {
+    if !is_transactional && HEAD_BYTES + compressed.len() >= piece.size() {
         return piece;
     }
     head.seal(&compressed);

@@ -2,9 +2,11 @@
 //! closed segments:
 //!
 //! - the publishes with an id, so that repeated publishes are still recognised, also when their messages were removed;
-//! - the time of the newest message of each closed segment, for retention.
+//! - the time of the newest message of each closed segment, for retention;
+//! - the open and the aborted transactions, if the log has had any.
 
 use crate::format::frame::LogId;
+use crate::format::transaction_index::TransactionIndex;
 use alloc::vec::Vec;
 
 /// Identifies a publish: the producer's id, and the sequence of the publish.
@@ -69,22 +71,34 @@ impl Producers {
 }
 
 const MAGIC: [u8; 4] = *b"PLP2";
+/// The file also has transactions.
+const MAGIC_3: [u8; 4] = *b"PLP3";
 /// The file of earlier versions has only publishes.
 const MAGIC_1: [u8; 4] = *b"PLPR";
 const HEAD_BYTES: usize = 4 + 16 + 4;
 const ENTRY_BYTES: usize = 8 + 4 + 8 + 4 + 8;
 const CLOSED_BYTES: usize = 8 + 8 + 8 + 8;
 
-/// The size of the file.
+/// The size of the file, without transactions.
 pub(crate) fn file_bytes(publishes: u64, closed: u64) -> u64 {
     (HEAD_BYTES + 8 + 4) as u64 + publishes * ENTRY_BYTES as u64 + closed * CLOSED_BYTES as u64
 }
 
-/// Encodes the file.
+/// Encodes the file of a log without transactions.
 pub fn encode(producers: &Producers, log_id: &LogId) -> Vec<u8> {
+    encode_with_transactions(producers, &TransactionIndex::default(), log_id)
+}
+
+/// Encodes the file of any log. `transactions` must have all frames of `producers.closed`, which a start may skip.
+pub(crate) fn encode_with_transactions(
+    producers: &Producers,
+    transactions: &TransactionIndex,
+    log_id: &LogId,
+) -> Vec<u8> {
     let Producers { publishes, below, closed } = producers;
+    let has_transactions = transactions.end() > 0;
     let mut out = Vec::with_capacity(file_bytes(publishes.len() as u64, closed.len() as u64) as usize);
-    out.extend_from_slice(&MAGIC);
+    out.extend_from_slice(if has_transactions { &MAGIC_3 } else { &MAGIC });
     out.extend_from_slice(log_id);
     out.extend_from_slice(&(publishes.len() as u32).to_be_bytes());
     for ((producer, sequence), First { offset, count, time_ms }) in publishes {
@@ -95,6 +109,9 @@ pub fn encode(producers: &Producers, log_id: &LogId) -> Vec<u8> {
         out.extend_from_slice(&time_ms.to_be_bytes());
     }
     out.extend_from_slice(&below.to_be_bytes());
+    if has_transactions {
+        transactions.encode(&mut out);
+    }
     for Closed { base, end, bytes, newest_ms } in closed {
         for number in [base, end, bytes] {
             out.extend_from_slice(&number.to_be_bytes());
@@ -106,13 +123,18 @@ pub fn encode(producers: &Producers, log_id: &LogId) -> Vec<u8> {
     out
 }
 
-/// Decodes the file. `None` if it is damaged or belongs to another log.
+/// Decodes the file, but for its transactions. `None` if it is damaged or belongs to another log.
 pub fn parse(file: &[u8], log_id: &LogId) -> Option<Producers> {
+    parse_with_transactions(file, log_id).map(|(producers, _)| producers)
+}
+
+/// Decodes the whole file. The index can reach beyond `below`.
+pub fn parse_with_transactions(file: &[u8], log_id: &LogId) -> Option<(Producers, TransactionIndex)> {
     let (body, checksum) = file.split_last_chunk::<4>()?;
     let (head, rest) = body.split_at_checked(HEAD_BYTES)?;
     let count = u32::from_be_bytes(*head.last_chunk()?) as usize;
     let magic = head.first_chunk::<4>()?;
-    let is_ours = [MAGIC, MAGIC_1].contains(magic) && head[4..20] == log_id[..];
+    let is_ours = [MAGIC, MAGIC_1, MAGIC_3].contains(magic) && head[4..20] == log_id[..];
     if !is_ours || crc32c::crc32c(body).to_be_bytes() != *checksum {
         return None;
     }
@@ -124,16 +146,26 @@ pub fn parse(file: &[u8], log_id: &LogId) -> Option<Producers> {
     })?;
     if *magic == MAGIC_1 {
         let below = publishes.last().map_or(0, |(_, last)| last.offset + 1);
-        return rest.is_empty().then_some(Producers { publishes, below, closed: Vec::new() });
+        let producers = Producers { publishes, below, closed: Vec::new() };
+        return rest.is_empty().then_some((producers, TransactionIndex::default()));
     }
-    let (below, rest) = rest.split_first_chunk()?;
+    let (below, mut rest) = rest.split_first_chunk()?;
+    let transactions =
+        if *magic == MAGIC_3 { TransactionIndex::parse(&mut rest)? } else { TransactionIndex::default() };
     let (closed, []) = rest.as_chunks::<CLOSED_BYTES>() else { return None };
     let closed = closed.iter().map(|bytes| {
         let (numbers, _) = bytes.as_chunks::<8>();
         let [base, end, bytes, newest_ms] = [0, 1, 2, 3].map(|at| u64::from_be_bytes(numbers[at]));
         Closed { base, end, bytes, newest_ms: newest_ms as i64 }
     });
-    Some(Producers { publishes, below: u64::from_be_bytes(*below), closed: closed.collect() })
+    Some((Producers { publishes, below: u64::from_be_bytes(*below), closed: closed.collect() }, transactions))
+}
+
+/// A file for the log `log_id` with the same publishes, with which a start reads all segments and so finds the
+/// transactions anew. `None`: this one is damaged, or knows of no transaction.
+pub(crate) fn without_transactions(file: &[u8], log_id: &LogId) -> Option<Vec<u8>> {
+    let (producers, transactions) = parse_with_transactions(file, &self::log_id(file)?)?;
+    (transactions.end() > 0).then(|| encode(&Producers { closed: Vec::new(), ..producers }, log_id))
 }
 
 /// The id of the log that an undamaged file belongs to.

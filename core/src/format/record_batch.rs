@@ -3,8 +3,11 @@
 //! The head has all that a start, dedup, the scrub and a Kafka fetch need. Every other reader calls [`Frame::unpack`],
 //! and gets the *plain* frame that the same records would have had without compression. That always fits one frame.
 
+use super::batch_head::FLAGS_FROM;
 pub use super::batch_head::{BatchHead, HEAD_BYTES, RECORDS_MAX, UNPACKED_BYTES_MAX};
-pub(crate) use super::batch_head::{PRODUCER_BITS, RECORD_BYTES_MIN, flag, producer_number, wire};
+pub(crate) use super::batch_head::{
+    PRODUCER_BITS, RECORD_BYTES_MIN, flag, marker_record, producer_id_of, producer_number, wire,
+};
 use super::compression::{self, Decoders, STEP_BYTES, Source};
 use super::frame::{Frame, Kind, KindV2, LENGTH_MAX, PAYLOAD_BYTES_CEILING, PREFIX_BYTES};
 use super::kafka_record::Record;
@@ -92,6 +95,14 @@ impl RecordBatch<'_> {
 }
 
 impl<'a> Frame<'a> {
+    /// Whether it has the records or the marker of a [transaction](super::transaction). This parses nothing.
+    #[inline]
+    pub fn is_transactional(&self) -> bool {
+        let high_flags = || self.payload.get(PREFIX_BYTES + FLAGS_FROM);
+        self.payload.get(4) == Some(&KindV2::RECORD_BATCH)
+            && high_flags().is_some_and(|byte| u16::from_be_bytes([*byte, 0]) & flag::TRANSACTIONAL != 0)
+    }
+
     /// Its head and its compressed records, if it is of the kind [`KindV2::RecordBatch`].
     #[inline]
     pub fn record_batch(&self) -> Option<RecordBatch<'a>> {
@@ -100,12 +111,16 @@ impl<'a> Frame<'a> {
         }
         let body = self.payload.get(PREFIX_BYTES..)?;
         let head = BatchHead::parse(body)?;
-        Some(RecordBatch { head, records: &body[HEAD_BYTES..], offset: self.offset, stamped_ms: self.stamped_ms() })
+        let records = &body[head.encoded_bytes()..];
+        Some(RecordBatch { head, records, offset: self.offset, stamped_ms: self.stamped_ms() })
     }
 
     /// The frame whose [`messages`](Frame::messages) can be read. For a record batch that is a plain batch, whose
     /// payload replaces the content of `buffer`, and whose `size` is not that in the file. Any other frame is returned
     /// as it is. `None`: the batch does not unpack, which is damage.
+    ///
+    /// The result does not tell of a transaction, and that of a marker has its control record as a message. So ask for
+    /// the [fate](super::transaction::Fate) of the frame first.
     pub fn unpack<'b>(&self, buffer: &'b mut Vec<u8>, decoders: Decoders) -> Option<Frame<'b>>
     where
         'a: 'b,

@@ -7,7 +7,7 @@
 //!
 //! | at such an offset the copy has | its earlier values are |
 //! |---|---|
-//! | a run, or a message that is no tombstone | fetched |
+//! | a run, an aborted record, or a message that is no tombstone | fetched |
 //! | a tombstone | fetched, except those of this key: a run takes their place |
 //! | nothing | not fetched, so they count as damaged |
 //!
@@ -16,8 +16,9 @@
 //!
 //! `merge.rs` has the opposite case, in which the run is fetched and the primary has the value.
 
+use super::outcomes::{Ending, Markers};
 use super::records::{Record, Records};
-use crate::config::Config;
+use super::source::LogPair;
 use crate::format::frame::{Kind, LogId};
 use crate::format::{layout, packed, producers};
 use crate::io::Io;
@@ -42,19 +43,6 @@ pub(crate) enum Verdict {
     Unknown,
 }
 
-/// One log in the primary and in a copy.
-pub(crate) struct LogPair<'a> {
-    pub(crate) primary: &'a Io,
-    pub(crate) copy: &'a Io,
-    pub(crate) config: &'a Config,
-    pub(crate) dir: &'a str,
-    pub(crate) id: LogId,
-    /// As [`Source::shared_end`](super::source::Source::shared_end).
-    pub(crate) shared_end: u64,
-    /// As [`Source::is_current`](super::source::Source::is_current).
-    pub(crate) is_current: bool,
-}
-
 /// The removals of tombstones that a copy has missed.
 pub(crate) struct Missed {
     io: Io,
@@ -65,6 +53,7 @@ pub(crate) struct Missed {
     unknown_end: u64,
     /// Otherwise packing may have removed the tombstones, and they have deleted nothing.
     is_compacted: bool,
+    markers: Markers,
 }
 
 impl Missed {
@@ -74,15 +63,21 @@ impl Missed {
         let mut own = Records::open(pair.primary, dir, id).await;
         let mut copy = Records::open(pair.copy, dir, id).await;
         let closed_end = if pair.is_current { 0 } else { end_of_closed(pair, &own).await };
-        let mut missed =
-            Missed { io: pair.primary.clone(), id, tombstones: BTreeMap::new(), unknown_end: 0, is_compacted: false };
+        let mut missed = Missed {
+            io: pair.primary.clone(),
+            id,
+            tombstones: BTreeMap::new(),
+            unknown_end: 0,
+            is_compacted: false,
+            markers: Markers::default(),
+        };
         let (mut offset, mut has_such_run, mut unreached_damage_end) = (offsets.start, false, 0);
         while offset < offsets.end {
             let (end, is_damaged) = match own.seek(offset).await {
                 Some(record) if record.offsets.start > offset => (record.offsets.start, true),
                 Some(record) if record.may_hide_tombstone() => {
                     has_such_run = true;
-                    missed.compare_run(&mut copy, offset..record.offsets.end, shared_end).await;
+                    missed.compare_run(pair, &mut copy, offset..record.offsets.end).await;
                     (record.offsets.end, false)
                 }
                 Some(record) => (record.offsets.end, record.kind == Kind::LostRun),
@@ -106,8 +101,8 @@ impl Missed {
         missed
     }
 
-    async fn compare_run(&mut self, copy: &mut Records, run: Range<u64>, shared_end: u64) {
-        let mut offset = run.start;
+    async fn compare_run(&mut self, pair: &LogPair<'_>, copy: &mut Records, run: Range<u64>) {
+        let (mut offset, shared_end) = (run.start, pair.shared_end);
         while offset < run.end {
             let record = copy.seek(offset).await.filter(|it| it.offsets.start <= offset && it.kind != Kind::LostRun);
             let Some(record) = record.filter(|_| run.end <= shared_end && self.tombstones.len() < TOMBSTONES_MAX)
@@ -118,6 +113,16 @@ impl Missed {
             offset = record.offsets.end;
             if !packed::has_tombstone(&record.frame()) {
                 continue;
+            }
+            if let Some(transaction) = record.frame().transaction() {
+                match self.markers.find(pair, transaction, offset).await {
+                    Ending::Marker { commits: true, .. } => {}
+                    Ending::Marker { commits: false, .. } => continue,
+                    Ending::Missing | Ending::Unknown => {
+                        self.unknown_end = run.end;
+                        return;
+                    }
+                }
             }
             let Some(messages) = record.unpacked(&self.io).await.and_then(|plain| plain.messages()) else {
                 self.unknown_end = run.end;

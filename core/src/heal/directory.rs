@@ -12,6 +12,7 @@ use super::stage::Stage;
 use crate::config::Config;
 use crate::effect::IoError;
 use crate::format::copies_file::Membership;
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{HEADER_BYTES, LogId};
 use crate::format::history::{History, Removal};
 use crate::format::topic_file::{self, FileError, TopicTomlV2};
@@ -19,6 +20,7 @@ use crate::format::watermark::SEQUENCE_UNFINISHED;
 use crate::format::{layout, names};
 use crate::io::opened::Opened;
 use crate::io::{Io, IoResult, side_by_side};
+use crate::log::create::new_log_id;
 use crate::log::history;
 use crate::log::{Trouble, files};
 use crate::recovery::inspect::{
@@ -65,6 +67,10 @@ pub(crate) struct Healing {
     pub(crate) only: Option<BTreeSet<String>>,
     aside: Aside,
     pub(crate) healed: Vec<HealedFile>,
+    /// A heal has failed that may have replaced a watermark first. The findings still have the old file open.
+    has_stale_findings: bool,
+    /// As [`Healed::outdated`](super::tool::Healed::outdated).
+    pub(super) outdated: BTreeSet<String>,
     /// The logs that the last round has left damaged or missing, by their directories.
     pub(crate) unhealed: BTreeMap<String, Unhealed>,
 }
@@ -118,6 +124,8 @@ impl Healing {
             history: found.or(fetched).unwrap_or_else(|| History::unknown(new_id)),
             aside: Aside::new(io),
             healed: Vec::new(),
+            has_stale_findings: false,
+            outdated: BTreeSet::new(),
             unhealed: BTreeMap::new(),
         };
         if let Some(from) = from {
@@ -176,11 +184,14 @@ impl Healing {
             if let Some(found) = findings.as_ref().ok().filter(|_| self.mode == Mode::Start) {
                 self.heal_growth(found).await.or_else(Trouble::unless_full)?;
             }
-            if self.healed.len() == before || self.mode == Mode::Preview {
+            let has_healed = self.healed.len() > before && self.mode != Mode::Preview;
+            if core::mem::take(&mut self.has_stale_findings) || has_healed {
+                findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(&self.io));
+                findings = inspect(&self.io, config).await;
+            }
+            if !has_healed {
                 break;
             }
-            findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(&self.io));
-            findings = inspect(&self.io, config).await;
         }
         let Ok(mut findings) = findings else { return Ok(findings) };
         for (dir, unhealed) in &self.unhealed {
@@ -422,6 +433,14 @@ impl Healing {
                 false
             }
         };
+        if is_wanted && takes_stale && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+            // A stale copy can lack records of an open transaction, which must not commit then (P24). The epoch comes
+            // first, because afterwards the log looks whole.
+            let mut repaired = history.clone();
+            repaired.begin_repair(new_log_id(io, config, dir), io.now().wall_ms, Vec::new());
+            files::replace(io, layout::TOPICS, layout::HISTORY, Bytes::from(repaired.render())).await?;
+            self.outdated.insert(dir.into());
+        }
         let done =
             if is_wanted { suspect.carry_out(&plan, stage, &mut self.aside, &mut self.healed).await } else { Ok(true) };
         if !stage.is_deferred() {
@@ -436,6 +455,9 @@ impl Healing {
             }
             Err(trouble) => return Err(trouble),
         };
+        // Crash story: the disk had room for the watermark, and not for the segment. The log was served, and its new
+        // start went into the unlinked watermark. Then the segments that retention had removed counted as missing.
+        self.has_stale_findings |= !is_done && end.is_some();
         let is_whole = is_done && plan.is_complete();
         let group = |path: &str| Unhealed::File { path: path.into(), reason: MISSING_GROUP };
         let unhealed = match end {

@@ -400,7 +400,11 @@ impl<'a> Suspect<'a> {
         for (small, content, source) in &plan.small {
             let (file, path) = (small.path(dir), small.path(into));
             let kept = aside.keep(&file).await?;
-            stage.replace(io, &path, Bytes::copy_from_slice(content)).await?;
+            // The copy may have settled other transactions than these segments have, so the start reads the outcomes
+            // from the frames (P24). But a repair needs them where markers are lost, and then does the same.
+            let is_rebuilt = *small == SmallFile::Producers && plan.hole.is_none();
+            let rebuilt = if is_rebuilt { producers::without_transactions(content, &id) } else { None };
+            stage.replace(io, &path, Bytes::from(rebuilt.unwrap_or_else(|| content.clone()))).await?;
             healed.push(HealedFile { file, from: source.name.clone(), kept });
         }
         // The repair that follows finds them damaged, and asks where these groups continue.

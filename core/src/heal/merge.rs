@@ -4,18 +4,24 @@
 //! tombstone is the opposite hazard: the primary may be behind, and still have the value. So the copy that gives such a
 //! run becomes a *leader*, and the log is merged again from its start: what the leader has removed before that run goes
 //! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used.
+//!
+//! A run that may stand for a transaction's marker makes a leader too, because the primary may still have records that
+//! depend on it. They are settled as the leader has them. `outcomes.rs` judges such records when they are fetched.
 
-use super::deleted::{LogPair, Missed, Verdict};
+use super::deleted::{Missed, Verdict};
 use super::freed::Freed;
+use super::outcomes::{self, Fetch, Outcomes};
 use super::records::{Record, Records};
 use super::small;
-use super::source::Source;
+use super::source::{LogPair, Source};
 use crate::config::Config;
 use crate::effect::{IoError, IoErrorKind};
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::history::History;
 use crate::format::message::Batch;
 use crate::format::packed::{self, RemovedRun};
+use crate::format::transaction_index::TransactionIndex;
 use crate::format::{layout, piece};
 use crate::io::Io;
 use crate::io::opened::Opened;
@@ -30,8 +36,17 @@ use core::ops::Range;
 
 const WRITE_BYTES: u64 = 256 << 10;
 
-/// The names of the leaders, each with the offset below which it leads.
-pub(crate) type Leaders = BTreeMap<String, u64>;
+/// The leaders, by their names.
+pub(crate) type Leaders = BTreeMap<String, Lead>;
+
+/// How far a copy leads.
+#[derive(Clone, Copy)]
+pub(crate) struct Lead {
+    /// Below this offset the log follows it, so all its runs can be used.
+    end: u64,
+    /// From there to this offset no record depends on a marker, so its runs without tombstones can be used.
+    markers_end: u64,
+}
 
 /// The records of one log in the primary and in its copies. Segments are merged in ascending order.
 pub(crate) struct Merger<'a> {
@@ -56,8 +71,10 @@ pub(crate) struct Merger<'a> {
     pub(crate) needed_leaders: Leaders,
     /// A leader has removed a message that the primary has.
     pub(crate) has_dropped_own: bool,
-    /// A whole record was not used, because a deleted value could have come back.
+    /// A whole record was not used, because a deleted value or an aborted record could have come back.
     pub(crate) has_refused: bool,
+    /// Those of the log, if it is being served.
+    pub(crate) transactions: Option<TransactionIndex>,
 }
 
 /// What takes the place of an offset. The numbers are those of donors.
@@ -76,6 +93,7 @@ struct Donor<'a> {
     copy: Option<&'a Source>,
     /// It is found out when the first value is wanted.
     missed: Option<Missed>,
+    outcomes: Outcomes,
     records: Records,
     /// Only its records below this offset are the right ones.
     shared_end: u64,
@@ -85,11 +103,27 @@ struct Donor<'a> {
 
 impl<'a> Donor<'a> {
     fn own(name: &str, records: Records) -> Self {
-        Donor { name: name.into(), copy: None, missed: None, records, shared_end: u64::MAX, is_ancestor: true }
+        Donor {
+            name: name.into(),
+            copy: None,
+            missed: None,
+            outcomes: Outcomes::default(),
+            records,
+            shared_end: u64::MAX,
+            is_ancestor: true,
+        }
     }
 
     fn of_copy(source: &'a Source, records: Records, shared_end: u64, is_ancestor: bool) -> Self {
-        Donor { name: source.name.clone(), copy: Some(source), missed: None, records, shared_end, is_ancestor }
+        Donor {
+            name: source.name.clone(),
+            copy: Some(source),
+            missed: None,
+            outcomes: Outcomes::default(),
+            records,
+            shared_end,
+            is_ancestor,
+        }
     }
 }
 
@@ -151,6 +185,7 @@ impl<'a> Merger<'a> {
             needed_leaders: Leaders::new(),
             has_dropped_own: false,
             has_refused: false,
+            transactions: None,
         }
     }
 
@@ -287,11 +322,14 @@ impl<'a> Merger<'a> {
                 // A repair has given these messages up, but another copy may have them.
                 lost = lost.or(Some(at));
             } else if may_be_run && kind == Kind::RemovedRun {
-                if at == 0 || !record.may_hide_tombstone() {
+                let hides_tombstone = record.may_hide_tombstone();
+                if at == 0 || !(hides_tombstone || record.may_hide_marker()) {
                     return (Found::Record(at), end);
                 }
-                if self.leaders.as_ref().is_none_or(|leaders| leaders.get(name) > Some(&offsets.start)) {
-                    self.needed_leaders.insert(name.clone(), end);
+                let leads = |lead: &Lead| offsets.start < if hides_tombstone { lead.end } else { lead.markers_end };
+                let is_leader = self.leaders.as_ref().is_none_or(|leaders| leaders.get(name).is_some_and(leads));
+                if is_leader && self.may_lead(at).await {
+                    self.needed_leaders.insert(self.donors[at].name.clone(), Lead { end, markers_end: end });
                     return (Found::Record(at), end);
                 }
                 self.has_refused = true;
@@ -300,15 +338,33 @@ impl<'a> Merger<'a> {
         (split.or(lost).map_or(Found::Nothing, Found::Record), end)
     }
 
+    /// A copy can't lead if it may have settled records that the primary has aborted, or let them replace others (P24).
+    async fn may_lead(&mut self, at: usize) -> bool {
+        let has_transactions = self.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
+        let Donor { copy, shared_end, outcomes, .. } = &mut self.donors[at];
+        let Some(copy) = copy.filter(|_| has_transactions) else { return true };
+        outcomes.doubtful_from(&copy.io, &self.dir, self.id, *shared_end).await >= *shared_end
+    }
+
     /// Judges the record that a donor has just found, from this offset on.
     async fn judge(&mut self, at: usize, offset: u64) -> (Verdict, u64) {
-        let Donor { records, copy, shared_end, missed, .. } = &mut self.donors[at];
+        let Donor { records, copy, shared_end, missed, outcomes, .. } = &mut self.donors[at];
         let record = records.current().expect("it was just found");
-        let Some(copy) = copy.filter(|_| has_key(record)) else { return (Verdict::Safe, record.offsets.end) };
+        let end = record.offsets.end;
+        let Some(copy) = copy.filter(|_| has_key(record) || outcomes::concerns(&record.frame())) else {
+            return (Verdict::Safe, end);
+        };
+        let (primary, config, dir, id) = (self.io, self.config, &self.dir[..], self.id);
+        let (copy, shared_end, is_current) = (&copy.io, *shared_end, copy.is_current(self.history, &id));
+        let pair = LogPair { primary, copy, config, dir, id, shared_end, is_current };
+        let fetch = outcomes.judge(&pair, self.transactions.as_ref(), &record.frame()).await;
+        match fetch {
+            Fetch::Unchanged => {}
+            Fetch::As(payload) => records.replace_current(&payload),
+            Fetch::Refused => return (Verdict::Unknown, end),
+        }
+        let Some(record) = records.current().filter(|record| has_key(record)) else { return (Verdict::Safe, end) };
         if missed.is_none() {
-            let (primary, config, dir, id) = (self.io, self.config, &self.dir[..], self.id);
-            let (copy, shared_end, is_current) = (&copy.io, *shared_end, copy.is_current(self.history, &id));
-            let pair = LogPair { primary, copy, config, dir, id, shared_end, is_current };
             *missed = Some(Missed::find(&pair, offset..self.runs_end).await);
         }
         missed.as_ref().expect("it was just set").judge(record, offset).await
@@ -316,26 +372,33 @@ impl<'a> Merger<'a> {
 
     /// Asks the leaders about the record that [`Merger::find`] has chosen for these offsets.
     async fn follow_leaders(&mut self, chosen: usize, mut offsets: Range<u64>) -> (Found, u64) {
+        let record = self.donors[chosen].records.current().expect("it was just found");
+        let needs_marker = packed::needs_marker(&record.frame());
         let is_concerned = |leaders: &&mut Leaders| {
-            leaders.values().any(|end| offsets.start < *end)
-                && self.donors[chosen].records.current().is_some_and(has_key)
+            leaders.values().any(|lead| offsets.start < lead.markers_end) && (needs_marker || has_key(record))
         };
         let Some(leaders) = self.leaders.as_mut().filter(is_concerned) else {
             return (Found::Record(chosen), offsets.end);
         };
+        let is_newer =
+            |record: &Record| record.kind == Kind::RemovedRun || (needs_marker && packed::is_settled(&record.frame()));
         for (at, donor) in self.donors.iter_mut().enumerate().filter(|(at, it)| *at != chosen && it.is_ancestor) {
-            let Some(leads_to) = leaders.get_mut(&donor.name).filter(|end| offsets.start < **end) else { continue };
+            let Some(lead) = leaders.get_mut(&donor.name) else { continue };
+            if offsets.start >= lead.end {
+                lead.end_at(offsets.start, needs_marker);
+                continue;
+            }
             let Some(copy) = donor.copy else {
                 // It has only one segment, and the others are the primary's.
-                if let Some(run) = donor.records.seek(offsets.start).await.filter(|it| it.kind == Kind::RemovedRun)
-                    && run.offsets.start <= offsets.start
+                if let Some(newer) = donor.records.seek(offsets.start).await.filter(|it| is_newer(it))
+                    && newer.offsets.start <= offsets.start
                 {
-                    return (Found::Record(at), offsets.end.min(run.offsets.end));
+                    return (Found::Record(at), offsets.end.min(newer.offsets.end));
                 }
                 continue;
             };
             let removed = match donor.records.seek(offsets.start).await.filter(|it| it.offsets.start <= offsets.start) {
-                Some(run) if run.kind == Kind::RemovedRun => (Found::Record(at), run.offsets.end),
+                Some(newer) if is_newer(newer) => (Found::Record(at), newer.offsets.end),
                 Some(record) if !record.is_run() => {
                     offsets.end = offsets.end.min(record.offsets.end);
                     continue;
@@ -343,7 +406,7 @@ impl<'a> Merger<'a> {
                 _ => match small::slot(&copy.io, &self.dir, &self.id).await.filter(|slot| offsets.start < slot.start) {
                     Some(purged) => (Found::Removed(at), purged.start),
                     None => {
-                        *leads_to = offsets.start;
+                        lead.end_at(offsets.start, needs_marker);
                         continue;
                     }
                 },
@@ -352,6 +415,16 @@ impl<'a> Merger<'a> {
             return (removed.0, offsets.end.min(removed.1));
         }
         (Found::Record(chosen), offsets.end)
+    }
+}
+
+impl Lead {
+    /// The record at this offset stays, whatever the leader has done with it.
+    fn end_at(&mut self, offset: u64, needs_marker: bool) {
+        self.end = self.end.min(offset);
+        if needs_marker {
+            self.markers_end = self.markers_end.min(offset);
+        }
     }
 }
 
@@ -421,7 +494,7 @@ impl Writer {
     }
 
     async fn push_removed(&mut self, offsets: Range<u64>) -> Result<(), Trouble> {
-        let run = RemovedRun { offsets: offsets.clone(), may_hide_tombstone: false };
+        let run = RemovedRun::of_messages(offsets.clone(), false);
         let payload = run.payload(self.file.io.now().wall_ms);
         let frame = frame::outline(offsets.start, &payload).expect("the run is not empty");
         self.push(&Record::new(&frame, Vec::new()), offsets).await

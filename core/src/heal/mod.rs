@@ -3,6 +3,7 @@
 //! - `source.rs` decides what a copy may be trusted with: records of shared history, and small files if it is current.
 //! - `records.rs` reads the whole records of a log, and `merge.rs` builds a segment from those of several directories.
 //! - `deleted.rs` finds the values of a copy that compaction may have deleted since.
+//! - `outcomes.rs` finds out how the transactions of fetched records have ended.
 //! - `freed.rs` reads the frames that a copy has only in its commit log.
 //! - `log.rs` heals one log that is not being served, `directory.rs` all of them: for a start, and for `tool.rs`.
 //! - `stage.rs` lets a start change the commit log and the topics in one step.
@@ -16,6 +17,7 @@ pub(crate) mod directory;
 pub(crate) mod freed;
 mod log;
 pub(crate) mod merge;
+pub(crate) mod outcomes;
 pub(crate) mod records;
 pub(crate) mod small;
 pub(crate) mod source;

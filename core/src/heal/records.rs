@@ -62,6 +62,11 @@ impl Record {
         RemovedRun::of(&self.frame()).is_some_and(|run| run.may_hide_tombstone)
     }
 
+    /// As [`RemovedRun::may_hide_marker`].
+    pub(crate) fn may_hide_marker(&self) -> bool {
+        RemovedRun::of(&self.frame()).is_some_and(|run| run.may_hide_marker)
+    }
+
     /// Whether it only stands for messages that are gone.
     pub(crate) fn is_run(&self) -> bool {
         matches!(self.kind, Kind::LostRun | Kind::RemovedRun)
@@ -160,6 +165,13 @@ impl Records {
     /// What the last [`Records::seek`] has returned.
     pub(crate) fn current(&self) -> Option<&Record> {
         self.record.as_ref()
+    }
+
+    /// Gives the current record another payload, for the same offsets.
+    pub(super) fn replace_current(&mut self, payload: &[u8]) {
+        let old = self.record.take().expect("it was just found");
+        let frame = frame::outline(old.offsets.start, payload).expect("it is a valid frame");
+        self.record = Some(Record { evidence: old.evidence, ..Record::new(&frame, Vec::new()) });
     }
 
     fn next_segment(&mut self) {

@@ -2,6 +2,7 @@
 
 use super::records::Records;
 use super::small;
+use crate::config::Config;
 use crate::format::copies_file::Membership;
 use crate::format::frame::LogId;
 use crate::format::history::{Epoch, History};
@@ -27,6 +28,19 @@ pub(crate) struct Source {
     is_far_ahead: bool,
     /// The directories of the logs that start there after their end here.
     pub(super) unconnected: BTreeSet<String>,
+}
+
+/// One log in the primary and in a copy.
+pub(crate) struct LogPair<'a> {
+    pub(crate) primary: &'a Io,
+    pub(crate) copy: &'a Io,
+    pub(crate) config: &'a Config,
+    pub(crate) dir: &'a str,
+    pub(crate) id: LogId,
+    /// As [`Source::shared_end`].
+    pub(crate) shared_end: u64,
+    /// As [`Source::is_current`].
+    pub(crate) is_current: bool,
 }
 
 impl Source {

@@ -16,6 +16,7 @@ use crate::log::history::Recorder;
 use crate::recovery::Tool;
 use crate::recovery::data_format::{adopt_features, may_heal};
 use crate::recovery::partitions::folders_of;
+use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -34,6 +35,8 @@ pub struct Healed {
     pub unreached: Vec<String>,
     /// The copies that are not used, because nothing shows that they share the history of the directory.
     pub unrelated: Vec<String>,
+    /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
+    pub(crate) outdated: BTreeSet<String>,
 }
 
 /// Heals a data directory that no broker uses. Effects on the copies only read.
@@ -106,6 +109,7 @@ async fn heal(
         }
     }
     healed.files = healing.healed;
+    healed.outdated = healing.outdated;
     if mode == Mode::Preview {
         return Ok(healed);
     }

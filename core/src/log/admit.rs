@@ -4,6 +4,8 @@
 //! A message gets an offset only if its bytes fit into space that is reserved on the disk already. So if the disk is
 //! full, the publish is refused. No message that has an offset is lost (P11).
 
+mod transactional;
+
 use super::capacity::OverTotal;
 use super::dedup::First;
 use super::{Log, Mark, Roll};
@@ -12,6 +14,7 @@ use crate::effect::ConnectionId;
 use crate::error::{Code, RequestError};
 use crate::format::frame::{self, Kind, Salt};
 use crate::format::layout;
+use crate::format::record_batch::flag;
 use crate::protocol::{Content, Level, Publish};
 use alloc::format;
 use alloc::vec::Vec;
@@ -79,10 +82,7 @@ impl Log {
         }
         let admission = match sender {
             Sender::Client(_) | Sender::Retry(_) => self.queue_is_full(connection, publish.count(), size),
-            Sender::Patient(_) => match self.queue_is_full(connection, 1, 0) {
-                Some(Admission::Refused(error)) if error.code != Code::DiskFull => Some(Admission::Wait),
-                other => other,
-            },
+            Sender::Patient(_) => self.wait_for_queue(connection),
         };
         if let Some(admission) = admission.or_else(|| self.keep_capacity(size)).or_else(|| self.make_room(size)) {
             return admission;
@@ -163,6 +163,7 @@ impl Log {
             }
             // A batch is one frame with one checksum. So after a crash all of its messages are there, or none.
             Content::Batch(batch) => {
+                debug_assert!(batch.head().is_none_or(|head| !head.has(flag::TRANSACTIONAL)), "it needs its serial");
                 let kind = batch.kind_byte();
                 frame::encode(bytes, salt, offset, durable, kind, now.wall_ms, |out| batch.encode(out));
             }
@@ -282,6 +283,15 @@ impl Log {
         )))
     }
 
+    /// The same for a patient sender.
+    #[inline(always)]
+    fn wait_for_queue(&mut self, connection: ConnectionId) -> Option<Admission> {
+        match self.queue_is_full(connection, 1, 0) {
+            Some(Admission::Refused(error)) if error.code != Code::DiskFull => Some(Admission::Wait),
+            other => other,
+        }
+    }
+
     /// The limits for the bytes of this log, and of all logs together. `None`: the message does not exceed them.
     fn keep_capacity(&mut self, size: u64) -> Option<Admission> {
         self.keep_own_capacity(size).or_else(|| self.over_total(size).map(Admission::OverTotal))
@@ -317,11 +327,14 @@ impl Log {
             return Some(self.no_space());
         }
         // A force may need padding after this message.
-        let padded = size + self.padding_bytes_max();
+        let padded = size + self.padding_bytes_max() + self.abort_room.bytes;
         let segment = self.active();
         // An empty segment is never rolled: the next one would have the same name.
         let has_frames = self.next() - segment.base >= self.rules.segment_frames_min;
-        if has_frames && segment.end + padded > self.rules.segment_bytes {
+        if has_frames
+            && segment.end + padded > self.rules.segment_bytes
+            && segment.end + padded > self.active_bytes_max()
+        {
             self.roll = Roll::Wanted;
             return Some(self.wait_or_refuse());
         }

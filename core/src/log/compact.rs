@@ -4,7 +4,9 @@
 //! A pass reads the keys of the closed segments that are new since the last one, as many as fit into its memory. Then it rewrites the
 //! segments that have replaced messages, the oldest first, and each durably before the next.
 //!
-//! - Only a visible message replaces another. Otherwise a consumer could find neither of them.
+//! - Only a committed message below the last stable offset replaces another. Otherwise a consumer could find neither
+//!   of them.
+//! - A pass [settles](super::pack) every frame of a transaction below its end, so the log can forget these aborts.
 //! - A tombstone, which is a message with a null value, goes in a later pass than the messages that it has replaced. Crash story: the
 //!   tombstone was removed, and the power failed before the older segment was rewritten. The deleted value was back.
 //! - The pass that has removed the older values gives the tombstone a [`Stamp`] in its segment. Its age counts from
@@ -53,6 +55,8 @@ pub(crate) struct Keys {
     latest: BTreeMap<KeyHash, u64>,
     /// The pass concerns the messages below this offset.
     pub(crate) end: u64,
+    /// Otherwise the pass only settles transactions, and all messages stay.
+    pub(crate) compacts: bool,
     /// A tombstone with a stamp of this time or before has stayed long enough.
     expired_ms: i64,
     /// The time of the oldest stamp of a tombstone that has to stay for now.
@@ -80,11 +84,17 @@ impl Keys {
             log: log.id(),
             latest: BTreeMap::new(),
             end: 0,
+            compacts: true,
             expired_ms,
             oldest_stamp_ms: Cell::new(None),
             memory,
             batch_memory: batch_memory.into(),
         }
+    }
+
+    /// For a pass that only settles the transactions below `end`.
+    pub(crate) fn none(log: &Log, end: u64) -> Keys {
+        Keys { end, compacts: false, ..Keys::new(log, i64::MIN, Part::default(), Part::default()) }
     }
 
     /// Reads the keys of these messages, but no more than `max` different ones.
@@ -176,6 +186,8 @@ impl Reader {
                 _ => {}
             });
             (next, hint) = (delivered.next, delivered.hint);
+            // A change of the setting `visible` has taken an outcome back.
+            found = found.or(delivered.is_undecided.then_some(next));
         }
         Ok(found)
     }
@@ -197,8 +209,12 @@ impl Reader {
             let (first, mut found) = (next, None);
             let (mut deferred, mut deferred_bytes) = (Vec::new(), 0);
             let walked = walk::from(io, log, place, &mut |position, frame| {
+                if frame.is_transactional() && frame.offset < keys.end {
+                    found = Some(frame.offset.max(first));
+                    return false;
+                }
                 stamp = Stamp::of(&frame).or(stamp);
-                for (offset, message) in frame.messages().into_iter().flatten() {
+                for (offset, message) in frame.messages().filter(|_| keys.compacts).into_iter().flatten() {
                     io.spend(MESSAGE_WORK);
                     if offset >= first && keys.fate(offset, &message, stamp) != Fate::Stays {
                         found = Some(offset);
@@ -206,7 +222,7 @@ impl Reader {
                     }
                 }
                 next = next.max(frame.offset + frame.count);
-                if next > first && frame.record_batch().is_some() && has_key(&frame) {
+                if keys.compacts && next > first && frame.record_batch().is_some() && has_key(&frame) {
                     deferred.push(Deferred { position, offset: frame.offset, payload: frame.payload.to_vec(), stamp });
                     deferred_bytes += frame.size() as u64;
                     if deferred_bytes >= io.scaled(DEFERRED_BYTES) {
@@ -262,7 +278,7 @@ impl Reader {
 }
 
 impl Log {
-    /// Where the closed segments end that are visible and at least `lag_ms` old. Also whether a pass is due if the last
+    /// Where the closed segments end that are stable and at least `lag_ms` old. Also whether a pass is due if the last
     /// one has ended at `clean`: what is new must be overdue, or as large as the rest, or each byte would be rewritten
     /// too often.
     pub(crate) fn to_compact(&self, clean: u64, lag_ms: u64) -> (u64, bool) {
@@ -272,7 +288,7 @@ impl Log {
         for (segment, after) in self.segments.iter().zip(self.segments.iter().skip(1)) {
             if after.base <= clean {
                 old_bytes += segment.end;
-            } else if after.base <= self.visible() && segment.index.time_max_ms() <= Some(newest_ms) {
+            } else if after.base <= self.stable() && segment.index.time_max_ms() <= Some(newest_ms) {
                 (end, new_bytes) = (after.base, new_bytes + segment.end);
                 is_overdue |= self.is_overdue(segment, wall_ms);
             } else {
@@ -310,6 +326,14 @@ impl Log {
     /// Whether [`Log::restart_compaction`] was called since the last call.
     pub(crate) fn take_compaction_restart(&mut self) -> bool {
         core::mem::take(&mut self.packing.is_healed)
+    }
+
+    /// A pass has done all that it had to below `end`.
+    pub(crate) fn pass_ended(&mut self, end: u64) {
+        // A heal can bring records of transactions back, which still need their outcomes.
+        if self.mending.segment.is_none() && !self.packing.is_healed {
+            self.forget_transactions_below(end);
+        }
     }
 
     /// A pass begins. From now on [`Log::cancel_packing`] ends it.

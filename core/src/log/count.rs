@@ -1,6 +1,7 @@
 //! How many messages a range of offsets still has, for the counts and the lag of consumers.
 
 use super::LogHandle;
+use crate::format::offset_tally::OffsetTally;
 use crate::units::Offset;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -9,6 +10,9 @@ use core::ops::Range;
 /// segments for each (P13).
 pub(crate) struct MessageCounts {
     start: u64,
+    /// Messages from here on wait for an open transaction, or there are none.
+    end: u64,
+    hidden: OffsetTally,
     /// The closed segments that have lost messages, in order.
     packed: Vec<Packed>,
 }
@@ -16,46 +20,50 @@ pub(crate) struct MessageCounts {
 struct Packed {
     offsets: Range<u64>,
     removed: u64,
-    /// The sum for all segments before it.
+    /// The sum of [`Packed::removed_in`] for all segments before it.
     removed_before: u64,
 }
 
 impl LogHandle {
     pub(crate) fn message_counts(&self) -> MessageCounts {
-        let log = self.borrow();
+        let (log, hidden) = (self.borrow(), self.hidden_offsets());
         let (mut packed, mut removed_before) = (Vec::new(), 0);
         for (segment, next) in log.segments.iter().zip(log.segments.iter().skip(1)) {
             let removed = segment.removed.min(next.base - segment.base);
             if removed > 0 {
-                packed.push(Packed { offsets: segment.base..next.base, removed, removed_before });
-                removed_before += removed;
+                let segment = Packed { offsets: segment.base..next.base, removed, removed_before };
+                removed_before += segment.removed_in(&segment.offsets, &hidden);
+                packed.push(segment);
             }
         }
-        MessageCounts { start: log.start, packed }
+        let Offset(end) = self.decided_end();
+        let tail = &log.hidden_tail;
+        let end = if tail.start < end && log.skip_hidden(tail.start) >= end { tail.start } else { end };
+        MessageCounts { start: log.start, end, hidden, packed }
     }
 }
 
 impl MessageCounts {
-    /// The offsets in the range, less those that retention, packing and compaction have removed. It is never too low.
+    /// The offsets in the range, less those that are removed, hidden, or wait for a transaction. It is never too low.
     ///
     /// A segment knows how many messages it has lost, but not which, and only once this process has read it. So it can
     /// be too high for a segment that the range cuts, and for one that the scrub has not reached.
     pub(crate) fn between(&self, range: Range<Offset>) -> u64 {
-        let range = range.start.0.max(self.start)..range.end.0;
+        let range = range.start.0.max(self.start)..range.end.0.min(self.end);
         if range.is_empty() {
             return 0;
         }
-        let first = self.packed.partition_point(|segment| segment.offsets.end <= range.start);
+        let begin = self.packed.partition_point(|segment| segment.offsets.end <= range.start);
         let end = self.packed.partition_point(|segment| segment.offsets.start < range.end);
-        let removed = match &self.packed[first..end] {
+        let removed = match &self.packed[begin..end] {
             [] => 0,
-            [only] => only.removed_in(&range),
+            [only] => only.removed_in(&range, &self.hidden),
             [first, .., last] => {
-                let in_the_middle = last.removed_before - first.removed_before - first.removed;
-                first.removed_in(&range) + in_the_middle + last.removed_in(&range)
+                let in_the_middle = last.removed_before - self.packed[begin + 1].removed_before;
+                first.removed_in(&range, &self.hidden) + in_the_middle + last.removed_in(&range, &self.hidden)
             }
         };
-        range.end - range.start - removed
+        (range.end - range.start - removed).saturating_sub(self.hidden.count_in(range))
     }
 }
 
@@ -82,10 +90,12 @@ impl LastGap {
 }
 
 impl Packed {
-    /// How many of its removed messages are certainly in this range, which overlaps it.
-    fn removed_in(&self, range: &Range<u64>) -> u64 {
+    /// How many of its removed messages are certainly in this range, which overlaps it. Its hidden offsets may be
+    /// among the removed ones, and are no messages.
+    fn removed_in(&self, range: &Range<u64>, hidden: &OffsetTally) -> u64 {
         let outside = range.start.saturating_sub(self.offsets.start) + self.offsets.end.saturating_sub(range.end);
-        self.removed.saturating_sub(outside)
+        let inside = range.start.max(self.offsets.start)..range.end.min(self.offsets.end);
+        self.removed.saturating_sub(outside + hidden.count_in(inside))
     }
 }
 
@@ -97,9 +107,29 @@ mod tests {
     fn whole_segments_count_exactly_and_cut_ones_never_too_low() {
         let packed = [(10..20, 8, 0), (30..40, 10, 8), (40..50, 3, 18)];
         let packed = packed.map(|(offsets, removed, removed_before)| Packed { offsets, removed, removed_before });
-        let counts = MessageCounts { start: 5, packed: packed.into() };
+        let counts = MessageCounts { start: 5, end: 60, hidden: OffsetTally::default(), packed: packed.into() };
         for (start, end, expected) in [(0, 60, 34), (10, 20, 2), (15, 20, 2), (19, 45, 16), (20, 30, 10), (50, 9, 0)] {
             assert_eq!(counts.between(Offset(start)..Offset(end)), expected, "{start}..{end}");
         }
+    }
+
+    #[test]
+    fn p24_a_hidden_offset_that_was_removed_is_subtracted_once() {
+        let mut hidden = OffsetTally::default();
+        hidden.add(0, 2..5);
+        hidden.add(10, 14..16);
+        let packed = Vec::from([Packed { offsets: 0..10, removed: 4, removed_before: 0 }]);
+        let counts = MessageCounts { start: 0, end: 18, hidden, packed };
+        for (start, end, expected) in [(0, 20, 12), (0, 5, 2), (14, 16, 0), (18, 20, 0)] {
+            assert_eq!(counts.between(Offset(start)..Offset(end)), expected, "{start}..{end}");
+        }
+    }
+
+    #[test]
+    fn p24_hidden_offsets_before_a_packed_segment_are_no_messages() {
+        let mut hidden = OffsetTally::default();
+        hidden.add(0, 2..5);
+        let packed = Vec::from([Packed { offsets: 10..20, removed: 4, removed_before: 0 }]);
+        assert_eq!(MessageCounts { start: 0, end: 20, hidden, packed }.between(Offset(0)..Offset(20)), 13);
     }
 }

@@ -24,6 +24,8 @@ use crate::format::frame::{Frame, Kind, LogId};
 use crate::format::layout;
 use crate::format::producers::{self, Closed, Producers};
 pub(crate) use crate::format::producers::{First, Id};
+use crate::format::record_batch::producer_id_of;
+use crate::format::transaction_index::TransactionIndex;
 use crate::io::Io;
 use crate::log::{Log, SharedLog, Trouble, clean, files};
 use crate::protocol::{Publish, Refusal};
@@ -75,13 +77,18 @@ impl Window {
 /// than its entry in the file.
 pub(crate) async fn store_below(io: &Io, log: &SharedLog, end: u64) -> Result<(), Trouble> {
     let (dir, file) = {
-        let log = log.borrow();
+        let mut log = log.borrow_mut();
         // The file must reach at least as far as the last one, because the start may be moving there already.
         let end = log.end_of_removal(end.max(log.packed_below()).max(log.retention.prepared()));
         // Before packing there is a file in any case: it tells healing how far segments may have been rewritten.
         let is_needed = log.retention.wants_closed_stored() || log.dedup.is_stored || log.is_packing();
         let closed = if is_needed { log.closed_below(end) } else { Vec::new() };
-        (log.dir.clone(), log.dedup.encode_below(end, closed, &log.id, io.now().wall_ms, log.rules.dedup.age_ms_max))
+        // The active segment may go, and with it the markers of transactions that were open when it began.
+        if end == log.next() && end == log.own_durable() {
+            log.checkpoint_transactions();
+        }
+        let (transactions, age_ms_max) = (log.forced_transactions(), log.rules.dedup.age_ms_max);
+        (log.dir.clone(), log.dedup.encode_below(end, closed, &transactions, &log.id, io.now().wall_ms, age_ms_max))
     };
     let Some(file) = file else { return Ok(()) };
     clean::clear(io, log).await?;
@@ -117,6 +124,19 @@ impl Log {
         self.dedup.producers.iter().filter_map(|(producer, entry)| Some((*producer, *entry.firsts.keys().next_back()?)))
     }
 
+    /// The last batch of each Kafka producer that is remembered, in the order of their ids.
+    pub(crate) fn last_kafka_batches(&self) -> Vec<LastBatch> {
+        let mut batches: Vec<LastBatch> = Vec::new();
+        for (producer, _) in self.dedup.producers.range(1 << 63..) {
+            let Some(((_, sequence), first)) = self.dedup.last_of(*producer..=*producer) else { continue };
+            let (producer_id, producer_epoch) = (producer_id_of(*producer), *producer as i16);
+            let last_sequence = next_kafka_sequence(sequence.wrapping_sub(1), first) as i32;
+            batches.pop_if(|earlier_epoch| earlier_epoch.producer_id == producer_id);
+            batches.push(LastBatch { producer_id, producer_epoch, last_sequence, time_ms: first.time_ms });
+        }
+        batches
+    }
+
     /// This producer has sent a batch in Kafka's protocol.
     pub(crate) fn note_kafka_producer(&mut self, producer: u64) {
         self.dedup.note_kafka_producer(producer);
@@ -130,6 +150,16 @@ impl Log {
     }
 }
 
+/// What a Kafka producer has stored last in one log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct LastBatch {
+    pub(crate) producer_id: i64,
+    pub(crate) producer_epoch: i16,
+    /// That of its last record.
+    pub(crate) last_sequence: i32,
+    pub(crate) time_ms: i64,
+}
+
 /// The publishes of producers that one topic remembers.
 #[derive(Debug, Default)]
 pub(crate) struct Dedup {
@@ -141,6 +171,8 @@ pub(crate) struct Dedup {
     entries: u64,
     /// The most bytes that the topic's `producers` file can take on the disk.
     pub(crate) room: Part,
+    /// The part of it that is for transactions.
+    transaction_bytes: u64,
     /// Its 1 in the number of topics that need such room.
     pub(crate) needs_room: Part,
     /// The producers, by the offset of their last publish.
@@ -303,8 +335,14 @@ impl Dedup {
         }
     }
 
+    /// Sets what the log's transactions can need of the ballast: their part of the file, and their markers.
+    pub(super) fn set_transaction_bytes(&mut self, bytes: u64) {
+        self.transaction_bytes = bytes;
+        self.update_room();
+    }
+
     fn update_room(&mut self) {
-        let room = producers::file_bytes(self.count, 0).next_multiple_of(BLOCK_BYTES);
+        let room = (producers::file_bytes(self.count, 0) + self.transaction_bytes).next_multiple_of(BLOCK_BYTES);
         if room != self.room.bytes() {
             self.room.set(room);
             self.needs_room.set(1);
@@ -398,16 +436,17 @@ impl Dedup {
         &self,
         end: u64,
         closed: Vec<Closed>,
+        transactions: &TransactionIndex,
         log_id: &LogId,
         now_ms: i64,
         age_ms_max: Option<u64>,
     ) -> Option<Vec<u8>> {
         let mut publishes = self.below(end);
         publishes.retain(|(id, _)| self.find(*id, now_ms, age_ms_max).is_some());
-        if publishes.is_empty() && closed.is_empty() && !self.is_stored {
+        if publishes.is_empty() && closed.is_empty() && transactions.end() == 0 && !self.is_stored {
             return None;
         }
-        Some(producers::encode(&Producers { publishes, below: end, closed }, log_id))
+        Some(producers::encode_with_transactions(&Producers { publishes, below: end, closed }, transactions, log_id))
     }
 
     /// How many publishes are remembered.
@@ -490,18 +529,19 @@ mod tests {
 
     #[test]
     fn the_file_holds_what_goes() {
+        let none = TransactionIndex::default();
         let dedup = noted(&[(1, 1), (2, 1), (1, 2), (2, 2)], WIDE);
-        let file = dedup.encode_below(3, vec![], &LOG_ID, 1000, None).expect("a file");
+        let file = dedup.encode_below(3, vec![], &none, &LOG_ID, 1000, None).expect("a file");
         let publishes = vec![((1, 1), first(0)), ((2, 1), first(1)), ((1, 2), first(2))];
         assert_eq!(parse(&file, &LOG_ID), Some(Producers { publishes, below: 3, closed: vec![] }));
         // All are too old by now. A file is written only if there is an old one to replace.
-        assert_eq!(dedup.encode_below(3, vec![], &LOG_ID, 5000, Some(10)), None);
+        assert_eq!(dedup.encode_below(3, vec![], &none, &LOG_ID, 5000, Some(10)), None);
         let stored = Dedup { is_stored: true, ..noted(&[(1, 1)], WIDE) };
-        let empty = stored.encode_below(3, vec![], &LOG_ID, 5000, Some(10)).expect("an empty file");
+        let empty = stored.encode_below(3, vec![], &none, &LOG_ID, 5000, Some(10)).expect("an empty file");
         assert_eq!(parse(&empty, &LOG_ID), Some(Producers { below: 3, ..Producers::default() }));
-        assert_eq!(Dedup::default().encode_below(u64::MAX, vec![], &LOG_ID, 0, None), None);
+        assert_eq!(Dedup::default().encode_below(u64::MAX, vec![], &none, &LOG_ID, 0, None), None);
         let closed = vec![Closed { base: 0, end: 3, bytes: 9, newest_ms: 9 }];
-        assert!(Dedup::default().encode_below(3, closed, &LOG_ID, 0, None).is_some());
+        assert!(Dedup::default().encode_below(3, closed, &none, &LOG_ID, 0, None).is_some());
     }
 
     proptest! {
@@ -514,8 +554,8 @@ mod tests {
             let window = Window { sequences, producers, texts: 3, age_ms_max: None };
             let before = noted(&ids, window);
             let removed = removed.min(ids.len());
-            let mut after = Dedup::default();
-            let file = before.encode_below(removed as u64, vec![], &LOG_ID, 0, None);
+            let (mut after, none) = (Dedup::default(), TransactionIndex::default());
+            let file = before.encode_below(removed as u64, vec![], &none, &LOG_ID, 0, None);
             for (id, first) in file.map(|file| parse(&file, &LOG_ID).expect("a file").publishes).into_iter().flatten() {
                 after.note(id, first, window);
             }

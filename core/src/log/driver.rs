@@ -128,6 +128,9 @@ impl Driver {
             }
             Ended::Removal(result) => {
                 self.log.borrow_mut().retention.remove_ended();
+                let first_base = self.log.borrow().segments[0].base;
+                self.log.borrow_mut().forget_transactions_below(first_base);
+                self.log.borrow_mut().regain_abort_room();
                 let progress = self.step_ended(cx, "removing segments of", result);
                 cx.notify(Notice::SpaceFreed);
                 progress
@@ -202,6 +205,7 @@ impl Driver {
             log.roll = if cx.is_serving() { Roll::Wanted } else { Roll::No };
             log.space.full = true;
         }
+        log.regain_abort_room();
         // Journals have no index files, because nothing searches them.
         let closed = log.segments.iter().rev().nth(1).filter(|_| log.has_publishers()).map(|closed| closed.base);
         drop(log);

@@ -94,6 +94,12 @@ impl LogHandle {
         Offset(self.borrow().visible())
     }
 
+    /// The last stable offset: readers of committed messages get those below it.
+    #[inline]
+    pub(crate) fn stable(&self) -> Offset {
+        Offset(self.borrow().stable())
+    }
+
     /// The level that a message needs before consumers get it.
     pub(crate) fn visible_level(&self) -> Level {
         self.borrow().rules.visible
@@ -270,6 +276,8 @@ impl LogHandle {
     pub(crate) fn retry(&self, cx: &mut Context) {
         let mut log = self.borrow_mut();
         log.retention.blocked = false;
+        log.abort_room.has_asked = false;
+        log.regain_abort_room();
         // If everything was purged, the space of the active segment is freed by a roll. That may have failed too.
         if cx.is_serving() && !log.deleting {
             let wanted = log.retention.wanted();

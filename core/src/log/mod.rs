@@ -9,6 +9,7 @@
 //! `share.rs` gives them to the commit log instead, `read.rs` reads them, and `retention.rs` removes them. `driver.rs` starts that work, and `handle.rs` is what others see.
 //! The fields of a log are private to this folder.
 
+pub(crate) mod abort_room;
 pub(crate) mod admit;
 pub(crate) mod anchor;
 pub(crate) mod ballast;
@@ -27,6 +28,7 @@ pub(crate) mod files;
 pub(crate) mod forget;
 pub(crate) mod gather;
 mod handle;
+pub(crate) mod hidden;
 pub(crate) mod history;
 pub mod index;
 pub(crate) mod mending;
@@ -43,6 +45,7 @@ mod share;
 pub mod sidecar;
 pub(crate) mod snapshot;
 mod space;
+mod transactions;
 pub(crate) mod unpacked;
 pub(crate) mod walk;
 pub(crate) mod weight;
@@ -66,6 +69,7 @@ use crate::format::layout;
 use crate::format::topic_file::TopicTomlV2;
 use crate::io::{Io, LogKey};
 use crate::protocol::{ByLevel, Level};
+use abort_room::AbortRoom;
 use alloc::collections::VecDeque;
 use alloc::format;
 use alloc::rc::Rc;
@@ -82,6 +86,7 @@ use read::Damage;
 use retention::Retention;
 use rules::Rules;
 use sidecar::Indexes;
+use transactions::Transactions;
 use unpacked::UnpackedCache;
 use weight::Weight;
 
@@ -237,8 +242,12 @@ pub(crate) struct Log {
     scheduled_end: u64,
     /// The publishes with an id that are remembered.
     dedup: Dedup,
+    transactions: Transactions,
+    abort_room: AbortRoom,
     /// The last damage that a reader has met, so that the next reader finds the messages behind it at once.
     damage: Option<Damage>,
+    /// The highest run of hidden offsets that has ended a read.
+    hidden_tail: core::ops::Range<u64>,
     retention: Retention,
     /// The log was deleted. No new work is begun, and its files are removed when the current work has ended.
     deleting: bool,
@@ -332,7 +341,10 @@ impl Log {
             mending: Mending::default(),
             scheduled_end: 0,
             dedup: Dedup::default(),
+            transactions: Transactions::default(),
+            abort_room: AbortRoom::default(),
             damage: None,
+            hidden_tail: 0..0,
             retention: Retention::default(),
             deleting: false,
             is_winding_down: false,
@@ -471,6 +483,7 @@ impl Log {
             heals: 0,
             checked: Checked::Whole,
         });
+        self.checkpoint_transactions();
         self.store_closed();
         self.space = Space::default();
         self.reset_pace();

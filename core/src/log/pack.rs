@@ -11,6 +11,11 @@
 //!
 //! Only closed segments are packed. So there are no runs in the last segment, which recovery searches byte by byte.
 //! Before messages are removed, the ids of their publishes are stored, as when the log start moves (P16).
+//!
+//! Packing and compaction *settle* the frames of Kafka's transactions (P24): committed records stop naming their
+//! transaction, and runs take the place of aborted records and markers. A marker goes only with or after all its
+//! records. Crash story: *the marker that went first*. The `producers` file was lost, and the start took committed
+//! records without a marker for open ones, and aborted them.
 
 pub(crate) mod merge;
 pub(crate) mod name;
@@ -20,6 +25,7 @@ use crate::effect::{FileId, IoError, IoErrorKind};
 use crate::format::frame::Salt;
 use crate::format::layout;
 use crate::format::scan::{Scan, Step};
+use crate::format::transaction::Fate;
 use crate::io::Io;
 use crate::log::compact::{DOES_NOT_UNPACK, Keys};
 use crate::log::index::Index;
@@ -106,6 +112,7 @@ impl Log {
     /// not delivered yet. A segment with such messages is not packed: consumers are working on it, so it will soon be
     /// removed as a whole.
     pub(crate) fn worth_packing(&self, live: &[u64], next: u64, below_percent: u64) -> Option<Range<u64>> {
+        let next = next.min(self.first_unstable().unwrap_or(u64::MAX));
         let closed = self.segments.iter().zip(self.segments.iter().skip(1));
         let all = closed.map(|(segment, after)| (segment, segment.offsets(after)));
         let all = all.filter(|_| self.mending.segment.is_none());
@@ -271,7 +278,13 @@ async fn write(
         while scan.position() < length {
             let needs_bytes = match scan.step() {
                 Step::Frame { position, frame } => {
-                    out.take(io, &frame, keep, end).await.ok_or_else(|| damaged(position, base, DOES_NOT_UNPACK))?;
+                    let fate = log.borrow().fate(&frame);
+                    // A change of the setting `visible` can take an outcome back. Its marker must not go then.
+                    if fate == Fate::Open && !matches!(keep, Keep::All { .. }) {
+                        return Ok(None);
+                    }
+                    let taken = out.take(io, &frame, fate, keep, base..end).await;
+                    taken.ok_or_else(|| damaged(position, base, DOES_NOT_UNPACK))?;
                     // The compressed frames of one read can take long, and become much larger (P13).
                     let is_full = out.bytes.len() as u64 >= io.scaled(READ_BYTES);
                     if frame.record_batch().is_none() || !(is_full || log.borrow().packing.cancelled) {

@@ -5,8 +5,11 @@
 //! error, never wrong bytes, and no record is skipped (P7). The messages before the damage are delivered first, and the
 //! next request gets the error. Damage concerns only the messages in the damaged frame: a reader that asks for a
 //! message behind it gets that message.
+//!
+//! Markers and aborted records are skipped without a gap, and a read stops at an open transaction (P24).
 
 mod compressed;
+mod transactional;
 
 use super::unpacked::{BatchLocation, Permit};
 use super::walk::{self, Origin, READ_BYTES_MAX, READ_BYTES_MIN, SegmentPosition, Walked};
@@ -19,7 +22,7 @@ use crate::format::message::{Message, Nulls};
 use crate::format::record_batch::RecordBatch;
 use crate::format::sidecar::Entry;
 use crate::io::Io;
-use crate::protocol::{Attributes, Item, Messages};
+use crate::protocol::{Attributes, Isolation, Item, Messages};
 use crate::recovery::search::{Place, Search};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -57,6 +60,9 @@ pub(crate) struct Options<'a> {
     pub(crate) takes_compressed: Option<&'a dyn Fn(&RecordBatch<'_>) -> bool>,
     /// If the first frame has no more bytes than this, [`Wanted::bytes_max`] does not cut it.
     pub(crate) whole_frame_bytes_max: u64,
+    pub(crate) isolation: Isolation,
+    /// The reader gets markers as stored batches without offsets. Aborted records count towards its bytes.
+    pub(crate) takes_markers: bool,
 }
 
 /// What a reader gets.
@@ -77,6 +83,16 @@ pub(crate) struct Delivered {
     pub(crate) has_job_header: bool,
     /// The gaps that a repair has left.
     pub(crate) lost: Vec<Range<u64>>,
+    /// The markers and aborted records that were skipped, in order. Like a gap, the last run can exceed the limit.
+    pub(crate) hidden: Vec<Range<u64>>,
+    /// The record at `next` belongs to a transaction whose outcome is not visible.
+    pub(crate) is_undecided: bool,
+}
+
+impl Delivered {
+    pub(crate) fn is_hidden(&self, offset: u64) -> bool {
+        self.hidden.get(self.hidden.partition_point(|run| run.end <= offset)).is_some_and(|run| run.start <= offset)
+    }
 }
 
 /// A part of a segment without a valid frame.
@@ -120,6 +136,11 @@ pub(crate) async fn deliver_with(io: Io, log: SharedLog, wanted: Wanted, options
         }
         // Messages in memory need no effect on the disk, so the task could go on for long.
         io.give_way().await;
+        let end_of_hidden = sink.end_of_known_hidden();
+        if end_of_hidden > sink.delivered.next {
+            sink.hide(end_of_hidden);
+            continue;
+        }
         let start = log.borrow().start;
         if sink.delivered.next < start {
             sink.gap(start);
@@ -231,6 +252,23 @@ pub(crate) async fn deliver_with(io: Io, log: SharedLog, wanted: Wanted, options
     sink.delivered
 }
 
+/// The last message or gap among these offsets. Hidden offsets at their end take a search backwards.
+pub(crate) async fn last(io: Io, log: SharedLog, mut offsets: Range<u64>, bytes_max: u64) -> Delivered {
+    let (mut last, mut step) = (Delivered::default(), 1);
+    while !offsets.is_empty() && last.damage.is_none() {
+        let next = offsets.end.saturating_sub(step).max(offsets.start);
+        let wanted = Wanted { next, limit: offsets.end, messages_max: 1, bytes_max, hint: None };
+        let found = deliver(io.clone(), log.clone(), wanted).await;
+        if found.messages.is_empty() && found.damage.is_none() {
+            (offsets.end, step) = (next, step.saturating_mul(2));
+        } else {
+            (offsets.start, step) = (found.next, 1);
+            last = found;
+        }
+    }
+    last
+}
+
 fn file_of(log: &SharedLog, offset: u64) -> Option<FileId> {
     log.borrow().segment_of(offset).map(|segment| segment.file)
 }
@@ -290,7 +328,7 @@ async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expecte
 /// Finds whole frames of a closed segment, from the frame that contains `offset` on. `None`: the segment is active.
 ///
 /// They end before the first frame that the client can't decode, and are `None` if that is the first one. No client
-/// decodes a compressed batch, and only one that `decodes_all` an empty or null value.
+/// decodes a compressed batch or a transaction, and only one that `decodes_all` an empty or null value.
 pub(crate) async fn raw(
     io: Io,
     log: SharedLog,
@@ -351,7 +389,7 @@ async fn raw_if_unchanged(
         }
         let mut end = from.position;
         walk::from(io, log, from, &mut |at, frame| {
-            if frame.kind_v2() == KindV2::RecordBatch {
+            if frame.kind_v2() == KindV2::RecordBatch || frame.is_run_without_messages() {
                 return false;
             }
             if !decodes_all && frame.visit_messages(|_, message| message.has_all_values()) == Some(false) {
@@ -417,7 +455,7 @@ pub(crate) async fn find_time(io: Io, log: SharedLog, time_ms: i64, limit: u64) 
             let is_there = frame.offset < limit && frame.offset + frame.count > start;
             let hit = is_there && frame.time_ms().is_some_and(|accepted| accepted >= time_ms);
             if hit {
-                found = Some(frame.offset.max(start));
+                found = Some(log.borrow().skip_hidden(frame.offset).min(limit).max(start));
             }
             !hit && frame.offset + frame.count < limit
         })
@@ -533,7 +571,11 @@ impl Sink<'_> {
         if let Kind::LostRun | Kind::RemovedRun = frame.kind {
             self.end_run(bytes, run);
             self.delivered.lost.extend((frame.kind == Kind::LostRun).then_some(frame.offset..end));
-            self.gap(end);
+            if frame.is_run_without_messages() {
+                self.hide(end)
+            } else {
+                self.gap(end)
+            }
             self.delivered.hint = Some(Hint { origin, position: behind, offset: end });
             return !self.is_full();
         }
@@ -708,6 +750,9 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
 async fn compressed_message(io: Io, log: SharedLog, offset: u64) -> Result<Option<Stored>, RequestError> {
     let wanted = Wanted { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
     let delivered = deliver(io, log, wanted).await;
+    if delivered.is_undecided {
+        return Err(RequestError::new(Code::Starting, "the end of its transaction is not visible yet; try again"));
+    }
     let mut found = None;
     delivered.messages.for_each(|item| {
         if let Item::Message { message, .. } = item {

@@ -5,6 +5,7 @@ use super::dedup::Dedup;
 use super::retention::Retention;
 use super::{CleanMark, Log, Parts, Segment};
 use crate::effect::FileId;
+use crate::format::transaction_index::TransactionIndex;
 use crate::protocol::Level;
 use crate::units::Offset;
 use alloc::collections::VecDeque;
@@ -18,6 +19,7 @@ pub(crate) struct Recovered {
     pub(crate) start: Offset,
     pub(crate) end: Offset,
     pub(crate) dedup: Dedup,
+    pub(crate) transactions: TransactionIndex,
     /// The publishes below this offset are in the `producers` file.
     pub(crate) stored_below: Offset,
     pub(crate) segments: VecDeque<Segment>,
@@ -38,6 +40,7 @@ impl Log {
         }
         log.space.ready = found.ready_bytes;
         log.commit = Commit::recovered(end, log.active().end);
+        log.recover_transactions(found.transactions);
         log.store_closed();
         log.resize(log.segments.iter().map(|segment| segment.end).sum(), 0);
         // If everything was purged, the active segment still has to be closed and removed. Crash story: a power loss came between the purge and that. The topic

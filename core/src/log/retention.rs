@@ -15,6 +15,9 @@
 //! of order*).
 //!
 //! From step 1 on, the new start is written with every slot. So it never goes back, whatever fails.
+//!
+//! The policies wait at the first record of an open transaction. `PURGE` and `drop-oldest` can't wait that long, so
+//! a transaction that loses records to them can only abort (P24).
 
 use crate::event::Now;
 use crate::format::layout;
@@ -133,6 +136,11 @@ impl Log {
         }
     }
 
+    /// Whether the record at this offset is removed, or certain to be.
+    pub(crate) fn is_removing(&self, offset: u64) -> bool {
+        offset < self.retention.wanted.max(self.retention.recorded) || self.retention.drops_active
+    }
+
     /// The log start that the policies allow: the oldest segments are removed as long as any policy wants that. The
     /// active segment always stays, unless it `is_closing`.
     fn policy_start(&self, wall_ms: i64, is_closing: bool) -> u64 {
@@ -146,7 +154,7 @@ impl Log {
         // Messages that are not written yet can still be lost, so they don't count as kept.
         let active_bytes = if is_closing { self.active().end } else { self.commit.written_position };
         let mut bytes = self.size.bytes() - self.active().end + active_bytes;
-        let mut start = self.start;
+        let (mut start, first_unstable) = (self.start, self.first_unstable());
         for (at, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(at + 1).map(|next| next.base).or(is_closing.then_some(self.next()));
             let Some(next) = next.filter(|next| *next > segment.base) else { break };
@@ -154,7 +162,7 @@ impl Log {
             let goes = bytes_kept.is_some_and(|kept| bytes >= kept)
                 || oldest_ms.is_some_and(|oldest| segment.is_older_than(oldest))
                 || consumed.is_some_and(|consumed| next <= consumed);
-            if !goes {
+            if !goes || first_unstable.is_some_and(|first| first < next) {
                 break;
             }
             start = next;
@@ -230,6 +238,9 @@ impl Log {
         }
         if mem::take(&mut self.retention.due) || self.retention.allowed > self.start {
             self.retention.allowed = self.policy_start(self.io.now().wall_ms, false);
+            // The policies may allow more as soon as that transaction has ended.
+            self.retention.due =
+                self.has_transactions() && self.first_unstable().is_some_and(|first| first < self.active().base);
         }
         // Don't remove a segment that is being packed or healed: the new file would be renamed to its name afterwards.
         let is_packed =

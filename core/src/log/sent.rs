@@ -8,7 +8,7 @@ use super::read::{self, Wanted};
 use crate::error::{Code, RequestError};
 use crate::format::record_batch::RecordBatch;
 use crate::io::Io;
-use crate::protocol::{Item, StoredItem};
+use crate::protocol::{Isolation, Item, StoredItem};
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
 use core::cell::RefCell;
@@ -82,7 +82,12 @@ impl Search<'_> {
             let bytes_max = self.io.scaled(READ_BYTES);
             let wanted = Wanted { next, limit: self.limit, messages_max: u64::MAX, bytes_max, hint };
             let is_head_enough = move |batch: &RecordBatch<'_>| !takes_first || *batch.times_ms().end() < time_ms;
-            let options = read::Options { takes_compressed: Some(&is_head_enough), ..Default::default() };
+            // As in Kafka, the result can be an aborted record. So the noted times hold for both isolation levels.
+            let options = read::Options {
+                takes_compressed: Some(&is_head_enough),
+                isolation: Isolation::Uncommitted,
+                ..Default::default()
+            };
             let delivered = read::deliver_with(self.io.clone(), self.log.clone(), wanted, options).await;
             delivered.messages.for_each_stored(|item| {
                 let seen = match item {

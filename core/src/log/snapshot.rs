@@ -13,6 +13,7 @@ use crate::format::layout;
 use crate::format::offset_file::encode_offset;
 use crate::format::producers;
 use crate::format::scan::{Scan, Step};
+use crate::format::transaction_index::TransactionIndex;
 use crate::format::watermark::{self, Slot};
 use crate::io::{Io, IoResult};
 use crate::recovery::reading::read_whole;
@@ -32,6 +33,8 @@ pub(crate) struct Picture {
     toml: Option<String>,
     slot: Slot,
     has_producers: bool,
+    /// For that file. By the time it is linked, it can know of markers that the snapshot lacks (P24).
+    transactions: TransactionIndex,
     /// The ordered groups and their committed offsets.
     groups: Vec<(String, u64)>,
     /// The base offsets of the closed segments.
@@ -78,6 +81,7 @@ impl Log {
                 clean: false,
             },
             has_producers: self.dedup.is_stored,
+            transactions: self.forced_transactions(),
             groups,
             closed: closed.filter(|(_, next)| next.base > self.start).map(|(segment, _)| segment.base).collect(),
             active: self.active().base,
@@ -162,7 +166,8 @@ async fn fill_producers(io: &Io, picture: &Picture) -> Result<(), Unmade> {
         return Err(damaged(format!("{path} is damaged")));
     };
     producers.keep_below(picture.slot.durable);
-    put(io, &path, producers::encode(&producers, &picture.slot.log_id)).await?;
+    put(io, &path, producers::encode_with_transactions(&producers, &picture.transactions, &picture.slot.log_id))
+        .await?;
     Ok(io.remove(&newer).await?)
 }
 

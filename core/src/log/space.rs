@@ -61,9 +61,19 @@ impl Log {
             Some(bytes) => (from.max(needed) + bytes, bytes / 2),
             None => (from + self.zeros_ahead().min(ZEROED_BYTES_MAX).min(self.ahead_max()), self.margin_of_zeros()),
         };
-        let end = chunk_end.min(self.rules.segment_bytes).max(needed);
+        let end = chunk_end.min(self.active_bytes_max()).max(needed);
         self.space.pace =
             Pace { margin, needed, forces: self.commit.forces, is_large: large.is_some(), ..self.space.pace };
+        self.begin_chunk(from, end);
+    }
+
+    /// Reserves up to the position `end` and no further, because the disk is full.
+    pub(super) fn reserve_exactly(&mut self, end: u64) {
+        self.space.pace.is_large = false;
+        self.begin_chunk(self.space.ready.max(self.commit.written_position), end);
+    }
+
+    fn begin_chunk(&mut self, from: u64, end: u64) {
         self.space.coming = Some(end);
         self.recount_active();
         let effect = Effect::Reserve { file: self.active().file, position: from, length: end - from };

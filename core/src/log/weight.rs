@@ -46,11 +46,12 @@ impl Log {
 
     /// Updates the parts of the log.
     pub(crate) fn weigh(&mut self) {
+        self.release_stable();
         let state =
             LOG_BYTES + self.segments.len() as u64 * SEGMENT_BYTES + self.active().index.memory() + self.dedup.memory();
         self.weigh_messages();
         let weight = &mut self.weight;
-        weight.state.set(state);
+        weight.state.set(state + self.transactions.memory);
         weight.caches.set(self.commit.recent.memory());
         if self.dedup.room.bytes() != self.size.producers() {
             self.recount_active();

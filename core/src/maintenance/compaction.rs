@@ -3,6 +3,7 @@
 //! One pass runs at a time. How far a topic is compacted is known only in memory, so the first pass after a start reads all of it.
 //! That also finds the stamps of its tombstones.
 
+use super::aborts;
 use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
@@ -97,9 +98,13 @@ impl Compaction {
             return None;
         }
         cx.io.spend(partitions.len() as u64 * meter::TOPIC);
-        self.topics.retain(|id, _| partitions.get(*id).is_some_and(|it| it.compaction().is_some()));
+        self.forget_uncompacted(partitions);
+        let to_settle = aborts::to_settle(cx, partitions);
+        if !is_packing && let Some((partition, offsets)) = self.next_to_settle(cx, &to_settle) {
+            return self.begin_settling(cx, partition, offsets).map(|to_merge| (partition, to_merge));
+        }
         let (before, behind): (Vec<_>, Vec<_>) = partitions.iter().partition(|it| it.id() <= self.last);
-        let mut waits = false;
+        let mut waits = !to_settle.is_empty();
         for partition in behind.into_iter().chain(before) {
             let Some((lag_ms, tombstone_ms)) = partition.compaction() else { continue };
             let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
@@ -138,6 +143,62 @@ impl Compaction {
         None
     }
 
+    /// Of a topic that is only settled, it keeps what delays the next attempt.
+    fn forget_uncompacted(&mut self, partitions: &Partitions) {
+        self.topics.retain(|id, progress| match partitions.get(*id) {
+            Some(partition) if partition.compaction().is_none() => {
+                (progress.clean, progress.oldest_stamp_ms) = (0, None);
+                partition.log().borrow().has_transactions()
+            }
+            compacted => compacted.is_some(),
+        });
+    }
+
+    /// The first of these partitions with a segment that can be settled now, and the offsets of that. On the way it
+    /// rolls those whose aborts are all in the active segment.
+    fn next_to_settle<'a>(
+        &self,
+        cx: &mut Context,
+        partitions: &[&'a Partition],
+    ) -> Option<(&'a Partition, Range<u64>)> {
+        for &partition in partitions {
+            if self.topics.get(&partition.id()).is_some_and(|progress| progress.not_before > cx.now()) {
+                continue;
+            }
+            let mut log = partition.log().borrow_mut();
+            match log.oldest_unsettled() {
+                Some(offsets) if offsets.end <= log.stable() => return Some((partition, offsets)),
+                None if log.next() > log.active().base && !cx.disk.is_full => {
+                    log.want_roll();
+                    cx.pump_soon(partition.log().key());
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// Begins a pass that only settles these offsets, or returns those of settled segments to merge first.
+    fn begin_settling(&mut self, cx: &mut Context, partition: &Partition, offsets: Range<u64>) -> Option<Range<u64>> {
+        let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
+        self.last = partition.id();
+        if partition.compaction().is_none()
+            && !core::mem::take(&mut progress.has_merge_failed)
+            && let Some(to_merge) = log.borrow().worth_merging(0..offsets.start)
+        {
+            self.is_merging = true;
+            return Some(to_merge);
+        }
+        if log.borrow_mut().take_compaction_restart() {
+            progress.clean = 0;
+        }
+        self.pass = Some(Pass { found: None, rewriting: None });
+        log.borrow_mut().begin_pass();
+        let (keys, shared) = (Rc::new(Keys::none(&log.borrow(), offsets.end)), log.shared());
+        self.tasks.spawn(cx, log.in_use(), |io| next_to_go(Reader { io, log: shared }, keys, offsets.start));
+        None
+    }
+
     fn begin(&mut self, cx: &mut Context, log: &LogHandle, new: Range<u64>, expired_ms: i64) {
         self.last = log.key().partition;
         self.pass = Some(Pass { found: None, rewriting: None });
@@ -165,7 +226,15 @@ impl Compaction {
             Ok((keys, Some(offset))) => pass.found = Some((keys, offset)),
             Ok((keys, None)) => {
                 let progress = self.topics.entry(self.last).or_default();
-                (progress.clean, progress.oldest_stamp_ms) = (keys.end, keys.oldest_stamp_ms.get());
+                if keys.compacts {
+                    (progress.clean, progress.oldest_stamp_ms) = (keys.end, keys.oldest_stamp_ms.get());
+                }
+                if let Some(log) = partitions.get(self.last).map(Partition::log)
+                    && log.borrow().has_transactions()
+                {
+                    log.borrow_mut().pass_ended(keys.end);
+                    cx.pump_soon(log.key());
+                }
                 self.end(cx, partitions, 0);
             }
             Err(damage) => {
@@ -188,7 +257,8 @@ impl Compaction {
     ) -> Option<(PartitionId, PackCandidate)> {
         let pass = self.pass.as_mut()?;
         let (keys, offset) = pass.found.take()?;
-        let log = partitions.get(self.last).filter(|it| it.compaction().is_some()).map(Partition::log);
+        let log =
+            partitions.get(self.last).filter(|it| it.compaction().is_some() || !keys.compacts).map(Partition::log);
         let log = log.map(|log| log.borrow()).filter(|log| !log.is_packing_cancelled());
         let Some(segment) = log.and_then(|log| log.rewritable(offset)) else {
             self.end(cx, partitions, LOOK_MS);

@@ -2,6 +2,7 @@
 //!
 //! Architecture invariant: nothing here knows a session or the broker. Each part gets the partitions as an argument.
 
+mod aborts;
 mod compaction;
 mod disk_full;
 mod features;
@@ -173,6 +174,11 @@ impl Maintenance {
     }
 
     pub(crate) fn topics_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.packing.look_for_compaction(cx, partitions);
+    }
+
+    /// See `aborts.rs`.
+    pub(crate) fn transaction_aborted(&mut self, cx: &mut Context, partitions: &Partitions) {
         self.packing.look_for_compaction(cx, partitions);
     }
 

@@ -126,10 +126,10 @@ impl Packing {
             is_free && cx.is_serving() && candidate.journals.iter().all(is_forced)
         };
         let Some((id, PackCandidate { base, keep, .. })) = self.chosen.take_if(is_ready) else { return false };
-        let partition = partitions.get(id).filter(|partition| match keep {
+        let partition = partitions.get(id).filter(|partition| match &keep {
             Keep::Offsets(_) => partition.packs_below().is_some(),
-            Keep::Latest(_) => partition.compaction().is_some(),
-            Keep::All { .. } => !partition.log().is_retired(),
+            Keep::Latest(keys) if keys.compacts => partition.compaction().is_some(),
+            Keep::Latest(_) | Keep::All { .. } => !partition.log().is_retired(),
         });
         let log = partition.map(|partition| partition.log().clone()).filter(|log| !log.borrow().is_packing_cancelled());
         self.tasks.spawn(cx, log.as_ref().and_then(|log| log.in_use()), |io| async move {

@@ -2,7 +2,7 @@
 
 use crate::error::{Code, RequestErrorV2};
 use crate::format::names;
-use crate::protocol::{FanOut, Label, Level, Reply, Ticket};
+use crate::protocol::{CommandResult, FanOut, Label, Level, Refusal, Reply, Ticket};
 use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -96,6 +96,7 @@ enum Unleveled {
     Confirmed(u64),
     Forced,
     Committed(Option<Vec<u64>>),
+    IfReplicated(Box<CommandResult>),
 }
 
 impl ReplyAt {
@@ -116,6 +117,11 @@ impl ReplyAt {
         ReplyAt { operation, result: Unleveled::Committed(results) }
     }
 
+    /// For a client that can't be told of a lower level. It gets [`Refusal::NotReplicated`] instead.
+    pub(crate) fn if_replicated(operation: Ticket, result: CommandResult) -> ReplyAt {
+        ReplyAt { operation, result: Unleveled::IfReplicated(Box::new(result)) }
+    }
+
     /// `level`: `None` if the request has named none.
     pub(crate) fn answer(self, outbox: &mut Outbox, level: Option<Level>) {
         let reached = level.unwrap_or(Level::Durable);
@@ -124,6 +130,8 @@ impl ReplyAt {
             Unleveled::Confirmed(count) => Reply::Confirmed { count, level },
             Unleveled::Forced => Reply::Forced { level: reached },
             Unleveled::Committed(results) => Reply::Committed { level: reached, results },
+            Unleveled::IfReplicated(result) if reached == Level::Replicated => Reply::from_result(*result),
+            Unleveled::IfReplicated(_) => Reply::from_result(CommandResult::Refused(Refusal::NotReplicated)),
         };
         outbox.answer(self.operation, reply);
     }

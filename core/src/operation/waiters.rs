@@ -5,6 +5,7 @@ use crate::io::{LogKey, PartitionId};
 use crate::protocol::Ticket;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::string::String;
+use alloc::sync::Arc;
 
 /// What an operation waits for.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -41,6 +42,8 @@ pub(crate) enum Cause {
     Copies,
     /// A partition has changed that this connection watches.
     Watched(ConnectionId),
+    /// The change of this transactional id is durable.
+    Transaction(Arc<str>),
 }
 
 impl Cause {
@@ -50,7 +53,7 @@ impl Cause {
             Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
             Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
             Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot | Cause::Features => None,
-            Cause::Topics | Cause::Rotation | Cause::Copies | Cause::Watched(_) => None,
+            Cause::Topics | Cause::Rotation | Cause::Copies | Cause::Watched(_) | Cause::Transaction(_) => None,
         }
     }
 

@@ -1,22 +1,27 @@
 //! The operations on one partition that only Kafka's clients need.
 
 use super::{NotPublished, Partition, publish};
+use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::error::{Code, RequestError};
 use crate::format::compression::Compression;
 use crate::format::frame::KindV2;
 use crate::format::message::Batch;
-use crate::format::record_batch::{RecordBatch, flag};
+use crate::format::record_batch::{RecordBatch, flag, producer_id_of};
+use crate::log::Mark;
 use crate::log::admit::{Admission, BROKER, Sender};
+use crate::log::dedup::LastBatch;
 use crate::log::read::{self, Wanted};
 use crate::log::sent;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::protocol::{
-    AppendOptions, CommandResult, Content, Level, Messages, OffsetQuery, ProduceRules, Publish, Slice, SliceLimits,
-    Watch,
+    AppendOptions, CommandResult, Content, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch,
+    ProducerView, Publish, Refusal, Slice, SliceLimits, Watch,
 };
 use crate::units::Offset;
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
 
 /// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
 pub(crate) fn leader_epoch(cx: &Context) -> u32 {
@@ -33,17 +38,21 @@ impl Partition {
         }
     }
 
-    /// See [`Command::Append`](crate::protocol::Command::Append).
+    /// See [`Command::Append`](crate::protocol::Command::Append). `serial`: that of the batch's transaction.
     pub(crate) fn append(
         &mut self,
         cx: &mut Context,
         op: &Operation,
         batch: &Publish,
         options: &AppendOptions,
+        serial: Option<u64>,
     ) -> Result<Outcome, NotPublished> {
         let refusal = self.log().borrow().out_of_order(batch);
         if let Some(refusal) = refusal {
             return Ok(Outcome::from_result(CommandResult::Refused(refusal)));
+        }
+        if serial.is_none() && self.interrupts_transaction(batch) {
+            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::InvalidTransactionState)));
         }
         if let Some(refusal) = &options.refusal_if_new
             && self.log().borrow().known(batch).is_none()
@@ -54,7 +63,10 @@ impl Partition {
             // A batch that has to wait comes here again, so the last value is that of its frame.
             time_ms.set(self.log().borrow().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms));
         }
-        let outcome = publish::publish(cx, self.log(), op, batch, Sender::Patient(op.id.connection));
+        let outcome = publish::publish_with(cx, self.log(), op, batch, |mark| match serial {
+            Some(serial) => self.log().borrow_mut().admit_in_transaction(op.id.connection, serial, mark, batch),
+            None => self.log().borrow_mut().admit(Sender::Patient(op.id.connection), mark, batch),
+        });
         if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == KindV2::RECORD_BATCH) {
             self.log().note_compressed();
         }
@@ -62,6 +74,29 @@ impl Partition {
             self.log().borrow_mut().note_kafka_producer(producer);
         }
         outcome
+    }
+
+    /// Whether this is a new batch of a producer that has a transaction open here.
+    fn interrupts_transaction(&self, batch: &Publish) -> bool {
+        let log = self.log().borrow();
+        let Some((number, _)) = batch.id.filter(|_| log.has_transactions()) else { return false };
+        log.transactions().open_of(producer_id_of(number)).is_some() && log.known(batch).is_none()
+    }
+
+    /// See [`Command::Producers`](crate::protocol::Command::Producers).
+    pub(crate) fn producers(&self, cx: &Context) -> Vec<ProducerView> {
+        let (log, mut views) = (self.log().borrow(), BTreeMap::new());
+        for LastBatch { producer_id: id, producer_epoch: epoch, last_sequence, time_ms } in log.last_kafka_batches() {
+            let producer = ProducerEpoch { id, epoch };
+            views.insert(id, ProducerView { producer, last_sequence, last_ms: time_ms, open_from: None });
+        }
+        for open in log.transactions().open() {
+            let producer = ProducerEpoch { id: open.transaction.producer_id, epoch: open.producer_epoch };
+            let forgotten = ProducerView { producer, last_sequence: -1, last_ms: -1, open_from: None };
+            views.entry(producer.id).or_insert(forgotten).open_from.get_or_insert(open.first_offset);
+        }
+        cx.io.spend(views.len() as u64 * meter::REQUEST);
+        views.into_values().collect()
     }
 
     /// Stores messages of the broker's own, whose result is that of the operation.
@@ -74,11 +109,16 @@ impl Partition {
         publish::publish(cx, self.log(), op, batch, Sender::Patient(BROKER))
     }
 
-    /// Stores messages of the broker's own, for which no client waits. `false`: they have to wait for room.
-    pub(crate) fn append_unawaited(&mut self, cx: &mut Context, batch: Batch) -> Result<bool, RequestError> {
+    /// Stores messages of the broker's own, and sends no reply. `false`: they have to wait for room.
+    pub(crate) fn append_unawaited(
+        &mut self,
+        cx: &mut Context,
+        batch: Batch,
+        mark: &mut Option<Mark>,
+    ) -> Result<bool, RequestError> {
         let publish = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(batch) };
         let log = self.log();
-        let admission = log.borrow_mut().admit(Sender::Patient(BROKER), &mut None, &publish);
+        let admission = log.borrow_mut().admit(Sender::Patient(BROKER), mark, &publish);
         cx.pump_soon(log.key());
         match admission {
             Admission::Admitted(_) | Admission::Known(_) => {
@@ -97,45 +137,51 @@ impl Partition {
         cx: &mut Context,
         op: &Operation,
         offset: Offset,
-        SliceLimits { bytes_max, decodes_zstd }: SliceLimits,
+        SliceLimits { bytes_max, decodes_zstd, isolation }: SliceLimits,
         watch: &Watch,
     ) -> HandlerResult {
-        let (visible, reply_bytes_max) = (self.topic.visible(cx)?, cx.reply_bytes_max());
+        let (limit, reply_bytes_max) = (self.read_limit(cx, isolation)?, cx.reply_bytes_max());
+        // A consumer has missed nothing if retention has removed only markers and aborted records after its offset.
+        let start = self.log().start();
+        let offset = if offset < start { self.log().skip_hidden(offset).min(start) } else { offset };
         self.topic.check_range(offset)?;
         self.watches.add(watch);
         let (log, leader_epoch) = (self.log().clone(), leader_epoch(cx));
         let rules = self.topic.kafka_configs().record_rules();
         let mut slice = Slice {
-            start: log.start().0,
-            visible: visible.0,
+            start: start.0,
+            visible: log.visible().0,
+            stable: log.stable().0,
             leader_epoch,
             messages: Messages::default(),
             next: offset.0,
+            unfiltered_bytes: 0,
             reply_bytes_max,
             delivered: self.commits.delivered.clone(),
             uses_append_time: rules.uses_append_time,
         };
-        if offset >= visible || bytes_max == 0 {
+        if offset >= limit || bytes_max == 0 {
             return Ok(Outcome::from_result(CommandResult::Slice(slice)));
         }
         let (bytes_max, whole_frame_bytes_max) =
             if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
         let wanted =
-            Wanted { next: offset.0, limit: visible.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
+            Wanted { next: offset.0, limit: limit.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
         let (hint, last_gap) = (self.reads.hint.clone(), self.commits.last_gap.clone());
         self.reads.answer_with(cx, &self.topic, op, |io| async move {
             let takes = |batch: &RecordBatch<'_>| {
                 let decodes = decodes_zstd || batch.head.compression != Compression::Zstd;
                 decodes && !batch.head.has(flag::HAS_QUEUE_HEADER)
             };
-            let mut options = read::Options { takes_compressed: None, whole_frame_bytes_max };
+            let mut options =
+                read::Options { takes_compressed: None, whole_frame_bytes_max, isolation, takes_markers: true };
             if !rules.is_uncompressed {
                 options.takes_compressed = Some(&takes);
             }
             let mut delivered = read::deliver_with(io, log.shared(), wanted, options).await;
             hint.set(delivered.hint);
             // The client would take a gap at the start for one that compaction has left.
-            if offset < log.start() {
+            if offset < log.start() && log.skip_hidden(offset) < log.start() {
                 return Err(RequestError::new(Code::OutOfRange, "the messages were removed meanwhile"));
             }
             if delivered.has_job_header {
@@ -146,9 +192,15 @@ impl Partition {
             last_gap.set(highest);
             slice.messages = delivered.messages;
             slice.next = delivered.next;
+            slice.unfiltered_bytes = if delivered.hidden.is_empty() { 0 } else { delivered.bytes };
             delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(CommandResult::Slice(slice)), Err)
         });
         Ok(Outcome::Blocking { reply_bytes: bytes_max.max(whole_frame_bytes_max) })
+    }
+
+    fn read_limit(&self, cx: &Context, isolation: Isolation) -> Result<Offset, RequestError> {
+        let stable = self.topic.visible(cx)?;
+        Ok(if isolation == Isolation::Committed { stable } else { self.log().visible() })
     }
 
     /// Call this whenever [`Partition::slice`] may give another result. Until then, connections repeat the last one.
@@ -166,8 +218,14 @@ impl Partition {
     }
 
     /// See [`Command::Locate`](crate::protocol::Command::Locate).
-    pub(crate) fn seek_offset(&mut self, cx: &mut Context, op: &Operation, sought: OffsetQuery) -> HandlerResult {
-        let (visible, leader_epoch) = (self.topic.visible(cx)?, leader_epoch(cx));
+    pub(crate) fn seek_offset(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        sought: OffsetQuery,
+        isolation: Isolation,
+    ) -> HandlerResult {
+        let (visible, leader_epoch) = (self.read_limit(cx, isolation)?, leader_epoch(cx));
         let at = |offset| {
             Ok(Outcome::from_result(CommandResult::Located { offset: Some(offset), time_ms: None, leader_epoch }))
         };

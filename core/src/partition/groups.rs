@@ -21,8 +21,9 @@ use crate::log::history::{self, Recorder};
 use crate::log::read::{self, Delivered, Wanted};
 use crate::log::{SharedLog, Trouble, clean, files};
 use crate::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
-use crate::protocol::{GroupStatus, Level, Reply, SeekTo};
+use crate::protocol::{GroupStatus, Level, Reply, Request, SeekTo};
 use crate::units::Offset;
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::rc::Rc;
@@ -44,11 +45,12 @@ pub(super) struct Groups {
 }
 
 /// What a FETCH asks for.
-#[derive(Clone, Copy)]
 pub(super) struct Fetch {
     pub(super) max: u64,
     pub(super) wait_ms: u64,
     pub(super) meta: bool,
+    /// The escaped name of the group, if that is not its folder.
+    pub(super) full_name: Option<String>,
 }
 
 /// An attempt to replace the offset file of a group.
@@ -62,8 +64,9 @@ struct Commit {
 }
 
 /// The result of a task.
+#[allow(clippy::large_enum_variant, reason = "it is never stored, and a box would cost each FETCH an allocation")]
 enum Ended {
-    Fetch { op: Operation, group: String, meta: bool, delivered: Delivered },
+    Fetch { op: Operation, group: String, fetch: Fetch, delivered: Delivered },
     Search { op: Operation, group: String, found: Result<Offset, RequestError> },
     Commit(Commit, Result<(), Trouble>),
 }
@@ -142,7 +145,9 @@ impl Groups {
     pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
-            Some(Ended::Fetch { op, group, meta, delivered }) => self.fetched(cx, topic, &op, &group, meta, delivered),
+            Some(Ended::Fetch { op, group, fetch, delivered }) => {
+                self.fetched(cx, topic, &op, &group, fetch, delivered)
+            }
             Some(Ended::Search { op, group, found }) => self.searched(cx, topic, &op, &group, found),
             Some(Ended::Commit(commit, Err(Trouble::Full(_))))
                 if commit.probes.is_some_and(|probes| probes != cx.disk.probes || cx.disk.is_probing) =>
@@ -169,14 +174,14 @@ impl Groups {
         self.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
         let limit = if topic.is_paused(name) { Offset(0) } else { topic.visible(cx)? };
         let (next, hint) = self.by_name[name].next_delivery().expect("just held");
-        if next >= limit {
+        if topic.log.skip_hidden(next) >= limit {
             return Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Visible(topic.id())], fetch.wait_ms));
         }
         let reply_bytes = cx.reply_bytes_max();
         let wanted = Wanted { next: next.0, limit: limit.0, messages_max: fetch.max, bytes_max: reply_bytes, hint };
         let (log, op, group) = (topic.log.shared(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            Ended::Fetch { op, group, meta: fetch.meta, delivered: read::deliver(io, log, wanted).await }
+            Ended::Fetch { op, group, fetch, delivered: read::deliver(io, log, wanted).await }
         });
         Ok(Outcome::Blocking { reply_bytes })
     }
@@ -187,13 +192,13 @@ impl Groups {
         topic: &mut Topic,
         op: &Operation,
         name: &str,
-        meta: bool,
+        fetch: Fetch,
         delivered: Delivered,
     ) {
         if !op.caller.is_connected() {
             return;
         }
-        let Delivered { mut messages, next, hint, damage, has_job_header, .. } = delivered;
+        let Delivered { mut messages, next, hint, damage, has_job_header, hidden, .. } = delivered;
         if has_job_header {
             messages.hide_those_for_one_queue();
         }
@@ -209,8 +214,15 @@ impl Groups {
             report_damage(cx, damage);
         }
         topic.delivered += messages.count();
+        let Fetch { max, wait_ms, meta, full_name } = fetch;
         match damage {
             Some(damage) if messages.is_empty() => cx.outbox.refuse(op.id, damage),
+            // The log knows these hidden offsets now. So the FETCH waits, or gets the messages of another partition.
+            None if messages.is_empty() && !hidden.is_empty() && cx.is_serving() => {
+                let (topic, group) = (Some(topic.full_name().into()), full_name.unwrap_or_else(|| name.into()));
+                let request = Request::Fetch { topic, group, max, wait_ms, meta };
+                cx.notify(Notice::Continue(Box::new((op.clone(), request))));
+            }
             _ => cx.outbox.answer(op.id, Reply::Messages { messages, meta }),
         }
     }
@@ -354,9 +366,9 @@ impl Groups {
             // Crash story: *the group above the line*. A committed offset must not be above the durable watermark.
             SeekTo::Offset(offset) => topic.check_range(Offset(offset)),
             SeekTo::Start => Ok(topic.log.start()),
-            SeekTo::End => Ok(topic.log.durable()),
+            SeekTo::End => Ok(topic.log.decided_end()),
             SeekTo::TimeMs(time_ms) => {
-                let (log, limit, op, group) = (topic.log.shared(), topic.log.durable(), op.clone(), name.into());
+                let (log, limit, op, group) = (topic.log.shared(), topic.log.decided_end(), op.clone(), name.into());
                 self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
                     Ended::Search { op, group, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
                 });

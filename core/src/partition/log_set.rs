@@ -251,7 +251,7 @@ impl Partitions {
                 // A dead-letter log that is younger than the queue has only letters that the queue must deliver.
                 _ if existing.is_some() && !queue.extends => partition.log().start(),
                 Some(offset) => partition.topic.check_durable(Offset(*offset))?,
-                None if queue.begins_at_end => partition.log().durable(),
+                None if queue.begins_at_end => partition.log().decided_end(),
                 None => partition.log().start(),
             };
             if !partition.queues.has(folder) {

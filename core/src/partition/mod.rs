@@ -69,7 +69,7 @@ use crate::log::rules::Rules;
 use crate::log::{Driver, LogHandle, Progress, SharedLog, defaults};
 use crate::operation::{Caller, Cause, Operation, Outcome, Waiters};
 use crate::protocol::{
-    Awaited, Contents, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus, WatchList,
+    Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus, WatchList,
 };
 use crate::settings::Setting;
 use crate::units::{Instant, Offset};
@@ -244,8 +244,9 @@ impl Partition {
     pub(crate) fn locate(&self, cx: &Context, from: ReadFrom) -> Result<(Offset, bool), RequestError> {
         let offset = match from {
             ReadFrom::Offset(offset) => self.topic.check_durable(Offset(offset))?,
-            ReadFrom::End => self.log().durable(),
+            ReadFrom::End => self.log().decided_end(),
         };
+        let offset = self.log().skip_hidden(offset);
         Ok((offset, offset < self.topic.visible(cx)?))
     }
 
@@ -254,7 +255,8 @@ impl Partition {
         let visible = self.topic.visible(cx)?;
         match awaited {
             Awaited::Offset(offset) | Awaited::OffsetOrDeletion(offset) => {
-                Ok((self.log().start().max(Offset(*offset)) >= visible).then_some(Cause::Visible(self.id())))
+                let next = self.log().skip_hidden(self.log().start().max(Offset(*offset)));
+                Ok((next >= visible).then_some(Cause::Visible(self.id())))
             }
             Awaited::Queue(name) => {
                 let (queue, topic) = self.queue(&names::folder(name))?;
@@ -314,7 +316,8 @@ impl Partition {
         self.disk.set(groups.len() as u64 * cx.config.block_bytes);
         let by_groups = groups.values().map(|group| group.lowest());
         let by_commits = if self.awaits_commits { Some(Offset(0)) } else { self.commits.lowest() };
-        self.log().set_consumed(by_groups.chain(self.queues.by_name().map(Queue::confirmed)).chain(by_commits).min());
+        let lowest = by_groups.chain(self.queues.by_name().map(Queue::confirmed)).chain(by_commits).min();
+        self.log().set_consumed(lowest.map(|offset| self.log().skip_hidden_for_retention(offset)));
     }
 
     /// An effect that one of its logs has started without a task has ended. The result of a write can arrive later than
@@ -376,6 +379,11 @@ impl Partition {
         self.topic.wake(cx, &Cause::Visible(self.topic.id()));
         self.wake_fetches(cx);
         self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
+        // Nobody acknowledges an aborted transaction.
+        if self.log().has_hidden() && self.log().borrow().retains_consumed() {
+            cx.recount_soon(self.id());
+            self.log().check_retention(cx);
+        }
     }
 
     pub(crate) fn idle_timer(&mut self, cx: &mut Context, key: LogKey) {
@@ -472,6 +480,12 @@ impl Partition {
             messages: self.log().message_counts().between(self.log().start()..self.log().durable()),
             created_ms: self.toml().created_ms,
             queues: queues.map(|queue| queue.contents(cx, &self.topic)).collect(),
+            extent: Extent {
+                start: self.log().start().0,
+                end: self.log().durable().0,
+                decided_end: self.log().decided_end().0,
+                hidden: self.log().hidden_offsets(),
+            },
         }
     }
 

@@ -4,10 +4,10 @@
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::error::RequestError;
-use crate::log::LogHandle;
 use crate::log::admit::{Admission, BROKER, Sender};
 use crate::log::capacity::OverTotal;
 use crate::log::commit::Answer;
+use crate::log::{LogHandle, Mark};
 use crate::operation::{Cause, Operation, Outcome, Output};
 use crate::protocol::{Level, Publish};
 use crate::units::Offset;
@@ -27,8 +27,20 @@ pub(super) fn publish(
     publish: &Publish,
     sender: Sender,
 ) -> Result<Outcome, NotPublished> {
+    publish_with(cx, log, op, publish, |mark| log.borrow_mut().admit(sender, mark, publish))
+}
+
+/// `admit` gets the connection's last batch, as [`Log::admit`](crate::log::Log::admit) does.
+#[inline(always)]
+pub(super) fn publish_with(
+    cx: &mut Context,
+    log: &LogHandle,
+    op: &Operation,
+    publish: &Publish,
+    admit: impl FnOnce(&mut Option<Mark>) -> Admission,
+) -> Result<Outcome, NotPublished> {
     let (level, mut usage) = (publish.level, op.caller.usage());
-    let admission = log.borrow_mut().admit(sender, &mut usage.batch, publish);
+    let admission = admit(&mut usage.batch);
     if !(matches!(admission, Admission::Admitted(_)) && level >= Level::Durable && log.borrow_mut().joins_round()) {
         cx.pump_soon(log.key());
     }

@@ -207,7 +207,7 @@ impl Queues {
         name: &str,
         (time_ms, settings): (i64, QueueSettings),
     ) -> Outcome {
-        let (log, limit, op, name) = (topic.log.shared(), topic.log.durable(), op.clone(), String::from(name));
+        let (log, limit, op, name) = (topic.log.shared(), topic.log.decided_end(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
             Ended::Search { op, name, settings, found: read::find_time(io, log, time_ms, limit.0).await.map(Offset) }
         });

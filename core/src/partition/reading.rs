@@ -3,6 +3,7 @@
 use super::topic::{Topic, report_damage};
 use crate::budget::account::InUse;
 use crate::context::Context;
+use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
 use crate::error::{Code, RequestError};
 use crate::io::{Home, Io, TaskId};
@@ -10,7 +11,7 @@ use crate::log::LogHandle;
 use crate::log::read::{self, Hint, Wanted};
 use crate::log::sent::Times;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{CommandResult, Messages, Reply, Ticket, TopicRef, TopicStatus, name_of};
+use crate::protocol::{CommandResult, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, name_of};
 use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
@@ -31,15 +32,18 @@ enum Ended {
     Reply(Reply, Option<RequestError>),
     /// The first and the last message.
     Ends(Messages, Messages),
+    /// A READ has found only hidden offsets. The log knows them now, so it waits when it runs again.
+    Again(Box<(Operation, Request)>),
 }
 
 /// A READ that has messages to read.
 pub(crate) struct Read {
     /// Never empty.
     pub(crate) from: Vec<Source>,
-    /// The request has named several topics.
-    pub(crate) names_topics: bool,
+    /// All topics of the request, with their offsets.
+    pub(crate) resolved: Vec<(TopicRef, ReadFrom)>,
     pub(crate) max: u64,
+    pub(crate) wait_ms: u64,
     pub(crate) meta: bool,
 }
 
@@ -61,7 +65,7 @@ impl Read {
         if order.len() > 1 {
             let hash = |hash, source: &Source| crc32c::crc32c_append(hash, &source.next.0.to_be_bytes());
             order.rotate_left(self.from.iter().fold(0, hash) as usize % self.from.len());
-            let waiting = |source: &Source| source.log.visible().above(source.next.max(source.log.start()));
+            let waiting = |source: &Source| source.log.stable().above(source.next.max(source.log.start()));
             if self.max >= order.len() as u64 {
                 order.sort_by_key(|index| waiting(&self.from[*index]).min(self.max));
             }
@@ -84,6 +88,10 @@ impl Reads {
                 reply
             }
             Ended::Ends(first, last) => Reply::Description { status: Box::new(status(cx)), first, last },
+            Ended::Again(again) if cx.is_serving() && again.0.caller.is_connected() => {
+                return cx.notify(Notice::Continue(again));
+            }
+            Ended::Again(_) => Reply::nothing(),
         };
         cx.outbox.answer(operation, reply);
     }
@@ -119,26 +127,28 @@ impl Reads {
 
     /// Reads one log after the other, until the reply is full. Each has its share of the reply, so that a busy one starves no other.
     pub(super) fn read(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, request: Read) -> Outcome {
-        let (reply_bytes, caller) = (cx.reply_bytes_max(), op.caller.clone());
+        let (reply_bytes, reader) = (cx.reply_bytes_max(), op.clone());
         let in_use: Vec<Option<InUse>> = request.from.iter().map(|source| source.log.in_use()).collect();
         self.spawn(cx, topic, op, |io| async move {
             let _in_use = in_use;
             let mut parts = vec![Messages::default(); request.from.len()];
             let (mut left, mut bytes_left, mut damage) = (request.max, reply_bytes, None);
+            let mut has_skipped = false;
             for (index, sharers) in request.order().into_iter().zip((1..=parts.len() as u64).rev()) {
                 let Source { topic, log, next: Offset(next), index: partition } = &request.from[index];
                 let (messages_max, bytes_max) = (left.div_ceil(sharers), bytes_left.div_ceil(sharers));
                 // The messages before a damaged one are delivered. The next request gets the error.
-                if messages_max == 0 || bytes_max == 0 || damage.is_some() || !caller.is_connected() {
+                if messages_max == 0 || bytes_max == 0 || damage.is_some() || !reader.caller.is_connected() {
                     break;
                 }
-                let wanted = Wanted { next: *next, limit: log.visible().0, messages_max, bytes_max, hint: None };
+                let wanted = Wanted { next: *next, limit: log.stable().0, messages_max, bytes_max, hint: None };
                 let delivered = read::deliver(io.clone(), log.shared(), wanted).await;
                 if let Some(partition) = partition.filter(|_| !delivered.messages.is_empty()) {
                     parts[index].push_partition(name_of(topic).into(), partition);
-                } else if request.names_topics && !delivered.messages.is_empty() {
+                } else if request.resolved.len() > 1 && !delivered.messages.is_empty() {
                     parts[index].push_topic(name_of(topic).into());
                 }
+                has_skipped |= !delivered.hidden.is_empty();
                 parts[index].append(delivered.messages);
                 (left, damage) = (left - delivered.count, delivered.damage);
                 bytes_left = bytes_left.saturating_sub(delivered.bytes);
@@ -146,6 +156,10 @@ impl Reads {
             let mut parts = parts.into_iter();
             let mut messages = parts.next().expect("there is a source");
             parts.for_each(|part| messages.append(part));
+            if has_skipped && messages.is_empty() && damage.is_none() && request.wait_ms > 0 {
+                let Read { resolved: from, max, wait_ms, meta, .. } = request;
+                return Ok(Ended::Again(Box::new((reader, Request::Read { from, max, wait_ms, meta }))));
+            }
             let error = damage.clone().filter(|_| messages.is_empty());
             Ok(Ended::Reply(error.map_or(Reply::Messages { messages, meta: request.meta }, Reply::Error), damage))
         });
@@ -176,7 +190,7 @@ impl Reads {
     }
 
     pub(super) fn find(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, time_ms: i64) -> Outcome {
-        let (log, limit) = (topic.log.shared(), topic.log.durable());
+        let (log, limit) = (topic.log.shared(), topic.log.decided_end());
         self.spawn(cx, topic, op, |io| async move {
             Ok(Ended::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
         });
@@ -187,11 +201,10 @@ impl Reads {
     pub(super) fn describe(&mut self, cx: &mut Context, topic: &Topic, op: &Operation) -> HandlerResult {
         let (log, start, limit) = (topic.log.shared(), topic.log.start(), topic.visible(cx)?);
         let reply_bytes = cx.reply_bytes_max();
-        let one =
-            move |Offset(next)| Wanted { next, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
+        let wanted = Wanted { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };
         self.spawn(cx, topic, op, |io| async move {
-            let first = read::deliver(io.clone(), log.clone(), one(start)).await;
-            let last = read::deliver(io, log, one((limit - 1).max(start))).await;
+            let first = read::deliver(io.clone(), log.clone(), wanted).await;
+            let last = read::last(io, log, start.0..limit.0, reply_bytes).await;
             first.damage.or(last.damage).map_or(Ok(Ended::Ends(first.messages, last.messages)), Err)
         });
         Ok(Outcome::Blocking { reply_bytes })

@@ -41,7 +41,8 @@ impl Partition {
         match *request {
             Request::Fetch { max, wait_ms, meta, .. } => {
                 self.ensure_group(cx, op, group)?;
-                self.groups.fetch(cx, &self.topic, op, group, Fetch { max, wait_ms, meta })
+                let full_name = (full_name != group).then(|| full_name.into());
+                self.groups.fetch(cx, &self.topic, op, group, Fetch { max, wait_ms, meta, full_name })
             }
             Request::Ack { offset, level, .. } => {
                 self.check_not_queue(group)?;
@@ -235,7 +236,7 @@ impl Partition {
             // Crash story: *the group above the line*. A queue must not begin above the durable watermark either.
             SeekTo::Offset(offset) => self.topic.check_durable(Offset(offset))?,
             SeekTo::Start => self.topic.log.start(),
-            SeekTo::End => self.topic.log.durable(),
+            SeekTo::End => self.topic.log.decided_end(),
             SeekTo::TimeMs(time_ms) => {
                 return Ok(self.queues.search(cx, &self.topic, op, full_name, (time_ms, settings)));
             }

@@ -92,7 +92,8 @@ impl Topic {
         self.policy.bound(Setting::MaxDeliveries).filter(|_| !layout::is_of_dead_letters(&self.name))
     }
 
-    /// Consumers get the messages below this offset. Fails if they would wait for copies that the broker does not have.
+    /// Consumers get the messages below this offset, the last stable one. Fails if they would wait for copies that the
+    /// broker does not have.
     pub(super) fn visible(&self, cx: &Context) -> Result<Offset, RequestError> {
         if self.log.visible_level().definition().needs_copies && !cx.has_copies {
             let message = format!(
@@ -102,7 +103,7 @@ impl Topic {
             );
             return Err(RequestError::new(Code::NoCopies, message));
         }
-        Ok(self.log.visible())
+        Ok(self.log.stable())
     }
 
     /// Fails for an offset above the durable watermark.

@@ -3,12 +3,14 @@
 
 use super::script::Client;
 use super::watch::{Watch, Watcher};
-use super::{Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
+use super::{Isolation, Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
 use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
 use crate::format::compression::Decoders;
 use crate::format::features::FrameFeatures;
+use crate::format::offset_tally::OffsetTally;
 use crate::format::record_batch::wire;
+use crate::format::transactional_id::ProducerEpoch;
 use crate::kafka_configs::{ConfigChange, DescribedConfig, RecordRules};
 use crate::scram::{Challenge, Proof};
 use crate::settings::{DefinitionV2, Origin};
@@ -56,7 +58,7 @@ impl Call {
             }
             Command::Topic(topic, _) => ("ALTER", Some(topic)),
             Command::Sasl { .. } => ("AUTH", None),
-            Command::Producer | Command::EnableFeatures(_) => ("PUB", None),
+            Command::Producer | Command::EnableFeatures(_) | Command::MayTransact(_) => ("PUB", None),
             Command::ProduceRules(topic) => ("PUB", Some(topic)),
             Command::May(_, topic) => ("ALTER", Some(topic)),
             Command::Append(place, ..) => ("PUB", Some(&place.topic)),
@@ -69,6 +71,11 @@ impl Call {
             Command::Group(_, GroupCommand::Reset(_)) => ("KAFKARESET", None),
             Command::Group(_, GroupCommand::Forget(_)) => ("KAFKADELETE", None),
             Command::Groups | Command::Group(..) => ("GROUP", None),
+            Command::Transactions { .. } | Command::Transaction(_, TransactionCommand::Describe) => ("KAFKATXNS", None),
+            Command::Transaction(_, TransactionCommand::Abort { .. }) => ("KAFKAABORT", None),
+            Command::Transaction(..) => ("PUB", None),
+            Command::TransactionIn(place, _) => ("KAFKAABORT", Some(&place.topic)),
+            Command::Producers(place) => ("STATUS", Some(&place.topic)),
         }
     }
 }
@@ -108,10 +115,12 @@ pub(crate) enum Command {
     },
     /// A new number for a producer.
     Producer,
-    /// Waits until frames with these features may be stored. Only for a client whose right to publish was checked.
+    /// Waits until frames with these features may be stored. Only for a client whose right to store them was checked.
     EnableFeatures(FrameFeatures),
     /// Does nothing but check a right for a topic.
     May(Right, Arc<str>),
+    /// The same for a transactional id, which is not escaped.
+    MayTransact(Arc<str>),
     /// The client's own rights for this escaped name. For the empty name: those that it has for all topics.
     Rights(Arc<str>),
     /// For the topic with this escaped name.
@@ -140,12 +149,102 @@ pub(crate) enum Command {
         place: TopicPartition,
         expected: ExpectedLeader,
         query: OffsetQuery,
+        isolation: Isolation,
     },
     /// Removes the messages below an offset. `None`: all that are visible.
     Purge(TopicPartition, Option<u64>),
     /// Lists the groups.
     Groups,
     Group(Arc<str>, GroupCommand),
+    /// Lists the transactional ids that the client may see, in pages and sorted by id.
+    Transactions {
+        only_open: bool,
+        /// The `next` of the previous page.
+        after: Option<Arc<str>>,
+    },
+    /// For this transactional id, which is not escaped (P24).
+    Transaction(Arc<str>, TransactionCommand),
+    /// Describes the transaction that a producer has open in a partition.
+    TransactionIn(TopicPartition, ProducerEpoch),
+    /// The producers of Kafka's that a partition remembers.
+    Producers(TopicPartition),
+}
+
+/// A change is answered when it is durable, and with copies when it is replicated. Each can be repeated. A command
+/// waits while an earlier change of its id is under way.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum TransactionCommand {
+    /// Aborts the open transaction, and fences all earlier producers. The result is [`CommandResult::Initialized`].
+    Init {
+        timeout_ms: i32,
+        /// What a producer has that wants to continue after an error (KIP-360).
+        current: Option<ProducerEpoch>,
+    },
+    /// Adds all or none, and begins a transaction if none is open.
+    AddPartitions(ProducerEpoch, Vec<TopicPartition>),
+    /// The same for a group.
+    AddOffsets(ProducerEpoch, Arc<str>),
+    /// The offsets take effect when the transaction commits.
+    CommitOffsets {
+        producer: ProducerEpoch,
+        group: Arc<str>,
+        /// Not checked if it has neither a member, an instance nor a generation.
+        who: MemberIdentity,
+        commits: Vec<Commit>,
+    },
+    End {
+        producer: ProducerEpoch,
+        commits: bool,
+    },
+    /// The result is [`CommandResult::Transaction`].
+    Describe,
+    /// An operator aborts the open transaction, and fences its producer.
+    Abort {
+        /// Only if it is still this one.
+        serial: Option<u64>,
+    },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum TransactionState {
+    /// The producer has begun none yet.
+    Empty,
+    Open,
+    /// Its end is not durable everywhere yet.
+    Committing,
+    Aborting,
+    Committed,
+    Aborted,
+}
+
+/// A transactional id.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct TransactionView {
+    pub(crate) id: Arc<str>,
+    pub(crate) producer: ProducerEpoch,
+    pub(crate) state: TransactionState,
+    pub(crate) timeout_ms: u64,
+    /// That of its open or last transaction.
+    pub(crate) serial: u64,
+    /// When that began, by the wall clock. `None` in the state `Empty`.
+    pub(crate) began_ms: Option<i64>,
+    /// The time since then, or 0.
+    pub(crate) age_ms: u64,
+    /// Those of the open transaction that the client may see, sorted, each with the first offset if it has records.
+    pub(crate) partitions: Vec<(TopicPartition, Option<u64>)>,
+    /// The same for groups. Not escaped.
+    pub(crate) groups: Vec<Arc<str>>,
+}
+
+/// What a partition knows of a producer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ProducerView {
+    pub(crate) producer: ProducerEpoch,
+    /// Both are -1 if its batches are forgotten.
+    pub(crate) last_sequence: i32,
+    pub(crate) last_ms: i64,
+    /// The first offset of its open transaction.
+    pub(crate) open_from: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -199,6 +298,8 @@ pub(crate) struct AppendOptions {
     pub(crate) refusal_if_new: Option<Refusal>,
     /// Gets the broker's time of the batch, for which [`Reply::Published`] has no field.
     pub(crate) append_time_ms: Option<AppendTime>,
+    /// Set exactly if the batch is transactional. Its level must then be the safest that the broker has.
+    pub(crate) transactional_id: Option<Arc<str>>,
 }
 
 /// A time that the partition sets and the codec reads. It is atomic only because requests are `UnwindSafe`.
@@ -372,7 +473,18 @@ pub(crate) enum CommandResult {
         unreadable: Vec<TopicPartition>,
         /// The folders of all logs that are set aside.
         set_aside: Vec<String>,
+        /// The partitions for which an unfinished transaction has an offset (KIP-447).
+        unstable: Vec<TopicPartition>,
     },
+    Initialized(ProducerEpoch),
+    Transaction(TransactionView),
+    Transactions {
+        /// It can be empty though more follow.
+        page: Vec<TransactionView>,
+        /// `None`: this is the last page.
+        next: Option<Arc<str>>,
+    },
+    Producers(Vec<ProducerView>),
     /// To `SETTINGS`: every row of the table, with its value.
     Settings(Vec<(&'static DefinitionV2, u64, Origin)>),
 }
@@ -383,6 +495,18 @@ pub(crate) struct Contents {
     pub(crate) messages: u64,
     pub(crate) created_ms: i64,
     pub(crate) queues: Vec<QueueContents>,
+    pub(crate) extent: Extent,
+}
+
+/// The offsets of a log.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Extent {
+    pub(crate) start: u64,
+    /// The durable watermark.
+    pub(crate) end: u64,
+    /// The same, or the first offset of an open transaction.
+    pub(crate) decided_end: u64,
+    pub(crate) hidden: OffsetTally,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -461,7 +585,22 @@ pub(crate) enum Refusal {
     Rebalancing,
     OtherProtocol,
     HasMembers,
+    /// An open transaction has offsets of the group.
+    HasPendingOffsets,
     NoGroup,
+    /// Only to [`TransactionCommand::Describe`].
+    NoTransactionalId,
+    /// The transactional id is unknown, or has another producer id.
+    OtherProducer,
+    /// It has another epoch. A batch gets [`Refusal::OldProducerEpoch`] instead.
+    FencedProducer,
+    /// No such transaction is open, or it lacks this partition or group, or it has ended the other way.
+    InvalidTransactionState,
+    InvalidTransactionTimeout,
+    /// The request may be meant for an earlier transaction. Nothing was done, and its connection must be closed.
+    OldConnection,
+    /// The change is durable, but too few copies have it. The client has to repeat the request.
+    NotReplicated,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -493,10 +632,14 @@ pub(crate) struct TopicView {
 pub(crate) struct Slice {
     pub(crate) start: u64,
     pub(crate) visible: u64,
+    /// The last stable offset.
+    pub(crate) stable: u64,
     pub(crate) leader_epoch: u32,
     pub(crate) messages: Messages,
     /// The offset after these messages.
     pub(crate) next: u64,
+    /// If records were left out because they are aborted: about the size with them. Otherwise 0.
+    pub(crate) unfiltered_bytes: u64,
     /// The size at which the whole reply should end.
     pub(crate) reply_bytes_max: u64,
     pub(crate) delivered: DeliveryCounter,
@@ -518,6 +661,7 @@ pub(crate) struct SliceLimits {
     pub(crate) bytes_max: u64,
     /// Otherwise it gets those batches unpacked.
     pub(crate) decodes_zstd: bool,
+    pub(crate) isolation: Isolation,
 }
 
 /// How many messages of a partition Kafka's consumers have got. The codec counts them, because only it knows how many

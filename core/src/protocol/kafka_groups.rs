@@ -19,7 +19,7 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 /// A longer list is refused (P13).
-const LIST_BYTES_MAX: usize = 32 << 20;
+pub(super) const LIST_BYTES_MAX: usize = 32 << 20;
 /// A client that is no member can keep committing for a group, so a deletion gives up after so many batches.
 const DELETE_BATCHES_MAX: usize = 16;
 
@@ -213,7 +213,12 @@ async fn offset_of(client: &Client, place: &TopicPartition, to: SeekTo) -> Resul
 }
 
 async fn locate(client: &Client, place: &TopicPartition, query: OffsetQuery) -> Result<Option<u64>, RequestErrorV2> {
-    let request = Command::Locate { place: place.clone(), expected: ExpectedLeader::default(), query };
+    let request = Command::Locate {
+        place: place.clone(),
+        expected: ExpectedLeader::default(),
+        query,
+        isolation: super::Isolation::Committed,
+    };
     let CommandResult::Located { offset, .. } = run_command(client, request).await? else {
         unreachable!("it was asked for")
     };
@@ -267,6 +272,13 @@ async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErr
 async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> Result<CommandResult, RequestErrorV2> {
     match run_command(client, Command::Group(group.clone(), request)).await? {
         CommandResult::Refused(Refusal::NoGroup) => Err(no_group(group)),
+        CommandResult::Refused(Refusal::HasPendingOffsets) => {
+            let message = format!(
+                "an open transaction has offsets of group {}; wait for its end, or abort it with plimsoll transactions",
+                group_commit::shown_name(group)
+            );
+            Err(refusal(Code::GroupBusy, message))
+        }
         CommandResult::Refused(Refusal::HasMembers) => {
             let message = format!(
                 "group {} has members; stop its consumers first (one that was killed stays for its session.timeout.ms)",
@@ -278,13 +290,13 @@ async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> 
     }
 }
 
-async fn run_command(client: &Client, request: Command) -> Result<CommandResult, RequestErrorV2> {
+pub(super) async fn run_command(client: &Client, request: Command) -> Result<CommandResult, RequestErrorV2> {
     let Reply::Called(called) = client.call(Request::Call(Call::new(request))).await? else {
         return Ok(CommandResult::Done);
     };
     match *called.0 {
         CommandResult::Refused(Refusal::Loading) => {
-            Err(refusal(Code::Starting, "the commits of Kafka's groups are still being read; try again"))
+            Err(refusal(Code::Starting, "Kafka's groups and transactions are still being read; try again"))
         }
         result => Ok(result),
     }

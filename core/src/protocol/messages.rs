@@ -33,7 +33,20 @@ enum Part {
 /// One entry for a reader that has asked for compressed batches.
 pub(crate) enum StoredItem<'a> {
     Plain(Item<'a>),
-    Compressed { batch: &'a RecordBatch<'a>, offsets: Range<u64> },
+    /// The marker of a transaction has no `offsets`.
+    Compressed {
+        batch: &'a RecordBatch<'a>,
+        offsets: Range<u64>,
+    },
+}
+
+/// Which records of Kafka's transactions a reader gets.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Isolation {
+    /// Only committed ones, and nothing from the last stable offset on.
+    #[default]
+    Committed,
+    Uncommitted,
 }
 
 /// One entry of a reply.

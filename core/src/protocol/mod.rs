@@ -13,6 +13,7 @@ mod features;
 mod input;
 mod kafka;
 mod kafka_groups;
+mod kafka_transactions;
 mod last_error;
 mod level;
 pub mod line;
@@ -26,21 +27,23 @@ pub(crate) mod script;
 mod watch;
 
 pub use crate::format::percent;
+pub(crate) use crate::format::transactional_id::ProducerEpoch;
 pub(crate) use call::{AppendOptions, AppendTime, DryRun, ProduceRules, TopicCommand};
-pub(crate) use call::{AssignedPartitions, DeliveryCounter, GroupOffset, SaslStep};
+pub(crate) use call::{AssignedPartitions, DeliveryCounter, Extent, GroupOffset, SaslStep};
 pub use call::{Call, Called};
 pub(crate) use call::{
     Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,
     GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice, SliceLimits,
     TopicPartition, TopicView,
 };
+pub(crate) use call::{ProducerView, TransactionCommand, TransactionState, TransactionView};
 pub use compound::{Compound, Join};
 pub use failed::REDRIVE_QUEUE;
 pub use features::Features;
 pub use input::{Body, BodyReader, Input};
 pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};
-pub(crate) use messages::StoredItem;
+pub(crate) use messages::{Isolation, StoredItem};
 pub use messages::{Item, Messages};
 pub(crate) use partitioned::{FanOut, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest};
 pub use publish::{Attributes, Content, Publish, TopicRef};

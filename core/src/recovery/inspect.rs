@@ -43,6 +43,7 @@ use crate::format::producers::{self, Closed, Producers};
 use crate::format::queue_state::QueueState;
 use crate::format::scan::{Scan, Step};
 use crate::format::topic_file::{FileError, TopicTomlV2};
+use crate::format::transaction_index::TransactionIndex;
 use crate::format::watermark::{self, Slot, Watermark};
 use crate::io::{Io, side_by_side};
 use crate::log::dedup::{Dedup, Window};
@@ -225,6 +226,10 @@ pub struct TopicFindings {
     pub(crate) state: QueueState,
     /// The publishes that are remembered, from the log and from the `producers` file.
     pub(crate) dedup: Dedup,
+    /// Its transactions, from the same sources.
+    pub(crate) transactions: TransactionIndex,
+    /// The `producers` file knows of frames of transactions above the persisted watermark.
+    pub(crate) is_producers_ahead: bool,
     /// The `producers` file has all remembered publishes below this offset.
     pub(crate) stored_below: u64,
     /// The length of that file.
@@ -267,6 +272,8 @@ impl TopicFindings {
             line_position: 0,
             state: QueueState::default(),
             dedup: Dedup::default(),
+            transactions: TransactionIndex::default(),
+            is_producers_ahead: false,
             stored_below: 0,
             producers_bytes: 0,
             index_below_line: Index::new(stride),
@@ -278,6 +285,11 @@ impl TopicFindings {
         let shown =
             |segment: &FoundSegment| SegmentFindings { base: segment.base, length: segment.length, end: segment.end };
         self.segments.iter().map(shown).collect()
+    }
+
+    /// Kafka's transactions in it, as far as it was read, including the frames in the commit log.
+    pub fn transactions(&self) -> &TransactionIndex {
+        &self.transactions
     }
 
     /// The frames behind its segments that only the commit log has. The next start appends them.
@@ -329,6 +341,7 @@ impl TopicFindings {
             }
             self.end += frame.count;
             self.bytes += frame.size() as u64;
+            self.transactions.note(self.segments.last().map_or(0, |last| last.base), &frame);
         }
         for (group, committed) in &mut self.groups {
             let recorded = pending.groups.get(group).filter(|recorded| **recorded > *committed);
@@ -719,10 +732,18 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
     if let Some(file) = read_whole(io, &path).await? {
         topic.dedup.is_stored = true;
         topic.producers_bytes = file.len() as u64;
-        producers = match producers::parse(&file, &topic.toml.log_id) {
-            Some(producers) => producers,
+        (producers, topic.transactions) = match producers::parse_with_transactions(&file, &topic.toml.log_id) {
+            Some(parsed) => parsed,
             None => return ended(topic.damaged(PRODUCERS_UNREADABLE, path, 0, 0)),
         };
+        if topic.transactions.end() > 0 {
+            io.add_features(FrameFeatures::KAFKA_TRANSACTIONS);
+        }
+        // The log may lack a marker that the file has counted. Then only the frames tell what is committed (P24).
+        if topic.transactions.end() > topic.line {
+            (topic.transactions, topic.is_producers_ahead) = (TransactionIndex::default(), true);
+            producers.closed.clear();
+        }
     }
 
     // The names of the segments.
@@ -800,6 +821,9 @@ async fn read_segments_of(
         topic.dedup.note(id, publish, window);
     }
     let first = listed[0].base;
+    if topic.transactions.end() == 0 || producers.below < first {
+        topic.transactions.miss_below(first);
+    }
     let mut expected = first;
     // The offset of the first frame of a journal or the commit log that can't be read, although its checksum is correct.
     let mut unreadable = None;
@@ -820,11 +844,13 @@ async fn read_segments_of(
         let mut removed = 0;
         let mut scanned = scan_segment(io, stride, file, length, salt, base, next_base, topic.line, &mut |frame| {
             if topic.group.is_none() && matches!(frame.kind, Kind::RemovedRun | Kind::LostRun) {
+                topic.transactions.note_run(frame.offset + frame.count);
                 return removed += frame.count;
             }
             if frame.kind == Kind::Batch {
                 // Somebody may have brought the folder from another directory.
                 io.add_features(FrameFeatures::of(frame));
+                topic.transactions.note(base, frame);
             }
             let is_read = match is_commit_log {
                 // A checkpoint has freed the records below the start. A SEEK may have followed.

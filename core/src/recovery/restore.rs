@@ -24,8 +24,9 @@ use crate::effect::{Effect, FieldValue, FileId, Report};
 use crate::format::frame::{self, Salt};
 use crate::format::layout;
 use crate::format::scan::{Scan, Step};
+use crate::format::transaction_index::TransactionIndex;
 use crate::format::watermark::Slot;
-use crate::format::{offset_file, packed};
+use crate::format::{offset_file, packed, producers};
 use crate::io::{Io, Owner};
 use crate::log::anchor::{self, SlotRole, renew_watermark};
 use crate::log::create;
@@ -85,6 +86,7 @@ pub(crate) async fn restore(
         if found.dedup.is_stored
             && let Some(file) = read_whole(io, &producers).await.map_err(Trouble::Halt)?
         {
+            let file = without_transactions_if_ahead(found, &file).unwrap_or(file);
             replace(io, &dir, &producers, Bytes::from(file)).await?;
         }
         let text = Bytes::from(found.toml.render());
@@ -125,11 +127,24 @@ pub(crate) async fn restore(
         start: Offset(found.start),
         end: Offset(found.end),
         dedup: core::mem::take(&mut found.dedup),
+        transactions: core::mem::take(&mut found.transactions),
         stored_below: Offset(found.stored_below),
         segments,
         ready_bytes,
     };
     Ok(Rc::new(RefCell::new(Log::recovered(parts, recovered))))
+}
+
+/// Replaces a `producers` file that is ahead of its log, which a later start would believe once the log has grown. With
+/// the new one a start reads all segments. `None`: the file can stay.
+fn without_transactions_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<Vec<u8>> {
+    if !found.is_producers_ahead {
+        return None;
+    }
+    let mut known = producers::parse(file, &found.toml.log_id)?;
+    known.keep_below(found.end);
+    known.closed.clear();
+    Some(producers::encode(&known, &found.toml.log_id))
 }
 
 /// The directories that a log has, or must get.
@@ -258,6 +273,7 @@ pub(crate) fn is_clean(config: &Config, found: &TopicFindings) -> bool {
         && !has_leftovers
         && !lacks_directory(found)
         && !found.is_toml_outdated
+        && !found.is_producers_ahead
 }
 
 /// The slot that a power loss may have torn or made old: the invalid one, otherwise the newer one.
@@ -337,7 +353,11 @@ async fn cut_segments(io: &Io, found: &mut TopicFindings) -> Result<(), Trouble>
 /// it without reading it.
 async fn store_publishes(io: &Io, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
     // All closed segments are below the start too, so the file describes none of them.
-    if let Some(file) = found.dedup.encode_below(found.line, Vec::new(), &found.toml.log_id, io.now().wall_ms, None) {
+    // The next start reads all frames that are left, so it needs no transactions either.
+    let (transactions, now_ms) = (TransactionIndex::default(), io.now().wall_ms);
+    if let Some(file) =
+        found.dedup.encode_below(found.line, Vec::new(), &transactions, &found.toml.log_id, now_ms, None)
+    {
         replace(io, dir, &layout::producers(dir), Bytes::from(file)).await?;
         found.dedup.is_stored = true;
     }

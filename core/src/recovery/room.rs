@@ -36,9 +36,9 @@ impl Room {
         let sizes = |bytes: fn(&TopicFindings) -> u64| {
             Sizes::new(io, config, logs().count().max(1), ballast::for_producers(logs().map(bytes).sum(), files))
         };
-        let ballast = sizes(|log| log.dedup.room.bytes()).ballast;
+        let ballast = sizes(producers_room).ballast;
         // A `producers` file can have more publishes than are remembered now.
-        let reserve = sizes(|log| log.dedup.room.bytes().max(log.producers_bytes)).reserve;
+        let reserve = sizes(|log| producers_room(log).max(log.producers_bytes)).reserve;
         let leftovers = logs().filter(|log| !log.slots.is_marked_clean()).flat_map(|log| &log.leftovers);
         let unfinished = leftovers.filter(|path| layout::left_behind(path).is_none()).cloned().collect();
         Room { sizes: Sizes { ballast, reserve }, unfinished, is_tight: Cell::new(false) }
@@ -111,6 +111,11 @@ impl Room {
         self.is_tight.set(true);
         ballast::release(io).await
     }
+}
+
+/// What the next `producers` file of a log can take.
+fn producers_room(log: &TopicFindings) -> u64 {
+    log.dedup.room.bytes() + if log.transactions.end() > 0 { log.transactions.encoded_bytes() } else { 0 }
 }
 
 /// `None`: the disk is full.

@@ -5,6 +5,7 @@
 
 use crate::config::ConfigV2;
 use crate::effect::{FieldValue, Halt, HaltKind, Report};
+use crate::format::features::FrameFeatures;
 use crate::format::journal::letters_producer;
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::{self, TopicTomlV2};
@@ -13,7 +14,7 @@ use crate::heal::stage;
 use crate::io::{Io, IoResult, Owner};
 use crate::log::create::{self, new_log_id};
 use crate::log::sidecar::Indexes;
-use crate::log::{Parts, SharedLog, Trouble, files};
+use crate::log::{Parts, SharedLog, Trouble, abort_room, files};
 use crate::recovery::data_format::{Refusal, adopt_features, check_format, write_format};
 use crate::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
 use crate::recovery::partitions;
@@ -202,6 +203,7 @@ async fn restore_all(
     findings: DirectoryFindings,
     format: Format,
 ) -> Result<Vec<StartedLog>, Trouble> {
+    let outcome_bytes = room_for_outcomes(config, &findings);
     let all = findings.topics.into_iter().flat_map(|mut topic| {
         let queues = core::mem::take(&mut topic.queues);
         [topic].into_iter().chain(queues)
@@ -240,6 +242,13 @@ async fn restore_all(
     room.retry_each(io, &mut found, async |io, (found, log)| restore::settle(io, log, found).await).await?;
     partitions::remove_abandoned(io, room, &findings.leftovers, findings.abandoned).await?;
     remove_leftovers(io, &findings.leftovers, unfinished).await?;
+    if io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        let reserved = room.retry_each(io, &mut found, async |io, (found, log)| {
+            let is_coordinator = found.name == layout::KAFKA_COMMITS && found.group.is_none();
+            abort_room::reserve_at_start(io, log, if is_coordinator { outcome_bytes } else { 0 }).await
+        });
+        reserved.await?;
+    }
     let started = |(found, log): (TopicFindings, SharedLog)| {
         let role = match found.group {
             Some(group) => {
@@ -251,6 +260,14 @@ async fn restore_all(
         StartedLog { log, topic: found.name, role }
     };
     Ok(found.into_iter().map(started).collect())
+}
+
+/// The coordinator learns only later which transactions are open. So its log gets back all the space that it had
+/// reserved.
+fn room_for_outcomes(config: &ConfigV2, findings: &DirectoryFindings) -> u64 {
+    let found = findings.topics.iter().find(|topic| topic.name == layout::KAFKA_COMMITS);
+    let Some(found) = found.filter(|_| config.space_ahead > 0) else { return 0 };
+    found.segments.last().map_or(0, |last| last.length.saturating_sub(last.end + found.bytes_in_commit_log()))
 }
 
 /// Removes what was never finished: `leftovers` with a temporary name, and `unfinished` logs.

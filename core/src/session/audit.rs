@@ -8,7 +8,7 @@ use crate::context::timers::Timer;
 use crate::context::{Context, Phase};
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
-use crate::format::{group_commit, layout};
+use crate::format::{group_commit, layout, names};
 use crate::operation::{Caller, Principal};
 use crate::protocol::{GroupCommand, Request, SeekTo, name_of};
 use crate::topic::Topics;
@@ -83,15 +83,19 @@ impl Refusals {
 
 /// It names the right, because the verb may be one that the broker runs for a command of Redis or Kafka.
 fn denial(user: &str, verb: &str, missing: Missing<'_>) -> RequestError {
+    let word = |right: Right| Right::ALL[right as usize].1;
     let (right, object, scope) = match missing {
         Missing::SignIn => return RequestError::new(Code::Denied, "sign in first, with AUTH <user> <password>"),
-        Missing::Topic(right, topic) => (right, format!(" for the topic {topic}"), String::new()),
-        Missing::AllTopics(right) => (right, String::new(), " for all topics".into()),
+        Missing::Topic(right, topic) => (word(right), format!(" for the topic {topic}"), String::new()),
+        Missing::AllTopics(right) => (word(right), String::new(), " for all topics".into()),
         Missing::KafkaGroup(right, group) => {
-            (right, String::new(), format!(" for {}", group_commit::shown_name(group)))
+            (word(right), String::new(), format!(" for {}", group_commit::shown_name(group)))
+        }
+        Missing::TransactionalId(id, other) => {
+            let other = other.map(|right| format!(", or {} for all topics", word(right)));
+            ("transact", format!(" for the transactional id {}", names::escape(id)), other.unwrap_or_default())
         }
     };
-    let right = Right::ALL[right as usize].1;
     let message =
         format!("{user} may not send {verb}{object}; the broker's operator can allow it with the right {right}{scope}");
     RequestError::new(Code::Denied, message)
@@ -174,6 +178,17 @@ pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, comm
         _ => return,
     };
     fields.extend([("user", text(caller.principal().name())), ("peer", text(caller.peer()))]);
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator who has aborted a producer's transaction.
+pub(crate) fn audit_transaction_abort(cx: &Context, caller: &Caller, id: &str) {
+    let fields = [
+        ("action", text("KAFKAABORT")),
+        ("id", text(&names::escape(id))),
+        ("user", text(caller.principal().name())),
+        ("peer", text(caller.peer())),
+    ];
     cx.report("AUDIT", fields);
 }
 

@@ -21,7 +21,7 @@ mod scripts;
 mod sign_in;
 mod turns;
 
-pub(crate) use audit::{audit_configs, audit_kafka_group, audit_request};
+pub(crate) use audit::{audit_configs, audit_kafka_group, audit_request, audit_transaction_abort};
 
 use crate::access::{self, Identity, Users};
 use crate::budget::limits::Limit;

@@ -1,8 +1,10 @@
 //! Which right each request needs.
 
-use crate::access::{Right, Rights};
-use crate::format::group_commit;
-use crate::protocol::{Command, GroupCommand, OffsetQuery, Request, TopicCommand, TopicRef, TopicRequest, name_of};
+use crate::access::{Right, RightV2, Rights};
+use crate::format::{group_commit, names};
+use crate::protocol::{
+    Command, GroupCommand, OffsetQuery, Request, TopicCommand, TopicRef, TopicRequest, TransactionCommand, name_of,
+};
 use crate::topic::Topics;
 
 /// What a client lacks for a request. A topic has the name that the request gives it: to show that it is a partition
@@ -12,6 +14,8 @@ pub(super) enum Missing<'a> {
     Topic(Right, &'a str),
     AllTopics(Right),
     KafkaGroup(Right, &'a str),
+    /// The right `transact` for this id, or else the given one for all topics.
+    TransactionalId(&'a str, Option<Right>),
 }
 
 /// Fails if a client that has not signed in may not send this request.
@@ -97,10 +101,14 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
             }
         },
         Command::Sasl { .. } => Ok(()),
-        // `ProduceRules` comes first.
+        // `ProduceRules` or `MayTransact` comes first.
         Command::EnableFeatures(_) => Ok(()),
         // Lists have only what the client may see.
-        Command::Topics(_) | Command::Groups | Command::Producer | Command::Rights(_) => Ok(()),
+        Command::Topics(_)
+        | Command::Groups
+        | Command::Transactions { .. }
+        | Command::Producer
+        | Command::Rights(_) => Ok(()),
         // Without `--auto-create on`, the second of these is checked again.
         Command::Ensure(topic) => may(Right::Publish, topic).or_else(|_| may(Right::Manage, topic)),
         Command::Contents { topic, .. } => {
@@ -110,7 +118,13 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
         Command::Topic(topic, TopicCommand::Describe) => may(Right::Observe, topic),
         Command::Topic(topic, _) => may(Right::Manage, topic),
         Command::ProduceRules(topic) => may(Right::Publish, topic),
-        Command::Append(place, ..) => may(Right::Publish, &place.topic),
+        Command::Append(place, _, options) => {
+            may(Right::Publish, &place.topic)?;
+            options.transactional_id.as_deref().map_or(Ok(()), |id| may_transact(rights, id, None))
+        }
+        Command::MayTransact(id) => may_transact(rights, id, None),
+        Command::Transaction(id, command) => check_transaction(id, command, rights),
+        Command::TransactionIn(place, _) | Command::Producers(place) => may(Right::Observe, &place.topic),
         Command::Republish(publish) => may_for_log(Right::Publish, &publish.topic),
         Command::Slice { place, .. }
         | Command::Locate { place, query: OffsetQuery::Time(_) | OffsetQuery::Latest, .. } => {
@@ -140,6 +154,39 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
             }
         }
     }
+}
+
+fn check_transaction<'a>(id: &'a str, command: &'a TransactionCommand, rights: &Rights) -> Result<(), Missing<'a>> {
+    let may = |right, topic: &'a str| need(rights.allow(right, topic), Missing::Topic(right, topic));
+    let may_commit_for = |group: &'a str| {
+        need(rights.allow(Right::Consume, &group_commit::shown_name(group)), Missing::KafkaGroup(Right::Consume, group))
+    };
+    match command {
+        TransactionCommand::Describe => may_transact(rights, id, Some(Right::Observe)),
+        // It can have records in any topic. Whoever may use the id could also abort it by starting a producer.
+        TransactionCommand::Abort { .. } => may_transact(rights, id, Some(Right::Manage)),
+        TransactionCommand::Init { .. } | TransactionCommand::End { .. } => may_transact(rights, id, None),
+        TransactionCommand::AddPartitions(_, places) => {
+            may_transact(rights, id, None)?;
+            places.iter().try_for_each(|place| may(Right::Publish, &place.topic))
+        }
+        TransactionCommand::AddOffsets(_, group) => {
+            may_transact(rights, id, None)?;
+            may_commit_for(group)
+        }
+        TransactionCommand::CommitOffsets { group, commits, .. } => {
+            may_transact(rights, id, None)?;
+            may_commit_for(group)?;
+            commits.iter().try_for_each(|commit| may(Right::Consume, &commit.place.topic))
+        }
+    }
+}
+
+/// `or_everywhere`: this right for all topics is enough too.
+fn may_transact<'a>(rights: &Rights, id: &'a str, or_everywhere: Option<Right>) -> Result<(), Missing<'a>> {
+    let has_right = rights.allow(RightV2::Transact, &names::escape(id))
+        || or_everywhere.is_some_and(|right| rights.allow_everywhere(right));
+    need(has_right, Missing::TransactionalId(id, or_everywhere))
 }
 
 fn need(has_right: bool, otherwise: Missing<'_>) -> Result<(), Missing<'_>> {

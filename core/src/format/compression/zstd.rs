@@ -11,6 +11,7 @@ use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 use ruzstd::io::Read;
 use twox_hash::XxHash64;
 
+const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 const BLOCK_BYTES: usize = 128 << 10;
 /// Stands in a header for a window of [`BLOCK_BYTES`].
 const BLOCK_WINDOW_CODE: u8 = 7 << 3;
@@ -63,28 +64,22 @@ async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u
     let (window_bytes, block_bytes_max) = (header.window_bytes.min(widest_bytes), header.window_bytes.min(BLOCK_BYTES));
     // ruzstd counts only the output beyond its window, but follows matches into all that was not read from it. So it is
     // told a window of one block, which shows the size of each block.
-    let narrow_header = [0x28, 0xb5, 0x2f, 0xfd, header.flags & HAS_CHECKSUM, BLOCK_WINDOW_CODE];
+    let narrow_header = [&MAGIC[..], &[header.flags & HAS_CHECKSUM, BLOCK_WINDOW_CODE]].concat();
     let header_bytes = if window_bytes > BLOCK_BYTES { &narrow_header } else { &whole[..whole.len() - input.len()] };
     let is_wide = header.flags & IS_SINGLE_SEGMENT != 0 || window_bytes == widest_bytes;
     let mut decoder = Box::new(FrameDecoder::new());
     decoder.init(header_bytes).ok()?;
     out.check(out.bytes.len().saturating_add(header.content_bytes.unwrap_or(0)))?;
     let mut checksum = XxHash64::with_seed(0);
-    let (blocks, mut last_block_end) = (*input, None);
+    let blocks = *input;
+    let mut block_sizes = BlockSizes { header: header_bytes, bytes_max: block_bytes_max, last_end: None };
     while !decoder.is_finished() {
         let earlier_blocks = &blocks[..blocks.len() - input.len()];
         decoder.decode_blocks(&mut *input, BlockDecodingStrategy::UptoBlocks(1)).ok()?;
         let (uncounted, to_keep) = if decoder.is_finished() { (0, 0) } else { (block_bytes_max, window_bytes) };
         let buffered = decoder.can_collect() + uncounted;
-        // ruzstd accepts a block whose last literals make it too large. Consumers refuse it.
-        let block_end = out.bytes.len() + buffered;
-        if out.is_portable && block_end > block_bytes_max {
-            let block_begin = match last_block_end.replace(block_end) {
-                Some(end) => end,
-                None => content_bytes_of(header_bytes, earlier_blocks, out).await?,
-            };
-            out.is_portable &= block_end - block_begin <= block_bytes_max;
-        }
+        block_sizes.check(earlier_blocks, out.bytes.len() + buffered, out).await?;
+
         let ready = buffered.saturating_sub(to_keep);
         // With the largest window, any output before the end of the frame is over the limit.
         let held = if is_wide && !decoder.is_finished() && ready > 0 { out.bytes_max } else { 0 };
@@ -106,6 +101,33 @@ async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u
     out.is_portable &= header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len())
         && decoder.get_checksum_from_data().is_none_or(|stated| stated == checksum.finish() as u32);
     Some(())
+}
+
+/// ruzstd accepts a block whose last literals make it too large. Consumers refuse it, so it is not portable.
+struct BlockSizes<'a> {
+    header: &'a [u8],
+    bytes_max: usize,
+    /// Where the content of the last block ended. The decoder shows that only beyond `bytes_max`.
+    last_end: Option<usize>,
+}
+
+impl BlockSizes<'_> {
+    /// Checks the block that follows `earlier_blocks`, and whose content ends at `end`.
+    async fn check(
+        &mut self,
+        earlier_blocks: &[u8],
+        end: usize,
+        out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+    ) -> Option<()> {
+        if out.is_portable && end > self.bytes_max {
+            let begin = match self.last_end.replace(end) {
+                Some(last_end) => last_end,
+                None => content_bytes_of(self.header, earlier_blocks, out).await?,
+            };
+            out.is_portable &= end - begin <= self.bytes_max;
+        }
+        Some(())
+    }
 }
 
 /// Unpacks the first blocks of a frame again, to learn their size. Together they have at most that of one block.
@@ -134,7 +156,8 @@ struct Header {
 
 impl Header {
     fn take(input: &mut &[u8]) -> Option<Header> {
-        let [0x28, 0xb5, 0x2f, 0xfd, flags] = *take(input, 5)? else { return None };
+        *input = input.strip_prefix(&MAGIC)?;
+        let flags = take(input, 1)?[0];
         let window_code = if flags & IS_SINGLE_SEGMENT == 0 { Some(little(input, 1)?) } else { None };
         let dictionary = little(input, [0, 1, 2, 4][usize::from(flags & 3)])?;
         let content_bytes = match flags >> 6 {

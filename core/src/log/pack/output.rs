@@ -3,8 +3,8 @@
 use super::{Keep, within};
 use crate::format::frame::{self, Frame, Kind, Salt};
 use crate::format::message::Batch;
-use crate::format::packed::{RemovedRun, Stamp, has_key, has_tombstone};
-use crate::format::piece;
+use crate::format::packed::{RemovedRun, Stamp, has_key, has_tombstone, settled_payload};
+use crate::format::{piece, transaction};
 use crate::io::Io;
 use crate::log::compact::{Fate, Keys, MESSAGE_WORK};
 use crate::log::index::Index;
@@ -22,6 +22,9 @@ pub(super) struct Output {
     pub(super) removed: u64,
     /// Consecutive offsets that are removed, and have no run yet.
     run: Option<RemovedRun>,
+    /// The markers and aborted records after them. They get a run of their own: a consumer that stands there has
+    /// missed no message, and must get no gap (P24).
+    hidden_run: Option<RemovedRun>,
     /// The last stamp of the old file, and of the new one.
     stamp_read: Option<Stamp>,
     stamp_written: Option<Stamp>,
@@ -37,6 +40,7 @@ impl Output {
             index,
             removed: 0,
             run: None,
+            hidden_run: None,
             stamp_read: None,
             stamp_written: None,
             salt,
@@ -44,20 +48,50 @@ impl Output {
         }
     }
 
-    /// Takes the next frame of a segment whose offsets end at `segment_end`. `None`: it does not unpack.
-    pub(super) async fn take(&mut self, io: &Io, frame: &Frame<'_>, keep: &Keep, segment_end: u64) -> Option<()> {
+    /// Takes the next frame of the segment with these offsets. `None`: it does not unpack.
+    pub(super) async fn take(
+        &mut self,
+        io: &Io,
+        frame: &Frame<'_>,
+        fate: transaction::Fate,
+        keep: &Keep,
+        segment: Range<u64>,
+    ) -> Option<()> {
+        if !frame.is_transactional() {
+            return self.take_committed(io, frame, keep, segment.end).await;
+        }
+        // A marker stays while an earlier segment may have records that depend on it.
+        let may_settle = match keep {
+            Keep::Offsets(_) => frame.marker().is_none_or(|marker| marker.first_offset >= segment.start),
+            Keep::Latest(keys) => frame.offset < keys.end,
+            Keep::All { .. } => false,
+        };
+        match fate {
+            transaction::Fate::Committed if may_settle => {
+                let payload = settled_payload(frame)?;
+                self.take_committed(io, &frame::outline(frame.offset, &payload)?, keep, segment.end).await?;
+            }
+            transaction::Fate::Aborted | transaction::Fate::Marker if may_settle => {
+                self.remove(RemovedRun::without_messages(frame.offset..frame.offset + frame.count));
+            }
+            _ => self.copy(frame, self.stamp_read),
+        }
+        Some(())
+    }
+
+    async fn take_committed(&mut self, io: &Io, frame: &Frame<'_>, keep: &Keep, segment_end: u64) -> Option<()> {
         let offsets = frame.offset..frame.offset + frame.count;
         match (frame.kind, keep) {
             // Other padding was needed only for an earlier force.
             (Kind::Padding, _) => self.stamp_read = Stamp::of(frame).or(self.stamp_read),
-            (Kind::RemovedRun, _) => {
-                self.remove(offsets, RemovedRun::of(frame).is_some_and(|it| it.may_hide_tombstone))
-            }
-            (Kind::Message | Kind::Batch, Keep::Latest(keys)) if frame.offset < keys.end && has_key(frame) => {
+            (Kind::RemovedRun, _) => self.remove(RemovedRun::of(frame)?),
+            (Kind::Message | Kind::Batch, Keep::Latest(keys))
+                if keys.compacts && frame.offset < keys.end && has_key(frame) =>
+            {
                 self.compact(io, frame, keys, segment_end).await?;
             }
             (Kind::Message | Kind::Batch, Keep::Offsets(live)) if within(live, offsets.clone()).is_empty() => {
-                self.remove(offsets, has_tombstone(frame));
+                self.remove(RemovedRun::of_messages(offsets, has_tombstone(frame)));
             }
             _ => self.copy(frame, self.stamp_read),
         }
@@ -103,7 +137,7 @@ impl Output {
                 continue;
             }
             self.push_piece(frame, first, piece, stamp.filter(|_| has_tombstone), &pause).await;
-            self.remove(offset..offset + 1, fate == Fate::Expired);
+            self.remove(RemovedRun::of_messages(offset..offset + 1, fate == Fate::Expired));
             (piece, first, has_tombstone) = (Batch::default(), offset + 1, false);
         }
         self.push_piece(frame, first, piece, stamp.filter(|_| has_tombstone), &pause).await;
@@ -145,14 +179,23 @@ impl Output {
         }
     }
 
-    fn remove(&mut self, offsets: Range<u64>, may_hide_tombstone: bool) {
-        let run = self.run.get_or_insert(RemovedRun { offsets: offsets.clone(), may_hide_tombstone });
-        run.offsets.end = offsets.end;
-        run.may_hide_tombstone |= may_hide_tombstone;
+    fn remove(&mut self, next: RemovedRun) {
+        if !next.has_messages {
+            return extend(&mut self.hidden_run, next);
+        }
+        if let Some(hidden) = self.hidden_run.take() {
+            extend(&mut self.run, hidden);
+        }
+        extend(&mut self.run, next);
     }
 
     pub(super) fn end_run(&mut self) {
-        let Some(run) = self.run.take() else { return };
+        for run in [self.run.take(), self.hidden_run.take()].into_iter().flatten() {
+            self.write_run(run);
+        }
+    }
+
+    fn write_run(&mut self, run: RemovedRun) {
         let (payload, Range { start, end }) = (run.payload(self.wall_ms), run.offsets);
         self.index.note(start, self.position, i64::MIN);
         self.append(|bytes, salt| frame::seal(bytes, salt, start, &payload));
@@ -163,5 +206,12 @@ impl Output {
         let before = self.bytes.len();
         encode(&mut self.bytes, self.salt);
         self.position += (self.bytes.len() - before) as u64;
+    }
+}
+
+fn extend(run: &mut Option<RemovedRun>, next: RemovedRun) {
+    match run {
+        Some(run) => run.join(&next),
+        None => *run = Some(next),
     }
 }

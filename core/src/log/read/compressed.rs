@@ -6,10 +6,11 @@ use crate::budget::meter;
 use crate::effect::FileId;
 use crate::format::frame::{self, Frame, HEADER_BYTES, Kind, KindV2, OVERHEAD_BYTES, PREFIX_BYTES, Salt};
 use crate::format::message;
-use crate::format::record_batch::{RecordBatch, wire};
+use crate::format::record_batch::{RecordBatch, flag, wire};
 use crate::io::Io;
 use crate::log::unpacked::{BatchLocation, Piece};
 use crate::log::walk::Walked;
+use crate::protocol::Isolation;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use bytes::{BufMut, Bytes};
@@ -28,10 +29,16 @@ impl Sink<'_> {
         let (end_position, end_offset) = (position + frame.size() as u64, frame.offset + frame.count);
         let location = BatchLocation { file: chunk.file, origin: chunk.origin, position, end_position, end_offset };
         self.set_hint(&location);
-        let Some(batch) = frame.record_batch().filter(|batch| self.may_pass(frame, batch)) else {
+        let batch = frame.record_batch().expect("the walk has decoded it");
+        if batch.head.has(flag::TRANSACTIONAL)
+            && let Some(goes_on) = self.filter(chunk, position, frame, &batch)
+        {
+            return goes_on;
+        }
+        if !self.may_pass(frame, &batch) {
             self.to_unpack = Some(location);
             return false;
-        };
+        }
         let bytes = (wire::HEAD_BYTES + batch.records.len()) as u64;
         if self.delivered.count > 0 && bytes > self.bytes_left() {
             self.full = true;
@@ -145,6 +152,10 @@ impl Sink<'_> {
             bytes_in_use += piece.memory() as usize;
             pause(meter::bytes(piece.frame.len()), bytes_in_use).await;
             pieces.push_back(piece);
+        }
+        // Other readers take from the cache without asking for the outcome (P24).
+        if head.has(flag::TRANSACTIONAL) && self.options.isolation == Isolation::Uncommitted {
+            return;
         }
         cache.fit_into(io, &self.log.borrow().weight.memory);
         cache.insert(location, pieces, self.delivered.next);

@@ -17,7 +17,7 @@ use super::share::Share;
 use crate::context::Context;
 use crate::context::notice::{DeadLetter, Notice};
 use crate::context::tasks::Tasks;
-use crate::error::RequestError;
+use crate::error::{Code, RequestError};
 use crate::format::journal::{encode_dying, letters_producer};
 use crate::format::{job, layout, names};
 use crate::io::{Home, TaskId};
@@ -117,7 +117,7 @@ impl DeadLetters {
             Err(error) => {
                 self.moves.insert(offset, Move::Damaged);
                 self.retry.get_or_insert(cx.now().after_ms(RETRY_MS));
-                if share.note_damaged(offset) {
+                if error.code == Code::Corrupt && share.note_damaged(offset) {
                     report_damage(cx, &error);
                 }
             }

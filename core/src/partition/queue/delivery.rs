@@ -26,6 +26,8 @@ use core::ops::Range;
 
 /// How long a damaged message is set aside before it is read again. The device may have had a passing failure.
 const DAMAGED_MS: u64 = 60_000;
+/// The same for one whose marker is no longer visible, as after a change to `visible=replicated`.
+const UNDECIDED_MS: u64 = 100;
 
 /// What a RESERVE asks for.
 #[derive(Clone, Copy)]
@@ -72,6 +74,9 @@ struct Read {
     /// The offsets that can't be read, with the reasons.
     damaged: Vec<(Range<Offset>, RequestError)>,
     has_job_header: bool,
+    hidden: Vec<Range<u64>>,
+    /// Offsets that wait for the outcome of a transaction.
+    undecided: Vec<Range<u64>>,
 }
 
 impl Queue {
@@ -94,14 +99,14 @@ impl Queue {
         let consumer = op.caller.consumer();
         let max = request.max.min(self.reservations_left(cx, op, reserved)?);
         topic.visible(cx)?;
-        self.skip_removed(topic, op.id);
+        self.skip_removed(cx, topic, op.id);
         self.look_ahead(cx, topic);
         let (bounds, limit) = (self.bounds(cx, topic), self.unseen_limit(cx, topic));
         let reader = Reader { consumer: &consumer, by: op.id };
-        let mut taken = self.take(max, limit, bounds, reader, now);
+        let mut taken = self.take(topic, max, limit, bounds, reader, now);
         if taken.is_empty() && self.share.backlog.ready() > 0 {
             // The backlog has left room for pending messages, and these have become dead letters instead.
-            taken = self.take(max, limit, bounds, reader, now);
+            taken = self.take(topic, max, limit, bounds, reader, now);
         }
         let has_none = limit <= self.share.next() && self.share.backlog.ready() == 0;
         let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
@@ -140,23 +145,36 @@ impl Queue {
 
     /// Takes messages that are due again, those of the backlog, and unseen ones below `limit`.
     #[inline]
-    fn take(&mut self, max: u64, limit: Offset, bounds: Bounds, reader: Reader<'_>, now: Instant) -> Vec<Taken> {
+    fn take(
+        &mut self,
+        topic: &Topic,
+        max: u64,
+        limit: Offset,
+        bounds: Bounds,
+        reader: Reader<'_>,
+        now: Instant,
+    ) -> Vec<Taken> {
         if self.share.backlog.ready() > 0 {
             let offsets = self.share.take_from_backlog(max, bounds, now);
             if !offsets.is_empty() {
                 self.journal.push(Extension::Take(journal::runs(offsets)).encode(), None);
             }
         }
+        if topic.log.has_hidden() {
+            return self.take_around_hidden(topic, max, limit, bounds, reader, now);
+        }
         self.share.take(max, limit, bounds, reader, now)
     }
 
     /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the next message.
-    pub(super) fn skip_removed(&mut self, topic: &Topic, by: Ticket) {
+    pub(super) fn skip_removed(&mut self, cx: &mut Context, topic: &Topic, by: Ticket) {
+        self.pass_hidden(cx, topic);
         let gap = self.share.next()..topic.log.start();
-        if !gap.is_empty() && gap.end < topic.log.visible() {
+        if !gap.is_empty() && gap.end < topic.log.stable() {
             let gone = self.share.gone(gap.clone(), by);
             self.journal.push_confirm(&gone, self.share.floor());
             self.gap = Some(self.gap.as_ref().map_or(gap.start, |earlier| earlier.start)..gap.end);
+            self.pass_hidden(cx, topic);
         }
     }
 
@@ -244,6 +262,15 @@ impl Queue {
             let out = self.screen(cx, topic, op.id, &mut read.messages);
             read.offsets.retain(|offset| out.binary_search(&offset.0).is_err());
             is_screened = !out.is_empty() && cx.is_serving();
+        }
+        if !read.hidden.is_empty() && !self.log().is_retired() {
+            self.drop_hidden(&read.hidden, op.id);
+            is_screened = cx.is_serving();
+        }
+        if !read.undecided.is_empty() {
+            let is_undecided = |it: &Taken| read.undecided.iter().any(|offsets| offsets.contains(&it.offset.0));
+            let undecided = Vec::from_iter(taken.iter().copied().filter(is_undecided));
+            self.put_back(cx, &op, &undecided, &[], cx.now().after_ms(UNDECIDED_MS));
         }
         match purpose {
             _ if !op.caller.is_connected() => self.put_back(cx, &op, &taken, &[], cx.now()),
@@ -414,7 +441,11 @@ async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offs
             hint = delivered.hint;
             let gaps = Vec::from_iter(delivered.messages.gaps());
             let is_gone = |offset: &u64| gaps.iter().any(|gap| gap.contains(offset));
-            let offsets: Vec<u64> = (first..delivered.next.min(end)).filter(|offset| !is_gone(offset)).collect();
+            let mut offsets: Vec<u64> = (first..delivered.next.min(end)).filter(|offset| !is_gone(offset)).collect();
+            if !delivered.hidden.is_empty() {
+                offsets.retain(|offset| !delivered.is_hidden(*offset));
+                read.hidden.append(&mut delivered.hidden);
+            }
             read.messages.push_deliveries(offsets.iter().map(|offset| run[(offset - begin) as usize].deliveries));
             read.offsets.extend(offsets.into_iter().map(Offset));
             read.has_job_header |= delivered.has_job_header;
@@ -423,6 +454,9 @@ async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offs
             if delivered.damage.is_some() {
                 first = read::next_readable(&io, &log, &delivered, end).await;
                 read.damaged.extend(delivered.damage.map(|damage| (Offset(delivered.next)..Offset(first), damage)));
+            } else if delivered.is_undecided {
+                read.undecided.push(first..end);
+                break;
             } else if first < end {
                 return read;
             }

@@ -58,7 +58,7 @@ pub(super) struct LookAhead {
 #[derive(Default)]
 struct Found {
     entries: Vec<Entry>,
-    /// Those of them that are for another queue.
+    /// Those of them that are hidden, or for another queue.
     foreign: Vec<u64>,
 }
 
@@ -111,7 +111,7 @@ impl Queue {
     pub(super) fn unseen_limit(&self, cx: &Context, topic: &Topic) -> Offset {
         // Without an order, a full disk or memory must not stop the consumers (P11).
         let waits = self.must_look(topic) && (self.is_ordered() || !self.is_cramped(cx));
-        if waits { self.share.next() } else { topic.log.visible() }
+        if waits { self.share.next() } else { topic.log.stable() }
     }
 
     /// Makes messages due, and begins to look at further ones if that is needed.
@@ -120,16 +120,19 @@ impl Queue {
         if self.share.backlog.index().scheduled() > 0 {
             self.promote(cx, topic);
         }
+        if self.must_look(topic) && !self.journal.is_behind() && self.is_open(cx) {
+            self.pass_hidden(cx, topic);
+        }
         let (next, backlog) = (self.share.next(), &self.share.backlog);
         // A gap at the start of the log is left to RESERVE, which reports it.
-        if !self.must_look(topic) || !(topic.log.start()..topic.log.visible()).contains(&next) {
+        if !self.must_look(topic) || !(topic.log.start()..topic.log.stable()).contains(&next) {
             return;
         }
         let ready_max = if self.expects_times(topic) { READY_MAX } else { READY_FOR_KEYS_MAX };
         let is_enough = backlog.ready() >= cx.io.scaled(ready_max) || backlog.blocked() >= BLOCKED_MAX;
         let is_idle = !self.look.is_reading() && self.look.found.is_empty();
         if is_idle && (!is_enough || next < self.look.needed) && !self.is_cramped(cx) && self.is_open(cx) {
-            let offsets = next.0..topic.log.visible().0.min(next.0 + cx.io.scaled(STEP_MESSAGES));
+            let offsets = next.0..topic.log.stable().0.min(next.0 + cx.io.scaled(STEP_MESSAGES));
             let (log, name, is_ordered) = (topic.log.shared(), self.raw_name(), self.is_ordered());
             self.look.tasks.spawn(cx, topic.log.in_use(), |io| look(io, log, offsets, name, is_ordered));
         }
@@ -244,7 +247,7 @@ async fn look(io: Io, log: SharedLog, offsets: Range<u64>, queue: String, is_ord
     let delivered = read::deliver(io.clone(), log.clone(), wanted).await;
     let seen = match delivered.damage {
         Some(_) => read::next_readable(&io, &log, &delivered, end).await,
-        None => delivered.next.min(end),
+        None => delivered.next.clamp(start + 1, end),
     };
     let mut entries: Vec<Entry> = (start..seen).map(|offset| Entry { offset, due_ms: 0, key: 0 }).collect();
     let mut foreign = Vec::new();
@@ -257,5 +260,9 @@ async fn look(io: Io, log: SharedLog, offsets: Range<u64>, queue: String, is_ord
         }
         _ => {}
     });
+    if !delivered.hidden.is_empty() {
+        foreign.extend((start..seen).filter(|offset| delivered.is_hidden(*offset)));
+        foreign.sort_unstable();
+    }
     Found { entries, foreign }
 }

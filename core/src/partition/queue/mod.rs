@@ -6,6 +6,7 @@
 //! | `journal.rs` | keeps what must survive a restart |
 //! | `backlog.rs`, `look_ahead.rs` | messages for later, and the order by key |
 //! | `delivery.rs`, `screening.rs` | RESERVE and CLAIM |
+//! | `hidden.rs` | markers and aborted records |
 //! | `waiting.rs` | WAITING and CANCEL |
 //! | `settings.rs` | CONFIGURE |
 //! | `leases.rs` | CONFIRM, ABORT, EXTEND and STEAL |
@@ -15,6 +16,7 @@
 mod backlog;
 mod dead_letters;
 mod delivery;
+mod hidden;
 mod journal;
 mod leases;
 mod look_ahead;
@@ -292,7 +294,7 @@ impl Queue {
         let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
         let is_ready = self.share.has_ready(limit, self.bounds(cx, topic), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
-        let has_gap = limit < start && start < topic.log.visible();
+        let has_gap = limit < start && start < topic.log.stable();
         (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name)
     }
 
@@ -330,8 +332,8 @@ impl Queue {
     fn with_unseen(&self, topic: &Topic, seen: u64) -> u64 {
         let (log, next) = (&topic.log, self.share.next());
         let counts = log.message_counts();
-        let all = seen + counts.between(next..log.visible());
-        all.min(counts.between(self.share.floor()..log.visible().max(next)))
+        let all = seen + counts.between(next..log.stable());
+        all.min(counts.between(self.share.floor()..log.stable().max(next)))
     }
 
     pub(super) fn contents(&self, cx: &Context, topic: &Topic) -> QueueContents {

@@ -50,7 +50,7 @@ impl Queue {
         self.skip_foreign(cx, &foreign);
         if !early.is_empty() {
             // There are probably more.
-            self.look.suspected = topic.log.visible();
+            self.look.suspected = topic.log.stable();
             early.sort_unstable_by_key(|entry| entry.offset);
             let again_ms = match if self.is_cramped(cx) { Appended::Full } else { self.defer(cx, &early) } {
                 Appended::At(_) => None,

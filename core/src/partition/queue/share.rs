@@ -451,13 +451,22 @@ impl Share {
         let lost: Vec<u64> = lost.map(|(offset, _)| offset.0).collect();
         lost.iter().for_each(|offset| self.finish(Offset(*offset)));
         let mut gone = journal::runs(lost);
-        // There can be very many messages, so use as few runs as possible.
-        while offsets.contains(&self.next) {
-            let count = u32::try_from(offsets.end.above(self.next)).unwrap_or(u32::MAX);
-            gone.push((self.next.0, count));
-            self.next = self.next + u64::from(count);
+        if offsets.contains(&self.next) {
+            gone.extend(self.skip_to(offsets.end));
         }
         gone
+    }
+
+    /// The offsets from `next` up to `end` have no messages. Returns them.
+    pub(super) fn skip_to(&mut self, end: Offset) -> Vec<Run> {
+        let mut runs = Vec::new();
+        // There can be very many, so use as few runs as possible.
+        while self.next < end {
+            let count = u32::try_from(end.above(self.next)).unwrap_or(u32::MAX);
+            runs.push((self.next.0, count));
+            self.next = self.next + u64::from(count);
+        }
+        runs
     }
 
     /// Notes that a pending message can't be read. Returns whether this is new, and no part of damage that is known: the

@@ -12,6 +12,7 @@ use crate::protocol::{Level, Reply, WaitingKind, WaitingState};
 use crate::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;
+use core::iter;
 
 impl Queue {
     /// Lists messages that were never delivered. One that the queue has not looked at counts as ready.
@@ -29,8 +30,11 @@ impl Queue {
             kind == WaitingKind::All
                 || (kind == WaitingKind::Scheduled) == matches!(state, WaitingState::Scheduled { .. })
         };
-        let end = if kind == WaitingKind::Scheduled { 0 } else { topic.log.visible().0 };
-        let unseen = (from.max(start).max(self.share.next().0)..end).map(|offset| (offset, WaitingState::Ready));
+        let end = if kind == WaitingKind::Scheduled { 0 } else { topic.log.stable().0 };
+        let first_from = |offset| Some(topic.log.skip_hidden(Offset(offset)).0).filter(|first| *first < end);
+        let unseen =
+            iter::successors(first_from(from.max(start).max(self.share.next().0)), |last| first_from(last + 1));
+        let unseen = unseen.map(|offset| (offset, WaitingState::Ready));
         Reply::Waiting(seen.filter(is_meant).chain(unseen).take(max as usize).collect())
     }
 
@@ -45,9 +49,17 @@ impl Queue {
         let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
         offsets.sort_unstable();
         offsets.dedup();
-        let (last, visible) = (*offsets.last().expect("a request names one"), topic.log.visible());
+        let (last, visible) = (*offsets.last().expect("a request names one"), topic.log.stable());
         if last >= topic.log.next() {
             let message = format!("topic {} has no message {last} yet; nothing was cancelled", topic.name);
+            return Err(RequestError::new(Code::OutOfRange, message));
+        }
+        // A transaction can stay open for longer than a request may wait (P22).
+        if last >= visible && topic.log.borrow().first_unstable().is_some_and(|first| first <= last.0) {
+            let message = format!(
+                "message {last} of topic {} waits for an open transaction; nothing was cancelled; try again",
+                topic.name
+            );
             return Err(RequestError::new(Code::OutOfRange, message));
         }
         if last >= visible {
@@ -58,7 +70,8 @@ impl Queue {
             return Ok(Outcome::wait([cause]));
         }
         offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
-        if offsets.last().is_some_and(|last| *last >= self.share.next()) {
+        offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
+        if let Some(&last) = offsets.last().filter(|last| **last >= self.share.next()) {
             return self.look_for(cx, topic, op, last);
         }
         offsets.retain(|offset| self.share.can_cancel(*offset));
@@ -74,7 +87,7 @@ impl Queue {
 
     /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
     fn look_for(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, last: Offset) -> HandlerResult {
-        self.skip_removed(topic, op.id);
+        self.skip_removed(cx, topic, op.id);
         self.look.needed = self.look.needed.max(last + 1);
         self.changed(cx, topic);
         if self.look.is_busy() {

@@ -25,11 +25,3 @@ impl Endpoint<'_> {
 pub(super) fn cluster_id(cluster: &Cluster) -> String {
     format!("{:032x}", cluster.id)
 }
-
-/// Java's client shows the message and gives up only for the first of these codes, and other clients only for the
-/// second.
-pub(super) fn no_transactions(exchange: &Exchange) -> Failure {
-    let is_java = exchange.connection.borrow().software == "apache-kafka-java";
-    let code = if is_java { UNSUPPORTED_VERSION } else { TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
-    Failure::new(code, "Plimsoll does not support Kafka's transactions; remove transactional.id")
-}

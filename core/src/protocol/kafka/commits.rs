@@ -7,22 +7,28 @@ use crate::protocol::{CommandResult, Commit, GroupCommand, TopicPartition, Topic
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 
+const METADATA_BYTES_MAX: usize = 4096;
+
 /// The escaped name and the state of a topic that exists, and that the client may consume.
 pub(super) async fn consumable_topic(exchange: &Exchange, name: &str) -> Outcome<(Arc<str>, TopicView)> {
-    let (escaped, view) = exchange.topic(name).await.map_err(|failure| match failure.code {
-        NOT_LEADER_OR_FOLLOWER => Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure },
-        INVALID_TOPIC => Failure { code: UNKNOWN_TOPIC_OR_PARTITION, ..failure },
-        _ => failure,
-    })?;
+    let (escaped, view) = exchange.topic(name).await.map_err(Failure::at_coordinator)?;
     if view.may_consume { Ok((escaped, view)) } else { Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, "")) }
 }
 
-/// A partition of a [`consumable_topic`].
+/// A partition of a topic that was looked up.
 pub(super) fn existing_partition(topic: &Outcome<(Arc<str>, TopicView)>, index: i32) -> Outcome<TopicPartition> {
     match topic.clone()? {
         (topic, view) if (index as u32) < view.partitions => Ok(TopicPartition { topic, index: index as u32 }),
         _ => Err(Failure::new(UNKNOWN_TOPIC_OR_PARTITION, "")),
     }
+}
+
+/// `leader_epoch`: negative if the client knows none.
+pub(super) fn new_commit(place: TopicPartition, offset: i64, leader_epoch: i32, metadata: &str) -> Outcome<Commit> {
+    if metadata.len() > METADATA_BYTES_MAX {
+        return Err(Failure::new(OFFSET_METADATA_TOO_LARGE, ""));
+    }
+    Ok(Commit { place, offset, leader_epoch: leader_epoch.try_into().ok(), metadata: metadata.as_bytes().into() })
 }
 
 /// The commits of a group.
@@ -31,14 +37,22 @@ pub(super) struct Committed {
     pub(super) topics: BTreeMap<String, BTreeMap<i32, Option<Commit>>>,
     /// The folders of the logs that are set aside.
     set_aside: BTreeSet<String>,
+    /// The partitions for which an unfinished transaction has an offset, by the escaped names of their topics.
+    unstable: BTreeMap<Arc<str>, BTreeSet<u32>>,
 }
 
 impl Committed {
     /// Fails for a partition that is not served. A consumer that is told of no commit begins at the start or the end,
     /// and may skip messages (P6).
-    pub(super) fn get(&self, topic: &str, index: i32) -> Outcome<Option<&Commit>> {
+    ///
+    /// With `require_stable` it also fails while a transaction may still replace the commit. A consumer that began at
+    /// the old one would process that transaction's input again (KIP-447).
+    pub(super) fn get(&self, topic: &str, index: i32, require_stable: bool) -> Outcome<Option<&Commit>> {
         let is_set_aside = |name: &str| self.set_aside.contains(&*names::folder(name));
         let escaped = names::escape(topic);
+        if require_stable && self.unstable.get(&*escaped).is_some_and(|indexes| indexes.contains(&(index as u32))) {
+            return Err(Failure::new(UNSTABLE_OFFSET_COMMIT, ""));
+        }
         match self.topics.get(topic).and_then(|commits| commits.get(&index)) {
             Some(Some(commit)) => Ok(Some(commit)),
             None if self.set_aside.is_empty() => Ok(None),
@@ -51,7 +65,7 @@ impl Committed {
 
 pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Committed> {
     group_command(exchange, group, GroupCommand::Settle).await?;
-    let CommandResult::Committed { commits, unreadable, set_aside } =
+    let CommandResult::Committed { commits, unreadable, set_aside, unstable: pending } =
         group_command(exchange, group, GroupCommand::Committed).await?
     else {
         unreachable!("they were asked for")
@@ -61,7 +75,11 @@ pub(super) async fn committed(exchange: &Exchange, group: &str) -> Outcome<Commi
     for (place, commit) in readable.chain(unreadable.into_iter().map(|place| (place, None))) {
         topics.entry(names::unescape(&place.topic).into()).or_default().insert(place.index as i32, commit);
     }
-    Ok(Committed { topics, set_aside: set_aside.into_iter().collect() })
+    let mut unstable: BTreeMap<Arc<str>, BTreeSet<u32>> = BTreeMap::new();
+    for place in pending {
+        unstable.entry(place.topic).or_default().insert(place.index);
+    }
+    Ok(Committed { topics, set_aside: set_aside.into_iter().collect(), unstable })
 }
 
 /// Deletes these commits, or the group. Returns the topics that were left out because members subscribe to them.

@@ -13,6 +13,7 @@ pub(super) const LEADER_NOT_AVAILABLE: i16 = 5;
 pub(super) const NOT_LEADER_OR_FOLLOWER: i16 = 6;
 pub(super) const MESSAGE_TOO_LARGE: i16 = 10;
 pub(super) const OFFSET_METADATA_TOO_LARGE: i16 = 12;
+pub(super) const NETWORK_EXCEPTION: i16 = 13;
 pub(super) const COORDINATOR_LOAD_IN_PROGRESS: i16 = 14;
 pub(super) const COORDINATOR_NOT_AVAILABLE: i16 = 15;
 pub(super) const INVALID_TOPIC: i16 = 17;
@@ -43,8 +44,12 @@ pub(super) const UNSUPPORTED_FOR_MESSAGE_FORMAT: i16 = 43;
 pub(super) const POLICY_VIOLATION: i16 = 44;
 pub(super) const OUT_OF_ORDER_SEQUENCE_NUMBER: i16 = 45;
 pub(super) const INVALID_PRODUCER_EPOCH: i16 = 47;
+pub(super) const INVALID_TXN_STATE: i16 = 48;
+pub(super) const INVALID_PRODUCER_ID_MAPPING: i16 = 49;
+pub(super) const INVALID_TRANSACTION_TIMEOUT: i16 = 50;
 pub(super) const TRANSACTIONAL_ID_AUTHORIZATION_FAILED: i16 = 53;
 pub(super) const SECURITY_DISABLED: i16 = 54;
+pub(super) const OPERATION_NOT_ATTEMPTED: i16 = 55;
 pub(super) const KAFKA_STORAGE_ERROR: i16 = 56;
 pub(super) const SASL_AUTHENTICATION_FAILED: i16 = 58;
 pub(super) const NON_EMPTY_GROUP: i16 = 68;
@@ -58,7 +63,10 @@ pub(super) const MEMBER_ID_REQUIRED: i16 = 79;
 pub(super) const FENCED_INSTANCE_ID: i16 = 82;
 pub(super) const GROUP_SUBSCRIBED_TO_TOPIC: i16 = 86;
 pub(super) const INVALID_RECORD: i16 = 87;
+pub(super) const UNSTABLE_OFFSET_COMMIT: i16 = 88;
+pub(super) const PRODUCER_FENCED: i16 = 90;
 pub(super) const UNKNOWN_TOPIC_ID: i16 = 100;
+pub(super) const TRANSACTIONAL_ID_NOT_FOUND: i16 = 105;
 pub(super) const FETCH_SESSION_TOPIC_ID_ERROR: i16 = 106;
 pub(super) const MISMATCHED_ENDPOINT_TYPE: i16 = 114;
 pub(super) const UNSUPPORTED_ENDPOINT_TYPE: i16 = 115;
@@ -111,6 +119,29 @@ impl Failure {
         Failure::new(code, error.sentence)
     }
 
+    /// For a request about a transactional id.
+    pub(super) fn of_transaction(error: RequestErrorV2) -> Failure {
+        let code = match error.code.to_v1() {
+            Code::Denied => TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+            Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
+            Code::TooLarge | Code::BadRequest => POLICY_VIOLATION,
+            // Also for damage, which can be healed: a producer that gives up never learns how its transaction ended.
+            _ => COORDINATOR_NOT_AVAILABLE,
+        };
+        Failure::new(code, error.sentence)
+    }
+
+    /// For an error about a topic, in the response of a coordinator.
+    pub(super) fn at_coordinator(self) -> Failure {
+        self.replacing(NOT_LEADER_OR_FOLLOWER, COORDINATOR_NOT_AVAILABLE)
+            .replacing(INVALID_TOPIC, UNKNOWN_TOPIC_OR_PARTITION)
+    }
+
+    /// For a response in which clients expect the code `new` in place of `old`.
+    pub(super) fn replacing(self, old: i16, new: i16) -> Failure {
+        if self.code == old { Failure { code: new, ..self } } else { self }
+    }
+
     /// For [`Refusal::IdRequired`] the message is the id.
     pub(super) fn of(refusal: Refusal) -> Failure {
         let (code, message) = match refusal {
@@ -137,8 +168,20 @@ impl Failure {
             Refusal::OldGeneration => (ILLEGAL_GENERATION, ""),
             Refusal::Rebalancing => (REBALANCE_IN_PROGRESS, ""),
             Refusal::OtherProtocol => (INCONSISTENT_GROUP_PROTOCOL, ""),
-            Refusal::HasMembers => (NON_EMPTY_GROUP, ""),
+            Refusal::HasMembers | Refusal::HasPendingOffsets => (NON_EMPTY_GROUP, ""),
             Refusal::NoGroup => (GROUP_ID_NOT_FOUND, ""),
+            Refusal::NoTransactionalId => (TRANSACTIONAL_ID_NOT_FOUND, ""),
+            Refusal::OtherProducer => (
+                INVALID_PRODUCER_ID_MAPPING,
+                "the transactional id has expired or has another producer; start a new one",
+            ),
+            Refusal::FencedProducer => (PRODUCER_FENCED, ""),
+            Refusal::InvalidTransactionState => {
+                (INVALID_TXN_STATE, "the batch is no part of the producer's open transaction; nothing was stored")
+            }
+            Refusal::InvalidTransactionTimeout => (INVALID_TRANSACTION_TIMEOUT, ""),
+            Refusal::OldConnection => (NETWORK_EXCEPTION, ""),
+            Refusal::NotReplicated => (COORDINATOR_NOT_AVAILABLE, ""),
         };
         Failure::new(code, message)
     }

@@ -3,7 +3,7 @@
 //! A partition is *quiet* if the consumer is at its end, has been told its marks, and its watch has not fired since. A
 //! fetch does not ask the broker about those. All others are *active*.
 
-use crate::protocol::{Watch, Watcher};
+use crate::protocol::{Isolation, Watch, Watcher};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::rc::Rc;
 use alloc::string::String;
@@ -31,11 +31,14 @@ pub(super) struct Position {
     pub(super) offset: u64,
     pub(super) bytes_max: usize,
     pub(super) leader_epoch: Option<u32>,
+    /// Always that of the set.
+    pub(super) isolation: Isolation,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Marks {
     pub(super) log_start: u64,
+    pub(super) last_stable: u64,
     pub(super) high_watermark: u64,
 }
 
@@ -58,7 +61,12 @@ pub(super) struct Entry {
 
 impl Entry {
     pub(super) fn is_quiet(&self) -> bool {
-        self.marks == self.reported && self.marks.is_some_and(|marks| marks.high_watermark == self.position.offset)
+        let Position { offset, isolation, .. } = self.position;
+        let is_at_end = |marks: Marks| {
+            offset == marks.high_watermark
+                || (isolation == Isolation::Committed && (marks.last_stable..marks.high_watermark).contains(&offset))
+        };
+        self.marks == self.reported && self.marks.is_some_and(is_at_end)
     }
 }
 
@@ -71,6 +79,7 @@ pub(super) struct FetchSet {
     slots: BTreeMap<Rc<TopicKey>, BTreeMap<i32, Slot>>,
     active: BTreeSet<Slot>,
     watcher: Watcher,
+    isolation: Isolation,
     last_named: Slot,
     next_rank: u64,
     topic_bytes: usize,
@@ -105,6 +114,10 @@ impl FetchSet {
         &self.watcher
     }
 
+    pub(super) fn isolation(&self) -> Isolation {
+        self.isolation
+    }
+
     pub(super) fn active(&self) -> &BTreeSet<Slot> {
         &self.active
     }
@@ -116,6 +129,18 @@ impl FetchSet {
     }
 
     // ---- what requests say ----
+
+    /// Each request of a session has its own, which also holds for the partitions that it does not name.
+    pub(super) fn set_isolation(&mut self, isolation: Isolation) {
+        if core::mem::replace(&mut self.isolation, isolation) == isolation {
+            return;
+        }
+        for slot in 0..self.entries.len() as Slot {
+            if self.get(slot).is_some() {
+                self.change(slot, |entry| entry.position.isolation = isolation);
+            }
+        }
+    }
 
     /// The form of a topic that [`FetchSet::update`] needs.
     pub(super) fn intern(&self, key: TopicKey) -> Rc<TopicKey> {

@@ -28,6 +28,7 @@ mod requests;
 mod sample;
 mod sasl;
 mod scram;
+mod transactions;
 
 pub(super) use assignment::Assignment;
 pub(crate) use assignment::subscribed_topics;

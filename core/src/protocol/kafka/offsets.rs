@@ -1,7 +1,7 @@
 //! What ListOffsets and OffsetForLeaderEpoch share.
 
 use super::prelude::*;
-use crate::protocol::{Command, CommandResult, ExpectedLeader, OffsetQuery, TopicPartition};
+use crate::protocol::{Command, CommandResult, ExpectedLeader, Isolation, OffsetQuery, TopicPartition};
 
 /// An offset that was looked for. What was not found is -1.
 #[derive(Clone, Copy)]
@@ -20,10 +20,11 @@ pub(super) async fn locate(
     place: Outcome<TopicPartition>,
     current_leader_epoch: i32,
     query: OffsetQuery,
+    isolation: Isolation,
 ) -> Located {
     let expected = ExpectedLeader { topic_id: None, leader_epoch: current_leader_epoch.try_into().ok() };
     let result = match place {
-        Ok(place) => exchange.command(Command::Locate { place, expected, query }).await,
+        Ok(place) => exchange.command(Command::Locate { place, expected, query, isolation }).await,
         Err(failure) => Err(failure),
     };
     match result {

@@ -1,21 +1,24 @@
 //! A batch that a producer has sent (magic 2): checks its records, and makes the [`Batch`] that is stored.
 //!
 //! A compressed batch is stored as it came if every consumer can read it so. Any other becomes plain messages.
+//! Those can't name a transaction, so a transaction's batch stays a record batch, without compression if need be.
 
 use super::failure::{
     CORRUPT_MESSAGE, Failure, INVALID_RECORD, MESSAGE_TOO_LARGE, Outcome, UNSUPPORTED_COMPRESSION_TYPE,
     UNSUPPORTED_FOR_MESSAGE_FORMAT,
 };
+use super::records::{put_sized, zigzag};
 use crate::budget::meter;
 use crate::format::compression::{Compression, DecompressError, STEP_BYTES, Source};
 use crate::format::frame::{BATCH_BYTES_CEILING, PAYLOAD_BYTES_CEILING};
 use crate::format::job::Due;
 use crate::format::kafka_record::Record;
 use crate::format::message::{self, Batch};
-use crate::format::record_batch::wire::{CHECKED_FROM, HEAD_BYTES, LENGTH_FROM, MAGIC};
+use crate::format::record_batch::wire::{CHECKED_FROM, CONTROL, HEAD_BYTES, LENGTH_FROM, MAGIC, TRANSACTIONAL};
 use crate::format::record_batch::{
     BatchHead, PRODUCER_BITS, RECORD_BYTES_MIN, UNPACKED_BYTES_MAX, flag, producer_number,
 };
+use crate::format::varint::put_varint;
 use crate::kafka_configs::RecordRules;
 use crate::protocol::script::Client;
 use crate::protocol::{ProduceRules, Refusal};
@@ -26,8 +29,6 @@ use bytes::Buf;
 use core::ops::RangeInclusive;
 
 const PRODUCER_FROM: usize = 43;
-/// The attributes of a transaction's records and of its marker.
-const OF_TRANSACTION: u16 = 0x30;
 
 /// A batch whose checksum is right.
 pub(super) struct Produced<'a> {
@@ -79,8 +80,8 @@ impl<'a> Produced<'a> {
         let checked_fields = head;
         let (attributes, last, base_ms, _max_ms) = (head.get_u16(), head.get_i32(), head.get_i64(), head.get_i64());
         let (producer, epoch, sequence, count) = (head.get_i64(), head.get_i16(), head.get_i32(), head.get_i32());
-        if attributes & OF_TRANSACTION != 0 {
-            return Err(invalid("Kafka's transactions are not supported"));
+        if attributes & CONTROL != 0 {
+            return Err(invalid("only the broker writes control batches"));
         }
         if count < 1 || last != count - 1 {
             return Err(invalid("the number of records is wrong"));
@@ -94,12 +95,25 @@ impl<'a> Produced<'a> {
         if producer >= 0 {
             (head.producer_id, head.producer_epoch, head.sequence) = (producer, epoch, sequence);
         }
+        if attributes & TRANSACTIONAL != 0 {
+            if producer < 0 {
+                return Err(invalid("a transactional batch needs a producer id"));
+            }
+            head.flags |= flag::TRANSACTIONAL;
+        }
         Ok(Produced { head, count: count as u32, checksum, checked_fields, records, rules, bytes_max })
+    }
+
+    pub(super) fn is_transactional(&self) -> bool {
+        self.head.has(flag::TRANSACTIONAL)
     }
 
     /// Checks the records. `held_bytes`: the memory that the script has beside them.
     pub(super) async fn check(&self, client: &Client, held_bytes: usize, may_keep: bool) -> Outcome<Checked> {
         if self.head.compression == Compression::None {
+            if self.is_transactional() {
+                return Box::pin(self.keep_uncompressed(client, held_bytes, self.records)).await;
+            }
             return self.convert(client, held_bytes, self.records).await;
         }
         let pause = async |work, memory| {
@@ -120,16 +134,67 @@ impl<'a> Produced<'a> {
                 self.scan(client, held_bytes, &unpacked.bytes, None).await?;
             if is_portable {
                 drop(unpacked);
-                // Some producers leave out the greatest time, for example. Then their checksum is of no use.
-                if !head.has(flag::APPEND_TIME) && head.checked_wire_fields(0) == self.checked_fields {
-                    head.wire_checksum = self.checksum;
-                } else {
-                    head.seal(self.records);
-                }
+                self.seal(&mut head, self.records);
                 return Ok(Checked { batch: Batch::of_records(&head, self.records, due), refusal_if_new });
             }
         }
+        if self.is_transactional() {
+            return Box::pin(self.keep_uncompressed(client, held_bytes, &unpacked.bytes)).await;
+        }
         self.convert(client, held_bytes, &unpacked.bytes).await
+    }
+
+    /// `records`: the producer's own, in the codec of `head`.
+    fn seal(&self, head: &mut BatchHead, records: &[u8]) {
+        // Some producers leave out the greatest time, for example. Then their checksum is of no use.
+        if !head.has(flag::APPEND_TIME) && head.checked_wire_fields(0) == self.checked_fields {
+            head.wire_checksum = self.checksum;
+        } else {
+            head.seal(records);
+        }
+    }
+
+    /// Checks the records, and makes a record batch without compression of them.
+    async fn keep_uncompressed(&self, client: &Client, held_bytes: usize, records: &[u8]) -> Outcome<Checked> {
+        let Scan { mut head, due, refusal_if_new, is_portable, .. } =
+            self.scan(client, held_bytes, records, None).await?;
+        let batch = if is_portable {
+            head.compression = Compression::None;
+            self.seal(&mut head, records);
+            Batch::of_records(&head, records, due)
+        } else {
+            let (head, rewritten) = self.rewrite(client, held_bytes, records).await?;
+            Batch::of_records(&head, &rewritten, due)
+        };
+        Ok(Checked { batch, refusal_if_new })
+    }
+
+    /// Encodes valid records again, so that every consumer reads from them what the broker does.
+    async fn rewrite(&self, client: &Client, held_bytes: usize, mut rest: &[u8]) -> Outcome<(BatchHead, Vec<u8>)> {
+        let mut head = self.head;
+        head.compression = Compression::None;
+        let (mut out, mut fields, mut paused_at) = (Vec::with_capacity(rest.len()), Vec::new(), 0);
+        while let Some(mut record) = Record::take(&mut rest) {
+            record.offset_delta = head.count.into();
+            if head.sent_ms(&record).is_none() && !head.has(flag::APPEND_TIME) {
+                record.delta_ms = (client.wall_ms() as i64).wrapping_sub(head.base_ms);
+            }
+            head.add(&record);
+            fields.clear();
+            put_fields(&mut fields, &record);
+            put_sized(&mut out, Some(&fields));
+            if out.len().max(head.plain_bytes as usize) > self.bytes_max {
+                return Err(too_large(self.bytes_max));
+            }
+            if out.len() - paused_at >= STEP_BYTES {
+                client.keep_only(held_bytes + out.capacity() + fields.capacity());
+                client.pause(meter::bytes(out.len() - paused_at)).await;
+                paused_at = out.len();
+            }
+        }
+        head.unpacked_bytes = out.len() as u32;
+        head.seal(&out);
+        Ok((head, out))
     }
 
     /// Checks the records, and makes plain messages of them.
@@ -217,6 +282,20 @@ struct Scan<'a> {
     refusal_if_new: Option<Refusal>,
     /// Consumers would read the same from these records as the broker does.
     is_portable: bool,
+}
+
+/// Appends what a record has after its length, in the shortest form.
+fn put_fields(out: &mut Vec<u8>, record: &Record<'_>) {
+    out.push(0);
+    put_varint(out, zigzag(record.delta_ms));
+    put_varint(out, zigzag(record.offset_delta));
+    put_sized(out, record.key);
+    put_sized(out, record.value);
+    put_varint(out, zigzag(record.header_count.into()));
+    for (name, value) in record.headers() {
+        put_sized(out, Some(name));
+        put_sized(out, value);
+    }
 }
 
 /// The most bytes of a batch's records, unpacked and as plain messages, in a topic with this limit for a message.

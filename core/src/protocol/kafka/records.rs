@@ -1,19 +1,22 @@
 //! The record batches (magic 2) of the response to a fetch.
 
 use crate::format::message::Message;
-use crate::format::record_batch::wire::{CHECKED_FROM, HEAD_BYTES, LENGTH_FROM, LOG_APPEND_TIME, MAGIC};
+use crate::format::record_batch::marker_record;
+use crate::format::record_batch::wire::{
+    CHECKED_FROM, CONTROL, HEAD_BYTES, LENGTH_FROM, LOG_APPEND_TIME, MAGIC, TRANSACTIONAL,
+};
 use crate::format::varint::put_varint;
-use crate::protocol::{Item, Slice, StoredItem};
+use crate::protocol::{Isolation, Item, Slice, StoredItem};
 use alloc::vec::Vec;
 use bytes::BufMut;
 
 #[inline]
-fn zigzag(value: i64) -> u64 {
+pub(super) fn zigzag(value: i64) -> u64 {
     (value << 1 ^ value >> 63) as u64
 }
 
 #[inline]
-fn put_sized(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
+pub(super) fn put_sized(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     put_varint(out, zigzag(bytes.map_or(-1, |bytes| bytes.len() as i64)));
     out.extend_from_slice(bytes.unwrap_or_default());
 }
@@ -27,15 +30,24 @@ pub(super) struct Room {
     pub(super) is_first: bool,
 }
 
-/// Appends batches with the first of these messages, as many as fit. If there is only a gap, a batch without records
-/// leads the client across it. Returns the number of records.
+/// The size of a partition's batches.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Encoded {
+    pub(super) bytes: usize,
+    pub(super) records: u64,
+    /// The partition has nothing more for this consumer.
+    pub(super) reaches_end: bool,
+}
+
+/// Appends batches with the first of these messages, as many as fit. The slice was read `from` this offset. If it has
+/// only removed or aborted records, one batch leads the client across them.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
-pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, room: Room) -> u64 {
+pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, isolation: Isolation, room: Room) -> Encoded {
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
     let &Slice { ref messages, leader_epoch, uses_append_time, .. } = slice;
-    let (mut open, mut gap_end): (Option<Building>, _) = (None, None);
+    let mut open: Option<Building> = None;
     let (begin, mut is_cut, mut count) = (out.len(), false, 0);
     // The slice has only the first batch then.
     let room = if room.is_first && Slice::is_for_one_batch(room.bytes as u64) {
@@ -47,8 +59,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, room: Room) -> u64 {
         #[inline(always)]
         |item| match item {
             _ if is_cut => {}
-            StoredItem::Plain(Item::Topic(_)) => {}
-            StoredItem::Plain(Item::Gap { next, .. }) => gap_end = Some(next),
+            StoredItem::Plain(Item::Topic(_) | Item::Gap { .. }) => {}
             StoredItem::Compressed { batch, offsets } => {
                 if let Some(before) = open.take() {
                     count += u64::from(before.count);
@@ -56,7 +67,6 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, room: Room) -> u64 {
                 }
                 let used = out.len() - begin;
                 is_cut = used + HEAD_BYTES + batch.records.len() > room.bytes && !(room.is_first && used == 0);
-                gap_end = None;
                 if !is_cut {
                     out.extend_from_slice(&batch.wire_head(leader_epoch));
                     out.extend_from_slice(batch.records);
@@ -81,17 +91,38 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, room: Room) -> u64 {
                 open.get_or_insert_with(new_batch).push(out, offset, &message);
                 if out.len() - begin > room.bytes && !(room.is_first && end_before == begin) {
                     out.truncate(end_before);
-                    (open, gap_end, is_cut) = (batch_before, None, true);
+                    (open, is_cut) = (batch_before, true);
                 }
             }
         },
     );
-    let gap_end = gap_end.filter(|_| out.len() == begin && (room.is_first || room.bytes >= HEAD_BYTES));
-    if let Some(last) = open.or_else(|| gap_end.map(|end| Building::begin(out, end - 1, -1))) {
+    if let Some(last) = open {
         count += u64::from(last.count);
         last.finish(out, leader_epoch);
     }
-    count
+    if out.len() == begin && !is_cut && slice.next > from {
+        put_skip(out, slice, from);
+        if !room.is_first && out.len() - begin > room.bytes {
+            out.truncate(begin);
+        }
+    }
+    let end = if isolation == Isolation::Committed { slice.stable } else { slice.visible };
+    Encoded { bytes: out.len() - begin, records: count, reaches_end: slice.next >= end && !is_cut }
+}
+
+/// Appends a batch that has nothing for the application, and moves the consumer to the end of the slice.
+///
+/// Across aborted records and removed markers it is an abort marker of no producer. After a response with only an
+/// empty batch, KafkaJS stays where it is, and kafka-go goes back to the offset 1.
+#[cold]
+fn put_skip(out: &mut Vec<u8>, slice: &Slice, from: u64) {
+    let in_gaps: u64 = slice.messages.gaps().map(|gap| gap.end - gap.start).sum();
+    let mut batch = Building::begin(out, slice.next - 1, -1);
+    if in_gaps < slice.next - from {
+        out.extend_from_slice(&marker_record(false));
+        (batch.count, batch.attributes) = (1, TRANSACTIONAL | CONTROL);
+    }
+    batch.finish(out, slice.leader_epoch);
 }
 
 /// A batch whose head is not written yet.
@@ -104,6 +135,8 @@ struct Building {
     max_ms: i64,
     count: u32,
     has_append_time: bool,
+    /// Those beside [`LOG_APPEND_TIME`].
+    attributes: u16,
 }
 
 impl Building {
@@ -117,6 +150,7 @@ impl Building {
             max_ms: base_ms,
             count: 0,
             has_append_time: false,
+            attributes: 0,
         }
     }
 
@@ -156,7 +190,7 @@ impl Building {
         head.put_u8(MAGIC);
         // The checksum follows below.
         head.put_u32(0);
-        head.put_u16(if self.has_append_time { LOG_APPEND_TIME } else { 0 });
+        head.put_u16(self.attributes | if self.has_append_time { LOG_APPEND_TIME } else { 0 });
         head.put_u32((self.last - self.base) as u32);
         head.put_i64(self.base_ms);
         head.put_i64(self.max_ms);

@@ -15,6 +15,7 @@ mod encode;
 mod failed;
 mod fan_out;
 mod kafka_groups;
+mod kafka_transactions;
 pub(super) mod names;
 mod positions;
 mod publish;
@@ -33,6 +34,7 @@ pub use encode::{encode_end, encode_gap, encode_message, encode_reply};
 pub(super) use encode::{null_list, one_line};
 pub(super) use failed::read as read_failed;
 pub(super) use kafka_groups::read as read_kafka_groups;
+pub(super) use kafka_transactions::read as read_kafka_transactions;
 pub(super) use names::LastTopic;
 pub(super) use publish::check_size;
 pub(super) use quote::quoted;
@@ -352,6 +354,14 @@ impl LineCodec {
             return Some(command.map_or_else(Next::Refused, |command| {
                 let with_cause = self.features.causes;
                 self.script = Some(command.script(move |out, response| kafka_groups::write(out, response, with_cause)));
+                Next::Answered(Vec::new())
+            }));
+        }
+        if let Some(command) = kafka_transactions::read(verb, rest) {
+            return Some(command.map_or_else(Next::Refused, |command| {
+                let with_cause = self.features.causes;
+                self.script =
+                    Some(command.script(move |out, response| kafka_transactions::write(out, response, with_cause)));
                 Next::Answered(Vec::new())
             }));
         }

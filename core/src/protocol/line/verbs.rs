@@ -3,7 +3,7 @@
 
 use super::quote::quoted;
 use super::words::{Verb, Words};
-use super::{failed, kafka_groups, publish, transaction};
+use super::{failed, kafka_groups, kafka_transactions, publish, transaction};
 use crate::error::{Code, RequestError};
 use crate::protocol::features::ENABLE;
 use crate::protocol::{Claim, Level, Request, SeekTo, TopicRequest, WaitingKind};
@@ -269,6 +269,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Verb> {
         .chain(VERBS.iter().map(|(verb, _)| verb))
         .chain(&failed::VERBS)
         .chain(&kafka_groups::VERBS)
+        .chain(&kafka_transactions::VERBS)
 }
 
 fn unknown_verb(verb: &[u8]) -> RequestError {

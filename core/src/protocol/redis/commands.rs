@@ -4,6 +4,7 @@ use super::arguments::{Meaning, Strings, answer, checked_string, word};
 use super::encode::{Dialect, Write};
 use super::fields::LastField;
 use super::kafka_groups;
+use super::kafka_transactions;
 use super::multi::{self, Multi, Part, Step};
 use super::streams::{self, Add, Setup};
 use crate::error::{Code, RequestError, RequestErrorV2};
@@ -378,6 +379,10 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect) -> Result<Meanin
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
     if let Some(command) = line::read_kafka_groups(name, &line) {
         return Ok(Meaning::Script(command?.script(move |out, response| kafka_groups::write(out, response, dialect))));
+    }
+    if let Some(command) = line::read_kafka_transactions(name, &line) {
+        let script = command?.script(move |out, response| kafka_transactions::write(out, response, dialect));
+        return Ok(Meaning::Script(script));
     }
     match line::read_failed(name, &line) {
         Some(failed) => Ok(Meaning::Script(failed?.script(move |out, result| match result {

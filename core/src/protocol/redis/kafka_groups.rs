@@ -53,7 +53,7 @@ fn write_group(out: &mut Vec<u8>, report: &Report, dialect: Dialect) {
     }
 }
 
-fn field(out: &mut Vec<u8>, name: &str, value: &str) {
+pub(super) fn field(out: &mut Vec<u8>, name: &str, value: &str) {
     out.bulk(name.as_bytes());
     out.bulk(value.as_bytes());
 }

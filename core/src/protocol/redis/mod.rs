@@ -15,6 +15,7 @@ mod form;
 mod glob;
 mod inline;
 mod kafka_groups;
+mod kafka_transactions;
 mod multi;
 mod streams;
 #[cfg(test)]

@@ -27,7 +27,7 @@ use super::encode::{Dialect, Write};
 use super::form::StreamForm;
 use crate::error::{Code, CodeV2, RequestErrorV2};
 use crate::protocol::script::{Client, Order};
-use crate::protocol::{Form, Level, Reply, Request, Script, TopicStatus};
+use crate::protocol::{Contents, Extent, Form, Level, Request, Script};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -137,26 +137,11 @@ pub(super) fn script_in(
     }))
 }
 
-/// The offsets of a stream's messages. One that does not exist is empty.
-#[derive(Clone, Copy, Default)]
-struct Extent {
-    start: u64,
-    end: u64,
-}
-
-impl Extent {
-    fn of(status: &TopicStatus) -> Extent {
-        Extent { start: status.start, end: status.marks[Level::Durable] }
-    }
-}
-
 impl Run {
     /// `None`: there is no such stream.
     async fn extent(&self, key: &Key) -> Result<Option<Extent>, RequestErrorV2> {
-        match unless(Code::NoTopic, self.client.call(Request::Status { topic: key.topic.clone() }).await)? {
-            Some(Reply::Status(status)) => Ok(Some(Extent::of(&status))),
-            _ => Ok(None),
-        }
+        let contents = unless(Code::NoTopic, Contents::of(&self.client, &key.topic, false).await)?;
+        Ok(contents.map(|contents| contents.extent))
     }
 }
 

@@ -14,8 +14,8 @@ use super::originals::{Originals, READ_BYTES};
 use super::plan::{Content, Hurt, NewSegment, Plan};
 use crate::effect::{FileId, IoError};
 use crate::format::commit_record;
-use crate::format::frame::{self, Kind, LogId, Salt};
-use crate::format::layout;
+use crate::format::frame::{self, Frame, Kind, LogId, Salt};
+use crate::format::{layout, packed};
 use crate::io::Io;
 use crate::io::opened::Opened;
 use crate::log::files::make_dirs;
@@ -127,7 +127,7 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
         while let Some(frame) = spare.next_if(|frame| frame.offset + frame.count <= end) {
             if frame.offset >= from {
                 out.lost_run(segment.salt, from, frame.offset);
-                frame::seal(&mut out.bytes, segment.salt, frame.offset, frame.payload);
+                append(&mut out.bytes, segment, &frame, frame.payload);
                 from = frame.offset + frame.count;
             }
         }
@@ -150,7 +150,7 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
                     let payload = segment.replaced.get(&frame.offset).map_or(Some(frame.payload), Option::as_deref);
                     let Some(payload) = payload else { continue };
                     fill(&mut out, expected, frame.offset);
-                    frame::seal(&mut out.bytes, segment.salt, frame.offset, payload);
+                    append(&mut out.bytes, segment, &frame, payload);
                     expected = frame.offset + frame.count;
                 }
                 Piece::Unreadable(_) => {}
@@ -165,6 +165,13 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
     fill(&mut out, expected, segment.offsets.end);
     out.flush().await?;
     kept.io.force(file).await.map_err(Trouble::Halt)
+}
+
+/// Appends a frame with this payload, or settled if its transaction has lost the marker of its commit.
+fn append(out: &mut Vec<u8>, segment: &NewSegment, frame: &Frame<'_>, payload: &[u8]) {
+    let is_committed = frame.transaction().is_some_and(|transaction| segment.committed.contains(&transaction));
+    let settled = if is_committed { packed::settled_payload(frame) } else { None };
+    frame::seal(out, segment.salt, frame.offset, settled.as_deref().unwrap_or(payload));
 }
 
 /// Writes a file from its beginning.

@@ -1,25 +1,38 @@
 //! Tells a repaired directory apart from its copies: their offsets may mean something else from now on.
+//!
+//! A directory with Kafka's transactions gets a history even without copies. That is how its next start learns that
+//! open transactions may have lost records (P24), also if somebody removes the damaged files.
 
 use super::plan::Plan;
 use crate::config::Config;
 use crate::copies::membership;
 use crate::format::copies_file::Membership;
+use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
 use crate::format::history::History;
 use crate::format::layout;
+use crate::format::topic_file::render_format_with_history;
 use crate::io::Io;
 use crate::log::Trouble;
 use crate::log::create::new_log_id;
 use crate::log::history::{self, Recorder};
+use crate::recovery::data_format::write_format;
 use crate::recovery::inspect::{TopicFindings, inspect};
 
 /// Begins an epoch for the logs that were changed. The marker of the repair is still there, so a crash repeats this.
 ///
 /// Unless `is_healed`, another directory may have whole what this one has given up. So that goes first at the next start.
 pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool) -> Result<(), Trouble> {
-    let Ok(Some(own)) = membership::read(io).await else { return Ok(()) };
     // In format 2, so that no version starts that would ignore the history.
-    membership::write(io, own).await?;
+    let own = if let Ok(Some(own)) = membership::read(io).await {
+        membership::write(io, own).await?;
+        own
+    } else if io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        write_format(io, render_format_with_history()).await?;
+        Membership::default()
+    } else {
+        return Ok(());
+    };
     let config = Config { entropy, check_before_ready_bytes: 1, ..Config::default() };
     let new_id = || new_log_id(io, &config, layout::HISTORY);
     let mut history = history::read(io).await.unwrap_or_default().unwrap_or_else(|| History::unknown(new_id()));

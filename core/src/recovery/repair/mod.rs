@@ -5,6 +5,7 @@
 //! - `survey.rs` looks at every file and makes a plan. `identify.rs` finds the log id and the segments, `segments.rs`
 //!   finds the damage in them.
 //! - `commit_log.rs` reads the commit log first: a topic is judged with what that has. `format_file.rs` is for `plimsoll.toml`.
+//! - `transactions.rs` decides about the records of Kafka's transactions whose markers are lost.
 //! - `carry_out.rs` keeps the damaged files and writes them again.
 //! - `originals.rs` reads the files as they were before, also if an earlier run was interrupted.
 
@@ -19,6 +20,7 @@ mod partitions;
 mod plan;
 mod segments;
 mod survey;
+mod transactions;
 
 pub use crate::heal::aside::HealedFile;
 pub use crate::heal::tool::{Healed, Healer};
@@ -79,6 +81,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
     let told = |error: crate::effect::IoError| error.to_string();
     let is_healed = healed.as_ref().is_some_and(|healed| healed.unreached.is_empty());
     let missing = healed.as_ref().map(|healed| healed.missing.clone()).unwrap_or_default();
+    let outdated = healed.as_ref().map(|healed| healed.outdated.clone()).unwrap_or_default();
     // A preview has not changed the files, so what it would heal still looks damaged.
     let preview = healed.filter(|_| !options.in_place).unwrap_or_default();
     let would_be_whole = |path: &str| {
@@ -144,6 +147,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
     }
     let redo = redo.unwrap_or_default();
     io.add_features(redo.features());
+    let transactions = transactions::Transactions::new(commit_log.as_ref(), &redo, outdated);
     let mut survey = Survey {
         originals: &originals,
         options: &options,
@@ -152,6 +156,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         redo,
         nameless: Vec::new(),
         surveyed: BTreeMap::new(),
+        transactions,
     };
     let is_in_scope =
         |folder: &str| (options.topic.is_none() || scope.contains(folder)) && !would_be_whole(&layout::topic(folder));
@@ -174,6 +179,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         survey.commit_log();
     }
     let mut plan = survey.plan;
+    survey.transactions.plan(&originals, &mut plan).await.map_err(told)?;
     plan.repair.was_interrupted = unfinished.is_some() || finished.is_some();
     if !options.in_place || !plan.repair.questions.is_empty() {
         return Ok(plan.repair);

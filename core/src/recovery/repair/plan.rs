@@ -3,7 +3,8 @@
 use super::identify::{FoundLog, Source};
 use crate::format::frame::Salt;
 use crate::format::layout::{self, LogName};
-use alloc::collections::BTreeMap;
+use crate::format::transaction::TransactionKey;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -121,4 +122,6 @@ pub(super) struct NewSegment {
     pub(super) spare: Vec<u8>,
     /// The frames of the source that get another payload, by offset. `None`: the frame is given up.
     pub(super) replaced: BTreeMap<u64, Option<Vec<u8>>>,
+    /// The committed transactions whose markers are lost. Their records are settled.
+    pub(super) committed: BTreeSet<TransactionKey>,
 }

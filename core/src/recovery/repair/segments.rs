@@ -21,7 +21,7 @@ use crate::format::frame::{self, Frame, Invalid, Salt};
 use crate::format::layout::{self, LogName};
 use crate::format::packed::{self, RemovedRun};
 use crate::recovery::salvage::{Piece, Salvage};
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -35,7 +35,7 @@ const LOST_COMMITS: &str = "commits of Kafka's groups are lost; retain-consumed 
 #[derive(Clone, Default)]
 pub(super) struct Found {
     pub(super) base: u64,
-    next_base: Option<u64>,
+    pub(super) next_base: Option<u64>,
     /// The offset behind its last valid frame.
     pub(super) end: u64,
     /// The offset at its first damaged place, or its end.
@@ -276,7 +276,15 @@ impl Segments<'_> {
         let mut frames = Vec::new();
         spare(self.log, offsets.clone(), self.tombstones_end)
             .for_each(|frame| frame::seal(&mut frames, salt, frame.offset, frame.payload));
-        let segment = NewSegment { salt, offsets, source, next_base, spare: frames, replaced: BTreeMap::new() };
+        let segment = NewSegment {
+            salt,
+            offsets,
+            source,
+            next_base,
+            spare: frames,
+            replaced: BTreeMap::new(),
+            committed: BTreeSet::new(),
+        };
         self.plan.changes.push(Change { path, content: Content::Segment(segment) });
     }
 }

@@ -6,6 +6,7 @@ use super::identify::{FoundLog, Obstacle, identify};
 use super::originals::Originals;
 use super::plan::Plan;
 use super::segments::{self, Found};
+use super::transactions::{Tracker, Transactions};
 use crate::config::Config;
 use crate::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::format::layout::{self, LogName};
@@ -47,6 +48,7 @@ pub(super) struct Survey<'a> {
     pub(super) nameless: Vec<LogName>,
     /// By their folders.
     pub(super) surveyed: BTreeMap<String, Surveyed>,
+    pub(super) transactions: Transactions,
 }
 
 /// A topic or partition that the survey has looked at.
@@ -79,14 +81,18 @@ impl Survey<'_> {
                 delivered = delivered.max(self.queue(queue, log.start()).await?);
             }
         }
-        let found = segments::read(self.originals, &log, &mut |_| {}).await?;
+        let mut tracker = Tracker::begin(self.originals, &self.plan, &log).await?;
+        let found = segments::read(self.originals, &log, &mut |frame| tracker.note(frame)).await?;
+        tracker.finish();
         let end = segments::end_of(&found, log.start(), segments::needed(&log, &found, delivered));
         let written = found.last().map_or(0, |last| last.end);
         let acknowledged = self.groups(&log, end.max(log.pending.end), written).await?;
         let known = segments::needed(&log, &found, delivered.max(acknowledged));
+        let known = known.max(self.transactions.needed(&tracker, end));
         let changes_before = self.plan.changes.len();
         let end = segments::plan(&mut self.plan, &log, &found, known);
         let is_changed = self.plan.changes.len() > changes_before;
+        self.transactions.add(tracker, &found, end);
         self.plan.remove_misplaced(&log);
         if is_changed {
             self.plan.rely_on(&log);
@@ -340,7 +346,9 @@ impl Survey<'_> {
                 .into(),
         };
         self.plan.hurt_file(&log.name, &path, PRODUCERS_UNREADABLE, note);
-        self.plan.write(path, producers::encode(&known.unwrap_or_default(), &log.toml.log_id));
+        let rebuilt = id.and_then(|_| producers::without_transactions(&file, &log.toml.log_id));
+        let file = rebuilt.unwrap_or_else(|| producers::encode(&known.unwrap_or_default(), &log.toml.log_id));
+        self.plan.write(path, file);
         Ok(())
     }
 }

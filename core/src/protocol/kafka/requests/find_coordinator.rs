@@ -1,6 +1,6 @@
-//! FindCoordinator names the broker that coordinates a group, which is always this one.
+//! FindCoordinator names the broker that coordinates a group or a transactional id, which is always this one.
 
-use crate::protocol::kafka::cluster::{Endpoint, no_transactions};
+use crate::protocol::kafka::cluster::Endpoint;
 use crate::protocol::kafka::prelude::*;
 
 pub(super) const API: Api =
@@ -41,12 +41,13 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: FindCoordinatorRequest = exchange.request.read()?;
+    let denied =
+        if request.key_type == GROUP { GROUP_AUTHORIZATION_FAILED } else { TRANSACTIONAL_ID_AUTHORIZATION_FAILED };
     let cluster = match request.key_type {
-        GROUP => exchange.cluster(Some(Vec::new())).await.map_err(|failure| match failure.code {
-            TOPIC_AUTHORIZATION_FAILED => Failure { code: GROUP_AUTHORIZATION_FAILED, ..failure },
+        GROUP | TRANSACTION => exchange.cluster(Some(Vec::new())).await.map_err(|failure| match failure.code {
+            TOPIC_AUTHORIZATION_FAILED => Failure { code: denied, ..failure },
             _ => Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure },
         }),
-        TRANSACTION => Err(no_transactions(exchange)),
         _ => Err(Failure::new(INVALID_REQUEST, "Plimsoll does not support share groups; use a consumer group")),
     };
     let Endpoint { node_id, host, port } = cluster.as_ref().map_or(Endpoint::NONE, Endpoint::of);

@@ -1,9 +1,11 @@
-//! ListOffsets finds the start or the end of partitions, or an offset by time.
+//! ListOffsets finds the start or the end of partitions, or an offset by time. With `read_committed`, a partition
+//! ends at its last stable offset.
 
 use crate::protocol::OffsetQuery;
 use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::offsets::locate;
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::kafka::transactions::isolation;
 
 pub(super) const API: Api =
     Api { key: 2, versions: 1..=7, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
@@ -49,6 +51,7 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: ListOffsetsRequest = exchange.request.read()?;
+    let isolation = isolation(request.isolation_level);
     exchange.response.write(&ListOffsetsResponse { topics: Streamed::new(request.topics.len()), ..Default::default() });
     for TopicRequest { name, partitions } in &request.topics {
         exchange.next_entry().await;
@@ -62,7 +65,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
                 -3 => OffsetQuery::Latest,
                 time_ms => OffsetQuery::Time(time_ms),
             };
-            let located = locate(exchange, place(&escaped, partition_index), current_leader_epoch, query).await;
+            let located =
+                locate(exchange, place(&escaped, partition_index), current_leader_epoch, query, isolation).await;
             exchange.response.write(&PartitionResponse {
                 partition_index,
                 error_code: located.error_code,

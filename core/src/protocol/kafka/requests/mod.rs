@@ -1,5 +1,7 @@
 //! One file for each request: its versions, its fields, those of its response, and its logic.
 
+mod add_offsets_to_txn;
+mod add_partitions_to_txn;
 mod alter_configs;
 mod api_versions;
 mod consumer_group_heartbeat;
@@ -13,6 +15,9 @@ mod describe_cluster;
 mod describe_configs;
 mod describe_groups;
 mod describe_log_dirs;
+mod describe_producers;
+mod describe_transactions;
+mod end_txn;
 mod fetch;
 mod find_coordinator;
 mod heartbeat;
@@ -22,6 +27,7 @@ mod join_group;
 mod leave_group;
 mod list_groups;
 mod list_offsets;
+mod list_transactions;
 mod metadata;
 mod offset_commit;
 mod offset_delete;
@@ -33,6 +39,8 @@ mod sasl_handshake;
 mod sync_group;
 #[cfg(test)]
 mod tests;
+mod txn_offset_commit;
+mod write_txn_markers;
 
 use super::exchange::Api;
 
@@ -61,6 +69,11 @@ pub(super) static APIS: &[Api] = &[
     delete_records::API,
     init_producer_id::API,
     offset_for_leader_epoch::API,
+    add_partitions_to_txn::API,
+    add_offsets_to_txn::API,
+    end_txn::API,
+    write_txn_markers::API,
+    txn_offset_commit::API,
     describe_acls::API,
     describe_configs::API,
     alter_configs::API,
@@ -71,5 +84,8 @@ pub(super) static APIS: &[Api] = &[
     incremental_alter_configs::API,
     offset_delete::API,
     describe_cluster::API,
+    describe_producers::API,
+    describe_transactions::API,
+    list_transactions::API,
     consumer_group_heartbeat::API,
 ];

@@ -1,14 +1,12 @@
 //! OffsetCommit stores where a group continues in some partitions.
 
-use crate::protocol::kafka::commits::{consumable_topic, existing_partition};
+use crate::protocol::kafka::commits::{consumable_topic, existing_partition, new_commit};
 use crate::protocol::kafka::groups::group_command;
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::{CommandResult, Commit, GroupCommand, MemberIdentity, TopicPartition};
 
 pub(super) const API: Api =
     Api { key: 8, versions: 2..=8, flexible_from: Some(8), handle: |exchange| Box::pin(handle(exchange)) };
-
-const METADATA_BYTES_MAX: usize = 4096;
 
 request! {
     struct OffsetCommitRequest {
@@ -94,14 +92,6 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 
 impl PartitionRequest {
     fn commit(&self, place: TopicPartition) -> Outcome<Commit> {
-        if self.committed_metadata.len() > METADATA_BYTES_MAX {
-            return Err(Failure::new(OFFSET_METADATA_TOO_LARGE, ""));
-        }
-        Ok(Commit {
-            place,
-            offset: self.committed_offset,
-            leader_epoch: self.committed_leader_epoch.try_into().ok(),
-            metadata: self.committed_metadata.as_bytes().into(),
-        })
+        new_commit(place, self.committed_offset, self.committed_leader_epoch, &self.committed_metadata)
     }
 }

@@ -93,7 +93,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         for (name, indexes) in partitions {
             exchange.response.write(&TopicResponse { name: &name, partitions: Streamed::new(indexes.len()) });
             for partition_index in indexes {
-                let found = known.as_ref().map_err(Failure::clone).and_then(|known| known.get(&name, partition_index));
+                let found = known
+                    .as_ref()
+                    .map_err(Failure::clone)
+                    .and_then(|known| known.get(&name, partition_index, request.require_stable));
                 let commit = found.clone().unwrap_or_default();
                 exchange.response.write(&PartitionResponse {
                     partition_index,

@@ -1,10 +1,10 @@
 //! OffsetForLeaderEpoch finds where a leader epoch has ended. A consumer asks when the epoch has changed. If it has
 //! read past the answer, those offsets name other messages now.
 
-use crate::protocol::OffsetQuery;
 use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::offsets::locate;
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::{Isolation, OffsetQuery};
 
 pub(super) const API: Api =
     Api { key: 23, versions: 2..=4, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
@@ -59,7 +59,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             exchange.next_entry().await;
             let leader_epoch = leader_epoch.max(0);
             let query = OffsetQuery::EndOfEpoch(leader_epoch as u32);
-            let located = locate(exchange, place(&escaped, partition), current_leader_epoch, query).await;
+            let place = place(&escaped, partition);
+            let located = locate(exchange, place, current_leader_epoch, query, Isolation::Uncommitted).await;
             exchange.response.write(&PartitionResponse {
                 error_code: located.error_code,
                 partition,

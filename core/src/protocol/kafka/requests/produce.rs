@@ -10,6 +10,7 @@ use crate::protocol::kafka::decode::SharedBytes;
 use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::kafka::produced::{Checked, Produced, id_in};
+use crate::protocol::kafka::transactions::authorized_id;
 use crate::protocol::{
     AppendOptions, AppendTime, Call, Command, CommandResult, Content, Level, ProduceRules, Publish, Refusal, Reply,
     Request, TopicPartition,
@@ -74,8 +75,14 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     exchange.request.drop_rest();
     let request_bytes = exchange.kept_bytes;
     let deadline_ms = exchange.client.now_ms() + request.timeout_ms.max(0) as u64;
+    let transactional_id = match request.transactional_id.as_deref() {
+        None | Some("") => None,
+        Some(id) => Some(Box::pin(authorized_id(exchange, id)).await),
+    };
     let level = match request.acks {
         _ if exchange.version < 3 => Err(Failure::new(UNSUPPORTED_FOR_MESSAGE_FORMAT, "")),
+        // A takeover must not lose a record of a transaction that can still commit (P24).
+        0 | 1 if transactional_id.is_some() => Ok(exchange.safest),
         0 => Ok(Level::Accepted),
         -1 => Ok(exchange.safest),
         1 => Ok(Level::Durable),
@@ -85,7 +92,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     for TopicData { name, partition_data } in &mut request.topic_data {
         // The right comes first, so that a stranger can't have batches unpacked.
         let escaped = topic(name);
-        let target = target(exchange, &escaped, &level).await;
+        let target = target(exchange, &escaped, &level, transactional_id.as_ref()).await;
         for PartitionData { index, records } in partition_data {
             // The bytes of the request are freed with its last batch.
             let SharedBytes(bytes) = core::mem::take(records);
@@ -109,6 +116,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         let (number, reply) = exchange.client.next().await;
         finish(exchange, &mut parts[number as usize - 1], offset_in(reply, &level));
         exchange.next_entry().await;
+    }
+    // The batch may be meant for an earlier transaction. A client that still waits repeats it on a new connection.
+    let is_delayed = |part: &Part| matches!(&part.result, Some(Err(failure)) if failure.code == NETWORK_EXCEPTION);
+    if transactional_id.is_some() && parts.iter().any(is_delayed) {
+        return None;
     }
     if request.acks == 0 {
         // There is no response, so only a closed connection tells of an error.
@@ -154,24 +166,46 @@ struct Part {
 }
 
 /// A topic to which the client may publish.
-struct Target {
+struct Target<'a> {
     level: Level,
     /// Fails if the topic is not served.
     rules: Outcome<ProduceRules>,
+    /// That of the request. Fails if the client may not use it.
+    transactional_id: Option<&'a Outcome<Arc<str>>>,
 }
 
-async fn target(exchange: &Exchange, escaped: &Outcome<Arc<str>>, level: &Outcome<Level>) -> Outcome<Target> {
+impl Target<'_> {
+    /// `None`: the batch is no part of a transaction.
+    fn transactional_id_for(&self, batch: &Produced<'_>) -> Outcome<Option<Arc<str>>> {
+        match self.transactional_id {
+            _ if !batch.is_transactional() => Ok(None),
+            Some(Ok(id)) => Ok(Some(id.clone())),
+            Some(Err(failure)) => Err(failure.clone().replacing(COORDINATOR_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER)),
+            None => {
+                let message = "a transactional batch needs a request with a transactional id; nothing was stored";
+                Err(Failure::new(TRANSACTIONAL_ID_AUTHORIZATION_FAILED, message))
+            }
+        }
+    }
+}
+
+async fn target<'a>(
+    exchange: &Exchange,
+    escaped: &Outcome<Arc<str>>,
+    level: &Outcome<Level>,
+    transactional_id: Option<&'a Outcome<Arc<str>>>,
+) -> Outcome<Target<'a>> {
     exchange.next_entry().await;
     let CommandResult::ProduceRules(rules) = exchange.command(Command::ProduceRules(escaped.clone()?)).await? else {
         unreachable!("they were asked for")
     };
-    Ok(Target { level: level.clone()?, rules: rules.map_err(Failure::of_topic) })
+    Ok(Target { level: level.clone()?, rules: rules.map_err(Failure::of_topic), transactional_id })
 }
 
 async fn prepare(
     exchange: &Exchange,
     part: &mut Part,
-    target: &Outcome<Target>,
+    target: &Outcome<Target<'_>>,
     place: Outcome<TopicPartition>,
     bytes: &[u8],
     deadline_ms: u64,
@@ -182,6 +216,7 @@ async fn prepare(
     let own_limit = Some(rules.message_bytes_max).filter(|max| *max > 0);
     let message_bytes_max = own_limit.unwrap_or(exchange.message_bytes_max);
     let produced = Produced::parse(bytes, rules, message_bytes_max)?;
+    let transactional_id = target.transactional_id_for(&produced)?;
     // A log takes any sequence from a producer that it does not know. So if the first batch was refused, the second
     // must not overtake it.
     if let Some((key, sequence)) = &part.order {
@@ -195,25 +230,28 @@ async fn prepare(
     exchange.client.keep_only(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
     part.append_time_ms = rules.records.uses_append_time.then(AppendTime::default);
-    let options = AppendOptions { wait_ms, refusal_if_new, append_time_ms: part.append_time_ms.clone() };
+    let options =
+        AppendOptions { wait_ms, refusal_if_new, append_time_ms: part.append_time_ms.clone(), transactional_id };
     let publish = Publish { topic: None, level: target.level, id: id_in(bytes), content: Content::Batch(batch) };
     Ok(Command::Append(place, publish, options))
 }
 
-/// Checks a batch. The first that stays compressed waits until the data directory lists that feature of the format.
+/// Checks a batch. One that needs a feature of the format waits until the data directory lists that.
 async fn check(
     exchange: &Exchange,
     produced: &Produced<'_>,
     rules: &ProduceRules,
     message_bytes_max: u32,
 ) -> Outcome<Checked> {
-    const FEATURE: FrameFeatures = FrameFeatures::RECORD_BATCHES;
+    let features =
+        if produced.is_transactional() { FrameFeatures::KAFKA_TRANSACTIONS } else { FrameFeatures::RECORD_BATCHES };
     let client = &exchange.client;
     let checked = produced.check(client, exchange.memory(), !rules.records.is_uncompressed).await?;
-    let Some(head) = checked.batch.head().filter(|_| !rules.features.contains(FEATURE)) else { return Ok(checked) };
+    let Some(head) = checked.batch.head().filter(|_| !rules.features.contains(features)) else { return Ok(checked) };
     client.keep_only(exchange.memory() + checked.batch.size());
-    match client.call(Request::Call(Call::new(Command::EnableFeatures(FEATURE)))).await {
+    match client.call(Request::Call(Call::new(Command::EnableFeatures(features)))).await {
         Ok(_) => Ok(checked),
+        Err(error) if produced.is_transactional() => Err(Failure::of_topic(error)),
         // As a plain message it would be too large, and the producer would not try again.
         Err(error) if head.largest_bytes > message_bytes_max => Err(Failure::of_topic(error)),
         // A log can have reserved space on a disk that is too full for a new file.
@@ -225,7 +263,14 @@ async fn check(
 }
 
 fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> Outcome<u64> {
-    match checked(reply, Failure::of_topic)? {
+    // A transaction's batch needs the coordinator, but not all producers try again after a coordinator's errors.
+    let for_producer = |failure: Failure| match failure.code {
+        COORDINATOR_LOAD_IN_PROGRESS | COORDINATOR_NOT_AVAILABLE => {
+            Failure::new(NOT_ENOUGH_REPLICAS, "the transaction can't be checked yet; nothing was stored; try again")
+        }
+        _ => failure,
+    };
+    match checked(reply, Failure::of_topic).map_err(for_producer)? {
         Reply::Published { offset, level, .. } if wanted.as_ref().is_ok_and(|wanted| level >= *wanted) => Ok(offset),
         Reply::Published { level, .. } => Err(Failure::of_level(NOT_ENOUGH_REPLICAS_AFTER_APPEND, level)),
         Reply::Messages { .. } => {
@@ -236,9 +281,9 @@ fn offset_in(reply: Result<Reply, RequestErrorV2>, wanted: &Outcome<Level>) -> O
 }
 
 fn finish(exchange: &mut Exchange, part: &mut Part, result: Outcome<u64>) {
-    // The log itself knows the producers to which it gives the other errors.
+    // The log or the coordinator knows the producers to which it gives the other errors.
     let is_unknown = |failure: &Failure| {
-        ![NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH]
+        ![NOT_ENOUGH_REPLICAS_AFTER_APPEND, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE]
             .contains(&failure.code)
     };
     if let Some((key, sequence)) = part.order.take().filter(|_| result.as_ref().is_err_and(is_unknown)) {

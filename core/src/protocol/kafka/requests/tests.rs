@@ -47,6 +47,11 @@ fn kafka_protocol_agrees_with_every_version_of_every_message() {
         delete_records: DeleteRecordsRequest, DeleteRecordsResponse;
         init_producer_id: InitProducerIdRequest, InitProducerIdResponse;
         offset_for_leader_epoch: OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse;
+        add_partitions_to_txn: AddPartitionsToTxnRequest, AddPartitionsToTxnResponse;
+        add_offsets_to_txn: AddOffsetsToTxnRequest, AddOffsetsToTxnResponse;
+        end_txn: EndTxnRequest, EndTxnResponse;
+        write_txn_markers: WriteTxnMarkersRequest, WriteTxnMarkersResponse;
+        txn_offset_commit: TxnOffsetCommitRequest, TxnOffsetCommitResponse;
         describe_acls: DescribeAclsRequest, DescribeAclsResponse;
         describe_configs: DescribeConfigsRequest, DescribeConfigsResponse;
         alter_configs: AlterConfigsRequest, AlterConfigsResponse;
@@ -57,6 +62,9 @@ fn kafka_protocol_agrees_with_every_version_of_every_message() {
         incremental_alter_configs: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;
         offset_delete: OffsetDeleteRequest, OffsetDeleteResponse;
         describe_cluster: DescribeClusterRequest, DescribeClusterResponse;
+        describe_producers: DescribeProducersRequest, DescribeProducersResponse;
+        describe_transactions: DescribeTransactionsRequest, DescribeTransactionsResponse;
+        list_transactions: ListTransactionsRequest, ListTransactionsResponse;
         consumer_group_heartbeat: ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse;
     };
     assert_eq!(Vec::from_iter(APIS.iter().map(|api| api.key)), judged, "every request needs a row here");

@@ -2,7 +2,7 @@
 
 use super::ids::Place;
 use super::words::{Key, Words, without_at};
-use super::{Parsed, Run, Setup, StreamForm, error_of_redis, refuse, script, script_in, unless};
+use super::{Extent, Parsed, Run, Setup, StreamForm, error_of_redis, refuse, script, script_in, unless};
 use crate::error::{Code, RequestErrorV2};
 use crate::format::message::Nulls;
 use crate::protocol::line::names::Form;
@@ -124,17 +124,18 @@ impl Trim {
         Ok(Trim { keep, is_exact, limit: limit.filter(|limit| *limit > 0).unwrap_or(u64::MAX) })
     }
 
-    /// The log start that there is, and the one that it wants. It leaves out what was published from `end` on.
-    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(u64, u64), RequestErrorV2> {
+    /// The offsets that there are, and the log start that it wants. It leaves out what was published from `end` on.
+    async fn starts(self, run: &Run, key: &Key, end: u64) -> Result<(Extent, u64), RequestErrorV2> {
         let extent = run.extent(key).await?.unwrap_or_default();
-        let end = end.min(extent.end);
+        let end = end.min(extent.decided_end);
         let wanted = match self.keep {
-            Keep::Last(count) => end.saturating_sub(count),
+            Keep::Last(count) => extent.hidden.start_of_last(count, end),
             Keep::From(place) => run.offset(key, place).await?,
         };
         let wanted = wanted.min(end).min(extent.start.saturating_add(self.limit));
         let wanted = if self.is_exact || wanted == end { wanted } else { wanted - wanted % STEP };
-        Ok((extent.start, wanted.max(extent.start)))
+        let wanted = wanted.max(extent.start);
+        Ok((extent, wanted))
     }
 
     pub(super) async fn check_right(run: &Run, topic: &TopicRef) -> Result<(), RequestErrorV2> {
@@ -160,7 +161,7 @@ impl Trim {
     /// Trims after the message with this offset was stored. The client has to get its id whatever happens here, or it would publish
     /// the message again. The next XADD makes up for a failure.
     pub(in crate::protocol::redis) async fn after(self, run: &Run, topic: &TopicRef, offset: u64) {
-        if let Ok((start, before)) = self.starts(run, &Key::of_topic(topic), offset + 1).await
+        if let Ok((Extent { start, .. }, before)) = self.starts(run, &Key::of_topic(topic), offset + 1).await
             && start < before
         {
             let _ = run.client.call(Request::Trim { topic: topic.clone(), before }).await;
@@ -172,11 +173,11 @@ pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let (key, trim) = (words.key()?, Trim::parse(words)?);
     script(setup, async move |run, out| {
         trim.check(run, &key.topic).await?;
-        let (start, before) = trim.starts(run, &key, u64::MAX).await?;
+        let (Extent { start, hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
         if start < before {
             run.client.call(Request::Purge { topic: key.topic, before }).await?;
         }
-        out.integer(before - start);
+        out.integer(before - start - hidden.count_in(start..before));
         Ok(())
     })
 }

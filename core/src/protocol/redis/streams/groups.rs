@@ -37,8 +37,9 @@ impl Run {
     }
 
     /// Where a group is to go on. `None`: at the end.
-    async fn next_of(&self, group: &Group, place: Option<Place>, end: u64) -> Result<u64, RequestErrorV2> {
-        let Some(place) = place else { return Ok(end) };
+    async fn next_of(&self, group: &Group, place: Option<Place>, extent: Extent) -> Result<u64, RequestErrorV2> {
+        let Extent { end, decided_end, .. } = extent;
+        let Some(place) = place else { return Ok(decided_end) };
         let next = self.offset(&group.key, place).await?;
         if next > end {
             let sentence =
@@ -74,7 +75,7 @@ fn create(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
     script(setup, async move |run, out| {
         let extent =
             if makes_topic { run.extent(&of.key).await?.unwrap_or_default() } else { run.existing(&of).await? };
-        let (at, (topic, group)) = (SeekTo::Offset(run.next_of(&of, place, extent.end).await?), of.parts());
+        let (at, (topic, group)) = (SeekTo::Offset(run.next_of(&of, place, extent).await?), of.parts());
         match run.client.call(Request::Open { topic, group, at, makes_topic }).await? {
             Reply::Opened { is_new: true, .. } => out.simple("OK"),
             _ => out.error("BUSYGROUP", "Consumer Group name already exists"),
@@ -86,7 +87,7 @@ fn create(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
 fn set_id(setup: Setup, of: Group, words: &mut Words<'_>) -> Parsed {
     let (place, _) = place(words, false)?;
     script(setup, async move |run, out| {
-        let (to, (topic, group)) = (run.next_of(&of, place, run.existing(&of).await?.end).await?, of.parts());
+        let (to, (topic, group)) = (run.next_of(&of, place, run.existing(&of).await?).await?, of.parts());
         run.client.call(Request::Move { topic, group, to }).await.map_err(|error| without_group(&of, error))?;
         out.simple("OK");
         Ok(())

@@ -108,12 +108,13 @@ trait Fields: Write {
 
     /// Seven fields.
     fn of_stream(&mut self, status: &TopicStatus, contents: &Contents) {
-        let Extent { start, end } = Extent::of(status);
+        let Extent { start, decided_end: end, ref hidden, .. } = contents.extent;
+        let start = hidden.skip(start);
         self.number("length", contents.messages);
         // Clients expect these. The nearest thing is the number of files.
         self.number("radix-tree-keys", status.segments);
         self.number("radix-tree-nodes", status.segments);
-        self.id_or_zero("last-generated-id", end.checked_sub(1));
+        self.id_or_zero("last-generated-id", hidden.skip_back(end).checked_sub(1));
         self.id_or_zero("max-deleted-entry-id", None);
         self.number("entries-added", end);
         self.id_or_zero("recorded-first-entry-id", (start < end).then_some(start));
@@ -121,7 +122,7 @@ trait Fields: Write {
 
     /// Three fields.
     fn of_progress(&mut self, queue: &QueueStatus, contents: &Contents) {
-        self.id_or_zero("last-delivered-id", queue.next.checked_sub(1));
+        self.id_or_zero("last-delivered-id", contents.extent.hidden.skip_back(queue.next).checked_sub(1));
         self.number("entries-read", queue.next);
         let found = contents.queues.iter().find(|other| other.name == queue.group);
         self.number("lag", found.map_or(0, |queue| queue.undelivered));
@@ -198,8 +199,8 @@ impl Run {
     /// Each of its lists of messages has at most `max`.
     async fn full(&self, out: &mut Vec<u8>, key: &Key, max: u64) -> Result<(), RequestErrorV2> {
         let (status, queues, mut entries) = (self.status(key).await?, self.queues(key).await?, Entries::default());
-        let (extent, contents) = (Extent::of(&status), self.contents(key).await?);
-        self.range(key, extent.start..extent.end, max, &mut entries).await?;
+        let contents = self.contents(key).await?;
+        self.range(key, contents.extent.start..contents.extent.decided_end, max, &mut entries).await?;
         self.dialect.map(out, 9);
         out.of_stream(&status, &contents);
         out.bulk(b"entries");

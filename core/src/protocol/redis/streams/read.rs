@@ -82,12 +82,12 @@ pub(super) fn xrange(setup: Setup, words: &mut Words<'_>, is_reverse: bool) -> P
                 return Ok(());
             }
             let start = run.offset(&key, first).await?.max(extent.start);
-            let mut end = run.offset(&key, last).await?.min(extent.end);
-            // Backwards it takes more than one window only if packing has left gaps.
+            let mut end = extent.hidden.skip_back(run.offset(&key, last).await?.min(extent.decided_end));
+            // Backwards it takes more than one window only if some offsets have no message.
             while start < end && entries.count() < max {
                 let from = if is_reverse { start.max(end.saturating_sub(max - entries.count())) } else { start };
                 run.range(&key, from..end, max, &mut entries).await?;
-                end = from;
+                end = extent.hidden.skip_back(from);
             }
         }
         if is_reverse {
@@ -184,7 +184,10 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
         for (key, begin) in &streams {
             nexts.push(match *begin {
                 Begin::At(place) => run.offset(key, place).await?,
-                Begin::BeforeEnd(count) => run.extent(key).await?.unwrap_or_default().end.saturating_sub(count),
+                Begin::BeforeEnd(count) => {
+                    let extent = run.extent(key).await?.unwrap_or_default();
+                    extent.hidden.start_of_last(count, extent.decided_end)
+                }
             });
         }
         while found.is_empty() {

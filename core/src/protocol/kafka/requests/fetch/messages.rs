@@ -63,6 +63,7 @@ response! {
         high_watermark: i64 = -1,
         last_stable_offset: i64 = -1,
         log_start_offset: i64 [5..] = -1,
+        /// Always empty: the broker leaves their records out. Clients could do that only while the markers exist.
         aborted_transactions: &'a [AbortedTransaction],
         preferred_read_replica: i32 [11..] = -1,
         records: InPlace<'a>,

@@ -12,6 +12,7 @@ pub(super) use messages::{FetchRequest, FetchResponse};
 
 use crate::protocol::kafka::fetch_set::{FetchSet, Named, Position, Slot, TopicKey};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::kafka::transactions::isolation;
 use core::mem;
 use messages::{FetchTopic, TOPIC_IDS_FROM};
 use respond::Plan;
@@ -77,6 +78,7 @@ async fn apply(
 ) -> Option<Vec<Slot>> {
     let count = request.topics.iter().map(|topic| topic.partitions.len()).sum();
     let mut named = (!is_incremental).then(|| set.begin_full(count));
+    set.set_isolation(isolation(request.isolation_level));
     update(exchange, set, mem::take(&mut request.topics), &mut named).await;
     if is_incremental {
         for topic in request.forgotten_topics_data {
@@ -106,6 +108,7 @@ async fn update(exchange: &mut Exchange, set: &mut FetchSet, topics: Vec<FetchTo
                 offset: partition.fetch_offset as u64,
                 bytes_max: partition.partition_max_bytes.max(1) as usize,
                 leader_epoch: partition.current_leader_epoch.try_into().ok(),
+                isolation: set.isolation(),
             };
             let slot = set.update(&key, partition.partition, position);
             if let Some(named) = named {

@@ -4,7 +4,6 @@ use super::messages::TOPIC_IDS_FROM;
 use crate::protocol::kafka::exchange::{place, topic};
 use crate::protocol::kafka::fetch_set::{FetchSet, Marks, Slot};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::kafka::records::{self, Room};
 use crate::protocol::{Command, CommandResult, ExpectedLeader, Slice, SliceLimits};
 use alloc::collections::BTreeSet;
 
@@ -58,7 +57,11 @@ pub(super) async fn slice(
         place: place(&name, entry.index)?,
         expected: ExpectedLeader { topic_id, leader_epoch: entry.position.leader_epoch },
         offset,
-        limits: SliceLimits { bytes_max: bytes_max as u64, decodes_zstd: exchange.version >= ZSTD_FROM },
+        limits: SliceLimits {
+            bytes_max: bytes_max as u64,
+            decodes_zstd: exchange.version >= ZSTD_FROM,
+            isolation: set.isolation(),
+        },
         watch: entry.watch.clone(),
     };
     let result = exchange.command(command).await;
@@ -66,26 +69,11 @@ pub(super) async fn slice(
         exchange.connection.borrow_mut().has_outdated_topics = true;
     }
     let CommandResult::Slice(slice) = result? else { unreachable!("a slice was asked for") };
-    set.set_marks(slot, Some(Marks { log_start: slice.start, high_watermark: slice.visible.max(slice.start) }));
+    let marks = Marks {
+        log_start: slice.start,
+        last_stable: slice.stable.max(slice.start),
+        high_watermark: slice.visible.max(slice.start),
+    };
+    set.set_marks(slot, Some(marks));
     Ok(slice)
-}
-
-/// The size of a partition's batches.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Encoded {
-    pub(super) bytes: usize,
-    pub(super) records: u64,
-}
-
-impl Encoded {
-    pub(super) fn append(out: &mut Vec<u8>, slice: &Slice, room: Room) -> Encoded {
-        let begin = out.len();
-        let records = records::encode(out, slice, room);
-        Encoded { bytes: out.len() - begin, records }
-    }
-
-    /// Whether the partition has no further record.
-    pub(super) fn reaches_end(self, slice: &Slice) -> bool {
-        slice.next >= slice.visible && self.records == slice.messages.count()
-    }
 }

@@ -3,13 +3,13 @@
 //! Only its first batch can exceed the limit of the request, or that of its partition (KIP-74).
 
 use super::messages::{FetchResponse, PartitionResponse, TopicResponse};
-use super::read::{self, Encoded};
+use super::read;
 use super::wait::{Shortfall, Tail};
 use crate::budget::meter;
 use crate::protocol::kafka::encode::InPlace;
-use crate::protocol::kafka::fetch_set::{Entry, FetchSet, Slot};
+use crate::protocol::kafka::fetch_set::{Entry, FetchSet, Position, Slot};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::kafka::records::Room;
+use crate::protocol::kafka::records::{self, Encoded, Room};
 use crate::protocol::{DeliveryCounter, Slice};
 use alloc::collections::BTreeMap;
 use alloc::rc::Rc;
@@ -145,22 +145,24 @@ impl Draft<'_> {
 
     fn write_slice(&mut self, exchange: &mut Exchange, entry: &Entry, slot: Slot, slice: &Slice, room: Room) -> usize {
         let bytes_read = slice.messages.stored_bytes().min(slice.reply_bytes_max as usize);
+        let Position { offset, isolation, .. } = entry.position;
         let encoded = Cell::new(Encoded::default());
-        let append = |out: &mut Vec<u8>| encoded.set(Encoded::append(out, slice, room));
+        let append = |out: &mut Vec<u8>| encoded.set(records::encode(out, slice, offset, isolation, room));
         let records = InPlace { expected: bytes_read.min(room.bytes), append: &append };
         self.write_or_omit(exchange, entry, slot, records, &|| encoded.get().bytes > 0);
-        let Encoded { bytes, records } = encoded.get();
+        let Encoded { bytes, records, reaches_end } = encoded.get();
         self.limit = self.limit.min(slice.reply_bytes_max as usize);
         // What was read in vain counts too. Otherwise one request could read a large message of every partition (P13).
-        self.used += if bytes == 0 && self.has_batch { bytes_read } else { bytes };
+        let cost = if bytes == 0 && self.has_batch { bytes_read } else { bytes };
+        self.used += cost.max(slice.unfiltered_bytes as usize);
         if bytes > 0 {
             self.has_batch = true;
             self.deliveries.push(Delivery { slot, counter: slice.delivered.clone(), records });
         }
-        if self.used >= self.plan.min_bytes || !encoded.get().reaches_end(slice) {
+        if self.used >= self.plan.min_bytes || !reaches_end {
             self.tails = None;
         }
-        if let Some(tails) = self.tails.as_mut().filter(|_| slice.next > entry.position.offset) {
+        if let Some(tails) = self.tails.as_mut().filter(|_| slice.next > offset) {
             tails.insert(slot, Tail { next_offset: slice.next, room_bytes: room.bytes.saturating_sub(bytes) });
         }
         bytes
@@ -202,11 +204,10 @@ impl Draft<'_> {
 }
 
 fn without_records<'a>(entry: &Entry) -> PartitionResponse<'a> {
-    let high_watermark = entry.marks.map_or(-1, |marks| marks.high_watermark as i64);
     PartitionResponse {
         partition_index: entry.index,
-        high_watermark,
-        last_stable_offset: high_watermark,
+        high_watermark: entry.marks.map_or(-1, |marks| marks.high_watermark as i64),
+        last_stable_offset: entry.marks.map_or(-1, |marks| marks.last_stable as i64),
         log_start_offset: entry.marks.map_or(-1, |marks| marks.log_start as i64),
         ..Default::default()
     }

@@ -1,10 +1,10 @@
 //! A fetch waits for `min_bytes`.
 
-use super::read::{self, Encoded};
+use super::read;
 use crate::budget::meter;
 use crate::protocol::kafka::fetch_set::{FetchSet, Slot};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::kafka::records::Room;
+use crate::protocol::kafka::records::{self, Room};
 use crate::protocol::{Command, CommandResult};
 use alloc::collections::BTreeMap;
 
@@ -57,13 +57,12 @@ async fn is_still_short(exchange: &Exchange, set: &mut FetchSet, slot: Slot, sho
     let lacks_one_byte = shortfall.wanted_bytes - shortfall.bytes == 1;
     let room = Room { bytes: if lacks_one_byte { 0 } else { tail.room_bytes }, is_first: false };
     let Ok(slice) = read::slice(exchange, set, slot, tail.next_offset, room.bytes).await else { return false };
-    let encoded = Encoded::append(&mut Vec::new(), &slice, room);
-    let all_fit = encoded.reaches_end(&slice);
+    let encoded = records::encode(&mut Vec::new(), &slice, tail.next_offset, position.isolation, room);
     let room_bytes = tail.room_bytes.saturating_sub(encoded.bytes);
     shortfall.tails.insert(slot, Tail { next_offset: slice.next, room_bytes });
     shortfall.bytes += encoded.bytes;
     shortfall.wanted_bytes = shortfall.wanted_bytes.min(slice.reply_bytes_max as usize);
     drop(slice);
     exchange.client.pause(meter::bytes(encoded.bytes)).await;
-    all_fit && shortfall.bytes < shortfall.wanted_bytes
+    encoded.reaches_end && shortfall.bytes < shortfall.wanted_bytes
 }
