@@ -6,5 +6,6 @@ mod jobs;
 mod offline;
 mod offline_commit_log;
 mod offline_compressed;
+mod offline_kafka_txn;
 mod released;
 mod serve;

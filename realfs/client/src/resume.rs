@@ -11,7 +11,7 @@ use crate::wire::{Batch, Delivered, Word, first_number};
 enum Found {
     Message(Fingerprint),
     Removed,
-    /// Its log ends before.
+    /// Its log ends before, or has a marker or an aborted record there.
     Nothing,
     /// A message that consumers don't get yet (`visible=replicated`).
     Invisible,
@@ -83,10 +83,11 @@ impl<T: Transport> Session<T> {
         // The reply is empty both at the end of the log and for an invisible message. Only the next offset tells which it is.
         for (at, wait_ms) in [(offset, None), (offset + 1, None), (offset, wait_ms)] {
             match self.read_unchecked(topic, at, 1, wait_ms, true).await.map(|batch| batch.iter().next()) {
-                Ok(Some(Delivered::Message(message))) if at == offset => {
+                Ok(Some(Delivered::Message(message))) if message.offset == offset => {
                     return Ok(Found::Message(Fingerprint::of(&message)));
                 }
-                Ok(Some(Delivered::Gap { .. })) if at == offset => return Ok(Found::Removed),
+                Ok(Some(Delivered::Gap { first, .. })) if at == offset && first <= offset => return Ok(Found::Removed),
+                Ok(Some(_)) if at == offset => return Ok(Found::Nothing),
                 Ok(_) => {}
                 Err(error) if error.is(Code::OutOfRange) => return Ok(Found::Nothing),
                 Err(error) => return Err(error),

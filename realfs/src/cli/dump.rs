@@ -323,7 +323,7 @@ fn dump_record(position: u64, record: &Frame<'_>, names: &Names, lines: &mut Lin
 /// checkpoint and for notes.
 fn dump_frame(place: &[(&str, Value)], frame: &Frame<'_>, lines: &mut Lines<impl Write>) -> io::Result<()> {
     lines.line(&[place, &frame_fields(frame)].concat())?;
-    if frame.kind == Kind::Batch {
+    if frame.kind == Kind::Batch && frame.marker().is_none() {
         let mut buffer = Vec::new();
         let Some(messages) = frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages())
         else {
@@ -444,7 +444,16 @@ fn head_fields(frame: &Frame<'_>, kind: &str) -> Vec<(&'static str, Value)> {
 }
 
 fn frame_fields(frame: &Frame<'_>) -> Vec<(&'static str, Value)> {
-    let mut fields = head_fields(frame, kind_name(frame.kind));
+    let marker = frame.marker();
+    let mut fields = head_fields(frame, if marker.is_some() { "marker" } else { kind_name(frame.kind) });
+    if let Some(transaction) = frame.transaction() {
+        fields.extend([("producerId", transaction.producer_id.into()), ("transaction", transaction.serial.into())]);
+    }
+    if let Some(marker) = marker {
+        let outcome = if marker.commits { "commit" } else { "abort" };
+        fields.extend([("outcome", outcome.into()), ("firstOffset", marker.first_offset.into())]);
+        return fields;
+    }
     if let Some(operation) = journal_fields(frame) {
         fields.extend(operation);
         return fields;

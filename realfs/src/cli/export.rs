@@ -12,7 +12,7 @@ use super::place::Place;
 use super::positions::{Bound, Ranges, logs_between};
 use super::progress::{self, Unit};
 use super::record::Record;
-use super::scan::Scan;
+use super::scan::{Scan, Stop};
 use crate::exit;
 use directory::Directory;
 use indicatif::ProgressBar;
@@ -99,6 +99,7 @@ fn online(args: &Args) -> Result<Summary, Failure> {
     let logs = partitions::logs(&mut client, topic)?;
     let mut scans = Scan::plan(&mut client, logs_between(topic, &logs, args.from, args.to)?, args.from, args.to)?;
     let mut export = Export::open(args, needs_positions(topic, &logs), scans.iter().map(Scan::size).sum())?;
+    export.summary.stops = Stop::all(&scans);
     if let [scan] = &mut scans[..] {
         read_log(&mut client, scan, &mut export, None)?;
         return export.finish();
@@ -208,6 +209,7 @@ fn read_files(
             }
             Found::BehindTail { .. } => export.summary.behind_tail += 1,
             Found::Gap { first, next } => export.summary.removed += next - first,
+            Found::Undecided(records) => export.summary.undecided += records,
             Found::Damage(damage) => {
                 if !args.json {
                     bar.suspend(|| complain("export", describe(&damage)));
@@ -248,6 +250,8 @@ struct Summary {
     shows_positions: bool,
     removed: u64,
     behind_tail: u64,
+    undecided: u64,
+    stops: Vec<Stop>,
     damage: Vec<Damage>,
 }
 
@@ -295,7 +299,7 @@ fn cannot_write(path: Option<&Path>, error: std::io::Error) -> Failure {
 
 impl Summary {
     fn print(&self, args: &Args) {
-        let Summary { messages: count, ranges, shows_positions, removed, behind_tail, damage } = self;
+        let Summary { messages: count, ranges, shows_positions, removed, behind_tail, undecided, stops, damage } = self;
         let (first, last) = ranges.offsets().unzip();
         let topic = &args.at.topic;
         if args.json {
@@ -310,6 +314,12 @@ impl Summary {
             });
             if *shows_positions {
                 object["partitions"] = ranges.json();
+            }
+            if *undecided > 0 {
+                object["undecided"] = (*undecided).into();
+            }
+            if !stops.is_empty() {
+                object["openTransactionsAt"] = json!(stops);
             }
             // If standard error is closed, there is nobody to tell.
             let _ = writeln!(std::io::stderr(), "{object}");
@@ -326,10 +336,14 @@ impl Summary {
             ("removed earlier", *removed, ""),
             ("can't be read", lost, ""),
             ("left out behind a torn tail", *behind_tail, " (--unforced writes them)"),
+            ("left out in transactions without an outcome", *undecided, " (plimsoll dump shows them)"),
         ] {
             if count > 0 {
                 line += &format!("; {what}: {count}{advice}");
             }
+        }
+        if let Some(stop) = Stop::describe(stops, *shows_positions) {
+            line += &format!("; {stop}");
         }
         complain("export", line);
     }

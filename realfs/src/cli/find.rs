@@ -6,7 +6,7 @@ use super::partitions::{self, needs_positions};
 use super::place::Place;
 use super::positions::{Bound, MessageName, logs_between};
 use super::progress::{self, Unit};
-use super::scan::Scan;
+use super::scan::{Scan, Stop};
 use crate::exit;
 use plimsoll_client::{Delivered, Message};
 use plimsoll_core::format::producers::{Id, id_of_text};
@@ -108,6 +108,9 @@ fn find(args: &Args) -> Result<u64, Failure> {
     }
     progress.finish_and_clear();
     out.flush()?;
+    if let Some(stop) = Stop::describe(&Stop::all(&scans), shows_positions).filter(|_| found == 0 || !args.first) {
+        complain("find", stop);
+    }
     damage.map_or(Ok(()), Err)?;
     if found == 0 {
         let searched = match &scans[..] {

@@ -45,6 +45,7 @@ mod topic_argument;
 mod topic_names;
 mod topic_settings;
 mod topics;
+mod transactions;
 mod user;
 pub(crate) mod values;
 mod verify;
@@ -80,6 +81,7 @@ enum Command {
     Groups(groups::Args),
     Queue(queue::Args),
     Seek(seek::Args),
+    Transactions(transactions::Args),
     User(user::Args),
     Find(find::Args),
     Scrub(scrub::Args),
@@ -105,7 +107,7 @@ enum Command {
 const GROUPS: [(&str, &[&str]); 6] = [
     ("Publish and consume", &["pub", "consume", "groups", "seek", "queue", "topic"]),
     ("Run a broker", &["serve", "config", "user", "backup", "restore"]),
-    ("Look", &["status", "top", "find", "export", "import"]),
+    ("Look", &["status", "top", "transactions", "find", "export", "import"]),
     ("When something is wrong", &["doctor", "scrub", "verify", "repair", "copy", "dump"]),
     ("Try and measure", &["demo", "bench"]),
     ("For your shell", &["completions", "manual"]),
@@ -158,6 +160,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> i32 {
         Command::Groups(args) => groups::run(args),
         Command::Queue(args) => queue::run(args),
         Command::Seek(args) => seek::run(args),
+        Command::Transactions(args) => transactions::run(args),
         Command::User(args) => user::run(args),
         Command::Find(args) => find::run(args),
         Command::Scrub(args) => scrub::run(args),

@@ -99,10 +99,13 @@ fn is_damaged(repair: &Repair) -> bool {
 }
 
 fn status(args: &Args, healed: &Healed, repair: &Repair) -> &'static str {
+    let may_change = args.in_place || args.output.is_some();
     match is_damaged(repair) {
         false if healed.files.is_empty() && healed.missing.is_empty() => "OK",
-        false if args.in_place || args.output.is_some() => "REPAIRED",
+        false if may_change => "REPAIRED",
         true if repair.kept_in.is_some() => "REPAIRED",
+        // A healed log can have undecided transactions, and need no other change.
+        true if may_change && repair.questions.is_empty() && !healed.files.is_empty() => "REPAIRED",
         _ => "DAMAGED",
     }
 }
@@ -216,6 +219,11 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
     }
     if repair.has_lost_records {
         print_wrapped(out, "", &lost_records(repair))?;
+    }
+    if repair.hurts.iter().any(|hurt| hurt.reason == "transaction-undecided") {
+        let sentence = "Some of Kafka's transactions have no known outcome. Their records may be aborted, even if \
+                        they were committed.";
+        print_wrapped(out, "", sentence)?;
     }
     for question in &repair.questions {
         print_wrapped(out, "", question)?;

@@ -5,7 +5,7 @@ use super::partitions::Log;
 use super::positions::Bound;
 use super::seek::offset_of;
 use indicatif::ProgressBar;
-use plimsoll_client::{Client, Delivered, Error};
+use plimsoll_client::{Client, Delivered, Error, SeekTo};
 use std::ops::{ControlFlow, Range};
 
 /// How many messages are asked for at once. The broker limits the bytes of a reply, so fewer may come.
@@ -17,9 +17,36 @@ pub(crate) struct Scan {
     /// The number that identifies the log.
     pub(crate) log_number: Option<u64>,
     pub(crate) offsets: Range<u64>,
+    /// An open Kafka transaction makes the offsets end earlier than was asked for.
+    is_cut_short: bool,
     pub(crate) messages_per_read: u64,
     /// The first offset that was not visited.
     next: u64,
+}
+
+/// Where an open Kafka transaction ends a scan.
+#[derive(serde::Serialize)]
+pub(crate) struct Stop {
+    partition: u32,
+    offset: u64,
+}
+
+impl Stop {
+    pub(crate) fn all(scans: &[Scan]) -> Vec<Stop> {
+        let cut_short = scans.iter().filter(|scan| scan.is_cut_short);
+        cut_short.map(|scan| Stop { partition: scan.log.partition, offset: scan.offsets.end }).collect()
+    }
+
+    /// `None`: there are none.
+    pub(crate) fn describe(stops: &[Stop], shows_positions: bool) -> Option<String> {
+        let place = match stops {
+            [] => return None,
+            [Stop { partition, offset }] if shows_positions => format!("from position {partition}:{offset} on"),
+            [Stop { offset, .. }] => format!("from offset {offset} on"),
+            _ => format!("at the end of {} partitions", stops.len()),
+        };
+        Some(format!("messages {place} wait for an open transaction and were not read (plimsoll transactions)"))
+    }
 }
 
 impl Scan {
@@ -29,11 +56,21 @@ impl Scan {
         for log in logs {
             let status = client.status(Some(&log.name))?;
             let from = offset_of(client, &status, from.place)?.max(status.start);
-            let to = offset_of(client, &status, to.place)?.min(status.durable);
+            let end = offset_of(client, &status, SeekTo::End)?.min(status.durable);
+            let wanted = match to.place {
+                SeekTo::End => status.durable,
+                SeekTo::TimeMs(time_ms) => match client.find_time(Some(&log.name), time_ms)? {
+                    // The search ends at an open transaction too.
+                    found if found < end => found,
+                    _ => status.durable,
+                },
+                place => offset_of(client, &status, place)?.min(status.durable),
+            };
             scans.push(Scan {
                 log,
                 log_number: status.log,
-                offsets: from..to,
+                offsets: from..wanted.min(end),
+                is_cut_short: end < wanted,
                 messages_per_read: MESSAGES_PER_READ,
                 next: from,
             });
@@ -76,7 +113,7 @@ impl Scan {
                 }
             }
             if self.next == before {
-                // The log ends earlier than its status said. Durable messages are never lost, so these were removed.
+                // The rest was removed, or has only markers and aborted records.
                 break;
             }
             progress.inc(self.next - before);

@@ -52,7 +52,11 @@ pub(crate) fn offset_of(client: &mut Client, status: &TopicStatus, to: SeekTo) -
     match to {
         SeekTo::Offset(offset) => Ok(offset),
         SeekTo::Start => Ok(status.start),
-        SeekTo::End => Ok(status.durable),
+        // The records of an open Kafka transaction are durable, but can't be read yet.
+        SeekTo::End => match client.find_time(Some(&status.topic), i64::MAX) {
+            Err(Error::Broker(_)) => Ok(status.durable),
+            found => found,
+        },
         SeekTo::TimeMs(time_ms) => client.find_time(Some(&status.topic), time_ms),
     }
 }

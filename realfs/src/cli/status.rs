@@ -8,6 +8,7 @@ use super::shown::Shown;
 use super::table::{Column, Table, When};
 use super::topic::retains_consumed;
 use super::topic_names;
+use super::transactions::{self, Blocker, duration_cell};
 use crate::ages::value;
 use plimsoll_client::{Client, Code, Error, TopicStatus};
 use std::collections::BTreeMap;
@@ -24,7 +25,8 @@ Examples:
 All offsets are exclusive ends: durable 15 means that messages 0 to 14 survive a power loss. If damage was found in closed segments, \
 the column `damaged` counts them (plimsoll scrub). --wide adds: segments; groups; how often the log was forced since the broker started, \
 and how long a force takes; how many segments were packed, how many bytes that has freed, and how often it failed; bytes that were not \
-checked since the start. A last column names the groups and work queues that --retain-consumed waits for.
+checked since the start. The last columns name the groups and work queues that --retain-consumed waits for, and the \
+oldest of Kafka's transactions that readers wait for (plimsoll transactions).
 
 The row of a topic with several partitions has their sums. --json has an object for each partition.")]
 pub(crate) struct Args {
@@ -69,15 +71,20 @@ fn status(args: &Args) -> Result<(), Failure> {
             false => Owners::ask(client, topics.iter().map(|log| log.topic.as_str()))?,
         };
         let holders = retention_holders(client, &topics, &owners)?;
+        let mut blockers = BTreeMap::<String, Vec<Blocker>>::new();
+        for blocker in transactions::blockers(client)? {
+            blockers.entry(owners.topic_of(&blocker.log).to_owned()).or_default().push(blocker);
+        }
         for log in &mut topics {
             log.topic = owners.topic_of(&log.topic).to_owned();
         }
         let topics = merge_rows(topics, |log| log.topic.clone(), add);
         let holders_of = |topic: &TopicStatus| holders.get(&topic.topic).map_or(&[][..], Vec::as_slice);
+        let blockers_of = |topic: &TopicStatus| blockers.get(&topic.topic).map_or(&[][..], Vec::as_slice);
         if args.shown.json {
             let damaged =
                 quarantined.iter().map(|(topic, reason)| serde_json::json!({"topic": topic, "quarantined": reason}));
-            let served = topics.iter().map(|topic| json(topic, holders_of(topic)));
+            let served = topics.iter().map(|topic| json(topic, holders_of(topic), blockers_of(topic)));
             let objects: serde_json::Value = served.chain(damaged).collect();
             return Ok(writeln!(out, "{}", escape::json(&objects))?);
         }
@@ -87,6 +94,9 @@ fn status(args: &Args) -> Result<(), Failure> {
         }
         if topics.iter().any(|topic| !holders_of(topic).is_empty()) {
             table.column("retention waits for", topics.iter().map(|topic| holders_cell(holders_of(topic))));
+        }
+        if topics.iter().any(|topic| !blockers_of(topic).is_empty()) {
+            table.column("open transaction", topics.iter().map(|topic| blockers_cell(blockers_of(topic))));
         }
         table.print(out)?;
         for (topic, reason) in &quarantined {
@@ -120,6 +130,12 @@ fn add(sum: &mut TopicStatus, log: TopicStatus) {
     sum.packed_bytes += log.packed_bytes;
     sum.pack_failures += log.pack_failures;
     sum.unchecked_bytes += log.unchecked_bytes;
+}
+
+fn blockers_cell(blockers: &[Blocker]) -> String {
+    let Some(oldest) = blockers.first() else { return "-".to_owned() };
+    let others = if blockers.iter().any(|other| other.id != oldest.id) { " and others" } else { "" };
+    format!("{} ({}){others}", oldest.id, duration_cell(oldest.age_ms))
 }
 
 fn holders_cell(holders: &[String]) -> String {
@@ -180,7 +196,11 @@ const COLUMNS: [Column<TopicStatus>; 16] = [
     ("unchecked bytes", When::Wide, |topic| topic.unchecked_bytes.to_string()),
 ];
 
-fn json(status: &TopicStatus, holders: &[String]) -> serde_json::Value {
+fn json(status: &TopicStatus, holders: &[String], blockers: &[Blocker]) -> serde_json::Value {
+    let mut open = Vec::new();
+    for Blocker { id, age_ms, first_offset, .. } in blockers {
+        open.push(serde_json::json!({ "id": id, "age_ms": age_ms, "first_offset": first_offset }));
+    }
     serde_json::json!({
         "topic": status.topic,
         "start": status.start,
@@ -202,5 +222,6 @@ fn json(status: &TopicStatus, holders: &[String]) -> serde_json::Value {
         "unchecked_bytes": status.unchecked_bytes,
         "damaged_segments": status.damaged_segments,
         "retention_waits_for": holders,
+        "open_transactions": open,
     })
 }

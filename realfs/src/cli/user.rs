@@ -72,6 +72,9 @@ struct AddArgs {
     /// Topics whose state it may see
     #[arg(long, value_name = "TOPICS", value_delimiter = ',', value_parser = topic_name)]
     observe: Vec<String>,
+    /// Transactional ids that its Kafka producers may use, written like topics: billing-*
+    #[arg(long, value_name = "IDS", value_delimiter = ',')]
+    transact: Vec<String>,
     #[command(flatten)]
     hashing: Hashing,
     #[command(flatten)]
@@ -124,7 +127,7 @@ pub(crate) fn run(args: Args) -> i32 {
 }
 
 fn add(args: &AddArgs) -> Result<(), Failure> {
-    let AddArgs { name, publish, consume, manage, observe, hashing, at } = args;
+    let AddArgs { name, publish, consume, manage, observe, transact, hashing, at } = args;
     if !is_user_name(name) {
         let name = name.escape_debug();
         return Err(Failure::Usage(format!("'{name}' can't be a user: a name is 1 to 100 of A-Z a-z 0-9 . _ -")));
@@ -136,6 +139,7 @@ fn add(args: &AddArgs) -> Result<(), Failure> {
         (Right::Consume.into(), consume),
         (Right::Manage.into(), manage),
         (Right::Observe.into(), observe),
+        (RightV2::Transact, transact),
     ];
     for (right, topics) in given {
         topics.iter().try_for_each(|topics| rights.add(right, topics)).map_err(Failure::Usage)?;

@@ -171,6 +171,7 @@ fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
     let (is_commit_log, behind) = (topic.name == layout::COMMIT_LOG, in_commit_log(topic));
     let quiet = !is_commit_log
         && behind == 0
+        && topic.transactions().open().next().is_none()
         && topic.groups.is_empty()
         && topic.damage.is_none()
         && topic.leftovers.is_empty()
@@ -193,6 +194,10 @@ fn notes(out: &mut impl Write, topic: &TopicFindings) -> io::Result<()> {
     }
     if behind > 0 {
         writeln!(out, "  records that only the commit log has: {behind} (harmless)")?;
+    }
+    for open in topic.transactions().open() {
+        let (serial, producer, first) = (open.transaction.serial, open.transaction.producer_id, open.first_offset);
+        writeln!(out, "  transaction {serial} of producer {producer} is open from offset {first} on")?;
     }
     if topic.conclusion == Conclusion::Corrupt {
         writeln!(out, "  reading ended at the damage; what lies behind it is not counted")?;
@@ -254,6 +259,14 @@ fn json(findings: &DirectoryFindings) -> Value {
 
 fn topic_json(topic: &TopicFindings) -> Value {
     let mut object = log_json(topic);
+    if topic.transactions().end() > 0 {
+        let mut all = Vec::new();
+        for open in topic.transactions().open() {
+            let (serial, producer) = (open.transaction.serial, open.transaction.producer_id);
+            all.push(json!({ "producerId": producer, "transaction": serial, "firstOffset": open.first_offset }));
+        }
+        object["openTransactions"] = all.into();
+    }
     match topic.queue() {
         None => object["queues"] = topic.queues.iter().map(topic_json).collect(),
         Some((confirmed, pending)) => {

@@ -1,8 +1,10 @@
-//! What the page needs beside the metrics: which logs are partitions of which topic, and the state of Kafka's groups.
+//! What the page needs beside the metrics: which logs are partitions of which topic, and Kafka's groups and
+//! open transactions.
 
 use plimsoll_client::{Client, Error, KAFKA_GROUP_PREFIX};
 use plimsoll_core::format::layout;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 /// A list that the broker refuses is empty, and `errors` says why. The page matters most when something is wrong.
 pub(super) fn describe(client: &mut Client) -> Result<Value, Error> {
@@ -21,9 +23,25 @@ pub(super) fn describe(client: &mut Client) -> Result<Value, Error> {
             "lag": group.lag,
         }));
     }
+    let mut transactions = Vec::new();
+    for open in unless_refused(client.kafka_transactions(), &mut errors)? {
+        let with_records = open.partitions.iter().filter(|place| place.first_offset.is_some());
+        let topics: BTreeSet<&str> = with_records.map(|place| place.topic.as_str()).collect();
+        transactions.push(json!({
+            "id": open.id,
+            "serial": open.serial,
+            "state": open.state,
+            "age_ms": open.age_ms,
+            "timeout_ms": open.timeout_ms,
+            "topics": topics,
+        }));
+    }
+    // Groups and transactions are stored together, so both lists can fail for one reason.
+    errors.dedup();
     Ok(json!({
         "partitions": partitions,
         "kafka_groups": groups,
+        "kafka_transactions": transactions,
         "internal_topics": [layout::KAFKA_COMMITS],
         "errors": errors,
     }))

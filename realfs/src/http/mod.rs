@@ -39,6 +39,7 @@ mod guard;
 mod history;
 mod jobs;
 mod kafka_groups;
+mod kafka_transactions;
 mod measures;
 mod messages;
 mod operations;

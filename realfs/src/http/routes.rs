@@ -2,7 +2,10 @@
 
 use super::answer::{Answer, Asked, Done, Refusal};
 use super::measures::{Detail, Taken};
-use super::{Gateway, api, body, browse, failed, jobs, kafka_groups, messages, operations, prometheus, status, topics};
+use super::{
+    Gateway, api, body, browse, failed, jobs, kafka_groups, kafka_transactions, messages, operations, prometheus,
+    status, topics,
+};
 use axum::extract::State;
 use axum::routing::{MethodFilter, MethodRouter, any};
 use axum::{Extension, Router};
@@ -36,6 +39,7 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("/reset.js", include_str!("page/reset.js")),
     ("/settings.js", include_str!("page/settings.js")),
     ("/topic.js", include_str!("page/topic.js")),
+    ("/transactions.js", include_str!("page/transactions.js")),
     ("/value.js", include_str!("page/value.js")),
 ];
 
@@ -83,6 +87,7 @@ pub(super) fn router(gateway: Gateway) -> Router {
         .route("/api/kafka-group", answers(kafka_groups::describe))
         .route("/api/reset-kafka-group", changes(kafka_groups::reset))
         .route("/api/delete-kafka-group", changes(kafka_groups::delete))
+        .route("/api/abort-kafka-transaction", changes(kafka_transactions::abort))
         .fallback(not_found)
         .with_state(Arc::new(gateway))
 }

@@ -15,6 +15,7 @@ from ._asynchronous import AsyncClient
 from ._client import Client
 from ._errors import CannotConnect, ConnectionLost, Diverged, LevelNotReached, PlimsollError, Refused, Unpublished
 from ._jobs import Pending, Waiting
+from ._kafka_transactions import KafkaTransaction, KafkaTransactionPartition
 from ._position import Position
 from ._protocol import Gap, Level, Message, Publication, Published
 from ._transaction import Committed, Transaction
@@ -30,6 +31,8 @@ __all__ = [
     "ConnectionLost",
     "Diverged",
     "Gap",
+    "KafkaTransaction",
+    "KafkaTransactionPartition",
     "Level",
     "LevelNotReached",
     "Message",

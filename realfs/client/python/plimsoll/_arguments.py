@@ -100,6 +100,14 @@ def name(argument: str, value: object) -> str:
     return text
 
 
+def transactional_id(value: object) -> str:
+    """Unlike a name, it may begin with @."""
+    text = _text("id", value)
+    if not text:
+        raise ValueError(wrong("id", "a transactional id that is not empty", value))
+    return text
+
+
 def escaped(text: str) -> str:
     """A name as one word of a request."""
     return quote(text, safe="")

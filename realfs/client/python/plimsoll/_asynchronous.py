@@ -7,10 +7,12 @@ from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
+from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
 from ._jobs import Job, Page, Pending, Selection, Waiting, cancel, discard, retry
+from ._kafka_transactions import KafkaTransaction
 from ._outcomes import AsyncOutcomes
 from ._position import Location, Position
 from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
@@ -307,6 +309,17 @@ class AsyncClient(BaseClient[TaskDriver]):
     async def queues(self, topic: str | None = None) -> list[dict[str, str]]:
         """The work queues of a topic, with an entry for each partition."""
         return await self._ask(requests.queues(topic))
+
+    async def kafka_transactions(self) -> list[KafkaTransaction]:
+        """The open transactions of Kafka's producers that the user may see, sorted by id."""
+        return await self._ask(kafka_transactions.list_open())
+
+    async def abort_kafka_transaction(self, id: str, *, serial: int | None = None) -> bool:
+        """Aborts the open transaction of a transactional id, and fences its producer.
+
+        With `serial`, a later transaction of that id is left alone. `False`: none was open, so it may have committed.
+        """
+        return await self._ask(kafka_transactions.abort(id, serial))
 
     async def force(self, level: Level = Level.DURABLE) -> Level:
         """Waits until everything that this client has published has reached this level. Returns the level that it has.

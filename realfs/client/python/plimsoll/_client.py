@@ -7,10 +7,12 @@ from datetime import datetime
 from types import TracebackType
 from typing import TypeVar
 
+from . import _kafka_transactions as kafka_transactions
 from . import _partitions as partitions
 from . import _requests as requests
 from ._base import BaseClient
 from ._jobs import Job, Page, Pending, Selection, Waiting, cancel, discard, retry
+from ._kafka_transactions import KafkaTransaction
 from ._outcomes import Outcomes
 from ._position import Location, Position
 from ._protocol import Delay, Gap, Headers, Id, Level, Message, Publication, Published, Request, Text, Value, publish, publish_batch
@@ -403,6 +405,17 @@ class Client(BaseClient[ThreadDriver]):
     def queues(self, topic: str | None = None) -> list[dict[str, str]]:
         """The work queues of a topic, with an entry for each partition."""
         return self._ask(requests.queues(topic))
+
+    def kafka_transactions(self) -> list[KafkaTransaction]:
+        """The open transactions of Kafka's producers that the user may see, sorted by id."""
+        return self._ask(kafka_transactions.list_open())
+
+    def abort_kafka_transaction(self, id: str, *, serial: int | None = None) -> bool:
+        """Aborts the open transaction of a transactional id, and fences its producer.
+
+        With `serial`, a later transaction of that id is left alone. `False`: none was open, so it may have committed.
+        """
+        return self._ask(kafka_transactions.abort(id, serial))
 
     def force(self, level: Level = Level.DURABLE) -> Level:
         """Waits until everything that this client has published has reached this level. Returns the level that it has.

@@ -220,7 +220,7 @@ def _line(verb: str, topic: str | None, words: Sequence[object]) -> bytes:
     return " ".join(parts).encode() + b"\n"
 
 
-def _reply(line: bytes, start: str) -> str:
+def reply_after(line: bytes, start: str) -> str:
     """What follows `start` in a reply."""
     text = line.decode("utf-8", "replace")
     if text.startswith(start):
@@ -236,7 +236,7 @@ def ask(verb: str, topic: str | None, words: Sequence[object], start: str, read:
 
     def reply(buffer: Buffer) -> Generator[None, None, T]:
         line = yield from buffer.line()
-        return read(_reply(line, start))
+        return read(reply_after(line, start))
 
     return Request(_line(verb, topic, words), reply)
 
@@ -256,7 +256,7 @@ def ask_list(verb: str, topic: str | None, words: Sequence[object], start: str, 
             line = yield from buffer.line()
             if line.startswith(b"END "):
                 return found
-            found.append(read(_reply(line, start)))
+            found.append(read(reply_after(line, start)))
 
     return Request(_line(verb, topic, words), reply)
 
@@ -272,14 +272,14 @@ def ask_messages(verb: str, topic: str | None, words: Sequence[object], wait_ms:
             if line.startswith(b"END "):
                 return found
             if line.startswith(b"FROM "):
-                text = _reply(line, "FROM ")
+                text = reply_after(line, "FROM ")
                 log = Log(int(fields(text).get("partition", 0)), unquote(text.split(" ")[0]))
                 continue
             if line.startswith(b"GAP "):
                 first, end = line[4:].split(b" ")
                 found.append(Gap(int(first), int(end), log.partition, log.name))
                 continue
-            words = _reply(line, "MSGX ").split(" ")
+            words = reply_after(line, "MSGX ").split(" ")
             value = yield from buffer.take(int(words[1]))
             found.append(_message(log, int(words[0]), value, words[2:]))
 
@@ -377,7 +377,7 @@ def _publish(verb: str, topic: str | None, level: Level, words: Sequence[object]
 
 
 def _published(asked: Level, has_id: bool, buffer: Buffer) -> Generator[None, None, Published]:
-    text = _reply((yield from buffer.line()), "OK ")
+    text = reply_after((yield from buffer.line()), "OK ")
     offset, level = number_and_level(text)
     duplicate = "duplicate=yes" in text.split(" ") if buffer.marks_duplicates or not has_id else None
     partition = int(fields(text).get("partition", 0)) if buffer.has_partitions else None

@@ -37,6 +37,8 @@ class NoMessage(Enum):
 
     REMOVED = auto()
     BEHIND_THE_END = auto()
+    HIDDEN = auto()
+    """It has the marker of a Kafka transaction there, or an aborted record."""
     INVISIBLE = auto()
     """Consumers don't get it yet (`visible=replicated`)."""
 
@@ -127,5 +129,8 @@ class Comparison:
                     return NoMessage.BEHIND_THE_END
                 raise
             if found and at == offset:
-                return _fingerprint(found[0]) if isinstance(found[0], Message) else NoMessage.REMOVED
+                entry = found[0]
+                if isinstance(entry, Message):
+                    return _fingerprint(entry) if entry.offset == offset else NoMessage.HIDDEN
+                return NoMessage.REMOVED if entry.first <= offset else NoMessage.HIDDEN
         return NoMessage.INVISIBLE

@@ -4,21 +4,25 @@
 //! leave anything, and the next start cuts it off. Whole messages behind a torn tail were never acknowledged `DURABLE`.
 //!
 //! The commit log has the newest messages, also some that the files lack or that are damaged there.
+//!
+//! Of Kafka's transactions only committed records are messages (P24). A first walk finds the outcomes.
 
 use super::directory::Directory;
 use crate::cli::failure::Failure;
 use crate::cli::segment::{self, PIECE};
 use plimsoll_client::SeekTo;
 use plimsoll_core::format::frame::{self, Frame, Kind, LogId, Salt};
-use plimsoll_core::format::layout;
 use plimsoll_core::format::message::Message;
+use plimsoll_core::format::transaction::Fate;
+use plimsoll_core::format::transaction_index::TransactionIndex;
+use plimsoll_core::format::{layout, producers};
 use plimsoll_core::recovery::repair::Records;
 use plimsoll_core::recovery::salvage::{Piece, Salvage, Unreadable};
 use plimsoll_core::recovery::search;
 use serde::Serialize;
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io;
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::os::unix::fs::FileExt;
@@ -35,6 +39,8 @@ pub(super) enum Found<'a> {
     BehindTail { offset: u64, message: Message<'a> },
     /// The messages of these offsets were removed, or a power loss took them before they were durable.
     Gap { first: u64, next: u64 },
+    /// So many records of a transaction that is open, or whose marker can't be read.
+    Undecided(u64),
     /// Something can't be read.
     Damage(Damage),
 }
@@ -171,8 +177,28 @@ impl<'a> Topic<'a> {
         progress: &dyn Fn(u64),
         found: &mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
+        self.walk(range, Purpose::Messages(None), progress, found)
+    }
+
+    /// Its transactions, as a start finds them: from the `producers` file, and from the frames after that.
+    fn transactions(&self) -> Result<TransactionIndex, Failure> {
+        let file = fs::read(self.root.join(layout::producers(&self.dir))).unwrap_or_default();
+        let stored = self.log_id.and_then(|id| producers::parse_with_transactions(&file, &id));
+        let mut index = stored.map(|(_, index)| index).unwrap_or_default();
+        let range = Range::new(SeekTo::Offset(index.end()), SeekTo::End);
+        self.walk(range, Purpose::Transactions(&mut index), &|_| (), &mut |_| Ok(()))?;
+        Ok(index)
+    }
+
+    fn walk(
+        &self,
+        range: Range,
+        purpose: Purpose<'_>,
+        progress: &dyn Fn(u64),
+        found: &mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
         let recorded = self.records.iter().zip(&self.log_id).flat_map(|(records, id)| records.frames(id)).collect();
-        let mut walk = Walk { topic: self, range, found, next: self.start, recorded };
+        let mut walk = Walk { topic: self, range, purpose, found, next: self.start, recorded };
         for (at, base) in self.bases.iter().enumerate() {
             let next_base = self.bases.get(at + 1).copied();
             if let Some(next_base) = next_base
@@ -206,8 +232,16 @@ struct Place<'a> {
     reason: &'a str,
 }
 
+/// What a walk is for.
+enum Purpose<'a> {
+    /// The log's transactions are looked up at the first frame of one.
+    Messages(Option<TransactionIndex>),
+    Transactions(&'a mut TransactionIndex),
+}
+
 struct Walk<'a> {
     topic: &'a Topic<'a>,
+    purpose: Purpose<'a>,
     range: Range,
     found: &'a mut dyn FnMut(Found<'_>) -> Result<(), Failure>,
     /// Everything below this offset was found or is lost.
@@ -337,6 +371,10 @@ impl Walk<'_> {
 
     fn frame(&mut self, frame: &Frame<'_>, is_behind_tail: bool, place: Place<'_>) -> Result<ControlFlow<()>, Failure> {
         let end = frame.offset + frame.count;
+        if self.skips(frame, is_behind_tail)? {
+            self.next = self.next.max(end);
+            return Ok(Continue(()));
+        }
         let mut buffer = Vec::new();
         match (frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages()), frame.kind) {
             (Some(messages), _) => {
@@ -359,6 +397,28 @@ impl Walk<'_> {
         }
         self.next = self.next.max(end);
         Ok(Continue(()))
+    }
+
+    /// Whether this walk needs neither the messages of a frame nor its gap.
+    fn skips(&mut self, frame: &Frame<'_>, is_behind_tail: bool) -> Result<bool, Failure> {
+        let fate = match &mut self.purpose {
+            Purpose::Transactions(index) => {
+                if !is_behind_tail {
+                    // The segment matters only for counts that no export needs.
+                    index.note(0, frame);
+                }
+                return Ok(true);
+            }
+            Purpose::Messages(_) if !frame.is_transactional() => return Ok(frame.is_run_without_messages()),
+            Purpose::Messages(Some(index)) => index.fate(frame),
+            Purpose::Messages(unknown) => unknown.insert(self.topic.transactions()?).fate(frame),
+        };
+        if fate == Fate::Open
+            && let Some((first, next)) = self.range.clip(frame.offset.max(self.next), frame.offset + frame.count)
+        {
+            (self.found)(Found::Undecided(next - first))?;
+        }
+        Ok(fate != Fate::Committed)
     }
 
     /// The files are damaged up to this offset. That is told even if the commit log has all of it.

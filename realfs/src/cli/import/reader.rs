@@ -6,7 +6,7 @@ use super::super::failure::Failure;
 use super::super::record::Content;
 use super::ids::Id;
 use indicatif::ProgressBar;
-use plimsoll_client::{Batch, Delivered, Level, Message, Position, Publisher, TopicStatus};
+use plimsoll_client::{Batch, Client, Delivered, Level, Message, Position, Publisher, TopicStatus};
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
@@ -93,6 +93,7 @@ impl Reader {
         while !range.is_empty() {
             let left = range.end - range.start;
             self.bar.set_message(format!("searching the topic, {left} messages left"));
+            let before = range.start;
             for delivered in self.read(partition, range.start, left.min(MESSAGES_A_SEARCH))?.iter() {
                 range.start = match delivered {
                     Delivered::Message(message) => {
@@ -103,6 +104,9 @@ impl Reader {
                     }
                     Delivered::Gap { next, .. } => next,
                 };
+            }
+            if range.start == before {
+                range.start = self.logs[partition as usize].durable;
             }
         }
         self.bar.set_message("");
@@ -152,7 +156,8 @@ impl Reader {
         Ok(self.cache.get(&position).copied().flatten())
     }
 
-    /// Reads from an offset that a message has got. The reply is never empty: to miss a message would store it twice.
+    /// Reads from an offset that is in use. To miss a message would store it twice, so the reply is empty only if the
+    /// rest of the durable log has nothing but markers and aborted records.
     fn read(&mut self, partition: u32, offset: u64, max: u64) -> Result<Batch<'_>, Failure> {
         let (name, index) = (self.name(partition)?, partition as usize);
         // The end of an interrupted import may not be durable yet, and only durable messages can be read.
@@ -164,10 +169,17 @@ impl Reader {
                 self.pause("waiting until the topic is durable");
             }
         }
-        let batch = self.publisher.settled_client()?.read_wait(Some(&name), offset, max, COPIES_PATIENCE_MS, true)?;
-        if batch.is_empty() {
+        let durable = self.logs[index].durable;
+        let client = self.publisher.settled_client()?;
+        let awaited = if client.read(Some(&name), offset, 1, false)?.is_empty() {
+            awaited(client, &name, durable)?
+        } else {
+            None
+        };
+        let batch = client.read_wait(Some(&name), offset, max, awaited.map_or(0, |_| COPIES_PATIENCE_MS), true)?;
+        if let Some(awaited) = awaited.filter(|_| batch.is_empty()) {
             return Err(Failure::Refused(format!(
-                "offset {offset} of topic {name} can't be compared before the copies have it (visible=replicated)"
+                "offset {offset} of topic {name} can't be compared before {awaited}"
             )));
         }
         Ok(batch)
@@ -182,4 +194,14 @@ impl Reader {
         self.bar.set_message(reason);
         thread::sleep(PAUSE);
     }
+}
+
+/// What has to happen before all messages below `end` can be read.
+fn awaited(client: &mut Client, log: &str, end: u64) -> Result<Option<&'static str>, Failure> {
+    // No message is so young, so this finds where the log ends for readers.
+    if client.find_time(Some(log), i64::MAX)? < end {
+        return Ok(Some("an open transaction has ended (plimsoll transactions)"));
+    }
+    let lacks_copies = client.status(Some(log))?.replicated.is_some_and(|replicated| replicated < end);
+    Ok(lacks_copies.then_some("the copies have it (visible=replicated)"))
 }

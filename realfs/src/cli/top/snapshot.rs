@@ -42,6 +42,8 @@ pub(super) struct Snapshot {
     pub(super) left_out: u64,
     pub(super) forces: Option<Forces>,
     pub(super) copies: Copies,
+    /// `None`: no Kafka producer uses any.
+    pub(super) transactions: Option<Transactions>,
     pub(super) topics: Vec<Topic>,
     pub(super) groups: Vec<Group>,
     pub(super) queues: Vec<Queue>,
@@ -62,6 +64,15 @@ pub(super) struct Copies {
     pub(super) complete: usize,
     /// How far the slowest one is behind.
     pub(super) behind_seconds: f64,
+}
+
+/// Kafka's open transactions.
+#[derive(Clone, Debug)]
+pub(super) struct Transactions {
+    pub(super) open: u64,
+    pub(super) oldest_age: Option<Duration>,
+    /// Empty until it has been open for long.
+    pub(super) oldest_id: String,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -165,6 +176,7 @@ impl Snapshot {
                     .filter_map(|of| value(of, "behind_seconds")?.parse().ok())
                     .fold(0.0, f64::max),
             },
+            transactions: Transactions::of(sample),
             topics: merge_rows(sample.of_scope("topic").map(topic), |row| row.name.clone(), Topic::add_partition),
             groups: merge_rows(
                 sample.of_scope("group").map(group),
@@ -177,6 +189,18 @@ impl Snapshot {
                 Queue::add_partition,
             ),
         }
+    }
+}
+
+impl Transactions {
+    fn of(sample: &Sample) -> Option<Transactions> {
+        let broker = sample.of_scope("broker").find(|of| number(of, "kafka_transactional_ids") > Some(0))?;
+        let oldest = sample.of_scope("oldest_kafka_transaction").next()?;
+        Some(Transactions {
+            open: number(broker, "kafka_transactions_open")?,
+            oldest_age: Duration::try_from_secs_f64(value(oldest, "age_seconds")?.parse().ok()?).ok(),
+            oldest_id: value(oldest, "id").unwrap_or_default().to_owned(),
+        })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Draws a snapshot. Nothing here reads a clock or asks a broker, so tests draw into memory.
 
-use super::snapshot::{Copies, Group, Queue, Snapshot, Topic};
+use super::snapshot::{Copies, Group, Queue, Snapshot, Topic, Transactions};
 use indicatif::HumanBytes;
 use ratatui::buffer::Buffer;
 use ratatui::crossterm::event::KeyCode;
@@ -124,9 +124,9 @@ pub(super) fn height(snapshot: &Snapshot) -> u16 {
     head_lines(snapshot) + rows.into_iter().map(|rows| lines(rows.min(TEXT_ROWS_MAX))).sum::<u16>()
 }
 
-/// The lines above the tables: the broker, its forces or its trouble in two lines, and its copies.
+/// The lines above the tables: the broker, its forces or its trouble in two lines, its copies and its transactions.
 fn head_lines(snapshot: &Snapshot) -> u16 {
-    if snapshot.copies.all > 0 { 4 } else { 3 }
+    3 + u16::from(snapshot.copies.all > 0) + u16::from(snapshot.transactions.is_some())
 }
 
 /// The lines of a table: its head, its rows, and an empty one. A table without rows is not shown.
@@ -230,10 +230,22 @@ fn render_head(snapshot: &Snapshot, area: Rect, buffer: &mut Buffer) {
         let state = Line::from(format!("copies: {complete} of {all} complete   {} behind", time(behind_seconds)));
         below_first.push(if complete < all { state.yellow() } else { state });
     }
+    below_first.extend(snapshot.transactions.as_ref().filter(|_| trouble.is_none()).map(transactions_line));
     let [top, below] = Layout::vertical([Constraint::Length(1), Constraint::Fill(1)]).areas(area);
     Line::from(first).render(top, buffer);
     // An error message can be longer than a line.
     Paragraph::new(below_first).wrap(Wrap { trim: true }).render(below, buffer);
+}
+
+fn transactions_line(Transactions { open, oldest_age, oldest_id }: &Transactions) -> Line<'static> {
+    if *open == 0 {
+        return "transactions: none open".into();
+    }
+    let text = format!("transactions: {open} open   oldest {}", age(*oldest_age));
+    if oldest_id.is_empty() {
+        return text.into();
+    }
+    Line::from(format!("{text}   {}", crate::escape::text(oldest_id.as_str()))).yellow()
 }
 
 fn render_keys(area: Rect, buffer: &mut Buffer) {
@@ -378,6 +390,13 @@ mod tests {
         terminal.draw(|frame| render(snapshot, view, frame.area(), frame.buffer_mut())).unwrap();
         let rows = terminal.backend().buffer().content.chunks(usize::from(width.max(1)));
         rows.map(|row| row.iter().map(|cell| cell.symbol()).collect::<String>().trim_end().to_owned()).collect()
+    }
+
+    #[test]
+    fn an_old_transaction_is_named() {
+        let old = Transactions { open: 2, oldest_age: Some(Duration::from_secs(45)), oldest_id: "shop\x1b".into() };
+        let shown = draw(&Snapshot { transactions: Some(old), ..snapshot() }, &mut View::default(), 80, 24);
+        assert_eq!(shown[2], r"transactions: 2 open   oldest 45s   shop\u{1b}");
     }
 
     #[test]

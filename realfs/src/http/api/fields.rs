@@ -13,6 +13,10 @@ pub(super) struct Offset(pub(super) u64);
 
 schema!(Offset as "Offset", integer(0, INTEGER_MAX, "The number of a message in its partition"));
 
+pub(super) struct Serial;
+
+schema!(Serial as "Serial", integer(0, INTEGER_MAX, "The number of a transaction of one transactional id"));
+
 /// An offset in a body that is read from its source text, to keep the numbers in values as they are. There 5.0 is no integer yet.
 pub(super) struct Whole(pub(super) u64);
 

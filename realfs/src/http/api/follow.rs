@@ -11,7 +11,7 @@ use super::fields::{Offset, integer};
 use super::form::{Gap, JsonMessage};
 use super::openapi::{Events, reference, schema};
 use super::pool::Lent;
-use super::read::{find_in_all, ready_logs};
+use super::read::{end_of, find_in_all, ready_logs};
 use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::Refusal;
 use crate::http::body::INTEGER_MAX;
@@ -143,8 +143,8 @@ async fn end_of_topic(call: &Call) -> Result<Next, Refusal> {
     if call.scope()? == Scope::Topic {
         return Ok(Next::Cursor(find_in_all(call, None).await?.cursor));
     }
-    let status = call.client_in(Scope::OneLog).await?.status(call.topic()).await;
-    Ok(Next::Offset(call.advise_to_ask(status).await?.durable))
+    let end = end_of(&mut *call.client_in(Scope::OneLog).await?, call.topic()).await;
+    Ok(Next::Offset(call.advise_to_ask(end).await?))
 }
 
 /// Gives an id to a client that has named no offset. Without one it would reconnect at the new end of the topic, and skip messages.

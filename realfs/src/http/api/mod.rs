@@ -15,6 +15,7 @@ mod follow;
 mod form;
 mod groups;
 mod job_list;
+mod kafka_transactions;
 mod level;
 mod openapi;
 mod pool;
@@ -84,6 +85,8 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         .routes(routes!(failed::retry))
         .routes(routes!(failed::discard))
         .routes(routes!(transaction::commit))
+        .routes(routes!(kafka_transactions::list))
+        .routes(routes!(kafka_transactions::abort))
 }
 
 // utoipa finds the schemas of request bodies by itself. Listed here are those of answers, and those that only JSON text refers to.
@@ -104,6 +107,7 @@ fn operations() -> OpenApiRouter<Arc<Gateway>> {
         queues::CreatedQueue, queues::ShownQueue, queues::QueueSettings, due::AtMs, due::DelayMs,
         scheduled::Cancelled, scheduled::ScheduledMessages, failed::Discarded, failed::Retried,
         transaction::AckPart, transaction::ConfirmPart, transaction::Part, transaction::PublishPart, transaction::Transacted,
+        kafka_transactions::AbortedKafkaTransaction, kafka_transactions::KafkaTransactions,
     ))
 )]
 struct Document;

@@ -135,7 +135,8 @@ struct Find {
 
 #[derive(Default, Serialize, ToSchema)]
 pub(super) struct Found {
-    /// One for each partition. If it has no such message: that after its last durable one
+    /// One for each partition. If it has no such message: that after its last durable one, or that of
+    /// the first record of an open Kafka transaction
     positions: Vec<Position>,
     pub(super) cursor: Cursor,
 }
@@ -147,14 +148,23 @@ pub(super) async fn find(call: Call) -> Result<Json<Found>, Refusal> {
     Ok(Json::new(&find_in_all(&call, time_ms).await?))
 }
 
-/// Without a time it finds the durable watermarks.
+/// Where a reader of new messages begins. The records of an open Kafka transaction are durable, but still to come.
+pub(super) async fn end_of(client: &mut AsyncClient, log: Option<&str>) -> Result<u64, Error> {
+    match client.find_time(log, i64::MAX).await {
+        // A search needs the right `consume`, and fails at damage.
+        Err(Error::Broker(_)) => Ok(client.status(log).await?.durable),
+        found => found,
+    }
+}
+
+/// Without a time it finds the ends.
 pub(super) async fn find_in_all(call: &Call, time_ms: Option<i64>) -> Result<Found, Refusal> {
     let (mut client, topic) = (call.client_in(Scope::OneLog).await?, &call.names[0]);
     let mut found = Found::default();
     for log in client.partition_list(topic).await? {
         let offset = match time_ms {
             Some(time_ms) => client.find_time(Some(&log.name), time_ms).await?,
-            None => client.status(Some(&log.name)).await?.durable,
+            None => end_of(&mut client, Some(&log.name)).await?,
         };
         found.positions.push(Position::new(log.index, offset));
         found.cursor.advance(LogId::of(topic, &log), offset);

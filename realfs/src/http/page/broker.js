@@ -55,6 +55,16 @@
  * @property {number | null} age
  */
 
+/**
+ * @typedef {object} Transaction An open transaction of a Kafka producer.
+ * @property {string} id
+ * @property {number} serial
+ * @property {string} state
+ * @property {number} age_ms
+ * @property {number} timeout_ms
+ * @property {string[]} topics Those in which it has records.
+ */
+
 /** @typedef {"published" | "delivered" | "failed"} Counter */
 
 export const DEAD = ".dead";
@@ -67,9 +77,13 @@ export const broker = {
   /** @type {Metrics} */ status: {},
   /** @type {Map<string, Topic>} */ topics: new Map(),
   /** @type {Group[]} */ groups: [],
+  /** @type {Transaction[]} The oldest first. */ transactions: [],
   /** @type {Map<string, {topic: string, index: number}>} By log, for topics of several partitions. */
   owners: new Map(),
 };
+
+/** Whether any Kafka producer uses transactions. */
+export const hasTransactions = () => broker.status.broker.kafka_transactional_ids > 0;
 
 /** @type {{at: number, topics: Map<string, Topic>}[]} */
 let recent = [];
@@ -119,7 +133,8 @@ export function learn(status) {
   }
   for (const topic of topics.values()) topic.failed = topics.get(topic.name + DEAD)?.open ?? 0;
   const groups = joinGroups([...topics.values()].flatMap((topic) => topic.consumers), kafkaGroups);
-  Object.assign(broker, { status, topics, groups });
+  Object.assign(broker, { status, topics, groups, transactions: status.console.kafka_transactions });
+  broker.transactions.sort((one, other) => other.age_ms - one.age_ms);
   const at = performance.now();
   recent = [...recent.filter((one) => at - one.at <= RATE_MS), { at, topics }];
 }

@@ -9,10 +9,10 @@ import { dotted, groupAddress, problemsOfGroup } from "./problems.js";
 
 const TOPICS_NAMED = 3;
 
-/** @param {Group} group */
-function topicLinks({ consumers }) {
-  const links = consumers.slice(0, TOPICS_NAMED).map(({ topic }) => named(topic, address("topic", topic)));
-  return el("div", null, links, consumers.length > links.length ? `and ${consumers.length - links.length} more` : null);
+/** @param {string[]} topics */
+export function topicLinks(topics) {
+  const links = topics.slice(0, TOPICS_NAMED).map((topic) => named(topic, address("topic", topic)));
+  return el("div", null, links, topics.length > links.length ? `and ${topics.length - links.length} more` : null);
 }
 
 /** @type {import("./dom.js").Column<Group>[]} */
@@ -22,7 +22,7 @@ const COLUMNS = [
     cell: (one) => dotted(problemsOfGroup(one), named(one.name, groupAddress(one.consumers[0] ?? one))),
   },
   { head: "Kind", cell: (one) => (one.kafka ? "Kafka" : one.consumers[0].isQueue ? "work queue" : "ordered") },
-  { head: "Topics", cell: topicLinks },
+  { head: "Topics", cell: (one) => topicLinks(one.consumers.map(({ topic }) => topic)) },
   { head: "State", cell: (one) => groupState(one.consumers[0] ?? one) },
   { head: "Lag", kind: "number", cell: (one) => count(one.lag) },
   { head: "Oldest", kind: "number", cell: age },

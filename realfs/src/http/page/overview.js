@@ -1,6 +1,6 @@
 // The first page: problems, charts, and a table of the topics.
 
-import { DEAD, broker, isInternal } from "./broker.js";
+import { DEAD, broker, hasTransactions, isInternal } from "./broker.js";
 import { charts, current, recall, sparkline } from "./charts.js";
 import { address, button, el, heading, named, note, pages, show, table } from "./dom.js";
 import { NAMES, age, bytes, count, duration, many, rate } from "./format.js";
@@ -64,6 +64,11 @@ function copies() {
   ], /** @type {import("./broker.js").Metrics[]} */ (broker.status.copy));
 }
 
+function transactionsLink() {
+  if (!hasTransactions()) return null;
+  return el("p", null, el("a", { href: "#transactions" }, many(broker.transactions.length, "open Kafka transaction")));
+}
+
 function lastStart() {
   const { broker: all, process } = broker.status;
   const torn = all.start_torn_tails ? ` It cut off ${many(all.start_torn_tails, "torn tail")}, which is normal after a crash.` : "";
@@ -94,7 +99,7 @@ export function overview() {
       ...column, head: button(column.head, `order ${column.head}`, () => choose({ order: column.head }), { "aria-pressed": String(column.head === chosen.order) }),
     }));
     show(list, [rows.length ? table(columns, rows, "topics") : note("No topic has this in its name."), pager]);
-    show(rest, [copies(), lastStart()]);
+    show(rest, [transactionsLink(), copies(), lastStart()]);
     recall(rows.map(({ name }) => name), () => list.isConnected && update());
   }
 

@@ -1,5 +1,6 @@
 // Asks for /console.json again and again, and shows the view that the address names: the overview, #groups,
-// #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>, #group/<topic>/<name> or #kafka/<group>.
+// #transactions, #topic/<name>/<tab>/<partition>, #queue/<topic>/<name>/<tab>, #group/<topic>/<name> or
+// #kafka/<group>.
 
 import { broker, isInternal, learn } from "./broker.js";
 import { byId } from "./dom.js";
@@ -9,6 +10,7 @@ import { groupsView } from "./groups.js";
 import { overview } from "./overview.js";
 import { queueView } from "./queue.js";
 import { topicView } from "./topic.js";
+import { transactionsView } from "./transactions.js";
 
 /** The answer grows with the number of partitions, and so does the pause. */
 const pauseMs = () => Math.min(5000, Math.max(2000, 5 * (broker.status.topic?.length ?? 0)));
@@ -30,6 +32,7 @@ function place() {
 /** @param {string[]} parts */
 function viewAt([kind, first, second, third]) {
   if (kind === "groups") return groupsView();
+  if (kind === "transactions") return transactionsView();
   if (kind === "kafka" && first) return kafkaGroupView(first);
   // Metrics and alerts name partitions, so a link may too.
   const owner = broker.owners.get(first), topic = owner?.topic ?? first;

@@ -12,6 +12,8 @@ const LAG = 1000;
 const OLD_SECONDS = 300;
 /** What is younger is no problem yet: a consumer that polls is away for a moment, and a busy topic always has a lag. */
 const GRACE_SECONDS = 10;
+/** Half of the default timeout of Kafka's clients. */
+const TRANSACTION_SECONDS = 30;
 const SHOWN = 6;
 
 /** What is refused for each of the broker's limits, and what helps. @type {Record<string, string>} */
@@ -99,13 +101,26 @@ function* ofTopic(topic) {
   if (topic.open && !sourceOf(topic.name)) yield { ...about, level: "warn", what: "Failed jobs", text: `${many(topic.open, "dead letter")} of a topic that is gone.` };
 }
 
-/** Those of a topic and of its consumers. @param {Topic} topic */
-export const problemsOf = (topic) => [...ofTopic(topic), ...topic.consumers.flatMap((one) => [...ofConsumer(one)])];
+/** @param {import("./broker.js").Transaction} transaction @returns {Problem[]} */
+export function problemsOfTransaction({ id, topics, age_ms: ageMs, timeout_ms: timeoutMs }) {
+  if (!topics.length || ageMs < TRANSACTION_SECONDS * 1000) return [];
+  const waits = `Readers of ${topics.length > 1 ? many(topics.length, "topic") : topics[0]} wait for it.`;
+  const text = `${waits} It began ${duration(ageMs / 1000)} ago, and its timeout is ${duration(timeoutMs / 1000)}.`;
+  return [{ level: "warn", what: "Transaction", where: id, href: "#transactions", size: ageMs, text }];
+}
+
+/** Those of a topic, of its consumers, and of the transactions that they wait for. @param {Topic} topic */
+export const problemsOf = (topic) => [
+  ...ofTopic(topic),
+  ...topic.consumers.flatMap((one) => [...ofConsumer(one)]),
+  ...broker.transactions.filter((one) => one.topics.includes(topic.name)).flatMap(problemsOfTransaction),
+];
 
 export const allProblems = () => [
   ...ofBroker(),
   ...[...broker.topics.values()].flatMap((topic) => [...ofTopic(topic)]),
   ...broker.groups.flatMap(problemsOfGroup),
+  ...broker.transactions.flatMap(problemsOfTransaction),
 ];
 
 /** 2: something is broken. 1: something needs a look. @param {Problem[]} problems */

@@ -1,7 +1,7 @@
 // The dialog that moves a group, in one partition of a topic or in all. It says in numbers what will happen.
 
 import { api, sentence } from "./api.js";
-import { broker, sum } from "./broker.js";
+import { broker, hasTransactions, sum } from "./broker.js";
 import { button, choice, confirmed, el, entered, field, form } from "./dom.js";
 import { count, many, position } from "./format.js";
 import { needsNoMembers } from "./group-actions.js";
@@ -57,12 +57,20 @@ async function plan(topic, { to, log, offset, time }) {
   if (to === "time") {
     if (!time) throw new Error("Enter a time.");
     const ms = new Date(time).getTime();
-    const found = new Map((await api("find-time", { topic: topic.name, time_ms: ms })).offsets);
-    const targets = partitions.map((partition) => ({ partition, offset: found.get(partition.log) }));
-    return { to: `time=${ms}`, targets };
+    return { to: `time=${ms}`, targets: await targetsAt(topic, partitions, ms) };
+  }
+  // For readers a log ends before an open transaction. A search that finds nothing says where that is.
+  if (to === "end" && hasTransactions()) {
+    return { to, targets: await targetsAt(topic, partitions, Number.MAX_SAFE_INTEGER) };
   }
   const mark = to === "start" ? "start_offset" : "durable_offset";
   return { to, targets: partitions.map((partition) => ({ partition, offset: partition.metrics[mark] })) };
+}
+
+/** @param {Topic} topic @param {Topic["partitions"]} partitions @param {number} ms @returns {Promise<Target[]>} */
+async function targetsAt(topic, partitions, ms) {
+  const found = new Map((await api("find-time", { topic: topic.name, time_ms: ms })).offsets);
+  return partitions.map((partition) => ({ partition, offset: found.get(partition.log) }));
 }
 
 /** @param {Topic} topic @param {string} name @param {Target[]} targets */
@@ -72,9 +80,11 @@ function effect(topic, name, targets) {
   const moves = targets.map(({ partition, offset }) =>
     offset - Math.max(committed.get(partition) ?? 0, partition.metrics.start_offset));
   const repeated = sum(moves, (move) => Math.max(0, -move)), skipped = sum(moves, (move) => Math.max(0, move));
+  // Markers and aborted records have offsets too.
+  const bound = hasTransactions() ? "Up to " : "";
   return [
-    repeated && `${many(repeated, "message")} will be delivered again.`,
-    skipped && `${many(skipped, "message")} will be skipped: ${name} never gets them.`,
+    repeated && `${bound}${many(repeated, "message")} will be delivered again.`,
+    skipped && `${bound}${many(skipped, "message")} will be skipped: ${name} never gets them.`,
   ].filter(Boolean).join(" ") || "Nothing changes.";
 }
 
