@@ -41,6 +41,13 @@ impl Dice {
         self.weighted(question, &[("no", 100 - percent), ("yes", percent)]) == "yes"
     }
 
+    /// The same from other random numbers. So a seed that answers no runs as if nobody had asked.
+    pub(crate) fn percent_aside(&mut self, question: &str, percent: u32) -> bool {
+        let words = |picked: usize| ["no", "yes"][picked].to_owned();
+        let question = format_args!("{}, {question}", self.scope);
+        self.decider.weighted(Concern::Plan, &[100 - percent, percent], question, &words) == 1
+    }
+
     /// For the questions of a disk that loses its process or its power.
     pub(crate) fn loss<'a>(&'a mut self, when: &'a str) -> Loss<'a> {
         Loss { decider: &mut self.decider, when }

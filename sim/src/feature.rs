@@ -53,6 +53,7 @@ named! {
         Repair => "repair", "A file of the topic was healed or repaired.";
         Compression => "compression", "A compressed batch was stored.";
         Sessions => "sessions", "A fetch has continued a session.";
+        KafkaTransactions => "kafka-txns", "A Kafka producer has committed a transaction with records.";
     }
 }
 

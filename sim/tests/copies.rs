@@ -14,6 +14,8 @@ mod deleted;
 mod full_disk;
 mod healing;
 mod indexes;
+mod kafka_transactions;
+mod kafka_txn;
 mod staged;
 mod stalls;
 

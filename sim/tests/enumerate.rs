@@ -21,7 +21,8 @@ fn no_single_crash_breaks_a_promise() {
         assert_eq!(tally.violations, 0);
         // These have few effects, because each of them multiplies the states of several files.
         let is_short =
-            matches!(workload.name, "transaction-recovery" | "transaction-padded" | "cancel" | "reason" | "expire");
+            matches!(workload.name, "transaction-recovery" | "transaction-padded" | "cancel" | "reason" | "expire")
+                || workload.name.starts_with("kafka-txn-");
         let (ops, points) = if is_short { (5, 9) } else { (6, 20) };
         assert!(
             tally.ops >= ops && tally.crash_points >= points && tally.distinct > 50,

@@ -18,6 +18,14 @@ fn check_seeds(preset: Preset, seeds: u64, least: &[(&str, u64)]) {
     assert!(sums.iter().zip(least).all(|(sum, (_, least))| sum >= least), "{sums:?} of {least:?}");
 }
 
+/// For seeds with copies, which are slow. `tests/long/all samples` multiplies their number, and what they must reach.
+#[expect(clippy::disallowed_methods, reason = "the size of the sample")]
+fn check_sample(preset: Preset, seeds: u64, least: &[(&str, u64)]) {
+    let factor: u64 = std::env::var("PLIMSOLL_SEED_FACTOR").map_or(1, |factor| factor.parse().expect("a number"));
+    let least: Vec<_> = least.iter().map(|(subject, count)| (*subject, count * factor)).collect();
+    check_seeds(preset, seeds * factor, &least);
+}
+
 #[test]
 fn p22_seeds_with_any_features_keep_the_promises() {
     check_seeds(Preset::ANY, 60, &[("requests interrupted", 60)]);
@@ -50,9 +58,27 @@ fn seeds_with_kafka_keep_the_promises() {
 }
 
 #[test]
+fn many_seeds_keep_p24_with_kafka_transactions() {
+    let subjects = [
+        "transactions committed",
+        "transactions committed across a start",
+        "transactions aborted",
+        "offsets committed by transactions",
+        "producers fenced",
+        "late ends",
+        "late batches",
+        "ends on a full disk",
+        "reads beside an open transaction",
+        "aborted records skipped",
+    ];
+    check_sample(Preset::KAFKA_TRANSACTIONS, 20, &subjects.map(|subject| (subject, 1)));
+    check_sample(Preset::KAFKA_TRANSACTIONS_WITH_COPIES, 7, &[("transactions committed", 7), ("takeovers", 1)]);
+}
+
+#[test]
 fn many_seeds_keep_p18_when_disks_are_lost() {
-    check_seeds(Preset::COPIES, 300, &[("replicated", 3000)]);
-    check_seeds(Preset::JOBS_WITH_COPIES, 50, &[("replicated", 50)]);
+    check_sample(Preset::COPIES, 100, &[("replicated", 1000)]);
+    check_sample(Preset::JOBS_WITH_COPIES, 20, &[("replicated", 20)]);
 }
 
 #[test]
@@ -67,17 +93,17 @@ fn many_seeds_keep_p18_with_kafka() {
         "consumers whose offsets were used again",
         "records compacted",
     ];
-    check_seeds(Preset::KAFKA_WITH_COPIES, 300, &subjects.map(|subject| (subject, 3)));
+    check_sample(Preset::KAFKA_WITH_COPIES, 100, &subjects.map(|subject| (subject, 1)));
 }
 
 #[test]
 fn many_seeds_keep_p19_in_takeovers() {
-    check_seeds(Preset::STORE, 200, &[("takeovers", 200)]);
+    check_sample(Preset::STORE, 70, &[("takeovers", 70)]);
 }
 
 #[test]
 fn many_seeds_keep_p20_when_copies_are_damaged() {
-    check_seeds(Preset::DAMAGE, 400, &[("files healed", 500), ("rounds healed", 150), ("rounds beyond healing", 20)]);
+    check_sample(Preset::DAMAGE, 135, &[("files healed", 170), ("rounds healed", 50), ("rounds beyond healing", 7)]);
 }
 
 #[test]

@@ -58,6 +58,7 @@ fn draw(random: &mut Seeded, name: &str, kind: &str, fields: &[Field]) -> Value 
         "str" if is_usual => match name {
             "name" | "names" => pick(random, &["t", "t", "new"]),
             "group" | "groups" => "g",
+            "transaction" | "transactions" if kind == "str" => "x",
             "member" | "transaction" => return Value::Null,
             "config" | "keys" => pick(random, &["retention.ms", "cleanup.policy", "segment.ms", "max.message.bytes"]),
             _ => pick(random, &["1", "compact", "PLAIN"]),
@@ -129,6 +130,28 @@ fn requests() {
         k.restart();
         k.expect("PUB DURABLE x", "…");
         assert_eq!(k.h.halted, None);
+    });
+}
+
+/// Drawn requests would hardly ever name a producer that exists.
+#[test]
+fn requests_in_a_transaction() {
+    const NAMES: [&str; 6] =
+        ["InitProducerId", "AddPartitionsToTxn", "AddOffsetsToTxn", "TxnOffsetCommit", "Produce", "EndTxn"];
+    seeded::check!(100).with_type::<u64>().for_each(|seed| {
+        let (mut random, mut k) = (Seeded::new(*seed, 0), furnished());
+        let mut producer = k.txn_init("x");
+        k.txn_append(&mut producer, T, &[record("k", Some("v"))]);
+        assert_eq!(k.txn_offset(&producer, T, 0), 0);
+        for _ in 0..8 {
+            let api = wire::api(pick(&mut random, &NAMES));
+            let version = pick(&mut random, &Vec::from_iter(api.versions.clone()));
+            k.exchange(&wire::request(api, version, 0, &producer.body(draw_fields(&mut random, &api.request))));
+        }
+        k.restart();
+        k.txn_init("x");
+        let (stable, end) = k.stable_and_end(T);
+        assert_eq!((stable, k.markers(T).len()), (end, 1));
     });
 }
 

@@ -212,7 +212,8 @@ impl Shape {
     /// Null leaves the field to its default.
     fn value(&self, name: &str, kind: &str, at: u64) -> Value {
         match (name, self.names) {
-            ("transaction" | "instance", _) => Value::Null,
+            ("transaction" | "instance", _) if kind == "str?" => Value::Null,
+            ("transaction", _) => "x".into(),
             ("records", _) => wire::from_bytes(&records::batch(ANYBODY, &[Record::default()])),
             // Nobody creates thousands of topics here.
             ("checks" | "min" | "wait", _) => 1.into(),

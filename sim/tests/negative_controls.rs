@@ -3,6 +3,8 @@
 
 #[path = "negative_controls/directed.rs"]
 mod directed;
+#[path = "negative_controls/transactions.rs"]
+mod transactions;
 mod witnesses;
 
 use plimsoll_core::config::Config;
@@ -100,8 +102,10 @@ fn every_witness_fails_with_its_bug() {
 fn every_bug_has_a_witness() {
     let tapes: Vec<String> = witnesses::all().into_iter().map(|(name, _)| name).collect();
     let stories = [
+        include_str!("negative_controls/transactions.rs"),
         include_str!("stories/main.rs"),
         include_str!("stories/commit_log.rs"),
+        include_str!("stories/kafka_workloads.rs"),
         include_str!("stories/merging.rs"),
         include_str!("stories/topic_workloads.rs"),
     ];

@@ -21,7 +21,7 @@ pub(crate) fn resp(commands: &str) -> Vec<u8> {
 }
 
 /// The replies without the lengths of strings and arrays.
-fn told(replies: &str) -> String {
+pub(crate) fn told(replies: &str) -> String {
     let is_head = |line: &str| line.starts_with(['$', '*']) && line[1..].parse::<u64>().is_ok();
     replies.split_terminator("\r\n").filter(|line| !is_head(line)).collect::<Vec<_>>().join(" ")
 }

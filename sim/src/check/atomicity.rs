@@ -27,7 +27,7 @@ pub(super) fn judge(history: &History, disk: &SimDisk) -> Check {
 }
 
 /// Whether a part has certainly not happened.
-fn is_missing(history: &History, part: &Operation, disk: &SimDisk) -> bool {
+pub(super) fn is_missing(history: &History, part: &Operation, disk: &SimDisk) -> bool {
     let Operation::Log(log, op) = part else { return false };
     let known = &history.logs[*log];
     if !history.is_live(*log) {

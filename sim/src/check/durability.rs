@@ -67,7 +67,7 @@ pub(super) fn cell(history: &History, disks: Disks<'_>, claim: Claim, cell: Cell
     verify(history, disks, Claim { level, ..claim }, promise_of(cell), &has_it, &|| format!("{cell:?} = {possible:?}"))
 }
 
-fn verify(
+pub(super) fn verify(
     history: &History,
     disks: Disks<'_>,
     claim: Claim,

@@ -5,24 +5,30 @@ use crate::disk::SimDisk;
 use crate::promise::{Check, broken};
 use crate::stored::image::text;
 use crate::stored::{Layer, StoredLog};
+use plimsoll_core::format::frame::Frame;
 use plimsoll_core::format::layout;
-
-const RECORD_BATCHES: &str = "\"record-batches\"";
 
 /// `name`: what the disk is called in the error. `durable`: the layer that would outlast a crash.
 pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
-    let lists_it = |file: Option<Vec<u8>>| file.is_some_and(|file| text(&file).contains(RECORD_BATCHES));
+    batches_are_listed(name, disk, durable)?;
+    is_listed(name, disk, durable, "\"kafka-transactions\"", |frame| frame.transaction().is_some())
+}
+
+/// The same for a run without transactions. It need not read the logs once they may have compressed batches.
+pub(crate) fn batches_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    is_listed(name, disk, durable, "\"record-batches\"", |frame| frame.record_batch().is_some())
+}
+
+fn is_listed(name: &str, disk: &SimDisk, durable: Layer, feature: &str, needs_it: fn(&Frame<'_>) -> bool) -> Check {
+    let lists_it = |file: Option<Vec<u8>>| file.is_some_and(|file| text(&file).contains(feature));
     for path in [layout::FORMAT, layout::COPIES] {
         if lists_it(durable.file(disk, path, 0, 8192)) && lists_it(disk.cached_file(path, 0, 8192)) {
             return Ok(());
         }
     }
     for folder in disk.cached_names(layout::TOPICS).unwrap_or_default() {
-        if StoredLog::new(Layer::Cache, &folder).has_record_batch(disk) {
-            return broken(
-                "P1",
-                format!("{name} has a compressed batch of {folder}, and does not list {RECORD_BATCHES}"),
-            );
+        if StoredLog::new(Layer::Cache, &folder).has_frame(disk, needs_it) {
+            return broken("P1", format!("{name} has a record batch of {folder}, and does not list {feature}"));
         }
     }
     Ok(())

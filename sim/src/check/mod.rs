@@ -17,6 +17,8 @@
 //! | P15: work queues and dead letters | `queues.rs` |
 //! | P21: all or nothing | `atomicity.rs` |
 //! | P22: space is freed | `space.rs` |
+//! | P24: readers get the one outcome of a Kafka transaction | `isolation.rs` |
+//! | P24: fencing, and what a commit has stored | `transactions.rs` |
 //!
 //! `requests.rs` enters each request and reply into the history, and calls these.
 
@@ -24,6 +26,7 @@ mod atomicity;
 mod durability;
 mod epochs;
 pub(crate) mod format;
+pub(crate) mod isolation;
 mod membership;
 mod offsets;
 pub(crate) mod queues;
@@ -35,3 +38,4 @@ pub(crate) mod space;
 pub(crate) mod survival;
 mod topic_groups;
 mod topics;
+mod transactions;

@@ -83,10 +83,13 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     None
 }
 
-/// Whether the broker may finish a message by itself: it is the retry of another queue, or a durable dead letter.
+/// Whether the broker may finish a message by itself: it is aborted, another queue's retry, or a durable dead letter.
 pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offset: u64, disk: &SimDisk) -> bool {
     let known = &history.logs[log];
     if known.entries.get(&offset).is_none_or(|entry| entry.retry_for.is_some_and(|other| other != queue)) {
+        return true;
+    }
+    if history.transaction_of(known.entries[&offset].message).is_some_and(|number| history.may_be_aborted(number)) {
         return true;
     }
     let is_its_letter = |letter| origin(history, log, &letter) == Some((queue, offset));

@@ -2,7 +2,7 @@
 
 use super::durability::{self, Claim, Disks};
 use super::queues::{self, Job};
-use super::{offsets, removal};
+use super::{isolation, offsets, removal};
 use crate::disk::SimDisk;
 use crate::history::call::{Delivery, Group, LogOp};
 use crate::history::log::RecordRule;
@@ -29,6 +29,7 @@ pub(super) fn delivered(
             queues::delivered(history, sent, *op, Job { log, queue: *queue, offset: *offset }, disk)?;
         }
     }
+    isolation::delivered(history, disks, sent, (log, level), delivery)?;
     for ((offset, _), time) in delivery.messages.iter().zip(&delivery.times) {
         has_its_time(history, log, *offset, *time)?;
     }
@@ -99,7 +100,11 @@ fn has_no_news(history: &mut History, sent: &Sent, log: usize, assumed_end: u64)
 fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery: &Delivery, disk: &SimDisk) -> Check {
     let Some(span) = delivery.span() else {
         if !delivery.is_crowded_out && !history.plan_of(log).shows_only_replicated {
-            for offset in from..history.logs[log].durable_end(sent.moment) {
+            let end = match sent.call.reads_uncommitted {
+                true => history.logs[log].durable_end(sent.moment),
+                false => history.stable_min(log, sent.moment),
+            };
+            for offset in from..end {
                 if history.logs[log].entries.get(&offset).is_some_and(|entry| entry.retry_for.is_none()) {
                     removal::may_be_gone(history, log, offset, disk)?;
                 }
@@ -107,9 +112,18 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
         }
         return Ok(());
     };
-    let covered = delivery.messages.len() as u64 + delivery.gaps.iter().map(|gap| gap.end - gap.start).sum::<u64>();
+    let mut covered = delivery.messages.len() as u64 + delivery.gaps.iter().map(|gap| gap.end - gap.start).sum::<u64>();
+    if history.has_transactions(log) {
+        for offset in from..span.end {
+            let is_in_gap = delivery.gaps.iter().any(|gap| gap.contains(&offset));
+            if !is_in_gap && delivery.messages.iter().all(|(other, _)| *other != offset) {
+                isolation::skipped(history, log, offset, disk)?;
+                covered += 1;
+            }
+        }
+    }
     let ascends = delivery.messages.is_sorted_by(|(one, _), (next, _)| one < next);
-    if span.start != from || covered != span.end - span.start || !ascends {
+    if span.start < from || covered != span.end - from || !ascends {
         return broken("P6", format!("a reader of {} from offset {from} gets {delivery:?}", history.address(log)));
     }
     Ok(())
@@ -120,10 +134,13 @@ fn fetched(history: &mut History, sent: &Sent, log: usize, delivery: &Delivery, 
     let Some(span) = delivery.span() else { return Ok(()) };
     let known = &mut history.logs[log];
     let committed = known.cells.possible(Cell::Committed(Group::Ordered), sent.moment);
-    let continues = known.fetched.insert(sent.client, span.end) == Some(span.start);
-    if !continues && !committed.iter().any(|offset| (*offset).max(0) as u64 == span.start) {
+    let delivered = known.fetched.insert(sent.client, span.end);
+    let positions = committed.iter().map(|offset| (*offset).max(0) as u64).chain(delivered);
+    // Markers and aborted records can come first.
+    let nearest = positions.filter(|position| *position <= span.start).max();
+    let Some(from) = nearest.filter(|from| *from == span.start || history.has_transactions(log)) else {
         let name = history.address(log);
         return broken("P6", format!("the ordered group of {name} is at {committed:?}, and gets {span:?}"));
-    }
-    in_order(history, sent, log, span.start, delivery, disk)
+    };
+    in_order(history, sent, log, from, delivery, disk)
 }

@@ -1,7 +1,7 @@
 //! Each refusal has a cause that the manual names (P11, P13, P14).
 
 use super::durability::Disks;
-use super::removal;
+use super::{removal, transactions};
 use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE};
@@ -28,6 +28,7 @@ pub(super) fn judge(
             Refusal::OverMemory | Refusal::QueueFull => "P13",
             Refusal::Corrupt | Refusal::OutOfRange | Refusal::NoTopic => "P1",
             Refusal::OutOfOrder => "P16",
+            Refusal::Fenced | Refusal::Unstable => "P24",
             _ => "P14",
         };
         return broken(promise, format!("{operation:?} is refused without a cause: {refusal:?}"));
@@ -52,6 +53,7 @@ pub(super) fn judge(
 fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &Operation, refusal: &Refusal) -> bool {
     let (config, process) = (&disks.machine.config, history.process);
     match refusal {
+        _ if sent.has_rights && transactions::explains(history, sent, operation, refusal) => true,
         Refusal::AnyOf(all) => all.iter().any(|refusal| has_cause(history, disks, sent, operation, refusal)),
         Refusal::Denied => !sent.has_rights,
         Refusal::Ending => process.is_stopping || process.had_io_error,
@@ -75,7 +77,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
             }
             Operation::Topic(..) => *refusal == Refusal::OverCapacity && config.total_capacity_bytes > 0,
             Operation::Unsubscribe(_) => *refusal == Refusal::Conflict,
-            Operation::Member(..) | Operation::NewProducer => false,
+            Operation::Member(..) | Operation::NewProducer | Operation::Transaction(_) => false,
         },
     }
 }

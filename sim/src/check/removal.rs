@@ -2,7 +2,7 @@
 //!
 //! Retention is judged by what consumers have got, and not by what the broker believes them to have committed.
 
-use super::queues;
+use super::{isolation, queues};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
 use crate::history::call::{Group, Moment, Queue};
@@ -16,6 +16,8 @@ use std::ops::Range;
 const OVERHEAD_BYTES_MAX: u64 = 120;
 /// The same in a compressed batch, which has a longer head and its codec's framing.
 const COMPRESSED_OVERHEAD_BYTES_MAX: u64 = 200;
+/// What a transaction adds to a batch, with its marker and the room that is kept for that.
+const TRANSACTION_BYTES_MAX: u64 = 350;
 
 /// A reader has passed these offsets without a message, or the platter lacks them.
 pub(super) fn passed(history: &mut History, log: usize, offsets: Range<u64>, disk: &SimDisk) -> Check {
@@ -51,10 +53,13 @@ pub(crate) fn may_be_gone(history: &mut History, log: usize, offset: u64, disk: 
     if offset < known.purged_below || is_trimmed || known.destroyed.contains(&offset) || !history.is_live(log) {
         return Ok(());
     }
-    let plan = history.plan_of(log);
+    isolation::look_up(history, log, offset, disk)?;
+    let (plan, known) = (history.plan_of(log), &history.logs[log]);
     let Some(entry) = known.entries.get(&offset).copied() else {
-        // Nobody knows which message it was.
-        if plan.compacts || !matches!(plan.retention, Retention::Everything | Retention::Reject) {
+        // Nobody knows which message it was, or it is a marker.
+        let removes = plan.compacts || !matches!(plan.retention, Retention::Everything | Retention::Reject);
+        let may_be_lost_marker = history.has_transactions(log) && known.may_lack_markers;
+        if removes || known.markers.contains(&offset) || may_be_lost_marker {
             return Ok(());
         }
         return broken("P2", format!("{} has a hole at offset {offset}", history.address(log)));
@@ -68,9 +73,14 @@ pub(crate) fn may_be_gone(history: &mut History, log: usize, offset: u64, disk: 
         }
         return Ok(());
     }
-    match protector {
-        Some(why) => broken("P12", format!("offset {offset} of {} is gone, but {why}", history.address(log))),
-        None => Ok(()),
+    let Some(why) = protector else { return Ok(()) };
+    let name = history.address(log);
+    match history.transaction_of(entry.message) {
+        // Only an abort is left as a reason.
+        Some(number) => {
+            isolation::decide(history, number, false, format_args!("offset {offset} of {name} is gone though {why}"))
+        }
+        None => broken("P12", format!("offset {offset} of {name} is gone, but {why}")),
     }
 }
 
@@ -84,7 +94,8 @@ pub(super) fn may_be_compacted(history: &History, log: usize, offset: u64) -> bo
 pub(super) fn is_packed(history: &History, log: usize, offset: u64) -> bool {
     let (plan, known) = (history.plan_of(log), &history.logs[log]);
     let is_compactable = |entry: &Entry| plan.compacts && compaction_key(history, *entry).is_some();
-    let is_candidate = known.entries.get(&offset).is_some_and(|entry| !is_compactable(entry));
+    let is_candidate =
+        known.entries.get(&offset).is_some_and(|entry| !is_compactable(entry) && history.is_committed(entry.message));
     plan.retention == Retention::Unconsumed && is_candidate && !known.destroyed.contains(&offset)
 }
 
@@ -103,6 +114,8 @@ pub(super) fn may_be_there(history: &History, log: usize, offset: u64, since: Mo
     let last = known.entries.range(offset..).rfind(|(_, later)| compaction_key(history, **later) == key);
     if let Some((at, last)) = last
         && is_tombstone(history, *last)
+        && history.is_committed(entry.message)
+        && history.is_committed(last.message)
         && known.gone.get(at).is_some_and(|gone| *gone < since)
         && !is_replaced(history, log, *at, *last)
         && !known.destroyed.contains(at)
@@ -164,7 +177,7 @@ fn bytes_max(history: &History, log: usize, from: u64) -> u64 {
     }
     let batches = known.batches.iter().map(|batch| &history.batches[*batch]);
     let later = batches.filter(|batch| batch.offset.is_none_or(|first| first + batch.messages.len() as u64 > from));
-    let mut bytes = 0;
+    let mut bytes = known.transactional.len() as u64 * (TRANSACTION_BYTES_MAX + 4 * history.padding_bytes);
     for batch in later {
         let overhead = if batch.is_compressed() { COMPRESSED_OVERHEAD_BYTES_MAX } else { OVERHEAD_BYTES_MAX };
         for message in &history.messages[batch.messages.clone()] {
@@ -174,13 +187,14 @@ fn bytes_max(history: &History, log: usize, from: u64) -> u64 {
     bytes
 }
 
-fn key_of(message: &Message) -> Option<&str> {
-    message.content.key.as_deref().filter(|_| message.due_ms.is_none())
+fn key_of<'a>(history: &History, message: &'a Message) -> Option<&'a str> {
+    let may_count = history.batches[message.batch].transaction.is_none_or(|number| history.may_be_committed(number));
+    message.content.key.as_deref().filter(|_| may_count && message.due_ms.is_none())
 }
 
-/// Scheduled messages and retries take no part in compaction.
+/// Scheduled messages, retries, and open and aborted records take no part in compaction.
 pub(super) fn compaction_key(history: &History, entry: Entry) -> Option<&str> {
-    key_of(&history.messages[entry.message]).filter(|_| entry.retry_for.is_none())
+    key_of(history, &history.messages[entry.message]).filter(|_| entry.retry_for.is_none())
 }
 
 fn is_tombstone(history: &History, entry: Entry) -> bool {
@@ -190,5 +204,5 @@ fn is_tombstone(history: &History, entry: Entry) -> bool {
 fn is_replaced(history: &History, log: usize, offset: u64, entry: Entry) -> bool {
     let Some(key) = compaction_key(history, entry) else { return false };
     history.logs[log].entries.range(offset + 1..).any(|(_, later)| compaction_key(history, *later) == Some(key))
-        || history.unplaced(log).any(|message| key_of(message) == Some(key))
+        || history.unplaced(log).any(|message| key_of(history, message) == Some(key))
 }

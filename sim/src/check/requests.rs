@@ -3,7 +3,7 @@
 pub(crate) use super::durability::Disks;
 
 use super::durability::{self, Claim};
-use super::{epochs, membership, offsets, queues, reading, refusals, removal, topic_groups, topics};
+use super::{epochs, membership, offsets, queues, reading, refusals, removal, topic_groups, topics, transactions};
 use crate::feature::Feature;
 use crate::history::call::{
     Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Moment, Operation, Outcome, QueueOp, Refusal, TopicOp,
@@ -96,6 +96,7 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &Sent, out
         note_features(history, disks, sent, operation, outcome);
         if sent.has_rights {
             answered_one(history, disks, sent, operation, outcome)?;
+            transactions::answered(history, disks, sent, operation, outcome)?;
         }
     }
     if sent.call.is_transaction && !matches!(outcomes[0], Outcome::Refused(_)) {
@@ -156,7 +157,7 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
                 write(log, Cell::Subscribed(group), NONE);
             }
         }
-        Operation::Member(..) | Operation::NewProducer => {}
+        Operation::Member(..) | Operation::NewProducer | Operation::Transaction(_) => {}
     }
     writes
 }
@@ -195,6 +196,7 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
         }
         Operation::Topic(_, TopicOp::Alter { .. } | TopicOp::SetKafkaConfig { .. }) => {}
         Operation::Topic(topic, op) => history.topics[*topic].unfinished = Some(*op),
+        Operation::Transaction(op) => transactions::sent(history, op, moment),
         Operation::Member(_, MemberOp::Join { .. } | MemberOp::Leave) => history.sole_member = None,
         Operation::Member(leader, MemberOp::Sync { plan }) => {
             for (id, logs) in plan {

@@ -36,7 +36,8 @@ pub(crate) fn not_freed(history: &History, log: usize, disk: &SimDisk) -> Option
     if plan.compacts && plan.compact_max_lag_ms > 0 {
         let mut keys = BTreeSet::new();
         for (offset, content) in &image.messages {
-            let key = known.entries.get(offset).and_then(|entry| removal::compaction_key(history, *entry));
+            let entry = known.entries.get(offset).filter(|entry| history.is_committed(entry.message));
+            let key = entry.and_then(|entry| removal::compaction_key(history, *entry));
             if key.is_some_and(|key| !keys.insert(key) || content.value.is_empty()) {
                 return Some(format!("the key of offset {offset} of {name} is not compacted"));
             }

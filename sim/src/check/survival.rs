@@ -2,7 +2,7 @@
 //!
 //! What was in doubt is decided then, so the history goes on from what is really there.
 
-use super::{atomicity, durability, offsets, queues, removal, topics};
+use super::{atomicity, durability, offsets, queues, removal, topics, transactions};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
 use crate::history::History;
@@ -55,6 +55,7 @@ pub(crate) fn started(history: &mut History, disk: &SimDisk, survival: Survival)
     let mut start = Start { history, disk, survival, dropped: Vec::new() };
     start.judge().map_err(|broken| Broken { promise: survival.promise.unwrap_or(broken.promise), ..broken })?;
     atomicity::judge(start.history, disk)?;
+    transactions::are_whole(start.history, disk)?;
     Ok(start.dropped)
 }
 
@@ -107,6 +108,10 @@ impl Start<'_> {
             self.history.topics[number].unfinished = None;
             topics::is_whole(self.history, number, partitions, self.disk)?;
         }
+        if self.survival.is_lossy() {
+            transactions::go_back(self.history, self.survival.before, self.survival.level);
+        }
+        transactions::started(self.history, self.disk, now)?;
         let is_takeover = self.survival.level == Some(Level::Replicated);
         for log in 0..self.history.logs.len() {
             let is_gone = !self.history.is_live(log);
@@ -135,7 +140,7 @@ impl Start<'_> {
             let is_kept = match image.messages.get(&offset) {
                 Some(content) => History::number_in(content) == Some(entry.message),
                 // Whether it may have been removed is checked later.
-                None => is_required && offset < image.end,
+                None => is_required && offset < image.end && !image.markers.contains(&offset),
             };
             if is_kept {
                 continue;
@@ -144,7 +149,7 @@ impl Start<'_> {
                 let (name, level) = (history.address(log), entry.level.as_str());
                 return broken("P1", format!("offset {offset} of {name} was {level}, and is lost after a start"));
             }
-            if offset >= image.end || image.messages.contains_key(&offset) {
+            if offset >= image.end || image.messages.contains_key(&offset) || image.markers.contains(&offset) {
                 same_until = same_until.min(offset);
                 if entry.level >= Level::Durable {
                     self.dropped.push(Dropped { log, offset, message: entry.message });
@@ -174,8 +179,11 @@ impl Start<'_> {
             // A crash can undo a packing that a reader has seen.
             self.history.logs[log].gone.remove(offset);
         }
+        self.history.logs[log].markers.clone_from(&image.markers);
         removal::starts_at(self.history, log, image.start, Moment::MAX, self.disk)?;
-        for offset in (image.start..image.end).filter(|offset| !image.messages.contains_key(offset)) {
+        self.history.logs[log].gone.retain(|offset, _| !image.markers.contains(offset));
+        let is_removed = |offset: &u64| !image.messages.contains_key(offset) && !image.markers.contains(offset);
+        for offset in (image.start..image.end).filter(is_removed) {
             removal::passed(self.history, log, offset..offset + 1, self.disk)?;
             if removal::is_packed(self.history, log, offset) {
                 self.history.acted(log, Feature::Packing);

@@ -32,15 +32,22 @@ pub(crate) struct Args {
     /// Flip, cut and remove files in any copy, also while they are healed (P20)
     #[arg(long, conflicts_with = "store")]
     damage: bool,
+    /// Give every seed Kafka's transactional producers (P24)
+    #[arg(long)]
+    transactions: bool,
 }
 
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
-    if args.damage {
-        args.seeds.run("copies --damage", Preset::DAMAGE, OF_DAMAGE)
+    let (command, preset, with_transactions, figures) = if args.damage {
+        ("copies --damage", Preset::DAMAGE, Preset::KAFKA_TRANSACTIONS_WITH_DAMAGE, OF_DAMAGE)
     } else if args.store {
-        args.seeds.run("copies --store", Preset::STORE, FIGURES)
+        ("copies --store", Preset::STORE, Preset::KAFKA_TRANSACTIONS_WITH_STORE, FIGURES)
     } else {
-        args.seeds.run("copies", Preset::COPIES, FIGURES)
+        ("copies", Preset::COPIES, Preset::KAFKA_TRANSACTIONS_WITH_COPIES, FIGURES)
+    };
+    if args.transactions {
+        args.seeds.run(&format!("{command} --transactions"), with_transactions, figures)
+    } else {
+        args.seeds.run(command, preset, figures)
     }
 }
-

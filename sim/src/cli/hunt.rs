@@ -41,7 +41,7 @@ pub(crate) struct Args {
     threads: Option<u16>,
 }
 
-const PRESETS: [(&str, Preset); 9] = [
+const PRESETS: [(&str, Preset); 11] = [
     ("any", Preset::ANY),
     ("copies", Preset::COPIES),
     ("store", Preset::STORE),
@@ -51,6 +51,8 @@ const PRESETS: [(&str, Preset); 9] = [
     ("jobs-copies", Preset::JOBS_WITH_COPIES),
     ("kafka", Preset::KAFKA),
     ("kafka-copies", Preset::KAFKA_WITH_COPIES),
+    ("kafka-txns", Preset::KAFKA_TRANSACTIONS),
+    ("kafka-txns-copies", Preset::KAFKA_TRANSACTIONS_WITH_COPIES),
 ];
 
 pub(crate) fn run(args: Args) -> Result<Exit, String> {

@@ -4,7 +4,8 @@ use super::Exit;
 use super::preset::{OF_CLIENTS, Seeds};
 use plimsoll_sim::explore::Preset;
 
-pub(crate) const ABOUT: &str = "Produce, consume in a group and compact as Kafka's clients, on a broker that loses power";
+pub(crate) const ABOUT: &str =
+    "Produce, consume in a group and compact as Kafka's clients, on a broker that loses power";
 
 #[derive(clap::Args)]
 pub(crate) struct Args {
@@ -13,12 +14,17 @@ pub(crate) struct Args {
     /// Lose disks too, and go on from a copy or an object store
     #[arg(long)]
     copies: bool,
+    /// Give every seed transactional producers
+    #[arg(long)]
+    transactions: bool,
 }
 
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
-    if args.copies {
-        args.seeds.run("kafka --copies", Preset::KAFKA_WITH_COPIES, OF_CLIENTS)
-    } else {
-        args.seeds.run("kafka", Preset::KAFKA, OF_CLIENTS)
-    }
+    let (command, preset) = match (args.transactions, args.copies) {
+        (false, false) => ("kafka", Preset::KAFKA),
+        (false, true) => ("kafka --copies", Preset::KAFKA_WITH_COPIES),
+        (true, false) => ("kafka --transactions", Preset::KAFKA_TRANSACTIONS),
+        (true, true) => ("kafka --transactions --copies", Preset::KAFKA_TRANSACTIONS_WITH_COPIES),
+    };
+    args.seeds.run(command, preset, OF_CLIENTS)
 }

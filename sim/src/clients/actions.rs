@@ -55,6 +55,8 @@ pub(crate) const ACTIONS: &[Action] = &[
     action("set a config", 6, None, &[Kafka], |actor| actor.set_kafka_config()),
     action("set a record rule", 30, None, &[Kafka], |actor| actor.set_record_rule()),
     action("poll", 100, Some(Feature::Sessions), &[Kafka], |actor| actor.poll()),
+    action("transact in Kafka", 400, Some(Feature::KafkaTransactions), &[Kafka], |actor| actor.transact_in_kafka()),
+    action("abort a transaction", 8, Some(Feature::KafkaTransactions), &[Line], |actor| actor.abort_as_operator()),
 ];
 
 /// A client that is about to act.

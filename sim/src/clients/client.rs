@@ -2,6 +2,7 @@
 
 use super::codec::Codec;
 use super::fetch_session::FetchSession;
+use super::transactor::Transactor;
 use crate::history::call::{
     Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, Refusal,
 };
@@ -18,6 +19,7 @@ pub(crate) struct Client {
     /// Since when the first of them is the next to be answered.
     pub(crate) waits_since_ns: u64,
     pub(crate) producer: Producer,
+    pub(crate) transactor: Transactor,
     pub(crate) consumer: Consumer,
     pub(crate) session: FetchSession,
 }
@@ -78,6 +80,7 @@ impl Client {
             open: VecDeque::new(),
             waits_since_ns: 0,
             producer,
+            transactor: Transactor::default(),
             consumer,
             session: FetchSession::default(),
         }
@@ -103,6 +106,7 @@ impl Client {
 
     pub(crate) fn answered(&mut self, operation: &Operation, outcome: &Outcome) {
         match (operation, outcome) {
+            _ if self.transactor.awaits(operation) => self.transactor.answered(outcome),
             (Operation::NewProducer, Outcome::Done { value, .. }) => self.producer.id = self.producer.id.or(*value),
             (Operation::Log(log, op), _) => self.consumer.answered_on_log(*log, op, outcome),
             (Operation::Member(_, op), _) => self.consumer.answered_as_member(op, outcome),

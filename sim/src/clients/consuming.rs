@@ -55,7 +55,7 @@ impl Actor<'_> {
         (!operations.is_empty()).then(|| Call { wait_ms, ..Call::of(operations) })
     }
 
-    fn log_with_groups(&mut self) -> Option<usize> {
+    pub(super) fn log_with_groups(&mut self) -> Option<usize> {
         self.log().filter(|log| !self.history.plan_of(*log).packs)
     }
 
@@ -218,7 +218,7 @@ impl Actor<'_> {
             "configure" => QueueOp::Configure { lease_ms: 10_000 + self.history.tick() % 10_000 },
             "cancel" => {
                 let back = 1 + self.dice.below("from the end", 6) as u64;
-                let offset = self.history.logs[log].durable_end(u64::MAX).checked_sub(back)?;
+                let offset = self.history.stable_min(log, u64::MAX).checked_sub(back)?;
                 self.history.logs[log].entries.contains_key(&offset).then_some(QueueOp::Cancel { offset })?
             }
             _ => QueueOp::Reserve { max: self.max(), lease_ms: self.dice.pick("lease ms", &[5000, 5000, 5000, 20]) },

@@ -3,13 +3,15 @@
 use super::codec::{Codec, Decoded};
 use crate::feature::Feature;
 use crate::history::call::{
-    Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, Reader, Refusal, SESSION_MS, TopicOp,
+    Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, Reader, Refusal, SESSION_MS, Step,
+    TopicOp, TransactionOp,
 };
 use crate::history::log::RecordRule;
 use crate::history::{History, PublishId, Sent};
 use crate::kafka::codes::*;
 use crate::kafka::compression::{NONE, ZSTD};
 use crate::kafka::records::{self, Record};
+use crate::kafka::transactions::Producer;
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::{Content, text};
 use plimsoll_core::protocol::Level;
@@ -49,13 +51,22 @@ impl Codec for Kafka {
 
 fn version(name: &str, sent: &Sent, history: &History) -> i16 {
     let has_zstd = |op: &LogOp| matches!(op, LogOp::Publish { batch, .. } if history.batches[*batch].codec == ZSTD);
+    let first = &sent.call.operations[0];
     let versions = match (name, sent.on_logs().next()) {
         (_, Some((_, LogOp::Read { reader: Reader::Follower { .. }, .. }))) => 9..=12,
         ("Produce", _) if sent.on_logs().any(|(_, op)| has_zstd(op)) => 7..=9,
         ("Produce", _) => 3..=9,
         ("Fetch", _) if sent.call.session.is_some() => 7..=12,
         ("Fetch", _) => 4..=12,
+        ("OffsetFetch", _) if sent.call.requires_stable => 7..=7,
         ("OffsetFetch", _) => 1..=7,
+        ("InitProducerId", _)
+            if matches!(first, Operation::Transaction(TransactionOp::Init { current: Some(_), .. })) =>
+        {
+            3..=4
+        }
+        // Earlier versions can't name a member.
+        ("TxnOffsetCommit", _) => 3..=3,
         ("Metadata", _) => 7..=12,
         _ => wire::api(name).versions.clone(),
     };
@@ -69,10 +80,13 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
     match &sent.call.operations[0] {
         Operation::Log(_, LogOp::Publish { batch, .. }) => {
             let is_all = sent.call.level == Level::Replicated || history.batches[*batch].id.is_some();
-            ("Produce", json!({"acks": if is_all { -1 } else { 1 }, "timeout": 200, "topics": topics}))
+            let name = history.batches[*batch].transaction.map(|number| history.kafka.producer_of(number).name);
+            let acks = if is_all { -1 } else { 1 };
+            ("Produce", json!({"transaction": name, "acks": acks, "timeout": 200, "topics": topics}))
         }
         Operation::Log(_, LogOp::Read { max, .. }) => {
             let mut body = json!({"wait": sent.call.wait_ms, "min": 1, "max": fetch_bytes(*max), "topics": topics});
+            body["isolation"] = i8::from(!sent.call.reads_uncommitted).into();
             if let Some(session) = &sent.call.session {
                 body["session"] = session.id.into();
                 body["session_epoch"] = session.epoch.into();
@@ -88,7 +102,8 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
             ("OffsetCommit", json!({"group": group.name(), "generation": generation, "member": id, "topics": topics}))
         }
         Operation::Log(_, LogOp::GetCommitted { group }) => {
-            ("OffsetFetch", json!({"group": group.name(), "topics": topics}))
+            let stable = i8::from(sent.call.requires_stable);
+            ("OffsetFetch", json!({"group": group.name(), "stable": stable, "topics": topics}))
         }
         Operation::Log(_, LogOp::GetStart) => ("ListOffsets", json!({"topics": topics})),
         Operation::Log(_, LogOp::GetLeaderEpoch) => ("Metadata", json!({"topics": topics})),
@@ -113,6 +128,13 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
         Operation::Member(member, op) => of_member(member, op, history),
         Operation::NewProducer => ("InitProducerId", json!({})),
         Operation::Unsubscribe(group) => ("DeleteGroups", json!({"groups": [group.name()]})),
+        Operation::Transaction(TransactionOp::Init { producer, current }) => {
+            let (new, grant) =
+                (&history.kafka.producers[*producer], current.and_then(|it| history.kafka.producers[it].grant));
+            let (id, epoch) = grant.map_or((-1, -1), |grant| (grant.id, grant.epoch));
+            ("InitProducerId", Producer::new(new.name, id, epoch).body(json!({"timeout": new.timeout_ms})))
+        }
+        Operation::Transaction(TransactionOp::Step(transaction, step)) => of_transaction(*transaction, step, history),
         other => unreachable!("Kafka has no {other:?}"),
     }
 }
@@ -157,7 +179,35 @@ fn records_of(batch: usize, history: &History) -> Vec<u8> {
         Some(PublishId::Numbers { producer, sequence }) => (producer, 0, sequence),
         _ => records::ANYBODY,
     };
+    if let Some(grant) = batch.transaction.map(|number| history.kafka.grant_of(number)) {
+        let (.., sequence) = sender;
+        return records::transactional((grant.id, grant.epoch, sequence), batch.codec, &all);
+    }
     if batch.codec == NONE { records::batch(sender, &all) } else { records::compressed(sender, batch.codec, &all) }
+}
+
+/// What builds the requests of a transaction.
+pub(crate) fn producer_of(history: &History, number: usize) -> Producer {
+    let grant = history.kafka.grant_of(number);
+    Producer::new(history.kafka.producer_of(number).name, grant.id, grant.epoch)
+}
+
+fn of_transaction(number: usize, step: &Step, history: &History) -> (&'static str, Value) {
+    let producer = producer_of(history, number);
+    let partition = |log: usize| (history.topic_of(log).name.as_str(), history.logs[log].index as u32);
+    match step {
+        Step::AddLog(log) => ("AddPartitionsToTxn", producer.add_partitions(&[partition(*log)])),
+        Step::AddGroup(group) => ("AddOffsetsToTxn", producer.add_offsets(group.name())),
+        Step::Stage(offset, member) => {
+            let mut body = producer.commit_offset(offset.group.name(), partition(offset.log), offset.next as i64);
+            if let Some(member) = member {
+                body["generation"] = member.generation.number.into();
+                body["member"] = member.id.as_str().into();
+            }
+            ("TxnOffsetCommit", body)
+        }
+        Step::Commit | Step::Abort => ("EndTxn", producer.end(*step == Step::Commit)),
+    }
 }
 
 fn of_member(member: &Membership, op: &MemberOp, history: &History) -> (&'static str, Value) {
@@ -232,6 +282,13 @@ fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome
             Outcome::Assigned(serde_json::from_str(logs).ok()?)
         }
         Operation::NewProducer => Outcome::value(reply.int("producer")),
+        Operation::Transaction(TransactionOp::Init { .. }) => {
+            Outcome::Initialized { id: reply.int("producer"), epoch: reply.int("epoch") as i16 }
+        }
+        Operation::Transaction(op) if let Some(log) = op.log() => match part_for(log, history, reply)?.int("error") {
+            0 => Outcome::DONE,
+            error => failure(error, reply)?,
+        },
         _ => Outcome::DONE,
     };
     Some(vec![outcome])
@@ -305,6 +362,7 @@ fn fetched(from: u64, bytes_max: u64, part: &Value, reply: &Value) -> Option<Del
         leader_epoch: records::leader_epoch(&bytes),
         times,
         first_sent,
+        stable: Some(part.int("stable").try_into().ok()?),
         ..delivery
     })
 }
@@ -326,7 +384,9 @@ fn failure(error: i64, reply: &Value) -> Option<Outcome> {
         ILLEGAL_GENERATION | REBALANCE_IN_PROGRESS => Rejoin,
         UNKNOWN_MEMBER_ID => JoinAs(String::new()),
         MEMBER_ID_REQUIRED => JoinAs(reply.text("member").into()),
-        TOPIC_AUTHORIZATION_FAILED | GROUP_AUTHORIZATION_FAILED => Denied,
+        TOPIC_AUTHORIZATION_FAILED | GROUP_AUTHORIZATION_FAILED | TRANSACTIONAL_ID_AUTHORIZATION_FAILED => Denied,
+        PRODUCER_FENCED | INVALID_PRODUCER_EPOCH | INVALID_PRODUCER_ID_MAPPING => Fenced,
+        UNSTABLE_OFFSET_COMMIT => Unstable,
         OUT_OF_ORDER_SEQUENCE_NUMBER => OutOfOrder,
         NON_EMPTY_GROUP | GROUP_ID_NOT_FOUND => Conflict,
         FENCED_LEADER_EPOCH => OldLeaderEpoch,

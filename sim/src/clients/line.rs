@@ -2,7 +2,9 @@
 
 use super::codec::{self, Codec, Decoded};
 use crate::feature::Feature;
-use crate::history::call::{Call, Delivery, Group, LogOp, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp};
+use crate::history::call::{
+    Call, Delivery, Group, LogOp, Operation, Outcome, Queue, QueueOp, Refusal, TopicOp, TransactionOp,
+};
 use crate::history::log::{CAPACITY_BYTES, RETAIN_BYTES, RETAIN_MS, Retention, TopicPlan};
 use crate::history::register::Cell;
 use crate::history::{History, PublishId, Sent};
@@ -48,6 +50,9 @@ impl Codec for Line {
                 Operation::Topic(topic, op) => {
                     let topic = &history.topics[*topic];
                     bytes.extend(on_topic(&escape(&topic.name), topic.plan, *op).bytes());
+                }
+                Operation::Transaction(TransactionOp::Abort { name }) => {
+                    bytes.extend(format!("KAFKAABORT {name}").bytes())
                 }
                 other => unreachable!("the line protocol has no {other:?}"),
             }
@@ -195,13 +200,17 @@ fn outcomes(sent: &Sent, reply: &str) -> Option<Vec<Outcome>> {
     let words: Vec<&str> = reply.lines().next()?.split(' ').collect();
     let level = words.iter().find_map(|word| Level::parse(word.as_bytes())).unwrap_or(Level::Durable);
     let numbered = |word: &&str| Some(Outcome::Done { level, value: Some(word.parse().ok()?) });
+    let is_abort = matches!(sent.call.operations[0], Operation::Transaction(_));
     let outcome = match words[..] {
+        ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(Refusal::Loading),
+        ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(Refusal::TooFewCopies),
         ["ERR", code, ..] => return codec::refused(sent, code),
         ["COMMITTED", _, ref results @ ..] => {
             return results.iter().filter(|word| !word.starts_with("partitions=")).map(numbered).collect();
         }
         ["MSGX" | "GAP" | "FROM" | "END", ..] => Outcome::Delivered(delivery(reply)?),
-        ["CONFIRMED" | "CANCELLED", "0", ..] => Outcome::Refused(Refusal::Conflict),
+        ["CONFIRMED" | "CANCELLED" | "KAFKAABORTED", "0", ..] => Outcome::Refused(Refusal::Conflict),
+        ["KAFKAABORTED", "1"] => Outcome::DONE,
         ["OK" | "ACKED" | "SOUGHT" | "PURGED" | "CONFIRMED" | "CANCELLED" | "RETRIED", value, ..] => numbered(&value)?,
         ["CREATED" | "ALTERED" | "DELETED" | "OPENED" | "CONFIGURED" | "ABORTED", ..] => Outcome::DONE,
         _ => return None,
@@ -228,7 +237,7 @@ fn by_partition(outcome: Outcome, words: &[&str], count: usize) -> Option<Vec<Ou
 }
 
 fn delivery(reply: &str) -> Option<Delivery> {
-    let (mut delivery, mut lines) = (Delivery::default(), reply.lines());
+    let (mut delivery, mut lines) = (Delivery { names_gaps: true, ..Delivery::default() }, reply.lines());
     loop {
         match lines.next()?.split(' ').collect::<Vec<_>>()[..] {
             ["FROM", ..] => {}

@@ -11,15 +11,20 @@ mod line;
 mod producing;
 mod redis;
 mod resp;
+mod transacting;
+mod transactor;
 mod whole_topic;
 
+pub(crate) use kafka::producer_of;
 pub(crate) use producing::draw_codec;
+pub(crate) use transacting::LONG_TIMEOUT_MS;
 
 use client::Client;
 use codec::Codec;
 
 /// The file of users. A guest has no right to any topic or group of the world.
-pub(crate) const USERS: &str = "worker $secret publish=* consume=* manage=* observe=*\nguest $secret publish=elsewhere";
+pub(crate) const USERS: &str =
+    "worker $secret publish=* consume=* manage=* observe=* transact=*\nguest $secret publish=elsewhere";
 
 /// The name of each client in tapes, its protocol, and whether it has rights.
 const ROSTER: [(&str, &dyn Codec, bool); 12] = [

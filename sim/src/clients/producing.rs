@@ -139,7 +139,7 @@ impl Actor<'_> {
             && keys.all(|key| own_keys.clone().any(|(own, _)| key == Some(own)))
     }
 
-    fn new_batch(&mut self, log: usize) -> usize {
+    pub(super) fn new_batch(&mut self, log: usize) -> usize {
         let count = if self.speaks(Feature::Redis) { 1 } else { self.dice.pick("messages", &[1, 1, 1, 1, 2, 4]) };
         if !self.speaks(Feature::Kafka) {
             return self.batch_of(log, count);

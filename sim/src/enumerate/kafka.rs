@@ -3,6 +3,7 @@
 //! It is the only writer, and waits for each response. So after a crash only its last request is in doubt.
 
 use super::contents::Contents;
+use super::transactions;
 use crate::disk::StateHash;
 use crate::kafka::compression::LZ4;
 use crate::kafka::records::{self, ANYBODY, Record};
@@ -33,6 +34,8 @@ pub(super) enum Request {
     DeleteGroup(&'static str),
     /// Asks for the commit of this group.
     Committed(&'static str),
+    /// For a topic of its own.
+    Transactional(transactions::Request),
 }
 
 /// Everything that the client has sent and received.
@@ -48,6 +51,7 @@ pub(super) struct Ledger {
     /// What was read since the last rewind. Its end is where the next fetch begins.
     read: Contents,
     has_read_all: bool,
+    pub(super) transactions: transactions::Ledger,
 }
 
 #[derive(Clone, Copy)]
@@ -93,6 +97,7 @@ impl Ledger {
                 ("DeleteGroups", 1, json!({"groups": [group]}))
             }
             Request::Committed(group) => ("OffsetFetch", 7, json!({"group": group, "topics": topics(json!(0))})),
+            Request::Transactional(request) => self.transactions.request(request),
         };
         wire::request(wire::api(name), version, 0, &body)
     }
@@ -103,6 +108,10 @@ impl Ledger {
             let Some(request) = self.awaited.take() else {
                 return broken("P14", format!("a response without a request: {response}"));
             };
+            if let Request::Transactional(request) = request {
+                self.transactions.answered(request, &response)?;
+                continue;
+            }
             let result = response.partitions().chain(response.list("groups")).next();
             let Some(result) = result.filter(|result| result.int("error") == 0 && response.int("error") == 0) else {
                 return broken("P14", format!("{request:?} was answered {response}"));
@@ -114,6 +123,7 @@ impl Ledger {
                 Request::Commit { group, offset } => *self.commits_of(group) = vec![offset],
                 Request::DeleteGroup(group) => *self.commits_of(group) = vec![NO_COMMIT],
                 Request::Committed(group) => self.committed(group, result)?,
+                Request::Transactional(_) => unreachable!("it has its own ledger"),
             }
         }
         Ok(())
@@ -135,6 +145,7 @@ impl Ledger {
 
     /// Everything that decides which later responses break a promise.
     pub(super) fn hash_into(&self, hash: &mut StateHash) {
+        self.transactions.hash_into(hash);
         hash.number(self.promised_end as u64);
         hash.number(self.sent.len() as u64);
         for sent in &self.sent {

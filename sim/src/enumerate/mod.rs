@@ -26,6 +26,7 @@
 //! - Of a transaction all parts are done, or none (P21).
 //! - Compaction keeps the last value of each key, and no deleted value comes back (P6).
 //! - A Kafka group has its last answered commit or deletion, or the one that was in flight (P5).
+//! - A Kafka transaction has committed all its records and its offset, or nothing, and its producer can go on (P24).
 //! - The broker accepts a new message, and it answers a repeated ACK with an offset that survives (P3, P5).
 //!
 //! | question | file |
@@ -36,6 +37,7 @@
 //! | where crashes happen, and what they leave | `explorer.rs` |
 //! | what clients read after a recovery | `read_back.rs` |
 //! | what was promised, and whether a reply breaks it | `ledger/`, `queue.rs`, `kafka.rs`, `topics.rs` |
+//! | the same for Kafka's transactions | `transactions.rs` |
 //! | how the way to a broken promise is told and replayed | `crash.rs` |
 
 mod contents;
@@ -47,6 +49,7 @@ mod machine;
 mod queue;
 mod read_back;
 mod topics;
+mod transactions;
 mod views;
 mod workload;
 mod workloads;
@@ -365,6 +368,12 @@ impl<'a> Search<'a> {
                 }
                 Step::Kafka(request) => machine.ask_kafka(request, ledger, observer)?,
                 Step::Topic(request, view) => topics::change(machine, ledger, observer, request, view)?,
+                Step::WithoutRoom(request) => {
+                    let used_bytes = machine.process.disk.used_bytes();
+                    machine.process.disk.set_capacity(Some(used_bytes));
+                    machine.ask_kafka(request, ledger, observer)?;
+                    machine.process.disk.set_capacity(None);
+                }
                 Step::Effects(n) => machine.run(ledger, observer, n)?,
                 Step::Quiet => machine.run(ledger, observer, usize::MAX)?,
                 Step::Ms(ms) => machine.advance(ms, ledger, observer)?,

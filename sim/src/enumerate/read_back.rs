@@ -4,6 +4,7 @@ use super::contents::Contents;
 use super::kafka::Request;
 use super::ledger::{LETTERS, Ledger};
 use super::machine::{Blind, Machine, Observer};
+use super::transactions::Request::{Fetch, GetOffset};
 use super::{Search, topics, workload};
 use crate::check::format;
 use crate::promise::{Broken, broken};
@@ -39,6 +40,9 @@ impl Search<'_> {
             Some(halt) => return broken("P8", format!("the start failed: {}", halt.reason)),
             None if !machine.process.ready => return broken("P8", "the start does not end"),
             None => {}
+        }
+        if self.workload.has_kafka_transactions() {
+            return read_back_transactions(machine, ledger, expected, observer);
         }
         if self.workload.uses_kafka() {
             return self.read_back_with_kafka(machine, ledger, expected, observer);
@@ -211,6 +215,23 @@ impl Search<'_> {
         }
         Ok(())
     }
+}
+
+fn read_back_transactions(
+    machine: &mut Machine,
+    ledger: &mut Ledger,
+    expected: Option<&Contents>,
+    observer: &mut dyn Observer,
+) -> Result<Contents, Broken> {
+    for request in [Fetch, GetOffset] {
+        machine.ask_kafka(Request::Transactional(request), ledger, observer)?;
+    }
+    let contents = ledger.kafka().transactions.contents();
+    check_same_outcome(&contents, expected, ledger)?;
+    for request in ledger.kafka().transactions.resumption().into_iter().chain([Fetch, GetOffset]) {
+        machine.ask_kafka(Request::Transactional(request), ledger, observer)?;
+    }
+    Ok(contents)
 }
 
 fn check_same_outcome(contents: &Contents, expected: Option<&Contents>, ledger: &Ledger) -> Result<(), Broken> {

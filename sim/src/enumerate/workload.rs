@@ -21,6 +21,8 @@ pub(super) enum Step {
     Kafka(kafka::Request),
     /// The same for a request of the client in `topics.rs`, with the view that it leads to.
     Topic(&'static str, &'static str),
+    /// The same as `Kafka` on a full disk. Afterwards there is room, but the broker finds that out only later.
+    WithoutRoom(kafka::Request),
     /// This many effects are executed.
     Effects(usize),
     /// Effects are executed until the broker is quiet.
@@ -100,6 +102,10 @@ impl Workload {
     /// Whether its only client is that of `topics.rs`.
     pub(super) fn changes_topics(&self) -> bool {
         self.steps.iter().any(|step| matches!(step, Step::Topic(..)))
+    }
+
+    pub(super) fn has_kafka_transactions(&self) -> bool {
+        self.steps.iter().any(|step| matches!(step, Step::Kafka(kafka::Request::Transactional(_))))
     }
 
     pub(super) fn compresses(&self) -> bool {

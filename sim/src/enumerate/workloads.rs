@@ -1,6 +1,7 @@
 //! The workloads, and the configurations that they need.
 
-use super::kafka::Request::{Commit, Compressed, DeleteGroup, Put, Tombstone};
+use super::kafka::Request::{Commit, Compressed, DeleteGroup, Put, Tombstone, Transactional};
+use super::transactions::Request as Txn;
 use super::workload::Step::{Begins, Compacted, Effects, Kafka, Ms, Quiet, Reboot, Restart, Send, Stop, Topic};
 use super::workload::{BESIDE, COMPACTED_MS, Fails, Keeps, LATER_MS, Step, Workload};
 use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
@@ -204,6 +205,32 @@ const SHARING: &[Step] = &[
 /// A workload on that directory. It changes many files at a time, and with the harshest profile their states are too many.
 const SHARED: Workload =
     Workload { profile: &EXT4, config: sharing, before: Some(SHARING), groups: &["g"], beside: Some("b"), ..PLAIN };
+
+const fn txn(request: Txn) -> Step {
+    Kafka(Transactional(request))
+}
+
+/// One of Kafka's transactions is aborted. The next has its records, and is open across a restart.
+const IN_TRANSACTION: Workload = Workload {
+    depth: 1,
+    profile: &EXT4,
+    config: sharing,
+    before: Some(&[
+        txn(Txn::CreateTopic),
+        txn(Txn::Init),
+        txn(Txn::Begin),
+        txn(Txn::Produce(0)),
+        txn(Txn::Abort),
+        txn(Txn::Begin),
+        txn(Txn::Produce(0)),
+        txn(Txn::Produce(1)),
+        Stop,
+        Quiet,
+        Reboot,
+        Quiet,
+    ]),
+    ..PLAIN
+};
 
 /// All workloads, in the order in which they run.
 pub static WORKLOADS: [Workload; 49] = [
@@ -993,7 +1020,7 @@ pub static WORKLOADS: [Workload; 49] = [
 ];
 
 /// [`WORKLOADS`] is closed (decision 21). A new workload goes here.
-static ADDED: [Workload; 9] = [
+static ADDED: [Workload; 13] = [
     Workload {
         name: "merging",
         about: "three packed segments are merged, and their runs are joined",
@@ -1116,6 +1143,45 @@ static ADDED: [Workload; 9] = [
         ]),
         steps: &[Topic("DELETE @t", "")],
         ..PLAIN
+    },
+    Workload {
+        name: "kafka-txn-commit",
+        about: "a Kafka transaction commits records in two partitions and an offset: all or nothing",
+        steps: &[txn(Txn::AddGroup), txn(Txn::SendOffset), txn(Txn::Commit)],
+        ..IN_TRANSACTION
+    },
+    Workload {
+        name: "kafka-txn-full",
+        about: "on a full disk a Kafka transaction commits in two steps: first its outcome, then its markers",
+        before: Some(&[
+            txn(Txn::CreateTopic),
+            txn(Txn::Init),
+            txn(Txn::Begin),
+            txn(Txn::Produce(0)),
+            txn(Txn::Produce(1)),
+            txn(Txn::AddGroup),
+            txn(Txn::SendOffset),
+            Stop,
+            Quiet,
+            Reboot,
+            Quiet,
+            Step::WithoutRoom(Transactional(Txn::AlterInVain)),
+        ]),
+        steps: &[txn(Txn::Commit)],
+        ..IN_TRANSACTION
+    },
+    Workload {
+        name: "kafka-txn-fence",
+        about: "a new producer aborts the open Kafka transaction of its id, and begins its own",
+        steps: &[txn(Txn::Init), txn(Txn::Begin)],
+        ..IN_TRANSACTION
+    },
+    Workload {
+        name: "kafka-txn-begin",
+        about: "a Kafka transaction begins and gets its records, and commits each once after any crash",
+        before: Some(&[txn(Txn::CreateTopic), txn(Txn::Init), Stop, Quiet, Reboot, Quiet]),
+        steps: &[txn(Txn::Begin), txn(Txn::Produce(0)), txn(Txn::Produce(1)), txn(Txn::AddGroup)],
+        ..IN_TRANSACTION
     },
 ];
 

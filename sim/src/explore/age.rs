@@ -2,7 +2,9 @@
 //! evening, so memory and files must not grow (P22).
 
 use super::state::{Flow, MILLIS, World, fail};
+use crate::kafka::compression::NONE;
 use crate::kafka::records::{self, Record};
+use crate::kafka::transactions::Producer;
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::LogImage;
 use plimsoll_core::format::layout;
@@ -33,11 +35,15 @@ impl World {
         self.history.logs.clear();
         self.history.topics.clear();
         self.history.transactions.clear();
+        let has_transactions = !std::mem::take(&mut self.history.kafka).all.is_empty();
         self.copies.stranded.clear();
         self.recover_fully()?;
         self.must_succeed(&["CREATE @table compact=yes tombstone-ms=1000 compact-max-lag-ms=1000".into()])?;
         let mut weeks = [Usage::default(); WEEKS];
         for day in 0..7 * WEEKS {
+            if has_transactions {
+                self.abandon_a_transaction(&format!("day-{day}"))?;
+            }
             self.live_a_day(day)?;
             let (peak, disk) = (&mut weeks[day / 7], self.disk());
             peak.memory_bytes = peak.memory_bytes.max(self.machine.broker().map_or(0, |broker| broker.memory_bytes()));
@@ -90,6 +96,15 @@ impl World {
         self.wait(5000)
     }
 
+    /// It times out, compaction removes its record, and its id expires.
+    fn abandon_a_transaction(&mut self, name: &str) -> Flow {
+        let init = self.must_succeed_in_kafka("InitProducerId", &json!({"transaction": name, "timeout": 600_000}))?;
+        let producer = Producer::initialized(name, &init).expect("it has succeeded");
+        let record = Record { key: Some(name.into()), value: Some(b"aborted".into()), ..Record::default() };
+        self.must_succeed_in_kafka("AddPartitionsToTxn", &producer.add_partitions(&[("table", 0)]))?;
+        self.must_succeed_in_kafka("Produce", &producer.produce(("table", 0), NONE, &[record])).map(drop)
+    }
+
     /// More producers come and go than the memory can remember. Each must be served.
     pub(super) fn rush_of_producers(&mut self) -> Flow {
         // A segment for each message would take the memory rightly.
@@ -104,7 +119,7 @@ impl World {
         let record = Record { key: Some(b"last".into()), value: Some(b"visitor".into()), ..Record::default() };
         let records = wire::from_bytes(&records::batch((producer, 0, 0), &[record]));
         let topics = json!([{"name": topic, "partitions": [{"records": records}]}]);
-        self.must_succeed_in_kafka("Produce", &json!({"timeout": 1000, "topics": topics}))
+        self.must_succeed_in_kafka("Produce", &json!({"timeout": 1000, "topics": topics})).map(drop)
     }
 
     fn must_succeed(&mut self, lines: &[String]) -> Flow {
@@ -119,10 +134,13 @@ impl World {
         Ok(())
     }
 
-    fn must_succeed_in_kafka(&mut self, name: &str, body: &Value) -> Flow {
+    fn must_succeed_in_kafka(&mut self, name: &str, body: &Value) -> Flow<Value> {
+        let (version, mut reply) = (i16::min(7, *wire::api(name).versions.end()), Value::Null);
         self.eventually(|world| {
-            let reply = world.ask_kafka(name, 7, body)?;
-            Ok(reply.partitions().any(|part| part.int("error") != 0).then(|| format!("{name} is answered {reply}")))
-        })
+            reply = world.ask_kafka(name, version, body)?;
+            let has_failed = reply.partitions().chain([&reply]).any(|part| part.int("error") != 0);
+            Ok(has_failed.then(|| format!("{name} is answered {reply}")))
+        })?;
+        Ok(reply)
     }
 }

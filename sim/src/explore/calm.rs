@@ -39,6 +39,7 @@ impl World {
                 })?;
             }
         }
+        self.transactions_end()?;
         // A work queue sets a message aside for a whole minute if it can't be read.
         if self.history.was_ever_unreadable {
             self.wait(10_000)?;
@@ -102,7 +103,7 @@ impl World {
     }
 
     /// Repeats a request until it is not refused.
-    fn insist(&mut self, client: usize, call: &Call) -> Flow<Outcome> {
+    pub(super) fn insist(&mut self, client: usize, call: &Call) -> Flow<Outcome> {
         let mut outcome = Outcome::DONE;
         self.eventually(|world| {
             outcome = world.ask(client, call.clone())?;
@@ -133,7 +134,11 @@ impl World {
 
     fn purge_if_bounded(&mut self, log: usize) -> Flow {
         if self.history.plan_of(log).retention == Retention::Reject {
-            let before = self.read_to_end(log)?;
+            let mut before = self.read_to_end(log)?;
+            // Aborted records after the last message take room too.
+            if self.history.has_transactions(log) {
+                before = before.max(LogImage::read(&self.history.logs[log].folder(), self.disk()).end);
+            }
             self.insist(LINE, &Call::on_log(log, LogOp::Purge { before }))?;
         }
         Ok(())

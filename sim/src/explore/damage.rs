@@ -80,9 +80,9 @@ impl World {
         }
         let folder = self.history.logs[log].folder();
         let in_copy = self.other_places().first().map(|copy| LogImage::read(&folder, &self.durable_content(*copy)));
-        // A value that may be deleted is not healed.
+        // A value that may be deleted or aborted is not healed.
         let healable =
-            in_copy.filter(|_| !self.history.plan_of(log).compacts).map(|copy| copy.messages).unwrap_or_default();
+            in_copy.filter(|_| !self.history.outdates_copies(log)).map(|copy| copy.messages).unwrap_or_default();
         let before = LogImage::read(&folder, self.disk());
         // A log has only some kinds of files.
         let Some(victim) = (0..4).find_map(|_| {
@@ -121,6 +121,7 @@ impl World {
     pub(super) fn recover_from_damage(&mut self, log: usize) -> Flow {
         self.history.has_lost_data = true;
         self.history.transactions.clear();
+        self.history.may_lose_markers(&[log]);
         self.restart_producers();
         self.history.acted(log, Feature::Repair);
         self.restart_followers();
@@ -207,6 +208,7 @@ impl World {
     /// `plimsoll repair --in-place` on the primary, with all copies.
     pub(super) fn repair(&mut self) -> Flow {
         self.resident_may_rejoin();
+        self.history.note_break();
         self.make_room();
         let (primary, copies) = (self.primary(), self.other_places());
         if let Some(effects) =

@@ -202,12 +202,14 @@ impl World {
 
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
-        if self.history.has_compression && !self.history.is_damaged {
+        let has_transactions = !self.history.kafka.all.is_empty();
+        if (self.history.has_compression || has_transactions) && !self.history.is_damaged {
+            let check = if has_transactions { format::features_are_listed } else { format::batches_are_listed };
             let name = self.machine.name_of(place);
             if place == self.machine.store_id() {
-                self.machine.inspect_store(|stored| format::features_are_listed(&name, stored, Layer::Cache))?;
+                self.machine.inspect_store(|stored| check(&name, stored, Layer::Cache))?;
             } else {
-                format::features_are_listed(&name, self.machine.disk(place), Layer::Platter)?;
+                check(&name, self.machine.disk(place), Layer::Platter)?;
             }
         }
         Ok(())

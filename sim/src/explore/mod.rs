@@ -8,7 +8,7 @@
 //! | when effects run, and requests travel | `schedule.rs`, `network.rs` |
 //! | how a process starts and ends | `process.rs` |
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
-//! | what clients do in several steps | `episodes.rs`, `resident.rs` |
+//! | what clients do in several steps | `episodes.rs`, `resident.rs`, `transactions.rs` |
 //! | faults in several steps | `coincidences.rs` |
 //!
 //! The clients are in `clients/`, what they were told in `history/`, and the checkers in `check/`.
@@ -29,6 +29,7 @@ mod schedule;
 mod state;
 mod storm;
 mod takeover;
+mod transactions;
 mod whole_topic;
 
 pub use plan::Preset;

@@ -51,6 +51,25 @@ impl Preset {
         Feature::Copies,
         Feature::Takeover,
     ]);
+    /// Kafka's transactions on one disk.
+    pub const KAFKA_TRANSACTIONS: Preset =
+        Preset::on_one_disk(&[Feature::Kafka, Feature::KafkaGroups, Feature::KafkaTransactions]);
+    /// Kafka's transactions while disks are lost.
+    pub const KAFKA_TRANSACTIONS_WITH_COPIES: Preset = Preset::losing_disks(&[
+        Feature::Kafka,
+        Feature::KafkaGroups,
+        Feature::KafkaTransactions,
+        Feature::Copies,
+        Feature::Takeover,
+    ]);
+    /// Kafka's transactions on machines that take over from an object store.
+    pub const KAFKA_TRANSACTIONS_WITH_STORE: Preset =
+        Preset::losing_disks(&[Feature::Kafka, Feature::KafkaTransactions, Feature::Store, Feature::Takeover]);
+    /// Kafka's transactions in copies whose files are damaged.
+    pub const KAFKA_TRANSACTIONS_WITH_DAMAGE: Preset = Preset {
+        with: &[Feature::Kafka, Feature::KafkaTransactions, Feature::Copies, Feature::Repair],
+        ..Preset::DAMAGE
+    };
 
     const fn on_one_disk(with: &'static [Feature]) -> Preset {
         Preset { with, without: &[Feature::Copies, Feature::Store], hazards: &[Hazard::PowerLoss] }
@@ -84,7 +103,7 @@ pub(super) struct Plan {
 
 impl Plan {
     pub(super) fn draw(dice: &mut Dice, preset: Preset) -> Plan {
-        let mut features = BTreeSet::new();
+        let mut features: BTreeSet<Feature> = BTreeSet::new();
         for feature in Feature::ALL {
             let percent = match feature {
                 _ if preset.with.contains(feature) => 100,
@@ -93,9 +112,14 @@ impl Plan {
                 Feature::Copies => 30,
                 Feature::Store | Feature::Users | Feature::Limits | Feature::Packing => 20,
                 Feature::Purge | Feature::Deletion | Feature::Backup => 30,
+                Feature::KafkaTransactions => 35 * u32::from(features.contains(&Feature::Kafka)),
                 _ => 50,
             };
-            features.extend(dice.percent(feature.name(), percent).then_some(feature));
+            let is_on = match feature {
+                Feature::KafkaTransactions => dice.percent_aside(feature.name(), percent),
+                _ => dice.percent(feature.name(), percent),
+            };
+            features.extend(is_on.then_some(feature));
         }
         if !features.contains(&Feature::Redis) && !features.contains(&Feature::Kafka) {
             features.insert(Feature::Line);
@@ -114,11 +138,13 @@ impl Plan {
         let profiles = Profile::all();
         let profile = dice.pick("file system", &[0, 0, 0, 2, 3, 4, 5].map(|at| profiles[at].name));
         let profile = profiles.into_iter().find(|it| it.name == profile).expect("it is one of them");
+        // Those of Kafka's transactions are frequent anyway.
+        let favourites = ACTIONS.iter().take_while(|action| action.feature != Some(Feature::KafkaTransactions)).count();
         Plan {
             severity: dice.pick("severity", &[1, 1, 2, 4]),
             has_slow_forces: dice.percent("slow forces", 20),
             has_slow_copies: dice.percent("slow copies", 20),
-            favourite: ACTIONS[dice.below("favourite action", ACTIONS.len())].name,
+            favourite: ACTIONS[dice.below("favourite action", favourites)].name,
             actions: dice.weighted("actions", &[(600, 1), (200, 6), (80, 5), (30, 3)]),
             disk: Options { root_is_new: true, ..Options::new(profile) },
             needed: dice.weighted("copies needed", &needs),

@@ -85,6 +85,7 @@ impl World {
         let is_full = self.is_disk_full();
         if is_full && is_disturbed && self.dice.percent("the disk is still full", 40) {
             self.history.process.was_full = true;
+            self.history.may_lose_epochs();
         } else {
             self.make_room();
         }
@@ -109,6 +110,9 @@ impl World {
         self.history.process = Circumstances { started: self.history.tick(), ..Circumstances::default() };
         self.history.process.fenced_before = self.history.newest_committer;
         (self.history.generation, self.history.sole_member) = (None, None);
+        if self.history.is_damaged {
+            self.history.may_lose_epochs();
+        }
     }
 
     /// A process that has ended by itself must have had a reason.
@@ -229,6 +233,8 @@ impl World {
         self.copies.is_store_ahead |= has_store && directories == 1;
         if self.are_copies_complete() {
             self.copies.is_store_ahead = false;
+            let started = self.history.process.started;
+            self.history.kafka.epochs_lost.take_if(|lost| *lost < started);
             (self.copies.were_complete, self.copies.lost, self.copies.missed) = (true, 0, 0);
             self.history.replicated_before = self.history.replicated_before.max(ready);
         }
@@ -244,6 +250,10 @@ impl World {
             }
             None => self.survival_in_a_copy(),
         };
+        let has_history = self.plan.has_copies() || self.history.has_lost_data;
+        if has_history && self.history.kafka.epochs_lost.is_some() {
+            self.history.note_break();
+        }
         let dropped = survival::started(&mut self.history, self.machine.disk(primary), survival)?;
         if survival.is_lossy() {
             self.clients_go_back(survival);
@@ -282,6 +292,10 @@ impl World {
         self.backup = None;
         for client in &mut self.clients {
             client.consumer = Default::default();
+            // The broker can't know that it lacks what was replicated, so it can't fence them.
+            if survival.before == 0 && survival.level.is_none() {
+                client.transactor = Default::default();
+            }
         }
         if survival.level.is_some() {
             self.history.acted_on_all(Feature::Takeover);

@@ -157,6 +157,7 @@ impl World {
         // A start that can't read the history has lost the leader epochs (docs/healing.md).
         if fault.is_some() && kind == Some(EffectKind::Read) && self.machine.path_of(effect) == layout::HISTORY {
             self.restart_followers();
+            self.history.may_lose_epochs();
         }
         self.machine.execute_with(effect, fault);
         if matches!(kind, Some(EffectKind::Write | EffectKind::Rename)) {

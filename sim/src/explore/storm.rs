@@ -59,6 +59,15 @@ const INCIDENTS: &[Incident] = &[
         |it| it.plan.with(Feature::Kafka, it.plan.against(Hazard::LostDisk, 4)),
         World::takeover_behind_reader,
     ),
+    incident("a producer goes on", |it| it.plan.with(Feature::KafkaTransactions, 50), World::producer_goes_on),
+    incident("a late end", |it| it.plan.with(Feature::KafkaTransactions, 6), World::end_comes_late),
+    incident(
+        "an end on a full disk",
+        |it| it.plan.with(Feature::KafkaTransactions, it.plan.against(Hazard::FullDisk, 10)),
+        World::end_on_full_disk,
+    ),
+    incident("a late batch", |it| it.plan.with(Feature::KafkaTransactions, 4), World::batch_comes_late),
+    incident("a read during a commit", |it| it.plan.with(Feature::KafkaTransactions, 8), World::read_during_commit),
 ];
 
 impl World {
@@ -127,6 +136,7 @@ impl World {
             let features = &self.plan.features;
             let mut actor = Actor { dice: &mut self.dice, history: &mut self.history, client, features, level_max };
             let Some(call) = request(&mut actor) else { return Ok(false) };
+            let call = actor.with_isolation(call);
             let call =
                 if actor.client.codec.names_topics() { actor.for_whole_topic(call) } else { actor.in_session(call) };
             // Anybody may have an id.

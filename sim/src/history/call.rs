@@ -79,6 +79,10 @@ pub(crate) struct Call {
     /// How long the broker may wait for messages.
     pub(crate) wait_ms: u64,
     pub(crate) session: Option<SessionFetch>,
+    /// It may get the records of open and aborted transactions.
+    pub(crate) reads_uncommitted: bool,
+    /// It wants no committed offset that a transaction may still replace.
+    pub(crate) requires_stable: bool,
 }
 
 /// A read that tells the broker only what has changed since the last one. Its operations are still all that it wants.
@@ -110,6 +114,8 @@ impl Call {
             level: Level::Durable,
             wait_ms: 0,
             session: None,
+            reads_uncommitted: false,
+            requires_stable: false,
         }
     }
 
@@ -138,6 +144,55 @@ pub(crate) enum Operation {
     NewProducer,
     /// Deletes a Kafka group.
     Unsubscribe(Group),
+    Transaction(TransactionOp),
+}
+
+impl Operation {
+    /// The log that it names.
+    pub(crate) fn log(&self) -> Option<usize> {
+        match self {
+            Operation::Log(log, _) => Some(*log),
+            Operation::Transaction(op) => op.log(),
+            _ => None,
+        }
+    }
+}
+
+/// For Kafka's transactions. Their batches are sent by [`LogOp::Publish`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum TransactionOp {
+    /// `current`: the producer that the client has been so far.
+    Init { producer: usize, current: Option<usize> },
+    /// With the number of the transaction.
+    Step(usize, Step),
+    /// The operator aborts the open transaction of an id.
+    Abort { name: &'static str },
+}
+
+impl TransactionOp {
+    pub(crate) fn log(&self) -> Option<usize> {
+        match self {
+            TransactionOp::Step(_, Step::AddLog(log) | Step::Stage(StagedOffset { log, .. }, _)) => Some(*log),
+            _ => None,
+        }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Step {
+    AddLog(usize),
+    AddGroup(Group),
+    Stage(StagedOffset, Option<Membership>),
+    Commit,
+    Abort,
+}
+
+/// What a group commits if its transaction does.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct StagedOffset {
+    pub(crate) log: usize,
+    pub(crate) group: Group,
+    pub(crate) next: u64,
 }
 
 #[derive(Clone, Debug)]
@@ -299,6 +354,10 @@ pub(crate) enum Outcome {
         members: Vec<String>,
     },
     Assigned(Vec<usize>),
+    Initialized {
+        id: i64,
+        epoch: i16,
+    },
     EpochEnded {
         epoch: i64,
         end: u64,
@@ -326,6 +385,10 @@ pub(crate) struct Delivery {
     pub(crate) messages: Vec<(u64, Content)>,
     /// The offsets that the reader has passed without a message.
     pub(crate) gaps: Vec<Range<u64>>,
+    /// The reply itself has these gaps. Markers and aborted records need not be in them.
+    pub(crate) names_gaps: bool,
+    /// The last stable offset, if the protocol has that.
+    pub(crate) stable: Option<u64>,
     /// Other logs have used up the size of the reply.
     pub(crate) is_crowded_out: bool,
     pub(crate) leader_epoch: Option<i64>,
@@ -379,6 +442,10 @@ pub(crate) enum Refusal {
     Denied,
     Corrupt,
     OldLeaderEpoch,
+    /// The transactional id has another producer or epoch.
+    Fenced,
+    /// A transaction has an offset for the group.
+    Unstable,
     Rejoin,
     /// The member has to join with this id, or with none.
     JoinAs(String),

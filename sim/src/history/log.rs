@@ -116,6 +116,12 @@ pub(crate) struct Log {
     pub(crate) stored_name: String,
     /// The batches that were sent to it.
     pub(crate) batches: Vec<usize>,
+    /// For those that are part of one of Kafka's transactions: its number, by that of the batch.
+    pub(crate) transactional: BTreeMap<usize, usize>,
+    /// The offsets at which the platter has had a marker since the last start.
+    pub(crate) markers: BTreeSet<u64>,
+    /// It was damaged, and may not have been healed.
+    pub(crate) may_lack_markers: bool,
     pub(crate) entries: BTreeMap<u64, Entry>,
     /// Offsets that were seen to be removed, each since when.
     pub(crate) gone: BTreeMap<u64, Moment>,

@@ -1,16 +1,19 @@
 //! What the clients of all protocols have sent and were told. [`crate::check`] judges by it, and keeps it up to date.
 
 pub(crate) mod call;
+mod fates;
 pub(crate) mod log;
 pub(crate) mod register;
+pub(crate) mod transactions;
 
 use crate::feature::{Feature, Meetings};
 use crate::stored::image::Content;
-use call::{Call, Generation, LogOp, Membership, Moment, Operation, TopicOp, TopicPartition};
+use call::{Call, Generation, LogOp, Membership, Moment, Operation, TopicOp, TopicPartition, TransactionOp};
 use log::{Log, Topic, TopicPlan};
 use register::{Cell, NONE};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use transactions::KafkaTransactions;
 
 /// The header that says which message it is, if the value does not.
 pub(crate) const NUMBER_HEADER: &str = "n";
@@ -30,6 +33,7 @@ pub(crate) struct History {
     pub(crate) open: BTreeMap<Moment, Sent>,
     /// The transactions that were not refused.
     pub(crate) transactions: Vec<Call>,
+    pub(crate) kafka: KafkaTransactions,
     /// Copies repeat the primary's effects in order. So they have all that was answered before this moment.
     pub(crate) replicated_before: Moment,
     pub(crate) producers: BTreeSet<i64>,
@@ -104,6 +108,8 @@ pub(crate) struct Batch {
     pub(crate) log: usize,
     pub(crate) messages: Range<usize>,
     pub(crate) id: Option<PublishId>,
+    /// One of Kafka's.
+    pub(crate) transaction: Option<usize>,
     /// One of [`crate::kafka::compression`].
     pub(crate) codec: i16,
     /// The batch of the same producer that has to be stored before it.
@@ -201,8 +207,16 @@ impl History {
     /// The topic that an operation is about.
     pub(crate) fn topic_in(&self, operation: &Operation) -> Option<usize> {
         match operation {
-            Operation::Log(log, _) => Some(self.logs[*log].topic),
             Operation::Topic(topic, _) => Some(*topic),
+            _ => operation.log().map(|log| self.logs[log].topic),
+        }
+    }
+
+    /// The transaction of Kafka's that an operation is a step of.
+    pub(crate) fn transaction_in(&self, operation: &Operation) -> Option<usize> {
+        match operation {
+            Operation::Log(_, LogOp::Publish { batch, .. }) => self.batches[*batch].transaction,
+            Operation::Transaction(TransactionOp::Step(transaction, _)) => Some(*transaction),
             _ => None,
         }
     }
@@ -255,7 +269,8 @@ impl History {
     /// The log can't be longer.
     pub(crate) fn end_max(&self, log: usize) -> u64 {
         let known = self.logs[log].entries.keys().next_back().map_or(0, |last| last + 1);
-        let end = known + self.unplaced(log).count() as u64;
+        let markers = self.logs[log].transactional.len();
+        let end = known + (self.unplaced(log).count() + markers) as u64;
         // Each of the two queues with dead letters can have retried every message.
         if self.logs[log].has_retries { 3 * end } else { end }
     }

@@ -70,6 +70,11 @@ impl Cells {
         self.writes(cell).all(|write| write.sent == sent || write.certain < sent || write.certain == Moment::MAX)
     }
 
+    /// Whether a write of this value can have taken effect from that moment on.
+    pub(crate) fn was_written_since(&self, cell: Cell, value: i64, since: Moment) -> bool {
+        self.writes(cell).any(|write| write.value == value && write.ended >= since)
+    }
+
     /// Whether anybody has ever tried to write [`NONE`].
     pub(crate) fn was_cleared(&self, cell: Cell) -> bool {
         self.writes(cell).any(|write| write.value == NONE)

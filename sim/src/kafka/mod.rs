@@ -6,6 +6,7 @@ pub mod copies;
 pub mod records;
 pub mod schema;
 pub(crate) mod scram;
+pub mod transactions;
 pub mod wire;
 
 use crate::explore::{self, Preset};

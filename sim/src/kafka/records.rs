@@ -1,7 +1,9 @@
 //! Kafka's record batches, as a client writes and reads them.
 
 use super::compression::{compress, decompress};
-use super::wire::{number, put_varint, varint};
+use super::wire::{Parts, number, put_varint, varint};
+use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// A record. `None` is null.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -23,6 +25,8 @@ pub const ANYBODY: Sender = (-1, -1, -1);
 
 const CODEC_BITS: i64 = 7;
 const LOG_APPEND_TIME: i64 = 8;
+const TRANSACTIONAL: i64 = 0x10;
+const CONTROL: i64 = 0x20;
 
 /// A batch without compression.
 pub fn batch(sender: Sender, records: &[Record]) -> Vec<u8> {
@@ -31,8 +35,18 @@ pub fn batch(sender: Sender, records: &[Record]) -> Vec<u8> {
 
 /// A batch with one of the [codecs](super::compression).
 pub fn compressed(sender: Sender, codec: i16, records: &[Record]) -> Vec<u8> {
+    with_attributes(sender, codec, records)
+}
+
+/// The same for a transaction.
+pub fn transactional(sender: Sender, codec: i16, records: &[Record]) -> Vec<u8> {
+    with_attributes(sender, codec | TRANSACTIONAL as i16, records)
+}
+
+fn with_attributes(sender: Sender, attributes: i16, records: &[Record]) -> Vec<u8> {
     let max_time = records.iter().map(|record| record.time).max().unwrap_or(0);
-    seal_with_time(sender, codec, records.len() as i32, max_time, &compress(codec, &encode(records)))
+    let bytes = compress(attributes & CODEC_BITS as i16, &encode(records));
+    seal_with_time(sender, attributes, records.len() as i32, max_time, &bytes)
 }
 
 /// The records of a batch whose base time is 0.
@@ -91,28 +105,113 @@ pub fn decode_from(bytes: &[u8], offset: i64) -> Option<Fetched> {
     Some(fetched)
 }
 
-/// Reads all records of these batches. `None`: one is malformed.
-pub fn decode(mut bytes: &[u8]) -> Option<Fetched> {
+/// Reads all records of these batches, as a consumer with `read_uncommitted` does. `None`: one is malformed.
+pub fn decode(bytes: &[u8]) -> Option<Fetched> {
+    decode_without(bytes, &[])
+}
+
+/// Reads one partition of a response to Fetch from `offset` on, and drops the transactions that it lists as aborted.
+pub fn decode_committed(partition: &Value, offset: i64) -> Option<Fetched> {
+    let mut aborted = Vec::from_iter(partition.list("aborted").iter());
+    aborted.sort_by_key(|transaction| transaction.int("first"));
+    let mut fetched = decode_without(&partition.bytes("records"), &aborted)?;
+    fetched.skip_before(offset);
+    Some(fetched)
+}
+
+/// Like the real clients, it drops a producer's batches from the first offset in `aborted` to its next abort marker.
+fn decode_without(bytes: &[u8], aborted: &[&Value]) -> Option<Fetched> {
     let mut fetched = Fetched::default();
-    while !bytes.is_empty() {
-        let (base, length) = (number(&mut bytes, 8)?, number(&mut bytes, 4)?);
-        let rest = &mut bytes.split_off(..length as usize)?;
-        let (_epoch, magic, checksum) = (number(rest, 4)?, number(rest, 1)?, number(rest, 4)?);
-        let is_intact = magic == 2 && checksum as u32 == crc32c::crc32c(rest);
-        let attributes = number(rest, 2).filter(|attributes| attributes & !(CODEC_BITS | LOG_APPEND_TIME) == 0)?;
-        let (last, base_time, max_time) = (number(rest, 4)?, number(rest, 8)?, number(rest, 8)?);
-        rest.split_off(..8 + 2 + 4)?;
-        let count = number(rest, 4)?;
-        let plain = decompress((attributes & CODEC_BITS) as i16, rest)?;
-        let rest = &mut &plain[..];
-        for _ in 0..count {
-            let (delta, record) = record(&sized(rest)??, base_time).filter(|(delta, _)| (0..=last).contains(delta))?;
-            let time = if attributes & LOG_APPEND_TIME == 0 { record.time } else { max_time };
-            fetched.records.push((base + delta, Record { time, ..record }));
+    let mut aborted = aborted.iter().peekable();
+    let mut aborting = BTreeSet::new();
+    for batch in batches(bytes)? {
+        while let Some(transaction) = aborted.next_if(|transaction| transaction.int("first") < batch.next) {
+            aborting.insert(transaction.int("producer"));
         }
-        fetched.next = Some((is_intact && rest.is_empty()).then_some(base + last + 1)?);
+        if batch.marker == Some(Marker::Abort) {
+            aborting.remove(&batch.producer);
+        }
+        if !(batch.is_transactional && aborting.contains(&batch.producer)) {
+            fetched.records.extend(batch.records);
+        }
+        fetched.next = Some(batch.next);
     }
     Some(fetched)
+}
+
+/// How a control batch ends a transaction.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Marker {
+    /// Its records are no messages.
+    Abort,
+    /// Its records are messages.
+    Commit,
+}
+
+/// One batch of a response to Fetch.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct FetchedBatch {
+    /// Its base offset.
+    pub base: i64,
+    /// The offset after it.
+    pub next: i64,
+    /// -1 if it names none.
+    pub producer: i64,
+    /// That of the producer.
+    pub epoch: i16,
+    /// Also true for a control batch.
+    pub is_transactional: bool,
+    /// Only in a control batch.
+    pub marker: Option<Marker>,
+    /// Each with its offset. A control batch has none.
+    pub records: Vec<(i64, Record)>,
+}
+
+/// Reads batches, control batches included. `None`: one is malformed.
+pub fn batches(mut bytes: &[u8]) -> Option<Vec<FetchedBatch>> {
+    let mut all = Vec::new();
+    while !bytes.is_empty() {
+        let (base, length) = (number(&mut bytes, 8)?, number(&mut bytes, 4)?);
+        all.push(read_batch(base, &mut bytes.split_off(..length as usize)?)?);
+    }
+    Some(all)
+}
+
+fn read_batch(base: i64, rest: &mut &[u8]) -> Option<FetchedBatch> {
+    let (_leader_epoch, magic, checksum) = (number(rest, 4)?, number(rest, 1)?, number(rest, 4)?);
+    let is_intact = magic == 2 && checksum as u32 == crc32c::crc32c(rest);
+    let known = CODEC_BITS | LOG_APPEND_TIME | TRANSACTIONAL | CONTROL;
+    let attributes = number(rest, 2).filter(|attributes| attributes & !known == 0)?;
+    let (last, base_time, max_time) = (number(rest, 4)?, number(rest, 8)?, number(rest, 8)?);
+    let (producer, epoch, _sequence) = (number(rest, 8)?, number(rest, 2)? as i16, number(rest, 4)?);
+    let count = number(rest, 4)?;
+    let plain = decompress((attributes & CODEC_BITS) as i16, rest)?;
+    let rest = &mut &plain[..];
+    let mut records = Vec::new();
+    for _ in 0..count {
+        let (delta, record) = record(&sized(rest)??, base_time).filter(|(delta, _)| (0..=last).contains(delta))?;
+        let time = if attributes & LOG_APPEND_TIME == 0 { record.time } else { max_time };
+        records.push((base + delta, Record { time, ..record }));
+    }
+    let is_transactional = attributes & TRANSACTIONAL != 0;
+    let marker = if attributes & CONTROL == 0 { None } else { Some(read_marker(&std::mem::take(&mut records))?) };
+    // An abort marker of no producer only moves the consumer on.
+    let is_consistent =
+        if is_transactional { producer >= 0 || marker == Some(Marker::Abort) } else { marker.is_none() };
+    let batch = FetchedBatch { base, next: base + last + 1, producer, epoch, is_transactional, marker, records };
+    (is_intact && is_consistent && rest.is_empty()).then_some(batch)
+}
+
+/// The key has a version and the type, and the value a version and the coordinator's epoch.
+fn read_marker(records: &[(i64, Record)]) -> Option<Marker> {
+    let [(_, record)] = records else { return None };
+    match (record.key.as_deref()?, record.value.as_deref()?) {
+        ([0, 0, 0, 0], [0, 0, _, _, _, _]) => Some(Marker::Abort),
+        ([0, 0, 0, 1], [0, 0, _, _, _, _]) => Some(Marker::Commit),
+        _ => None,
+    }
 }
 
 /// The codec of each batch. Panics if one is cut short.

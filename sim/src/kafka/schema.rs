@@ -61,7 +61,7 @@ type Row = (&'static str, i16, i16, i16, i16, &'static str, &'static str);
 const ALTERED: &str = "throttle:i32 resources:[ error:i16 message:str? kind:i8 name:str ]";
 
 #[rustfmt::skip]
-static TABLE: [Row; 30] = [
+static TABLE: [Row; 38] = [
     ("Produce", 0, 0, 9, 9,
         "transaction@3:str? acks:i16- timeout:i32 topics:[ name:str partitions:[ index:i32 records:bytes ] ]",
         "topics:[ name:str partitions:[ index:i32 error:i16 offset:i64 time@2:i64 start@5:i64 errors@8:[ index:i32 message:str? ]
@@ -127,6 +127,18 @@ static TABLE: [Row; 30] = [
     ("OffsetForLeaderEpoch", 23, 2, 4, 4,
         "replica@3:i32- topics:[ name:str partitions:[ index:i32 epoch:i32- sought:i32 ] ]",
         "throttle:i32 topics:[ name:str partitions:[ error:i16 index:i32 epoch:i32 end:i64 ] ]"),
+    ("AddPartitionsToTxn", 24, 0, 3, 3,
+        "transaction:str producer:i64 epoch:i16 topics:[ name:str partitions:*i32 ]",
+        "throttle:i32 topics:[ name:str partitions:[ index:i32 error:i16 ] ]"),
+    ("AddOffsetsToTxn", 25, 0, 3, 3, "transaction:str producer:i64 epoch:i16 group:str", "throttle:i32 error:i16"),
+    ("EndTxn", 26, 0, 3, 3, "transaction:str producer:i64 epoch:i16 commit:i8", "throttle:i32 error:i16"),
+    ("WriteTxnMarkers", 27, 1, 1, 1,
+        "markers:[ producer:i64 epoch:i16 commit:i8 topics:[ name:str partitions:*i32 ] coordinator_epoch:i32 ]",
+        "markers:[ producer:i64 topics:[ name:str partitions:[ index:i32 error:i16 ] ] ]"),
+    ("TxnOffsetCommit", 28, 0, 3, 3,
+        "transaction:str group:str producer:i64 epoch:i16 generation@3:i32- member@3:str instance@3:str?
+         topics:[ name:str partitions:[ index:i32 offset:i64 epoch@2:i32- metadata:str? ] ]",
+        "throttle:i32 topics:[ name:str partitions:[ index:i32 error:i16 ] ]"),
     ("DescribeAcls", 29, 1, 2, 2,
         "kind:i8 name:str? pattern:i8 principal:str? host:str? operation:i8 permission:i8",
         "throttle:i32 error:i16 message:str? resources:[ kind:i8 name:str pattern:i8
@@ -153,4 +165,15 @@ static TABLE: [Row; 30] = [
         "operations:i8 endpoint@1:i8 fenced@2:i8",
         "throttle:i32 error:i16 message:str? endpoint@1:i8 cluster:str controller:i32
          brokers:[ node:i32 host:str port:i32 rack:str? fenced@2:i8 ] operations:i32"),
+    ("DescribeProducers", 61, 0, 0, 0,
+        "topics:[ name:str partitions:*i32 ]",
+        "throttle:i32 topics:[ name:str partitions:[ index:i32 error:i16 message:str?
+         producers:[ producer:i64 epoch:i32 sequence:i32 time:i64 coordinator_epoch:i32 first:i64 ] ] ]"),
+    ("DescribeTransactions", 65, 0, 0, 0,
+        "transactions:*str",
+        "throttle:i32 transactions:[ error:i16 transaction:str state:str timeout:i32 began:i64 producer:i64 epoch:i16
+         topics:[ name:str partitions:*i32 ] ]"),
+    ("ListTransactions", 66, 0, 1, 0,
+        "states:*str producers:*i64 duration@1:i64-",
+        "throttle:i32 error:i16 unknown_states:*str transactions:[ transaction:str producer:i64 state:str ]"),
 ];

@@ -1,12 +1,13 @@
 //! A whole log as it is on the platter, with keys and headers.
 
-use super::{Layer, StoredLog, parse_toml};
+use super::{Layer, StoredLog, messages_in, parse_toml};
 use crate::disk::SimDisk;
-use plimsoll_core::format::frame::{LogId, log_number};
+use plimsoll_core::format::frame::{Frame, LogId, log_number};
 use plimsoll_core::format::layout;
 use plimsoll_core::format::message::Message;
 use plimsoll_core::format::topic_file::TopicToml;
-use std::collections::BTreeMap;
+use plimsoll_core::format::transaction::{Marker, TransactionKey};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a message consists of. Simulated clients publish only text.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -33,19 +34,59 @@ pub(crate) fn text(bytes: &[u8]) -> String {
 }
 
 /// A log that does not exist is empty.
+#[derive(Default)]
 pub(crate) struct LogImage {
     pub(crate) start: u64,
     pub(crate) end: u64,
-    /// From `start` on.
+    /// From `start` on, with the records of open and aborted transactions.
     pub(crate) messages: BTreeMap<u64, Content>,
+    /// For those whose frames name a transaction.
+    pub(crate) endings: BTreeMap<u64, Ending>,
+    pub(crate) markers: BTreeSet<u64>,
+}
+
+/// What the next marker of a record's transaction says.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Ending {
+    Committed,
+    Aborted,
+    Missing,
+}
+
+enum Item {
+    Record(Content, Option<TransactionKey>),
+    Marker(Marker),
+}
+
+fn items_in(frame: &Frame<'_>) -> Vec<(u64, Item)> {
+    match frame.marker() {
+        Some(marker) => vec![(frame.offset, Item::Marker(marker))],
+        None => messages_in(frame, |message| Item::Record(Content::of(message), frame.transaction())),
+    }
 }
 
 impl LogImage {
     pub(crate) fn read(folder: &str, disk: &SimDisk) -> LogImage {
         let mut log = StoredLog::new(Layer::Platter, folder);
         let start = log.start_in(Layer::Platter, disk).max(log.first(disk).unwrap_or(0));
-        let (messages, end) = log.read_all(disk, Content::of);
-        LogImage { start, end, messages: messages.into_iter().filter(|(offset, _)| *offset >= start).collect() }
+        let (items, end) = log.read_all(disk, items_in);
+        let mut image = LogImage { start, end, ..LogImage::default() };
+        let mut ended = BTreeMap::new();
+        for (offset, item) in items.into_iter().rev().filter(|(offset, _)| *offset >= start) {
+            match item {
+                Item::Marker(marker) => {
+                    ended.insert(marker.transaction, if marker.commits { Ending::Committed } else { Ending::Aborted });
+                    image.markers.insert(offset);
+                }
+                Item::Record(content, transaction) => {
+                    if let Some(transaction) = transaction {
+                        image.endings.insert(offset, ended.get(&transaction).copied().unwrap_or(Ending::Missing));
+                    }
+                    image.messages.insert(offset, content);
+                }
+            }
+        }
+        image
     }
 
     /// In the log of Kafka's commits: the last offset that this group has committed in that log.

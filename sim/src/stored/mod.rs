@@ -68,6 +68,9 @@ fn frames(bytes: &[u8], salt: Salt) -> impl Iterator<Item = (usize, Frame<'_>)> 
 
 /// A part of each message of any frame, with its offset. Panics if a frame with a right checksum does not unpack.
 pub(crate) fn messages_in<T>(frame: &Frame<'_>, part: impl Fn(&Message<'_>) -> T) -> Vec<(u64, T)> {
+    if frame.marker().is_some() {
+        return Vec::new();
+    }
     let mut buffer = Vec::new();
     let plain = frame.unpack(&mut buffer, Decoders::default()).expect("the broker stores only batches that unpack");
     plain.messages().into_iter().flatten().map(|(offset, message)| (offset, part(&message))).collect()
@@ -140,11 +143,11 @@ impl StoredLog {
 
     /// Every message without a hole before it, with its offset.
     pub(crate) fn messages(&mut self, disk: &SimDisk) -> Vec<(u64, Vec<u8>)> {
-        self.read_all(disk, |message| message.value.to_vec()).0
+        self.read_all(disk, |frame| messages_in(frame, |message| message.value.to_vec())).0
     }
 
-    /// The same with any part of each message, and the end of the log.
-    fn read_all<T>(&mut self, disk: &SimDisk, part: impl Fn(&Message<'_>) -> T) -> (Vec<(u64, T)>, u64) {
+    /// The same with any items of each frame, and the end of the log.
+    fn read_all<T>(&mut self, disk: &SimDisk, items: impl Fn(&Frame<'_>) -> Vec<(u64, T)>) -> (Vec<(u64, T)>, u64) {
         let mut messages = Vec::new();
         let Some(log_id) = self.log_id(disk) else { return (messages, 0) };
         let mut bases = self.bases(disk);
@@ -165,28 +168,26 @@ impl StoredLog {
                 if frame.offset != expected {
                     break;
                 }
-                messages.extend(messages_in(&frame, &part));
+                messages.extend(items(&frame));
                 expected += frame.count;
             }
         }
         for frame in Recorded::read(self.layer, &log_id, disk).behind(expected) {
-            messages.extend(messages_in(&frame, &part));
+            messages.extend(items(&frame));
             expected += frame.count;
         }
         (messages, expected)
     }
 
-    /// Whether a segment or the commit log has a batch of Kafka's records for it.
-    pub(crate) fn has_record_batch(&mut self, disk: &SimDisk) -> bool {
+    /// Whether a segment or the commit log has such a frame for it.
+    pub(crate) fn has_frame(&mut self, disk: &SimDisk, is_meant: fn(&Frame<'_>) -> bool) -> bool {
         let Some(log_id) = self.log_id(disk) else { return false };
         for base in self.bases(disk) {
-            if frames(&self.segment(disk, base), Salt::new(&log_id, base))
-                .any(|(_, frame)| frame.record_batch().is_some())
-            {
+            if frames(&self.segment(disk, base), Salt::new(&log_id, base)).any(|(_, frame)| is_meant(&frame)) {
                 return true;
             }
         }
-        Recorded::read(self.layer, &log_id, disk).all().any(|frame| frame.record_batch().is_some())
+        Recorded::read(self.layer, &log_id, disk).all().any(|frame| is_meant(&frame))
     }
 
     /// The offsets that packing has removed from a segment.

@@ -36,7 +36,7 @@ fn batch(keys: &str) -> Vec<u8> {
 }
 
 /// Carries out one effect, or else waits for the next timer.
-fn step(machine: &mut Machine) {
+pub(super) fn step(machine: &mut Machine) {
     if let Some(next) = machine.runnable().first() {
         machine.execute(*next);
     } else if !machine.sleep() {
@@ -44,14 +44,14 @@ fn step(machine: &mut Machine) {
     }
 }
 
-fn wait_ms(machine: &mut Machine, ms: u64) {
+pub(super) fn wait_ms(machine: &mut Machine, ms: u64) {
     let end_ns = machine.now().monotonic_ns + ms * 1_000_000;
     while machine.now().monotonic_ns < end_ns {
         step(machine);
     }
 }
 
-fn send(machine: &mut Machine, requests: &[u8]) -> ConnectionId {
+pub(super) fn send(machine: &mut Machine, requests: &[u8]) -> ConnectionId {
     let client = machine.connect();
     machine.send_bytes(client, requests);
     client
@@ -79,7 +79,7 @@ fn append(machine: &mut Machine, batch: &[u8]) -> i64 {
 }
 
 /// Closes the segment, with two messages that have no key.
-fn close_segment(machine: &mut Machine, client: ConnectionId) {
+pub(super) fn close_segment(machine: &mut Machine, client: ConnectionId) {
     for _ in 0..2 {
         assert!(machine.ask(client, &format!("PUB @c DURABLE {}\n", HUNDRED.repeat(5))).starts_with("OK "));
     }
@@ -137,7 +137,7 @@ fn restarted(machine: &mut Machine) -> ConnectionId {
     if machine.store.is_some() { started_with_store(machine) } else { started(machine) }
 }
 
-fn with_topic(mut machine: Machine) -> (Machine, ConnectionId) {
+pub(super) fn with_topic(mut machine: Machine) -> (Machine, ConnectionId) {
     let client = restarted(&mut machine);
     assert_eq!(machine.ask(client, "CREATE @c\n"), "CREATED c\n");
     (machine, client)

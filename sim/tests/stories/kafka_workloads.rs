@@ -1,4 +1,4 @@
-//! The exhaustive mode finds planted bugs of compaction, of compressed batches, and of Kafka's commits.
+//! The exhaustive mode finds planted bugs of compaction, compressed batches, and Kafka's commits and transactions.
 
 use plimsoll_core::config::Config;
 use plimsoll_core::planted::Planted;
@@ -15,6 +15,11 @@ fn each_workload_finds_its_planted_bugs() {
         (Planted::RenameBeforePackForce, "kafka-commits", "P8"),
         (Planted::KafkaBatchBeforeFeature, "first-compressed", "P1"),
         (Planted::RenameBeforePackForce, "split-batch", "P8"),
+        (Planted::TxnCommitAnsweredEarly, "kafka-txn-commit", "P24"),
+        (Planted::TxnOffsetsLost, "kafka-txn-commit", "P24"),
+        (Planted::TxnStartForgetsCommit, "kafka-txn-full", "P24"),
+        (Planted::TxnMarkerMissing, "kafka-txn-fence", "P24"),
+        (Planted::TxnRecordsLostAtStart, "kafka-txn-begin", "P24"),
     ] {
         let workload = workloads_v2().find(|workload| workload.name == name).unwrap();
         let settings = Settings { depth: Some(1), threads: 1, states_max: 100_000, first_only: true };

@@ -45,6 +45,7 @@ impl World {
         self.havoc = Some(Extent::before(&self.history, self.disk(), has_stale_copy));
         (self.history.is_damaged, self.history.was_ever_unreadable) = (true, true);
         self.copies.stranded.clear();
+        self.history.note_break();
 
         self.damage_several_times()?;
         if self.dice.percent("the operator repairs at once", 5) {

@@ -1,6 +1,6 @@
 //! What the operator does about damage that no copy heals: `--serve-healthy`, and then a repair.
 
-use crate::check::{format, survival};
+use crate::check::{format, isolation, survival};
 use crate::disk::Vandal;
 use crate::explore::state::{Flow, World, fail};
 
@@ -13,6 +13,7 @@ use plimsoll_core::settings::Settings;
 
 impl World {
     pub(super) fn the_operator_saves_the_rest(&mut self) -> Flow {
+        self.markers_may_be_lost();
         self.serve_what_is_healthy()?;
         self.nothing_was_destroyed()?;
         if matches!(self.machine.ended, Some(Ended::Refused(_))) {
@@ -24,6 +25,7 @@ impl World {
 
     pub(super) fn the_operator_repairs(&mut self) -> Flow {
         self.clear_away_process();
+        self.markers_may_be_lost();
         let whole = self.whole_records(false);
         let copies = if self.dice.percent("repairs without copies", 25) { Vec::new() } else { self.other_places() };
         self.repair_with(&copies);
@@ -36,6 +38,11 @@ impl World {
         self.nothing_was_destroyed()?;
         if self.is_serving() {
             format::features_are_listed("a repaired directory", self.disk(), Layer::Platter)?;
+            // Whatever is lost, no record is committed that its producer has not asked to commit.
+            let disk = self.machine.disk(self.primary());
+            for log in self.history.live_logs() {
+                isolation::read_outcomes(&mut self.history, log, disk)?;
+            }
         }
         if copies.is_empty() || !self.extent().knows_the_past() {
             return Ok(());
@@ -44,8 +51,8 @@ impl World {
             return fail("P20", format!("after a repair the copies do not become complete: {:?}", self.machine.ended));
         }
         for log in self.history.live_logs() {
-            // A value that may be deleted counts as damaged.
-            if self.history.plan_of(log).compacts && self.extent().needs_current_copy {
+            // A value that may be deleted or aborted counts as damaged.
+            if self.history.outdates_copies(log) && self.extent().needs_current_copy {
                 continue;
             }
             let image = LogImage::read(&self.history.logs[log].folder(), self.disk());
@@ -61,6 +68,10 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    pub(super) fn markers_may_be_lost(&mut self) {
+        self.history.may_lose_markers(&Vec::from_iter(0..self.history.logs.len()));
     }
 
     fn serve_what_is_healthy(&mut self) -> Flow {

@@ -18,6 +18,7 @@ impl World {
         if self.extent().destroyed.is_empty() {
             return;
         }
+        self.markers_may_be_lost();
         let mut whole = self.whole_records(false);
         let in_commit_log = whole.iter().filter(|it| it.log == layout::COMMIT_LOG).cloned().collect();
         let carried = self.extent().census.with_carried(in_commit_log);
@@ -33,11 +34,15 @@ impl World {
             let may_look_torn = has_line(&primary) || (!extent.has_stale_copy && disks.iter().any(has_line));
             let last_base = disks.iter().flat_map(|disk| bases(known, disk)).max().unwrap_or(0);
             let owed = extent.owed.iter().filter(|(of, it)| *of == log && it.offset >= last_base);
+            // A marker is owed to nobody, but its loss hides what follows it too.
+            let is_lost = |it: &&Record| it.log == folder && it.offset >= last_base && !whole.contains(*it);
+            let first_lost = extent.destroyed.iter().find(is_lost).filter(|_| self.history.has_transactions(log));
+            let first_lost = first_lost.map_or(u64::MAX, |it| it.offset);
             let tail: Vec<Record> = owed
                 .map(|(_, it)| it.clone())
-                .skip_while(|it| whole.contains(it) || !extent.destroyed.contains(it))
+                .skip_while(|it| it.offset < first_lost && (whole.contains(it) || !extent.destroyed.contains(it)))
                 .collect();
-            let Some(hole) = tail.first().map(|it| it.offset) else { continue };
+            let Some(hole) = tail.first().map(|it| it.offset.min(first_lost)) else { continue };
             let is_shown = carried.iter().any(|it| it.log == folder && it.offset > hole)
                 || disks.iter().any(|disk| evidence(known, disk) > hole);
             if may_look_torn && !is_shown {

@@ -119,7 +119,7 @@ impl World {
 
     fn is_compacted(&self, dir: &str) -> bool {
         match self.history.logs.iter().position(|log| log.dir() == dir) {
-            Some(log) => self.history.plan_of(log).compacts,
+            Some(log) => self.history.outdates_copies(log),
             None if dir == layout::topic(layout::DEFAULT_TOPIC) => {
                 self.machine.config.topic_defaults.get(Setting::Compact).is_some()
             }

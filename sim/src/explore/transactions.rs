@@ -1,0 +1,249 @@
+//! What Kafka's transactional producers do in several steps, and how their transactions end after the faults (P24).
+
+use super::state::{Flow, World, fail};
+use crate::check::isolation;
+use crate::clients::{KAFKA, LINE, LONG_TIMEOUT_MS, producer_of};
+use crate::feature::{Feature, Hazard};
+use crate::history::History;
+use crate::history::call::{Call, LogOp, Operation, Outcome, Reader, Step, TransactionOp};
+use crate::kafka::compression::NONE;
+use crate::kafka::records::Record;
+use crate::kafka::wire::{self, Parts};
+use crate::stored::image::LogImage;
+use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::protocol::Level;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// A producer waits so long for a reply before the others go on.
+const PATIENCE_MS: u64 = 100;
+/// Mostly enough to end one transaction and to begin the next.
+const STEPS_MAX: usize = 12;
+
+impl World {
+    /// Single actions finish few transactions in a short run.
+    pub(super) fn producer_goes_on(&mut self) -> Flow {
+        let producers = self.kafka_producers();
+        let client = producers[self.dice.below("client", producers.len())];
+        for _ in 0..self.dice.pick("steps", &[1, 4, STEPS_MAX]) {
+            self.transaction_step(client)?;
+        }
+        Ok(())
+    }
+
+    fn kafka_producers(&self) -> Vec<usize> {
+        let may_produce =
+            |it: &usize| self.clients[*it].has_rights && self.clients[*it].codec.protocol() == Feature::Kafka;
+        (0..self.clients.len()).filter(may_produce).collect()
+    }
+
+    /// A batch and an offset can take two requests each.
+    fn transaction_step(&mut self, client: usize) -> Flow {
+        for _ in 0..2 {
+            if self.is_serving() {
+                self.act(client, |actor| actor.transact_in_kafka())?;
+                self.run_until(PATIENCE_MS, |world| world.clients[client].open.is_empty())?;
+            }
+            if self.clients[client].transactor.planned.is_empty() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// The first producer goes on until it has records in a new transaction, and no request under way.
+    fn open_new_transaction(&mut self) -> Flow<Option<usize>> {
+        let first_new = self.history.kafka.all.len();
+        for _ in 0..STEPS_MAX {
+            self.transaction_step(KAFKA)?;
+            let transactor = &self.clients[KAFKA].transactor;
+            if let Some(number) = transactor.transaction.filter(|number| *number >= first_new)
+                && transactor.may_end()
+                && self.history.kafka.all[number].acknowledged > 0
+                && self.history.is_certainly_open(number)
+                && self.is_serving()
+            {
+                return Ok(Some(number));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Makes this the first producer's next step, and returns its request.
+    fn plan_end(&mut self, number: usize, step: Step) -> Call {
+        let end = Operation::Transaction(TransactionOp::Step(number, step));
+        self.clients[KAFKA].transactor.planned.push_back(end.clone());
+        Call { level: self.level_max(), ..Call::from(end) }
+    }
+
+    /// Publishes take all the room that they can get. An open transaction must still be able to end (P11).
+    pub(super) fn end_on_full_disk(&mut self) -> Flow {
+        // The space for an abort is reserved, if any space is. A commit can need the ballast.
+        let has_ballast = self.machine.config.ballast_bytes > 0;
+        if !has_ballast && self.machine.config.space_ahead == 0 {
+            return Ok(());
+        }
+        self.recover_fully()?;
+        // The broker makes its ballast again.
+        self.wait(2 * self.machine.config.disk_full_retry_ms)?;
+        let Some(number) = self.open_new_transaction()? else { return Ok(()) };
+        self.expect("all requests are answered", |world| world.history.open.is_empty())?;
+        self.fill_disk();
+        let mut logs = self.history.logs_of_transaction(number);
+        logs.retain(|log| self.addressable_logs().contains(log));
+        for log in logs {
+            for _ in 0..self.dice.pick("publishes", &[0, 1, 10]) {
+                let publish = self.plain_publish(log, Level::Durable);
+                self.send(LINE, publish)?;
+                self.until_quiet(None)?;
+            }
+        }
+        let step = if has_ballast && self.dice.percent("it commits", 50) { Step::Commit } else { Step::Abort };
+        let call = self.plan_end(number, step);
+        if self.dice.percent("the power fails", self.plan.against(Hazard::PowerLoss, 30).min(30)) {
+            self.arm(Hazard::PowerLoss, 2);
+            self.send(KAFKA, call)?;
+            return self.wait(PATIENCE_MS);
+        }
+        self.eventually(|world| {
+            if world.clients[KAFKA].transactor.planned.is_empty() {
+                return Ok(None);
+            }
+            if world.clients[KAFKA].open.is_empty() {
+                world.send(KAFKA, call.clone())?;
+            }
+            Ok(Some(format!("transaction {number} can't end on a full disk")))
+        })?;
+        self.history.count("ends on a full disk");
+        self.await_markers(|_, other| other == number)
+    }
+
+    /// An EndTxn arrives on a connection that its producer gave up before it began the open transaction (KAFKA-17754).
+    pub(super) fn end_comes_late(&mut self) -> Flow {
+        let old = self.machine.connect();
+        self.disconnect(KAFKA);
+        if let Some(number) = self.open_new_transaction()? {
+            let body = producer_of(&self.history, number).end(!self.dice.percent("it aborts", 50));
+            self.history.count("late ends");
+            self.send_late(old, "EndTxn", &body)?;
+        }
+        self.machine.disconnect(old);
+        Ok(())
+    }
+
+    /// The same for a batch whose transaction was aborted. It has the sequence that the next transaction has reached.
+    pub(super) fn batch_comes_late(&mut self) -> Flow {
+        let old = self.machine.connect();
+        self.disconnect(KAFKA);
+        if let Some(number) = self.open_after_abort()? {
+            let log = self.history.logs_of_transaction(number)[0];
+            let partition = (self.history.topic_of(log).name.as_str(), self.history.logs[log].index as u32);
+            let mut producer = producer_of(&self.history, number);
+            producer.advance(partition, self.clients[KAFKA].transactor.sequences[&log] as usize);
+            let record = Record { key: Some(b"late".into()), value: Some(b"late".into()), ..Record::default() };
+            let body = producer.produce(partition, NONE, &[record]);
+            self.history.count("late batches");
+            self.send_late(old, "Produce", &body)?;
+        }
+        self.machine.disconnect(old);
+        Ok(())
+    }
+
+    /// The first producer aborts a transaction, and opens another in the same epoch.
+    fn open_after_abort(&mut self) -> Flow<Option<usize>> {
+        let Some(aborted) = self.open_new_transaction()? else { return Ok(None) };
+        self.plan_end(aborted, Step::Abort);
+        let next = self.open_new_transaction()?;
+        Ok(next.filter(|next| self.history.kafka.all[*next].producer == self.history.kafka.all[aborted].producer))
+    }
+
+    fn send_late(&mut self, old: ConnectionId, name: &str, body: &Value) -> Flow {
+        if self.machine.received(old).is_none() {
+            return Ok(());
+        }
+        self.note(format_args!("on an old connection comes {name}"));
+        self.machine.send_bytes(old, &wire::request(wire::api(name), 3, 0, body));
+        self.observe()?;
+        self.wait(PATIENCE_MS)?;
+        if let Some((_, reply)) = self.machine.received(old).and_then(wire::take)
+            && reply.partitions().chain([&reply]).all(|part| part.int("error") == 0)
+        {
+            return fail("P24", format!("a delayed {name} has reached the next transaction"));
+        }
+        Ok(())
+    }
+
+    /// A reader asks for the records of a transaction whose markers are written, and not forced.
+    pub(super) fn read_during_commit(&mut self) -> Flow {
+        let Some(number) = self.open_new_transaction()? else { return Ok(()) };
+        let batch = &self.history.batches[self.history.kafka.all[number].batches[0]];
+        let (log, from) = (batch.log, batch.offset.unwrap_or(batch.offset_min));
+        let commit = self.plan_end(number, Step::Commit);
+        self.send(KAFKA, commit)?;
+        self.run_without_forces()?;
+        if self.addressable_logs().contains(&log) {
+            self.send(LINE, Call::on_log(log, LogOp::Read { from, max: 1000, reader: Reader::Anybody }))?;
+        }
+        self.run_without_forces()
+    }
+
+    /// Some producers go on. What the others have left ends by its timeout (P22), or when they are replaced.
+    pub(super) fn transactions_end(&mut self) -> Flow {
+        if self.history.kafka.all.is_empty() {
+            return Ok(());
+        }
+        for client in self.kafka_producers() {
+            for _ in 0..self.dice.pick("last steps", &[0, 2, 4]) {
+                self.transaction_step(client)?;
+            }
+        }
+        self.expect("all requests are answered", |world| world.history.open.is_empty())?;
+        self.await_markers(|history, number| history.kafka.producer_of(number).timeout_ms < LONG_TIMEOUT_MS)?;
+        for name in BTreeSet::from_iter(self.history.kafka.producers.iter().map(|producer| producer.name)) {
+            let producer = self.history.kafka.add_producer(name, LONG_TIMEOUT_MS);
+            self.insist(KAFKA, &Operation::Transaction(TransactionOp::Init { producer, current: None }).into())?;
+        }
+        self.await_markers(|_, _| true)?;
+        self.wait(PATIENCE_MS)?;
+        let now = self.history.tick();
+        for transaction in &mut self.history.kafka.all {
+            transaction.released.get_or_insert(now);
+        }
+        for log in self.history.live_logs() {
+            self.kafka_reads_committed(log)?;
+        }
+        Ok(())
+    }
+
+    /// Waits until some transactions have all their markers.
+    fn await_markers(&mut self, is_meant: impl Fn(&History, usize) -> bool) -> Flow {
+        self.eventually(|world| {
+            let disk = world.machine.disk(world.primary());
+            for log in world.history.live_logs() {
+                for number in isolation::read_outcomes(&mut world.history, log, disk)? {
+                    if is_meant(&world.history, number) {
+                        return Ok(Some(format!("transaction {number} is open in {}", world.history.address(log))));
+                    }
+                }
+            }
+            Ok(None)
+        })
+    }
+
+    fn kafka_reads_committed(&mut self, log: usize) -> Flow {
+        let LogImage { start: mut from, end, .. } = LogImage::read(&self.history.logs[log].folder(), self.disk());
+        let max = self.dice.pick("most", &[1000, 1]);
+        self.eventually(|world| {
+            while from < end {
+                let read = Call::on_log(log, LogOp::Read { from, max, reader: Reader::Anybody });
+                // Retention can overtake it.
+                let Outcome::Delivered(delivery) = world.ask(KAFKA, read)? else { break };
+                let Some(span) = delivery.span() else {
+                    return Ok(Some(format!("a consumer is stuck at offset {from} of {}", world.history.address(log))));
+                };
+                from = span.end;
+            }
+            Ok(None)
+        })
+    }
+}

@@ -1,0 +1,132 @@
+//! What can have become of each of Kafka's transactions, and how far it can hold readers back (P24).
+
+use super::History;
+use super::call::Moment;
+use super::log::Retention;
+use super::transactions::{Fate, Fence, Transaction};
+
+impl History {
+    pub(crate) fn begin_transaction(&mut self, producer: usize) -> usize {
+        let (began, began_ms) = (self.tick(), self.wall_ms);
+        self.kafka.all.push(Transaction { producer, began, began_ms, ..Transaction::default() });
+        self.kafka.all.len() - 1
+    }
+
+    pub(crate) fn add_to_transaction(&mut self, transaction: usize, batch: usize) {
+        self.kafka.all[transaction].batches.push(batch);
+        self.batches[batch].transaction = Some(transaction);
+        self.logs[self.batches[batch].log].transactional.insert(batch, transaction);
+    }
+
+    pub(crate) fn transaction_of(&self, message: usize) -> Option<usize> {
+        self.batches[self.messages[message].batch].transaction
+    }
+
+    pub(crate) fn logs_of_transaction(&self, transaction: usize) -> Vec<usize> {
+        let mut logs = Vec::from_iter(self.kafka.all[transaction].batches.iter().map(|batch| self.batches[*batch].log));
+        logs.sort_unstable();
+        logs.dedup();
+        logs
+    }
+
+    /// Whether a log may have markers, and records that are no messages.
+    pub(crate) fn has_transactions(&self, log: usize) -> bool {
+        !self.logs[log].transactional.is_empty()
+    }
+
+    /// Whether compaction or packing may remove tombstones or markers, without which a stale copy's records mislead.
+    pub(crate) fn outdates_copies(&self, log: usize) -> bool {
+        let plan = self.plan_of(log);
+        plan.compacts || (plan.retention == Retention::Unconsumed && self.has_transactions(log))
+    }
+
+    /// Whether a message is of no transaction, or of one that is known to be committed.
+    pub(crate) fn is_committed(&self, message: usize) -> bool {
+        self.transaction_of(message).is_none_or(|number| self.kafka.all[number].fate == Fate::Committed)
+    }
+
+    pub(crate) fn may_be_committed(&self, number: usize) -> bool {
+        let transaction = &self.kafka.all[number];
+        transaction.commit_sent.is_some() && transaction.fate != Fate::Aborted
+    }
+
+    pub(crate) fn may_be_aborted(&self, number: usize) -> bool {
+        match self.kafka.all[number].fate {
+            Fate::Unknown => self.kafka.all[number].is_abort_sent || self.may_be_fenced(number),
+            fate => fate != Fate::Committed,
+        }
+    }
+
+    pub(crate) fn is_certainly_open(&self, number: usize) -> bool {
+        !self.may_be_committed(number) && !self.may_be_aborted(number)
+    }
+
+    /// Whether the broker has had a reason to fence the producer of a transaction. A restart or a takeover is none.
+    pub(crate) fn may_be_fenced(&self, number: usize) -> bool {
+        /// The broker rounds the age of a transaction.
+        const ROUNDING_MS: i64 = 2;
+        let (transaction, producer) = (&self.kafka.all[number], self.kafka.producer_of(number));
+        let granted = self.kafka.grant_of(number).sent;
+        let is_rival = |fence: &Fence| fence.name == producer.name && fence.sent != granted && fence.ended > granted;
+        let age_max_ms = self.wall_max_ms + self.set_back_ms + ROUNDING_MS - transaction.began_ms;
+        // The broker looks for removed records at the commit, and at a start.
+        let was_examined = transaction.commit_sent.is_some() || transaction.began < self.process.started;
+        self.kafka.fences.iter().any(is_rival)
+            || age_max_ms >= producer.timeout_ms
+            || granted < self.kafka.last_break
+            || (was_examined && self.may_lack_records(number))
+    }
+
+    /// Whether records of a transaction may have been removed while it was open.
+    pub(crate) fn may_lack_records(&self, number: usize) -> bool {
+        let mut batches = self.kafka.all[number].batches.iter().map(|batch| &self.batches[*batch]);
+        batches.any(|batch| self.may_drop(batch.log, batch.offset.unwrap_or(batch.offset_min)))
+    }
+
+    /// Whether a purge or `drop-oldest` may have removed this offset. Only these don't wait for a transaction's end.
+    pub(crate) fn may_drop(&self, log: usize, offset: u64) -> bool {
+        let known = &self.logs[log];
+        offset < known.purged_below || !known.trims.is_empty() || self.plan_of(log).retention == Retention::DropOldest
+    }
+
+    /// Everything below this was durable before that moment, and no transaction holds it back.
+    pub(crate) fn stable_min(&self, log: usize, before: Moment) -> u64 {
+        let mut stable = self.logs[log].durable_end(before);
+        for (batch, transaction) in &self.logs[log].transactional {
+            if self.kafka.all[*transaction].released.is_none_or(|released| released >= before) {
+                stable = stable.min(self.batches[*batch].offset_min);
+            }
+        }
+        stable
+    }
+
+    /// The first offset of a transaction that is certainly open, if there is one.
+    pub(crate) fn stable_max(&self, log: usize) -> Option<u64> {
+        let open = self.logs[log].transactional.iter().filter(|(_, transaction)| self.is_certainly_open(**transaction));
+        open.filter_map(|(batch, _)| self.batches[*batch].offset).min().filter(|first| !self.may_drop(log, *first))
+    }
+
+    /// The broker may no longer know what its producers were told.
+    pub(crate) fn note_break(&mut self) {
+        self.kafka.last_break = self.moment;
+    }
+
+    /// A start can't read or store the epochs of its directory. It or a later one begins new ones, as a repair does.
+    pub(crate) fn may_lose_epochs(&mut self) {
+        self.kafka.epochs_lost = Some(self.moment);
+    }
+
+    /// Damage may have taken markers of these logs, and any outcome whose markers were not written yet.
+    pub(crate) fn may_lose_markers(&mut self, logs: &[usize]) {
+        self.note_break();
+        for log in logs {
+            self.logs[*log].may_lack_markers = true;
+        }
+        for number in 0..self.kafka.all.len() {
+            let is_hit = self.logs_of_transaction(number).iter().any(|log| logs.contains(log));
+            if self.may_be_committed(number) && (is_hit || !self.kafka.all[number].has_all_markers) {
+                self.kafka.all[number].fate = Fate::Damaged;
+            }
+        }
+    }
+}
