@@ -20,7 +20,7 @@ public class Programs {
         switch (arguments[0]) {
             case "group" -> group(arguments[2]);
             case "refusals" -> refusals();
-            case "count" -> count();
+            case "count" -> count(Arrays.copyOfRange(arguments, 2, arguments.length));
             default -> throw new IllegalArgumentException(arguments[0]);
         }
     }
@@ -71,11 +71,6 @@ public class Programs {
 
     /** Prints how each attempt ends. */
     static void refusals() {
-        attempt("transactions", () -> {
-            try (var producer = producer("transactional.id", "t")) {
-                producer.initTransactions();
-            }
-        });
         attempt("KIP-848", () -> {
             try (var consumer = consumer("group.protocol", "consumer")) {
                 consumer.subscribe(List.of("orders"));
@@ -100,7 +95,7 @@ public class Programs {
     }
 
     /** Counts the values of `words`, and writes each new count to `counts` as `word=count`. It ends at the end of its input. */
-    static void count() throws Exception {
+    static void count(String[] moreSettings) throws Exception {
         var builder = new StreamsBuilder();
         builder.stream("words", Consumed.with(Serdes.String(), Serdes.String()))
             .groupBy((key, word) -> word, Grouped.with(Serdes.String(), Serdes.String()))
@@ -111,6 +106,7 @@ public class Programs {
         var properties = new Properties();
         properties.putAll(settings("application.id", "count", "state.dir", "state", "commit.interval.ms", "200",
             "heartbeat.interval.ms", "300", "session.timeout.ms", "6000"));
+        properties.putAll(settings(moreSettings));
         try (var streams = new KafkaStreams(builder.build(), properties)) {
             streams.start();
             System.in.readAllBytes();

@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -39,6 +40,15 @@ var stories = map[kmsg.Key]func(){
 	kmsg.ListGroups: members, kmsg.OffsetCommit: commits, kmsg.OffsetFetch: commits, kmsg.OffsetDelete: commits, kmsg.DeleteGroups: commits,
 	kmsg.CreateTopics: topics, kmsg.CreatePartitions: topics, kmsg.DeleteTopics: topics, kmsg.DeleteRecords: purge,
 	kmsg.DescribeConfigs: configs, kmsg.AlterConfigs: configs, kmsg.IncrementalAlterConfigs: configs,
+	kmsg.AddPartitionsToTxn: transactions, kmsg.AddOffsetsToTxn: transactions, kmsg.TxnOffsetCommit: transactions,
+	kmsg.DescribeProducers: transactions, kmsg.DescribeTransactions: transactions, kmsg.ListTransactions: transactions,
+	kmsg.EndTxn: transactions, kmsg.WriteTxnMarkers: markers,
+}
+
+// These requests have another story, and also take part in that of transactions: in this version and in their newest.
+var alsoInTransactions = map[kmsg.Key]int16{
+	kmsg.Produce: 3, kmsg.Fetch: 4, kmsg.ListOffsets: 2, kmsg.OffsetFetch: 7,
+	kmsg.FindCoordinator: 1, kmsg.InitProducerID: 0,
 }
 
 func main() {
@@ -51,6 +61,10 @@ func main() {
 	create("first")
 	ask("", kmsg.FindCoordinator, F{"CoordinatorKeys": []string{"first"}})
 	until(func() bool { return commit("", "first", "", -1, "first", 0, 0, "") == 0 })
+	until(func() bool {
+		ask("", kmsg.FindCoordinator, F{"CoordinatorType": 1, "CoordinatorKeys": []string{"first"}})
+		return producer{"first", -1, -1}.initialize("", timeoutMillis).id >= 0
+	})
 	for _, api := range offered {
 		key = kmsg.Key(api.ApiKey)
 		// It is offered only so that clients are refused at once.
@@ -63,7 +77,19 @@ func main() {
 		for version = api.MinVersion; version <= api.MaxVersion; version++ {
 			name = fmt.Sprintf("t%d-%d", key, version)
 			stories[key]()
+			first, ok := alsoInTransactions[key]
+			if ok && (version == first || version == api.MaxVersion || key == kmsg.InitProducerID) {
+				name += "x"
+				transactions()
+			}
 		}
+	}
+	// These use only the newest versions.
+	key, version = kmsg.EndTxn, newest[kmsg.EndTxn]
+	edgeCases := []func(){sequences, searches, pendingOffsets, memberOffsets, recoveries, timeout, removals}
+	for number, story := range edgeCases {
+		name = fmt.Sprint("x", number)
+		story()
 	}
 }
 
@@ -399,6 +425,319 @@ func subscriptions() {
 	ask("emptied and deleted", kmsg.DeleteGroups, F{"Groups": []string{emptied}})
 }
 
+const timeoutMillis = 600_000
+
+// A marker is decades younger than the records. Kafka would begin a new segment for it, and a fetch reads only one.
+var oneSegment = F{"Name": "segment.ms", "Value": "9223372036854775807"}
+
+// A transactional producer. It writes to the topic of the story, and commits for its group.
+type producer struct {
+	transactionalID string
+	id              int64
+	epoch           int16
+}
+
+func (p producer) ask(label string, which kmsg.Key, fields F) kmsg.Response {
+	fields["TransactionalID"], fields["ProducerID"], fields["ProducerEpoch"] = p.transactionalID, p.id, p.epoch
+	return ask(label, which, fields)
+}
+
+func (p producer) initialize(label string, timeout int) producer {
+	response := p.ask(label, kmsg.InitProducerID, F{"TransactionTimeoutMillis": timeout}).(*kmsg.InitProducerIDResponse)
+	return producer{p.transactionalID, response.ProducerID, response.ProducerEpoch}
+}
+
+func (p producer) add(label, topic string, partitions ...int) {
+	p.ask(label, kmsg.AddPartitionsToTxn, F{"Topics": []F{{"Topic": topic, "Partitions": partitions}}})
+}
+
+func (p producer) put(label string, partition int, sequence int32) {
+	records := withAttributes(transactional, batch(p.id, p.epoch, sequence, 10, 20))
+	request := in(name, F{"Partition": partition, "Records": records})
+	request["TransactionID"], request["Acks"], request["TimeoutMillis"] = p.transactionalID, -1, 30000
+	ask(label, kmsg.Produce, request)
+}
+
+func (p producer) commit(label string, request F) {
+	request["Group"] = name
+	p.ask(label, kmsg.TxnOffsetCommit, request)
+}
+
+// Kafka writes the markers after its response, so this waits for them.
+func (p producer) end(label string, commit bool) {
+	p.ask(label, kmsg.EndTxn, F{"Commit": commit})
+	p.awaitMarkers()
+}
+
+func (p producer) awaitMarkers() {
+	until(func() bool { return !strings.HasPrefix(p.state(""), "Prepare") })
+}
+
+func (p producer) state(label string) string {
+	response := ask(label, kmsg.DescribeTransactions, F{"TransactionalIDs": []string{p.transactionalID}})
+	return response.(*kmsg.DescribeTransactionsResponse).TransactionStates[0].State
+}
+
+// Sends every request of a transaction, for a producer that must be refused.
+func (p producer) tryAll(label string) {
+	p.add(label, name, 1)
+	p.put(label, 1, 0)
+	p.ask(label, kmsg.AddOffsetsToTxn, F{"Group": name})
+	p.commit(label, in(name, F{"Offset": 99}))
+	p.end(label+", commit", true)
+	p.end(label+", abort", false)
+}
+
+func askForEnd(label string, isolationLevel int) {
+	ask(label, kmsg.ListOffsets, F{"IsolationLevel": isolationLevel, "Topics": in(name, F{"Timestamp": -1})["Topics"]})
+}
+
+func transactions() {
+	topicID, _ := create(name, oneSegment)
+	starting := producer{name, -1, -1}
+	ask("transactional", kmsg.FindCoordinator,
+		F{"CoordinatorType": 1, "CoordinatorKey": name, "CoordinatorKeys": []string{name}})
+	ask("unknown id", kmsg.DescribeTransactions, F{"TransactionalIDs": []string{name}})
+	ask("empty id", kmsg.DescribeTransactions, F{"TransactionalIDs": []string{""}})
+	producer{name, 1 << 40, 0}.tryAll("unknown id")
+	producer{"", -1, -1}.initialize("empty id", timeoutMillis)
+	starting.initialize("no timeout", 0)
+	starting.initialize("long timeout", 1<<30)
+	old := starting.initialize("first epoch", timeoutMillis)
+	p := starting.initialize("second epoch", timeoutMillis)
+	partition := []F{{"Topic": name, "Partitions": []int{0}}}
+	read := func(label string) {
+		for level, isolation := range []string{", read_uncommitted", ", read_committed"} {
+			topics := []F{{"Topic": name, "TopicID": topicID, "Partitions": []F{{"PartitionMaxBytes": 1 << 20}}}}
+			ask(label+isolation, kmsg.Fetch, F{"IsolationLevel": level, "Topics": topics})
+			askForEnd(label+isolation, level)
+			groups := []F{{"Group": name, "Topics": partition}}
+			ask(label+isolation, kmsg.OffsetFetch,
+				F{"RequireStable": level == 1, "Group": name, "Topics": partition, "Groups": groups})
+		}
+	}
+	look := func(label string) {
+		read("+" + label)
+		ask(label, kmsg.DescribeTransactions, F{"TransactionalIDs": []string{name}})
+		ask(label, kmsg.DescribeProducers, F{"Topics": partition})
+		own := []int64{p.id}
+		ask(label, kmsg.ListTransactions, F{"ProducerIDFilters": own})
+		ask(label+", by state", kmsg.ListTransactions,
+			F{"ProducerIDFilters": own, "StateFilters": []string{"Ongoing", "Other"}})
+		ask(label+", by age", kmsg.ListTransactions, F{"ProducerIDFilters": own, "DurationFilterMillis": timeoutMillis})
+	}
+	look("none begun")
+	p.put("none begun", 0, 0)
+	p.commit("none begun", in(name, F{"Offset": 1}))
+	p.end("none begun, commit", true)
+	p.end("none begun, abort", false)
+	p.add("no topic", "missing", 0)
+	p.add("no partition", name, 0, 2)
+	p.add("plain", name, 0)
+	p.add("repeat", name, 0)
+	p.put("not added", 1, 0)
+	p.put("transactional", 0, 0)
+	put("no transactional id", name, 0, -1, withAttributes(transactional, batch(p.id, p.epoch, 2, 30)))
+	put("outside its transaction", name, 0, -1, batch(p.id, p.epoch, 2, 30))
+	put("control batch", name, 0, -1, withAttributes(control, batch(-1, -1, -1, 30)))
+	put("", name, 0, -1, batch(-1, -1, -1, 30))
+	old.tryAll("fenced")
+	producer{name, p.id, p.epoch + 1}.tryAll("future epoch")
+	producer{name, p.id ^ 1<<40, p.epoch}.tryAll("other producer")
+	look("open")
+	p.commit("not added", in(name, F{"Offset": 1}))
+	p.ask("plain", kmsg.AddOffsetsToTxn, F{"Group": name})
+	p.commit("no topic", in("missing", F{}))
+	p.commit("long metadata", in(name, F{"Metadata": fmt.Sprintf("%4097s", "")}))
+	p.commit("plain", in(name, F{"Offset": 7, "Metadata": "note"}))
+	if key == kmsg.TxnOffsetCommit && version >= 3 {
+		p.commit("unknown member", F{"MemberID": "nobody", "Generation": 1, "Topics": in(name, F{})["Topics"]})
+	}
+	read("+offset pending")
+	p.end("commit", true)
+	p.end("commit again", true)
+	p.end("abort after a commit", false)
+	p.put("after its end", 0, 2)
+	look("transaction committed")
+
+	p.add("next", name, 0)
+	p.put("next transaction", 0, 2)
+	p.ask("next", kmsg.AddOffsetsToTxn, F{"Group": name})
+	p.commit("next", in(name, F{"Offset": 8}))
+	p.end("abort", false)
+	p.end("abort again", false)
+	p.end("commit after an abort", true)
+	look("transaction aborted")
+
+	if key == kmsg.InitProducerID && version >= 3 {
+		producer{name, p.id, -1}.initialize("only an id", timeoutMillis)
+		producer{name, p.id ^ 1<<40, p.epoch}.initialize("other producer", timeoutMillis)
+		p.initialize("own epoch", timeoutMillis)
+		p.initialize("own epoch again", timeoutMillis)
+		old.initialize("fenced", timeoutMillis)
+	}
+	p = starting.initialize("", timeoutMillis)
+	p.add("", name, 0)
+	p.put("", 0, 0)
+	starting.initialize("while open", timeoutMillis)
+	until(func() bool { return starting.initialize("", timeoutMillis).id >= 0 })
+	p.tryAll("replaced")
+	read("+replaced")
+}
+
+// Creates the topic of the story, and begins a transaction with two records in its partition 0.
+func begin(timeout int) (producer, [16]byte) {
+	topicID, _ := create(name, oneSegment)
+	p := producer{name, -1, -1}.initialize("", timeout)
+	p.add("", name, 0)
+	p.put("", 0, 0)
+	return p, topicID
+}
+
+func sequences() {
+	p, _ := begin(timeoutMillis)
+	p.put("+repeat", 0, 0)
+	p.put("+gap", 0, 3)
+	p.add("+nothing", name)
+	p.add("", name, 1)
+	p.end("", true)
+	ask("+added without records", kmsg.ListOffsets, in(name, F{"Partition": 1, "Timestamp": -1}))
+	p.add("", name, 0)
+	p.put("+gap in the next transaction", 0, 3)
+	p.put("+next sequence", 0, 2)
+	p.put("+repeat in the next transaction", 0, 0)
+	p.end("", false)
+	put("+between transactions", name, 0, -1, batch(p.id, p.epoch, 4, 30))
+	// Kafka remembers the sequence of this refused batch, and takes no later one in this epoch.
+	p.put("+repeat after its end", 0, 0)
+	p = p.initialize("", timeoutMillis)
+	p.add("", name, 0)
+	p.put("+new epoch not from 0", 0, 5)
+	p.put("+new epoch", 0, 0)
+}
+
+func searches() {
+	p, topicID := begin(timeoutMillis)
+	put("", name, 0, -1, batch(-1, -1, -1, 30))
+	search := func(state string) {
+		for level := range 2 {
+			label := fmt.Sprintf("+%s, level %d", state, level)
+			for _, time := range []int{-3, -2, 0, 15, 25, 35} {
+				topics := in(name, F{"Timestamp": time})["Topics"]
+				ask(fmt.Sprint(label, ", time ", time), kmsg.ListOffsets, F{"IsolationLevel": level, "Topics": topics})
+			}
+			for _, offset := range []int{2, 3, 5} {
+				partitions := []F{{"FetchOffset": offset, "PartitionMaxBytes": 1 << 20}}
+				topics := []F{{"TopicID": topicID, "Partitions": partitions}}
+				ask(fmt.Sprint(label, ", from ", offset), kmsg.Fetch, F{"IsolationLevel": level, "Topics": topics})
+			}
+		}
+	}
+	search("open")
+	p.end("", false)
+	search("aborted")
+	ask("+no topic", kmsg.DescribeProducers, F{"Topics": []F{{"Topic": "missing", "Partitions": []int{0}}}})
+	ask("+empty, and no partition", kmsg.DescribeProducers, F{"Topics": []F{{"Topic": name, "Partitions": []int{1, 2}}}})
+}
+
+func pendingOffsets() {
+	p, _ := begin(timeoutMillis)
+	look := func(label string) {
+		ask(label, kmsg.OffsetFetch, F{"RequireStable": true, "Groups": []F{{"Group": name}}})
+	}
+	send := func(offset int) {
+		p.ask("", kmsg.AddOffsetsToTxn, F{"Group": name})
+		p.commit("", in(name, F{"Offset": offset}))
+	}
+	send(2)
+	look("+only a pending offset")
+	p.commit("+no partition", in(name, F{"Partition": 2}))
+	send(1)
+	p.end("", true)
+	look("+sent twice")
+	send(3)
+	commit("+beside a pending offset", name, "", -1, name, 0, 4, "")
+	look("+beside a pending offset")
+	p.end("", true)
+	look("+overtaken")
+	send(5)
+	ask("+with a pending offset", kmsg.DeleteGroups, F{"Groups": []string{name}})
+}
+
+func memberOffsets() {
+	p, _ := begin(timeoutMillis)
+	p.ask("", kmsg.AddOffsetsToTxn, F{"Group": name})
+	send := func(label, member string, generation int32, instance any) {
+		request := in(name, F{})
+		request["MemberID"], request["Generation"], request["InstanceID"] = member, generation, instance
+		p.commit(label, request)
+	}
+	joined := ask("", kmsg.JoinGroup, F{"Group": name, "SessionTimeoutMillis": 60000, "RebalanceTimeoutMillis": 60000,
+		"InstanceID": "i", "ProtocolType": "test", "Protocols": []F{{"Name": "p"}}}).(*kmsg.JoinGroupResponse)
+	member, generation := joined.MemberID, joined.Generation
+	send("+completing", member, generation, "i")
+	ask("", kmsg.SyncGroup,
+		F{"Group": name, "MemberID": member, "Generation": generation, "ProtocolType": "test", "Protocol": "p"})
+	send("+member", member, generation, "i")
+	send("+old generation", member, generation-1, "i")
+	send("+no generation", member, -1, nil)
+	send("+replaced member", "other", generation, "i")
+	send("+unknown member", "other", generation, nil)
+	send("+no member", "", -1, nil)
+}
+
+// A producer names its epoch to go on after an error (KIP-360).
+func recoveries() {
+	p, _ := begin(timeoutMillis)
+	producer{name + "e", p.id ^ 1<<40, 5}.initialize("+expired id", timeoutMillis)
+	producer{name, p.id, p.epoch + 1}.initialize("+future epoch while open", timeoutMillis)
+	name += "o"
+	p, _ = begin(timeoutMillis)
+	p.initialize("", timeoutMillis)
+	p.awaitMarkers()
+	p.initialize("+own epoch while open, repeated", timeoutMillis)
+}
+
+func timeout() {
+	p, _ := begin(2000)
+	until(func() bool { return p.state("") == "CompleteAbort" })
+	p.state("+timed out")
+	p.tryAll("+timed out")
+	p.initialize("+timed out", timeoutMillis)
+	producer{name, -1, -1}.initialize("+after a timeout", timeoutMillis)
+}
+
+func removals() {
+	p, _ := begin(timeoutMillis)
+	ask("+open records", kmsg.DeleteRecords, in(name, F{"Offset": 1}))
+	askForEnd("+open records removed", 1)
+	p.end("open records removed", true)
+	name += "d"
+	p, _ = begin(timeoutMillis)
+	ask("", kmsg.DeleteTopics, F{"Topics": []F{{"Topic": name}}})
+	p.end("topic deleted", true)
+}
+
+// What Kafka's tool sends to abort a transaction.
+func markers() {
+	create(name)
+	producer{name, -1, -1}.initialize("", timeoutMillis)
+	p := producer{name, -1, -1}.initialize("", timeoutMillis)
+	p.add("", name, 0)
+	p.put("", 0, 0)
+	write := func(label, topic string, epoch int16, commit bool) {
+		topics := []F{{"Topic": topic, "Partitions": []int{0}}}
+		marker := F{"ProducerID": p.id, "ProducerEpoch": epoch, "Committed": commit, "Topics": topics}
+		ask(label, key, F{"Markers": []F{marker}})
+	}
+	write("no topic", "missing", p.epoch, false)
+	write("old epoch", name, p.epoch-1, false)
+	write("abort", name, p.epoch, false)
+	askForEnd("+aborted", 1)
+	write("commit", name, p.epoch, true)
+	p.end("+commit", true)
+}
+
 func topics() {
 	topic := func(name string, partitions, replicas int) F {
 		return F{"Topics": []F{{"Topic": name, "NumPartitions": partitions, "ReplicationFactor": replicas}}}
@@ -548,15 +887,34 @@ func batch(producer int64, epoch int16, sequence int32, times ...int64) []byte {
 	return all.AppendTo(nil)
 }
 
-// The records of a fetch, without the limits of their batches, which each broker may choose.
-func records(batches []byte) (found []F) {
-	for len(batches) > 0 {
+// Attributes of a batch.
+const transactional, control = 0x10, 0x20
+
+func withAttributes(attributes uint16, batch []byte) []byte {
+	binary.BigEndian.PutUint16(batch[21:], attributes)
+	binary.BigEndian.PutUint32(batch[17:], crc32.Checksum(batch[21:], crc32.MakeTable(crc32.Castagnoli)))
+	return batch
+}
+
+// The records and markers of a fetch, without the limits of their batches, which each broker may choose.
+// Like a client, it drops the transactions that the response lists as aborted.
+func records(partition kmsg.FetchResponseTopicPartition) (found []F) {
+	aborting := map[int64]bool{}
+	for batches := partition.RecordBatches; len(batches) > 0; {
 		var all kmsg.RecordBatch
 		must(all.ReadFrom(batches))
 		if uint32(all.CRC) != crc32.Checksum(batches[21:12+all.Length], crc32.MakeTable(crc32.Castagnoli)) {
 			log.Fatal("a batch has a wrong checksum")
 		}
-		for rest := all.Records; len(rest) > 0; {
+		for _, aborted := range partition.AbortedTransactions {
+			if aborted.FirstOffset == all.FirstOffset {
+				aborting[aborted.ProducerID] = true
+			}
+		}
+		if all.Attributes&control != 0 {
+			delete(aborting, all.ProducerID)
+		}
+		for rest := all.Records; len(rest) > 0 && !aborting[all.ProducerID]; {
 			var record kmsg.Record
 			length, prefix := binary.Varint(rest)
 			must(record.ReadFrom(rest[:prefix+int(length)]))
@@ -565,7 +923,8 @@ func records(batches []byte) (found []F) {
 				time = all.MaxTimestamp
 			}
 			found = append(found, F{"Offset": all.FirstOffset + int64(record.OffsetDelta), "Time": time, "IsAppendTime": isAppendTime,
-				"Key": record.Key, "Value": record.Value, "Headers": record.Headers})
+				"Key": record.Key, "Value": record.Value, "Headers": record.Headers,
+				"Kind": all.Attributes & (transactional | control)})
 			rest = rest[prefix+int(length):]
 		}
 		batches = batches[12+all.Length:]
@@ -586,7 +945,7 @@ func ask(label string, which kmsg.Key, fields F) kmsg.Response {
 	if label != "" && (which == key || label[0] == '+') {
 		line := F{"request": which.Name(), "case": fmt.Sprintf("%s %d: %s", key.Name(), version, label), "name": name, "answer": response}
 		if fetched, ok := response.(*kmsg.FetchResponse); ok && len(fetched.Topics) > 0 {
-			line["records"] = records(fetched.Topics[0].Partitions[0].RecordBatches)
+			line["records"] = records(fetched.Topics[0].Partitions[0])
 			line["waited"] = time.Since(began).Milliseconds() >= int64(request.(*kmsg.FetchRequest).MaxWaitMillis)*9/10
 		}
 		must(json.NewEncoder(os.Stdout).Encode(line))

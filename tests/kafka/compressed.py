@@ -73,7 +73,7 @@ def all_clients() -> None:
     java = packages.java("JavaCodecs", classes=packages.java_programs(folder / "JavaCodecs.java"))
     clients = [CONFLUENT, Client("java", java)]
     for library in ("franz-go", "sarama", "kafka-go"):
-        clients.append(Client(library, [packages.go_codecs(), library]))
+        clients.append(Client(library, [packages.go_libraries(folder / "go_codecs.go"), library]))
     for version in (packages.KAFKA_PYTHON_2, packages.KAFKA_PYTHON_3):
         python = packages.kafka_python(version)
         clients.append(Client(f"kafka-python-{version}", [python, "-B", folder / "kafka_python_codecs.py"]))

@@ -9,17 +9,20 @@ from typing import Any
 
 # Each broker words or chooses these itself.
 OWN = {"ErrorMessage", "ErrorRecords", "Port", "ClusterID", "Dir", "Size", "RecordBatches", "UnknownTags", "Documentation", "ApiKeys",
-       "SupportedFeatures", "FinalizedFeatures", "FinalizedFeaturesEpoch"}
+       "SupportedFeatures", "FinalizedFeatures", "FinalizedFeaturesEpoch", "CoordinatorEpoch"}
+# Kafka lists these, and Plimsoll leaves their records out. answers.go compares what a client makes of that.
+OWN |= {"AbortedTransactions"}
 # Here it only counts whether there is a value.
 IDS = {"TopicID", "MemberID", "LeaderID", "ProducerID", "LeaderEpoch"}
 # The stories have small times. A larger one is from the clock of a broker.
-TIMES, CLOCK_MS_MIN = {"Time", "Timestamp", "LogAppendTime"}, 10**12
+TIMES, CLOCK_MS_MIN = {"Time", "Timestamp", "LogAppendTime", "StartTimestamp", "LastTimestamp"}, 10**12
 
 # A pattern for the whole line of a difference, and why it is accepted.
 KNOWN = [
     (r"Produce [012]: .* \.Closed: Kafka true, .*", "Produce 0 to 2 get an error; Kafka closes the connection"),
     (r".*: Produce .*\.LogStartOffset: Kafka 0, Plimsoll -1", "Produce does not tell the start of the log"),
-    (r".*: repeat: Produce .*\.LogAppendTime: .*, Plimsoll -1", "a repeated batch is answered without a time, as the first one is"),
+    (r".*: \+?repeat.*: Produce .*\.LogAppendTime: .*, Plimsoll -1",
+     "a repeated batch is answered without a time, as the first one is"),
     (r".*: end of a later epoch: .*: Kafka (-1|none), .*", "a later leader epoch ends at the end of the log"),
     (r".*: member of no group: OffsetCommit .*: Kafka 22, Plimsoll 25", "a member of an unknown group is unknown, not of an old generation"),
     (r".*: completing(, operations)?: DescribeGroups .*\.Protocol(Metadata)?: Kafka \"\", .*",
@@ -32,6 +35,20 @@ KNOWN = [
     (r"(?!.*\+set).*ByName\.(min\.insync\.replicas|retention\.ms)\.Source: .*, Plimsoll (5|\"DEFAULT_CONFIG\")",
      "this Kafka has two defaults from configs of its broker"),
     (r".*: check remote\.storage\.enable=true: .*: Kafka 40, Plimsoll 0", "a topic from a Kafka with tiered storage is accepted"),
+    (r"InitProducerID \d: while open: .*: Kafka 51, Plimsoll 0",
+     "a new producer need not ask again after it has aborted a transaction"),
+    (r".*: DescribeProducers .*\.LastTimestamp: Kafka 20, Plimsoll now",
+     "a producer's last time is the broker's, not that of its record"),
+    (r"WriteTxnMarkers 1: commit: .*: Kafka 0, Plimsoll 42", "only its producer commits a transaction"),
+    (r"WriteTxnMarkers 1: \+commit: EndTxn .*: Kafka 0, Plimsoll 90", "an operator's abort fences the producer"),
+    (r".*: \+future epoch while open: .*: Kafka 51, Plimsoll 90", "a wrong epoch does not abort the open transaction"),
+    (r".*: \+added without records: .*: Kafka 1, Plimsoll 0", "a partition without records gets no marker"),
+    (r".*: \+aborted, level ., time (-3|35): .*: Kafka (3|now|some), Plimsoll (2|30|-1|none)",
+     "a search by time finds no marker"),
+    (r".*: \+overtaken: .*\.Offset: Kafka 4, Plimsoll 3", "a transaction's offset takes effect at its commit"),
+    (r".*: \+with a pending offset: .*: Kafka 0, Plimsoll 68", "a group with a pending offset is not deleted"),
+    (r".*: \+open records removed: .*\.Offset: Kafka 0, Plimsoll 1", "the last stable offset is not before the start"),
+    (r".*: open records removed: .*: Kafka 0, Plimsoll 90", "a transaction that has lost records does not commit"),
 ]
 
 

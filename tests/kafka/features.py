@@ -265,11 +265,9 @@ def test_client_certificates() -> None:
     equal(broker.read("orders"), {0: "paid"})
 
 
-def test_transactions_and_kip_848_fail_at_once() -> None:
+def test_kip_848_fails_at_once() -> None:
     broker = Broker()
     broker.lines("CREATE @t")
-    error = error_of(lambda: Producer(at(broker, {"transactional.id": "t"})).init_transactions(WAIT))
-    assert error.fatal() and not error.retriable(), error
     consumer = Consumer(at(broker, {"group.id": "g", "group.protocol": "consumer"}))
     consumer.subscribe(["t"])
     error = error_of(lambda: poll_error(consumer))

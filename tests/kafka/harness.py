@@ -59,7 +59,7 @@ class Broker:
             connection.connect(str(self.directory / "data/socket"))
             connection.sendall(f"{request}\n".encode())
             lines = [replies.readline()]
-            is_list = request.startswith(("READ", "GROUPS", "KAFKAGROUPS", "SETTINGS", "TOPICS"))
+            is_list = request.startswith(("READ", "GROUPS", "KAFKAGROUPS", "KAFKATXNS", "SETTINGS", "TOPICS"))
             while is_list and lines[-1] and not lines[-1].startswith(("END", "ERR")):
                 lines.append(replies.readline())
         assert lines[-1] and not lines[-1].startswith("ERR"), f"{request}: {lines[-1]!r}"

@@ -23,7 +23,7 @@ def refusals() -> None:
     output = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
     print(output)
     errors = dict(line.split(" ", 1) for line in output.splitlines())
-    for name, words in {"transactions": "remove transactional.id", "KIP-848": "group.protocol=classic", "share": "support"}.items():
+    for name, words in {"KIP-848": "group.protocol=classic", "share": "support"}.items():
         assert words in errors[name] and "Timeout" not in errors[name], name
 
 
@@ -72,7 +72,7 @@ def streams() -> None:
     until("the counts go on exactly from the restored state", lambda: counts() == before + sent)
 
 
-def connect() -> None:
+def connect(exactly_once: bool = False) -> None:
     """A worker goes on through a kill of the broker. After both are killed, it finds its connector and its position in its topics."""
     broker, rest = Broker("--segment-bytes", "64KiB"), f"http://127.0.0.1:{free_port()}"
     settings = {
@@ -80,6 +80,7 @@ def connect() -> None:
         "heartbeat.interval.ms": 300, "session.timeout.ms": 6000, "scheduled.rebalance.max.delay.ms": 0, "plugin.discovery": "service_load",
         **{f"{kind}.converter": "org.apache.kafka.connect.storage.StringConverter" for kind in ("key", "value")},
         **{f"{kind}.storage.topic": f"connect-{kind}" for kind in ("config", "offset", "status")},
+        "exactly.once.source.support": "enabled" if exactly_once else "disabled",
     }
     Path("worker.properties").write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
     # The worker finds a connector by this file.
@@ -125,6 +126,8 @@ def connect() -> None:
     after = numbers()
     equal(set(after), set(range(max(after) + 1)))
     assert after[len(before)] >= resume_from, f"the position went back from {resume_from} to {after[len(before)]}"
+    if exactly_once:
+        equal(after, list(range(len(after))))
 
 
 def start(command: list[str]) -> subprocess.Popen[bytes]:

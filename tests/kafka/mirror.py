@@ -50,7 +50,7 @@ def test_guide() -> None:
     """Moves in, through a kill of the broker, and then out to a new Kafka. The broker has users and TLS."""
     certificate = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker -keyout key.pem -out cert.pem"
     subprocess.run(["openssl", *certificate.split(), "-addext", "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
-    plimsoll(*"user add mirror --users users --publish * --consume * --manage *".split(), stdin="correct horse\n")
+    plimsoll(*"user add mirror --users users --publish * --consume * --manage * --transact shop".split(), stdin="correct horse\n")
     broker = Broker("--users", "users", "--tls-cert", "cert.pem", "--tls-key", "key.pem", "--auto-create", "off")
     sign_in = {"sasl.mechanism": "PLAIN", "sasl.username": "mirror", "sasl.password": "correct horse"}
     ours = Cluster(broker.address, {"security.protocol": "SASL_SSL", "ssl.ca.location": "cert.pem", **sign_in})
@@ -79,6 +79,7 @@ def test_guide() -> None:
         broker.lines(f"DELETE @{name}")
 
     plimsoll("pub", "--address", "unix:data/socket", "--key", "17", "from another protocol")
+    ours.transact("orders", commit=False)
     with real_kafka() as new, mirror_maker(example("move-out") + added, new, ours):
         await_topics(ours, new)
         cut_over(ours, new)
@@ -89,9 +90,8 @@ def test_guide() -> None:
 def cut_over(source: Cluster, target: Cluster) -> None:
     """A group that has consumed everything continues exactly at the end of the target."""
     source.produce("orders")
-    if "__transaction_state" in source.topics():
-        # The marker takes an offset, but is not copied.
-        source.transact("orders", commit=True)
+    # The marker takes an offset, but is not copied.
+    source.transact("orders", commit=True)
     source.commit_end("billing", "orders")
     await_topics(source, target)
     eventually(lambda: target.committed("billing", "orders"), target.ends("orders"))
@@ -130,8 +130,7 @@ def example(name: str) -> str:
 
 @contextlib.contextmanager
 def real_kafka() -> Iterator[Cluster]:
-    one_node = {f"transaction.state.log.{name}": 1 for name in ("replication.factor", "min.isr", "num.partitions")}
-    with kafka_servers.kafka(Path.cwd(), packages.LIGHT, one_node) as server:
+    with kafka_servers.kafka(Path.cwd(), packages.LIGHT, {}) as server:
         yield Cluster(server.address)
 
 

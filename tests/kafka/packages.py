@@ -13,12 +13,18 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 EXAMPLES = HERE / "examples"
 CODEC_CLIENTS = HERE / "codec_clients"
+TRANSACTION_CLIENTS = HERE / "transaction_clients"
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent.parent / "target")).resolve()
 
+AIOKAFKA = "0.15.0"
 CONFLUENT = "2.16.2"
 # It sends its nonce twice in SCRAM.
 OLD_CONFLUENT = "2.6.0"
+FLINK = "2.2.1"
+FLINK_KAFKA = "5.0.0-2.2"
 FRANZ = "1.22.3"
+# Read tests/long/kafka_suites/selection.py before you raise this one.
+FRANZ_TESTS = "1.22.4"
 KAFKA = "4.4.0"
 MIRROR_MAKER = "4.3.2"
 KAFKA_GO = "0.4.51"
@@ -27,6 +33,7 @@ KAFKA_PYTHON_3 = "3.0.13"
 PYTHON_CODECS = "lz4==4.4.4 python-snappy==0.7.3 zstandard==0.25.0"
 KAFKAJS = "2.2.4"
 SARAMA = "1.62.0"
+SPRING_KAFKA = "4.2.0"
 ARTIFACTS = [f"org.apache.kafka:{name}:{KAFKA}" for name in ("kafka_2.13", "kafka-tools", "kafka-streams", "connect-runtime", "connect-json")]
 # Kafka's artifacts bring no logger, and without one a failed case would not say why.
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
@@ -63,10 +70,11 @@ def sarama() -> Path:
     return go_program("sarama_client", SARAMA, f"github.com/IBM/sarama@v{SARAMA} github.com/xdg-go/scram@v1.4.1")
 
 
-def go_codecs() -> Path:
+def go_libraries(source: Path) -> Path:
+    """A program that uses franz-go, sarama and kafka-go."""
     modules = (f"github.com/twmb/franz-go/pkg/kgo@v{FRANZ} github.com/IBM/sarama@v{SARAMA}"
                f" github.com/segmentio/kafka-go@v{KAFKA_GO}")
-    return go_program("go_codecs", FRANZ, modules, CODEC_CLIENTS)
+    return go_program(source.stem, FRANZ, modules, source.parent)
 
 
 def go_program(name: str, version: str, modules: str, folder: Path = HERE) -> Path:
@@ -80,10 +88,20 @@ def go_tests(package: str, version: str) -> Path:
     return installed("-".join([*package.split("/")[2:], "tests"]), version, None, {}, commands) / "tests"
 
 
+def franz_tests() -> Path:
+    return go_tests("github.com/twmb/franz-go/pkg/kgo", FRANZ_TESTS)
+
+
 def kafka_python(version: str) -> Path:
     """A Python that has this version of kafka-python."""
     commands = ["python3 -m venv v", f"v/bin/pip install -q kafka-python=={version} {PYTHON_CODECS}"]
     return installed(f"kafka-python-{version}", version, None, {}, commands) / "v/bin/python"
+
+
+def aiokafka() -> Path:
+    """A Python that has aiokafka."""
+    commands = ["python3 -m venv v", f"v/bin/pip install -q aiokafka=={AIOKAFKA}"]
+    return installed("aiokafka", AIOKAFKA, None, {}, commands) / "v/bin/python"
 
 
 def kafkajs(source: Path = EXAMPLES / "orders.mjs") -> Path:
@@ -104,6 +122,18 @@ def mirror_maker() -> Path:
     return maven("mirror-maker", MIRROR_MAKER, [*artifacts, "net.sourceforge.argparse4j:argparse4j:0.7.0", LOGGER])
 
 
+def spring() -> Path:
+    """The directory with Spring for Apache Kafka, and the client that it brings."""
+    return maven("spring-kafka", SPRING_KAFKA, [f"org.springframework.kafka:spring-kafka:{SPRING_KAFKA}", LOGGER])
+
+
+def flink() -> Path:
+    """The directory with Flink, its connector for Kafka, and the client that it brings."""
+    versions = {"clients": FLINK, "streaming-java": FLINK, "connector-base": FLINK, "connector-kafka": FLINK_KAFKA}
+    artifacts = [f"org.apache.flink:flink-{name}:{version}" for name, version in versions.items()]
+    return maven("flink", FLINK, [*artifacts, LOGGER])
+
+
 def maven(name: str, version: str, artifacts: list[str]) -> Path:
     dependency = "<dependency><groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version></dependency>"
     pom = ("<project><modelVersion>4.0.0</modelVersion><groupId>t</groupId><artifactId>t</artifactId><version>1</version><dependencies>"
@@ -111,9 +141,19 @@ def maven(name: str, version: str, artifacts: list[str]) -> Path:
     return installed(name, version, None, {"pom.xml": pom}, ["mvn -q -B dependency:copy-dependencies -DoutputDirectory=jars"]) / "jars"
 
 
-def java_programs(source: Path = HERE / "Programs.java") -> Path:
+def java_programs(source: Path = HERE / "Programs.java", libraries: Path | None = None) -> Path:
     """The directory with the classes of a source file."""
-    return installed(source.stem, KAFKA, source, {}, [f"javac -J{LIGHT[0]} -proc:none -cp '{jars()}/*' {source.name}"])
+    command = f"javac -J{LIGHT[0]} -proc:none -cp '{libraries or jars()}/*' {source.name}"
+    return installed(source.stem, KAFKA, source, {}, [command])
+
+
+def exactly_once() -> Path:
+    """As `confluent`. It also downloads the frameworks, which could take longer than a case may."""
+    jars()
+    spring()
+    flink()
+    franz_tests()
+    return confluent()
 
 
 def connector() -> Path:

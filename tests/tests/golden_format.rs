@@ -87,6 +87,16 @@ fn a_record_batch() {
     assert_eq!(messages, [(4, Some(ACCEPTED_MS), None, &b"a"[..]), (5, Some(ACCEPTED_MS + 5), Some(&b"k"[..]), b"bc")]);
 }
 
+/// A test of `format/transaction_index` shows that the core writes these bytes.
+#[test]
+fn a_marker() {
+    let bytes = golden("marker");
+    let Decoded::Frame(frame) = frame::decode(&bytes, salt()) else { panic!("a frame") };
+    let marker = frame.marker().expect("a marker");
+    assert_eq!((marker.transaction.producer_id, marker.transaction.serial), (7, 1));
+    assert_eq!((marker.first_offset, marker.commits, frame.offset, frame.count), (6, true, 8, 1));
+}
+
 #[test]
 fn a_slot_of_the_watermark() {
     let slot = Slot { log_id: LOG_ID, sequence: 3, start: 0, durable: 2, clean: true };

@@ -2,6 +2,7 @@
 
 mod console;
 mod kafka_member;
+mod transactions;
 
 use plimsoll_client::{Client, Code, Failed, Level, Options, Outcome, Publication, SeekTo};
 use plimsoll_core::format::layout;
@@ -324,6 +325,7 @@ fn the_history_is_there_before_a_page_is_open_and_only_for_who_may_observe() {
         ("extend-queue", json!({"topic": "default", "group": "send", "to": "end"})),
         ("reset-kafka-group", json!({"topic": "default", "group": "stats", "to": "end"})),
         ("delete-kafka-group", json!({"group": "stats"})),
+        ("abort-kafka-transaction", json!({"id": "shop", "serial": 1})),
     ] {
         assert_eq!(ask(&format!("POST /api/{operation}"), watcher, &body.to_string()).0, 403, "{operation}");
     }

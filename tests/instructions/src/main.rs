@@ -19,8 +19,7 @@ use std::process::ExitCode;
 
 /// So many messages are in flight, or in one reply.
 const AT_ONCE: u64 = 64;
-/// A force can wait this long for more producers.
-const GATHER_NS: u64 = 100_000;
+
 const CLIENT: ConnectionId = ConnectionId(1);
 
 /// What is counted for [`AT_ONCE`] messages, and what has to be done before it. `{…}` are the offsets of these messages.
@@ -84,7 +83,9 @@ impl Run {
                     panic!("the broker has halted: {}", halt.reason);
                 }
             }
-            let soon = self.broker.next_wake().filter(|at_ns| *at_ns <= self.now.monotonic_ns + GATHER_NS);
+                        // A force can wait this long for more producers.
+            let gather_ns = Config::default().gather_ns_max;
+let soon = self.broker.next_wake().filter(|at_ns| *at_ns <= self.now.monotonic_ns + gather_ns);
             if let Some(at_ns) = soon.filter(|_| self.events.is_empty()) {
                 self.now.monotonic_ns = self.now.monotonic_ns.max(at_ns);
                 self.events.push_back(Event::Wake);

@@ -28,11 +28,10 @@ def entries(outcome: str, reason: Reason, words: str, *tests: str) -> dict[str, 
 
 
 FRANZ_GO = {
-    # Its producer is refused at once, and its consumers wait for ever.
-    **entries("UNFINISHED", Reason.NOT_YET, "transactions", "TestTxnEtl"),
     **entries(
         "SKIP", Reason.NOT_YET, "the new consumer protocol (KIP-848)",
         "Test848RegexBrokerResolves", "TestGroupETL/range/848", "TestGroupETL/sticky/848", "TestGroupSimple/848",
+        "TestTxnEtl/range/848", "TestTxnEtl/sticky/848",
     ),
     **entries(
         "SKIP", Reason.NOT_YET, "share groups",
@@ -47,7 +46,6 @@ FRANZ_GO = {
     ),
 }
 KAFKA_GO = {
-    **entries("FAIL", Reason.NOT_YET, "transactions", "TestClientFindCoordinator"),
     **entries(
         "FAIL", Reason.MORE_LENIENT, "a session timeout of 3 s is valid",
         "TestConn/test_join_group_with_an_invalid_refreshTimeout",

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-FRANZ_GO = "1.22.4"
+import packages
+
+FRANZ_GO = packages.FRANZ_TESTS
 KAFKA_GO = "0.4.51"
 
 

@@ -23,6 +23,7 @@ pub mod errors;
 pub mod fuse;
 pub mod history;
 pub mod images;
+pub mod kafka_pipeline;
 pub mod load;
 pub mod pipeline;
 pub mod script;

@@ -7,7 +7,7 @@ use plimsoll_power_loss::device::{Disk, Failure, FileSystem, enter_private_mount
 use plimsoll_power_loss::images::{self, Rig, Scale, Summary};
 use plimsoll_power_loss::load::Work;
 use plimsoll_power_loss::store::Kind;
-use plimsoll_power_loss::{act, conformance, errors, pipeline, script, without};
+use plimsoll_power_loss::{act, conformance, errors, kafka_pipeline, pipeline, script, without};
 use plimsoll_sim::disk::Profile;
 use plimsoll_tests::pipeline::{Finish, Tally};
 use std::ffi::OsString;
@@ -76,6 +76,9 @@ enum Verb {
         /// Publish first and confirm then, without transactions: this must find errors
         #[arg(long)]
         control: bool,
+        /// Use Kafka's transactions, in one stage. This installs confluent-kafka under target/
+        #[arg(long)]
+        kafka: bool,
         /// The seed of everything random
         #[arg(long, default_value_t = 1)]
         seed: u64,
@@ -235,11 +238,11 @@ fn run(args: Args) -> Result<ExitCode, Failure> {
             })?;
             Ok(if kept.iter().all(|kept| *kept) { ExitCode::SUCCESS } else { ExitCode::from(10) })
         }
-        Verb::Pipeline { file_systems, losses, control, seed } => {
+        Verb::Pipeline { file_systems, losses, control, kafka, seed } => {
+            let run = if kafka { kafka_pipeline::run } else { pipeline::run };
             let finish = if control { Finish::OneByOne } else { Finish::Together };
             let exact = in_parallel(&file_systems, "losses", |file_system, progress| {
-                let (orders, tally) =
-                    pipeline::run(&mut Disk::make(file_system)?, &plain, finish, (losses, seed), progress)?;
+                let (orders, tally) = run(&mut Disk::make(file_system)?, &plain, finish, (losses, seed), progress)?;
                 let (name, Tally { missing, twice, foreign, undone }) = (file_system.name(), tally);
                 let counts = format!("missing={missing} twice={twice} foreign={foreign} undone={undone}");
                 Ok((format!("fs={name} orders={orders} losses={losses} {counts}"), tally == Tally::default()))

@@ -17,12 +17,8 @@ pub fn run(
     (losses, seed): (u64, u64),
     progress: &mut dyn FnMut(usize, usize),
 ) -> Result<(usize, Tally), Failure> {
-    let (program, data, mut draws) = (program.inside(disk), disk.at().join("data"), Seeded::new(seed, 0));
-    let start = |disk: &mut Disk| {
-        disk.mount()?;
-        Broker::start(&program, &data, SETTINGS).map_err(|refused| Failure::from(format!("no start: {refused:?}")))
-    };
-    let mut broker = start(disk)?;
+    let mut draws = Seeded::new(seed, 0);
+    let mut broker = start(disk, program)?;
     let mut pipeline = Pipeline::fill(&broker.address, finish);
     for loss in 1..=losses {
         progress(loss as usize - 1, losses as usize);
@@ -33,15 +29,27 @@ pub fn run(
             broker.kill();
             position
         });
-        disk.store.set_overtaking(false);
-        let log = disk.store.log();
-        let mut crashes = Crashes::new(&log);
-        crashes.go_to(position);
-        disk.reload(crashes.image(if draws.chance(1, 4) { Kept::Nothing } else { Kept::Some(draws.next_u64()) }))?;
-        broker = start(disk)?;
+        lose_power(disk, position, &mut draws)?;
+        broker = start(disk, program)?;
     }
     let result = (pipeline.orders(), pipeline.finish(&broker.address));
     broker.kill();
     disk.unmount()?;
     Ok(result)
+}
+
+/// Mounts the disk, and starts a broker on it.
+pub(crate) fn start(disk: &mut Disk, program: &Program) -> Result<Broker, Failure> {
+    disk.mount()?;
+    Broker::start(&program.inside(disk), &disk.at().join("data"), SETTINGS)
+        .map_err(|refused| Failure::from(format!("no start: {refused:?}")))
+}
+
+/// Gives the disk an image that a power loss at this position of its log may leave.
+pub(crate) fn lose_power(disk: &mut Disk, position: usize, draws: &mut Seeded) -> Result<(), Failure> {
+    disk.store.set_overtaking(false);
+    let log = disk.store.log();
+    let mut crashes = Crashes::new(&log);
+    crashes.go_to(position);
+    disk.reload(crashes.image(if draws.chance(1, 4) { Kept::Nothing } else { Kept::Some(draws.next_u64()) }))
 }

@@ -22,7 +22,7 @@ fn fill(client: &mut Client, log: &str, count: usize) {
 }
 
 /// Chooses an option of the list with this label.
-fn choose(browser: &mut Browser, label: &str, option: &str) {
+pub(super) fn choose(browser: &mut Browser, label: &str, option: &str) {
     let labels = "[...(document.querySelector('dialog[open]') ?? document).querySelectorAll('label')]";
     let list = format!("{labels}.find((one) => one.firstChild.textContent === '{label}').control");
     let select = format!("[...{list}.options].find((one) => one.text === '{option}').selected = true");

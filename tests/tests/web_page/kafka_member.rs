@@ -52,7 +52,7 @@ impl KafkaMember {
 }
 
 /// Returns the reply without its correlation id.
-fn ask(stream: &mut TcpStream, (key, version): (i16, i16), client: &str, fields: &[&[u8]]) -> Vec<u8> {
+pub(super) fn ask(stream: &mut TcpStream, (key, version): (i16, i16), client: &str, fields: &[&[u8]]) -> Vec<u8> {
     let request = [key.to_be_bytes().into(), version.to_be_bytes().into(), int(1), string(client), fields.concat()];
     stream.write_all(&bytes(&request.concat())).unwrap();
     let mut length = [0; 4];
@@ -62,14 +62,14 @@ fn ask(stream: &mut TcpStream, (key, version): (i16, i16), client: &str, fields:
     reply.split_off(4)
 }
 
-fn int(number: usize) -> Vec<u8> {
+pub(super) fn int(number: usize) -> Vec<u8> {
     i32::try_from(number).unwrap().to_be_bytes().into()
 }
 
-fn string(text: &str) -> Vec<u8> {
+pub(super) fn string(text: &str) -> Vec<u8> {
     [&i16::try_from(text.len()).unwrap().to_be_bytes(), text.as_bytes()].concat()
 }
 
-fn bytes(content: &[u8]) -> Vec<u8> {
+pub(super) fn bytes(content: &[u8]) -> Vec<u8> {
     [&int(content.len()), content].concat()
 }
