@@ -100,3 +100,24 @@ tests:
     promql_expr_test:
       - { expr: 'count(ALERTS{alertname="PlimsollDeadLetters", alertstate="firing"})', eval_time: 9m, exp_samples: [] }
       - { expr: 'count(ALERTS{alertname="PlimsollDeadLetters", alertstate="firing"})', eval_time: 12m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  # A transaction stays open until its timeout of ten minutes.
+  - interval: 1m
+    input_series:
+      - series: plimsoll_oldest_kafka_transaction_age_seconds{instance="a", id="billing-1"}
+        values: _ 60+60x8 stale
+      - series: plimsoll_kafka_transactions_timed_out_total{instance="a"}
+        values: 0x9 1x9
+    alert_rule_test:
+      - { alertname: PlimsollTransactionOpen, eval_time: 5m, exp_alerts: [] }
+      - alertname: PlimsollTransactionOpen
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { instance: a, id: billing-1 }
+            exp_annotations:
+              summary: Readers wait for the transaction of billing-1, which began 6m 0s ago.
+              action: Restart its producer, or abort it (docs/kafka-transactions.md, "Open transactions").
+      - { alertname: PlimsollTransactionOpen, eval_time: 11m, exp_alerts: [] }
+      - { alertname: PlimsollTransactionsTimeOut, eval_time: 9m, exp_alerts: [] }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertname="PlimsollTransactionsTimeOut", alertstate="firing"})', eval_time: 12m, exp_samples: [{ labels: "{}", value: 1 }] }

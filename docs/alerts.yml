@@ -66,6 +66,19 @@ groups:
           summary: A message in topic {{ $labels.topic }} has waited longer than 15 minutes for {{ $labels.group }}{{ $labels.queue }}.
           action: See whether its consumers run, and who has what (plimsoll queue pending QUEUE --topic TOPIC).
 
+      # Flink keeps a transaction open from one checkpoint to the next. Choose a longer time than that.
+      - alert: PlimsollTransactionOpen
+        expr: plimsoll_oldest_kafka_transaction_age_seconds > 300
+        annotations:
+          summary: Readers wait for the transaction of {{ $labels.id }}, which began {{ $value | humanizeDuration }} ago.
+          action: Restart its producer, or abort it (docs/kafka-transactions.md, "Open transactions").
+
+      - alert: PlimsollTransactionsTimeOut
+        expr: increase(plimsoll_kafka_transactions_timed_out_total[10m]) > 0
+        annotations:
+          summary: The broker {{ $labels.instance }} has aborted a transaction at its timeout.
+          action: Its line TRANSACTION_ABORTED names the producer. See whether that runs, or raise its transaction.timeout.ms.
+
       - alert: PlimsollPauseForgotten
         expr: plimsoll_group_paused == 1 or plimsoll_queue_paused == 1
         for: 1d
