@@ -4,7 +4,7 @@
 //! transaction shows as one with two outcomes.
 
 use super::durability::{self, Claim, Disks};
-use super::{offsets, removal};
+use super::offsets;
 use crate::disk::SimDisk;
 use crate::history::call::Delivery;
 use crate::history::log::Retention;
@@ -75,20 +75,6 @@ fn has_every_message(history: &History, log: usize) -> bool {
     let plan = history.plan_of(log);
     matches!(plan.retention, Retention::Everything | Retention::Reject)
         && !(plan.compacts || history.may_drop(log, 0) || history.logs[log].has_retries || history.has_lost_data)
-}
-
-/// A reader has passed this offset with neither a message nor a gap. So it has a marker or an aborted record.
-pub(super) fn skipped(history: &mut History, log: usize, offset: u64, disk: &SimDisk) -> Check {
-    look_up(history, log, offset, disk)?;
-    let Some(entry) = history.logs[log].entries.get(&offset).copied() else {
-        return removal::passed(history, log, offset..offset + 1, disk);
-    };
-    let name = history.address(log);
-    let Some(number) = history.transaction_of(entry.message) else {
-        return broken("P6", format!("a reader skips the message at offset {offset} of {name}"));
-    };
-    history.count("aborted records skipped");
-    decide(history, number, false, format_args!("a reader skips offset {offset} of {name}"))
 }
 
 /// Learns from the platter whether an offset that no reply has named has a marker or a record.

@@ -117,7 +117,7 @@ fn in_order(history: &mut History, sent: &Sent, log: usize, from: u64, delivery:
         for offset in from..span.end {
             let is_in_gap = delivery.gaps.iter().any(|gap| gap.contains(&offset));
             if !is_in_gap && delivery.messages.iter().all(|(other, _)| *other != offset) {
-                isolation::skipped(history, log, offset, disk)?;
+                removal::skipped(history, log, offset, disk)?;
                 covered += 1;
             }
         }

@@ -32,6 +32,20 @@ pub(super) fn passed(history: &mut History, log: usize, offsets: Range<u64>, dis
     Ok(())
 }
 
+/// A reader has passed this offset with neither a message nor a gap. So it has a marker or an aborted record.
+pub(super) fn skipped(history: &mut History, log: usize, offset: u64, disk: &SimDisk) -> Check {
+    isolation::look_up(history, log, offset, disk)?;
+    let Some(entry) = history.logs[log].entries.get(&offset).copied() else {
+        return passed(history, log, offset..offset + 1, disk);
+    };
+    let name = history.address(log);
+    let Some(number) = history.transaction_of(entry.message) else {
+        return broken("P6", format!("a reader skips the message at offset {offset} of {name}"));
+    };
+    history.count("aborted records skipped");
+    isolation::decide(history, number, false, format_args!("a reader skips offset {offset} of {name}"))
+}
+
 /// The log has this start.
 pub(super) fn starts_at(history: &mut History, log: usize, start: u64, since: Moment, disk: &SimDisk) -> Check {
     let known = history.logs[log].start(since);
