@@ -117,6 +117,23 @@ fn p23_a_restart_keeps_the_generation_and_begins_the_sessions_anew() {
 }
 
 #[test]
+fn p23_a_rebalance_goes_on_after_a_restart_without_the_member_that_has_left() {
+    let (mut k, leader, b) = with_two_members();
+    assert_eq!(error(&mut k, "LeaveGroup", &leader), 0);
+    k.h.advance_ms(100);
+    k.restart();
+    assert_eq!([commit(&mut k, &leader, "t"), commit(&mut k, &b, "t")], [UNKNOWN_MEMBER_ID, 0]);
+    assert_eq!(error(&mut k, "Heartbeat", &b), REBALANCE_IN_PROGRESS);
+
+    let unassigned = joined(b.clone(), &k.call("JoinGroup", b.clone()));
+    k.h.advance_ms(100);
+    k.restart();
+    assert_eq!(error(&mut k, "SyncGroup", &unassigned), REBALANCE_IN_PROGRESS);
+    assert_eq!(commit(&mut k, &b, "t"), ILLEGAL_GENERATION);
+    assert_eq!(join(&mut k, unassigned)["member"], b["member"]);
+}
+
+#[test]
 fn p23_a_member_waits_for_a_time_while_the_groups_are_loaded() {
     for is_slow in [false, true] {
         let (mut k, a) = with_member(plain());

@@ -94,15 +94,15 @@ def test_franz_go() -> None:
 
     def pause_in_transaction() -> bool:
         job.pause()
-        # The test fails at any error of a group, and members get one if the broker restarts during a rebalance.
-        is_rebalancing = "Rebalance " in "".join(broker.lines("KAFKAGROUPS"))
-        if not is_rebalancing and metric(broker, "kafka_transactions_committed_total") and open_transactions(broker):
+        if metric(broker, "kafka_transactions_committed_total") and open_transactions(broker):
             return True
         job.resume()
         return False
 
     for _ in range(KILLS):
         job.until("it has committed more, and has a transaction open", pause_in_transaction)
+        # The test fails at any error of a group. A member gets one if its newest generation was not stored yet.
+        time.sleep(0.1)
         broker.kill()
         restart(broker)
         job.resume()

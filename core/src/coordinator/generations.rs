@@ -1,11 +1,12 @@
-//! Stores the generation of each stable group beside the commits, so that a restart costs no rebalance (P23).
+//! Stores the generation of each group beside the commits, so that a restart costs no rebalance (P23).
 //!
 //! What is on disk if the power fails:
 //!
 //! 1. The leader assigns, and the generation is appended. The members get their assignments when it is durable, or
 //!    when that fails or takes too long. Without it they join again after a restart.
 //! 2. A member is removed or replaced, or the next generation begins. The stored one is now *outdated*, and a
-//!    tombstone or its successor is appended. Until that is durable, a restart brings it back.
+//!    tombstone or its successor is appended. Until that is durable, a restart brings it back. In a rebalance the
+//!    successor has the remaining members, so that they can still commit after a restart.
 //! 3. The commits of the group change only after that message, in the same log. So an outdated generation comes back
 //!    only with the commits that it has left (crash story: *the member that came back*).
 //!
@@ -38,7 +39,7 @@ pub(super) struct Generations {
     stored: BTreeSet<Arc<str>>,
     /// Those whose last message is another generation.
     outdated: BTreeSet<Arc<str>>,
-    /// The stable groups whose generation is to be appended, each with the operation that tries that.
+    /// The groups whose generation is to be appended, each with the operation that tries that.
     unstored: BTreeMap<Arc<str>, Option<Ticket>>,
     in_flight: VecDeque<InFlight>,
     memory: Part,
@@ -69,9 +70,9 @@ impl Generations {
     }
 
     /// The group has another generation, or other members.
-    pub(super) fn changed(&mut self, name: &Arc<str>, is_stable: bool) {
+    pub(super) fn changed(&mut self, name: &Arc<str>, has_members: bool) {
         self.outdated.extend(self.stored.take(name));
-        if is_stable {
+        if has_members {
             self.unstored.insert(name.clone(), None);
         } else {
             self.unstored.remove(name);
@@ -154,10 +155,10 @@ impl Generations {
         self.append(cx, partitions, store, name, batch)
     }
 
-    /// `None`: the group is too large, or its next rebalance has begun.
+    /// `None`: the group is too large.
     fn encode(&self, cx: &Context, store: &Store, name: &Arc<str>, group: &Group) -> Option<CommitBatch> {
         // This bounds the work. A member takes less than eight times as much memory as its lines have bytes.
-        if !group.is_stable() || group.memory() > 8 * BYTES_MAX {
+        if group.memory() > 8 * BYTES_MAX {
             return None;
         }
         let stored = StoredGeneration { lineage: self.lineage, topics: store.assigned_to(name), ..group.to_stored() };

@@ -8,8 +8,8 @@
 //! Clients leave it to their leader to notice new partitions. So a leader that comes back is told that it is the
 //! leader, and that it must not assign (KIP-814).
 //!
-//! A start restores a group as stable. That generation can be outdated (`generations.rs`), so clients may have ids and
-//! generation numbers that the group does not know: see [`Standing`].
+//! A start restores a group as stable or as preparing. That generation can be outdated (`generations.rs`), so clients
+//! may have ids and generation numbers that the group does not know: see [`Standing`].
 
 use crate::context::Context;
 use crate::error::RequestError;
@@ -156,10 +156,6 @@ impl Group {
         !self.members.is_empty()
     }
 
-    pub(super) fn is_stable(&self) -> bool {
-        self.state == GroupState::Stable
-    }
-
     /// What each member has told for the group's protocol, or else for its own favourite.
     pub(super) fn subscriptions(&self) -> impl Iterator<Item = &Bytes> {
         self.members.values().map(|member| member.metadata(&self.protocol).unwrap_or(&member.join.protocols[0].1))
@@ -198,6 +194,7 @@ impl Group {
             kind: self.kind.clone(),
             protocol: self.protocol.clone(),
             leader: self.leader.clone(),
+            is_rebalancing: self.state != GroupState::Stable,
             members: self.members.iter().map(member).collect(),
             ..StoredGeneration::default()
         }
@@ -223,7 +220,7 @@ impl Group {
             let expires = Instant::default();
             members.insert(id, Member { join, host, assignment, waiting: None, expires, replaced, standing });
         }
-        let state = GroupState::Stable;
+        let state = if stored.is_rebalancing { GroupState::Preparing } else { GroupState::Stable };
         Group {
             state,
             generation: number,
@@ -239,6 +236,9 @@ impl Group {
     pub(super) fn begin_sessions(&mut self, cx: &Context) {
         for member in self.members.values_mut() {
             member.heard(cx);
+        }
+        if self.state == GroupState::Preparing {
+            self.until = Some(cx.now().after_ms(self.rebalance_ms().max(1)));
         }
     }
 

@@ -359,7 +359,7 @@ impl Coordinator {
         self.memory.set(self.memory.bytes() + *memory - before);
         let (has_changed, is_emptied) = (group.take_change(), had_members && !group.has_members());
         if has_changed {
-            self.generations.changed(name, group.is_stable());
+            self.generations.changed(name, group.has_members());
         }
         if is_emptied {
             self.emptied.insert(cx, name, group.kind());

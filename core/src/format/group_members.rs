@@ -4,6 +4,7 @@
 //!
 //! ```text
 //! generation <lineage> <number> <time> <protocol type> <protocol> <leader>
+//! rebalancing
 //! topic <name> <partition>...
 //! member <id> <client> <host> <session ms> <rebalance ms> <assignment>
 //! instance <name> <replaced id>
@@ -25,7 +26,7 @@ use bytes::Bytes;
 
 const KEY_PREFIX: &[u8] = b"members ";
 
-/// A generation whose leader has assigned.
+/// A generation, with the members that the group has now.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct StoredGeneration {
     /// See `coordinator/lineage.rs`.
@@ -35,6 +36,8 @@ pub(crate) struct StoredGeneration {
     pub(crate) kind: String,
     pub(crate) protocol: String,
     pub(crate) leader: String,
+    /// The members have to join again. The leader may have left, and new members may not know the protocol.
+    pub(crate) is_rebalancing: bool,
     /// The assigned partitions that the leader had the right to consume, by the escaped names of their topics.
     pub(crate) topics: BTreeMap<Arc<str>, BTreeSet<u32>>,
     pub(crate) members: Vec<StoredMember>,
@@ -78,6 +81,9 @@ impl StoredGeneration {
         let mut out = Vec::new();
         let start = format!("generation {} {} {}", self.lineage, self.number, self.began_ms);
         push_line(&mut out, &start, &[&self.kind, &self.protocol, &self.leader]);
+        if self.is_rebalancing {
+            out.extend_from_slice(b"rebalancing\n");
+        }
         for (topic, indexes) in &self.topics {
             let indexes: Vec<String> = indexes.iter().map(u32::to_string).collect();
             push_line(&mut out, &format!("topic {topic}"), &indexes);
@@ -116,6 +122,7 @@ impl StoredGeneration {
         };
         for words in lines {
             match words[..] {
+                ["rebalancing"] => stored.is_rebalancing = true,
                 ["topic", name, ref indexes @ ..] => {
                     let indexes = indexes.iter().map(|index| index.parse().ok()).collect::<Option<_>>()?;
                     stored.topics.insert(name.into(), indexes);
@@ -142,9 +149,16 @@ impl StoredGeneration {
                 _ => return None,
             }
         }
-        let knows_protocol = |member: &StoredMember| member.protocols.iter().any(|(name, _)| *name == stored.protocol);
-        let has_leader = stored.members.iter().any(|member| member.id == stored.leader);
-        (has_leader && stored.members.iter().all(knows_protocol)).then_some(stored)
+        let is_valid = if stored.is_rebalancing {
+            stored.members.first()?.protocols.iter().any(|(name, _)| stored.all_know(name))
+        } else {
+            stored.members.iter().any(|member| member.id == stored.leader) && stored.all_know(&stored.protocol)
+        };
+        is_valid.then_some(stored)
+    }
+
+    fn all_know(&self, protocol: &str) -> bool {
+        self.members.iter().all(|member| member.protocols.iter().any(|(name, _)| name == protocol))
     }
 }
 
