@@ -1,5 +1,5 @@
-//! Groups, work queues, reads and streams get only committed records. Markers and aborted records are no gap, no lag and
-//! no backlog, and hold no retention (P24).
+//! Groups, work queues, reads and streams get only committed records. Markers and aborted records are no gap, no lag
+//! and no backlog, and hold no retention (P24).
 
 use crate::common::plain;
 use crate::kafka_client::{Kafka, record};
@@ -182,6 +182,19 @@ fn p24_hidden_offsets_are_neither_lag_nor_backlog() {
     assert_eq!(k.commit(T, json!({"offset": 7})), 0);
     k.restart();
     k.expect("GROUPS\nQUEUES", "…committed=7 lag=0 …committed=7 lag=0 … ready=0 … pending=0 …");
+}
+
+#[test]
+fn p24_a_queue_that_is_far_behind_lists_and_cancels_only_messages() {
+    let (mut k, _) = summarized();
+    k.expect("OPEN q start\nWAITING q", "OPENED 0 new | WAITING 2 state=ready | END 1");
+
+    let (mut k, mut p) = with_producer(plain());
+    commit_many(&mut k, &mut p, 600);
+    k.expect("OPEN q start", "OPENED 0 new");
+    k.expect("WAITING q 1 3", "WAITING 2 state=ready | WAITING 4 state=ready | WAITING 6 state=ready | END 3");
+    k.expect("CANCEL q 1 2 3", "CANCELLED 1");
+    k.expect("WAITING q 0 2", "WAITING 0 state=ready | WAITING 4 state=ready | END 2");
 }
 
 #[test]

@@ -50,7 +50,8 @@ def test_guide() -> None:
     """Moves in, through a kill of the broker, and then out to a new Kafka. The broker has users and TLS."""
     certificate = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker -keyout key.pem -out cert.pem"
     subprocess.run(["openssl", *certificate.split(), "-addext", "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
-    plimsoll(*"user add mirror --users users --publish * --consume * --manage * --transact shop".split(), stdin="correct horse\n")
+    rights = "--publish * --consume * --manage * --transact shop"
+    plimsoll(*f"user add mirror --users users {rights}".split(), stdin="correct horse\n")
     broker = Broker("--users", "users", "--tls-cert", "cert.pem", "--tls-key", "key.pem", "--auto-create", "off")
     sign_in = {"sasl.mechanism": "PLAIN", "sasl.username": "mirror", "sasl.password": "correct horse"}
     ours = Cluster(broker.address, {"security.protocol": "SASL_SSL", "ssl.ca.location": "cert.pem", **sign_in})

@@ -11,13 +11,16 @@ use crate::log::LogHandle;
 use crate::log::read::{self, Hint, Wanted};
 use crate::log::sent::Times;
 use crate::operation::{HandlerResult, Operation, Outcome};
-use crate::protocol::{CommandResult, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, name_of};
+use crate::protocol::{
+    CommandResult, Item, Messages, ReadFrom, Reply, Request, Ticket, TopicRef, TopicStatus, WaitingState, name_of,
+};
 use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::rc::Rc;
 use alloc::vec;
 use alloc::vec::Vec;
 use core::cell::Cell;
+use core::ops::Range;
 
 /// The reads that run in a partition.
 pub(super) struct Reads {
@@ -195,6 +198,48 @@ impl Reads {
             Ok(Ended::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
         });
         Outcome::BLOCKING
+    }
+
+    /// Answers WAITING with `listed` and then the messages among `unseen`, which count as ready.
+    pub(super) fn list_waiting(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        mut listed: Vec<(u64, WaitingState)>,
+        unseen: Range<u64>,
+        max: u64,
+    ) -> Outcome {
+        let ready = |offset| (offset, WaitingState::Ready);
+        if !topic.log.borrow().has_transactions() {
+            listed.extend(unseen.map(ready).take(max as usize - listed.len()));
+            return Outcome::Done(Reply::Waiting(listed));
+        }
+        // Only the frames tell which of the older offsets are markers and aborted records (P24).
+        let (log, caller, reply_bytes) = (topic.log.shared(), op.caller.clone(), cx.reply_bytes_max());
+        self.spawn(cx, topic, op, |io| async move {
+            let (mut next, mut hint) = (unseen.start, None);
+            while next < unseen.end && (listed.len() as u64) < max && caller.is_connected() {
+                let messages_max = max - listed.len() as u64;
+                let wanted = Wanted { next, limit: unseen.end, messages_max, bytes_max: reply_bytes, hint };
+                let delivered = read::deliver(io.clone(), log.clone(), wanted).await;
+                delivered.messages.for_each(|item| {
+                    if let Item::Message { offset, .. } = item {
+                        listed.push(ready(offset));
+                    }
+                });
+                (next, hint) = (delivered.next, delivered.hint);
+                if delivered.damage.is_some() {
+                    // Damaged messages wait too.
+                    next = read::next_readable(&io, &log, &delivered, unseen.end).await;
+                    listed.extend((delivered.next..next).map(ready).take(max as usize - listed.len()));
+                } else if delivered.messages.is_empty() {
+                    break;
+                }
+            }
+            Ok(Ended::Reply(Reply::Waiting(listed), None))
+        });
+        Outcome::Blocking { reply_bytes }
     }
 
     /// Answers with the state of the partition, its first and its last message.

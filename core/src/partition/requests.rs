@@ -95,7 +95,8 @@ impl Partition {
             }
             Request::Waiting { kind, from, max, .. } => {
                 let (queue, topic) = self.queue(group)?;
-                done(queue.waiting(cx, topic, kind, (from, max)))
+                let (listed, unseen) = queue.waiting(cx, topic, kind, (from, max));
+                Ok(self.reads.list_waiting(cx, &self.topic, op, listed, unseen, max))
             }
             Request::Extend { offset, lease_ms, .. } => {
                 let (queue, topic) = self.queue(group)?;

@@ -52,7 +52,7 @@ pub(super) fn list(gateway: &Gateway, asked: &Asked) -> Result<Value, Refusal> {
         }
         match may_read.then(|| search.message(&mut client, offset)) {
             Some(Ok(Some(message))) => job["message"] = message,
-            // A marker, an aborted record or a removed message, which the queue drops when it gets there.
+            // A removed message, which the queue drops when it gets there.
             Some(Ok(None)) if job["state"] == "ready" && job["deliveries"] == 0 => continue,
             // Who may only observe sees the jobs without their messages.
             Some(Err(error)) if error.is(Code::Denied) && !is_search => may_read = false,

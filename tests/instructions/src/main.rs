@@ -83,9 +83,9 @@ impl Run {
                     panic!("the broker has halted: {}", halt.reason);
                 }
             }
-                        // A force can wait this long for more producers.
+            // A force can wait this long for more producers.
             let gather_ns = Config::default().gather_ns_max;
-let soon = self.broker.next_wake().filter(|at_ns| *at_ns <= self.now.monotonic_ns + gather_ns);
+            let soon = self.broker.next_wake().filter(|at_ns| *at_ns <= self.now.monotonic_ns + gather_ns);
             if let Some(at_ns) = soon.filter(|_| self.events.is_empty()) {
                 self.now.monotonic_ns = self.now.monotonic_ns.max(at_ns);
                 self.events.push_back(Event::Wake);

@@ -14,7 +14,7 @@ use crate::log::{Log, Mark, Roll};
 use crate::protocol::{Content, Publish};
 
 impl Log {
-    /// As [`Log::admit`] for a patient sender, with a batch that has the flag of a transaction. Its frame gets `serial`.
+    /// As [`Log::admit`] for a patient sender, with a transactional batch. Its frame gets `serial`.
     pub(crate) fn admit_in_transaction(
         &mut self,
         connection: ConnectionId,

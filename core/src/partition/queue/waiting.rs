@@ -12,17 +12,17 @@ use crate::protocol::{Level, Reply, WaitingKind, WaitingState};
 use crate::units::Offset;
 use alloc::format;
 use alloc::vec::Vec;
-use core::iter;
+use core::ops::Range;
 
 impl Queue {
-    /// Lists messages that were never delivered. One that the queue has not looked at counts as ready.
+    /// Lists messages that were never delivered. Also returns the offsets that the queue has not looked at.
     pub(in crate::partition) fn waiting(
         &self,
         cx: &Context,
         topic: &Topic,
         kind: WaitingKind,
         (from, max): (u64, u64),
-    ) -> Reply {
+    ) -> (Vec<(u64, WaitingState)>, Range<u64>) {
         let (backlog, now_ms, start) = (&self.share.backlog, cx.io.now().wall_ms, topic.log.start().0);
         let entries = backlog.index().from(from.max(start)).inspect(|_| _ = cx.io.spend(meter::PENDING));
         let seen = entries.filter_map(|entry| Some((entry.offset, backlog.state(&entry, now_ms)?)));
@@ -31,11 +31,7 @@ impl Queue {
                 || (kind == WaitingKind::Scheduled) == matches!(state, WaitingState::Scheduled { .. })
         };
         let end = if kind == WaitingKind::Scheduled { 0 } else { topic.log.stable().0 };
-        let first_from = |offset| Some(topic.log.skip_hidden(Offset(offset)).0).filter(|first| *first < end);
-        let unseen =
-            iter::successors(first_from(from.max(start).max(self.share.next().0)), |last| first_from(last + 1));
-        let unseen = unseen.map(|offset| (offset, WaitingState::Ready));
-        Reply::Waiting(seen.filter(is_meant).chain(unseen).take(max as usize).collect())
+        (seen.filter(is_meant).take(max as usize).collect(), from.max(start).max(self.share.next().0)..end)
     }
 
     /// Confirms messages that no consumer has. As after a CONFIRM, the reply waits for the force.
