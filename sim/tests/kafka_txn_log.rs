@@ -3,6 +3,7 @@
 use crate::common::{HUNDRED, fail_while, is_log_force, is_reserve, plain, reports, small};
 use crate::kafka_client::{Kafka, record, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer, READ_UNCOMMITTED};
+use crate::kafka_txn_read::redis;
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, IoErrorKind};
 use plimsoll_sim::disk::{Options, POSIX, Seeded, SimDisk};
@@ -410,6 +411,25 @@ fn p13_aborts_that_retention_keeps_do_not_fill_the_memory() {
     assert!((1..12).contains(&segments.count()), "they are merged");
     k.restart();
     assert_eq!(k.offsets_committed(T), committed);
+}
+
+#[test]
+fn p24_a_trim_does_not_take_forgotten_aborts_for_messages() {
+    let mut k = with_topic(Config { scrub_rate: 0, check_before_ready_bytes: 1, ..little_memory() });
+    let (mut producer, mut committed) = (k.txn_init("a"), Vec::new());
+    for _ in 0..3 {
+        committed.extend(abort_often(&mut k, &mut producer));
+        k.h.advance_ms(5000);
+    }
+    assert_eq!(k.markers(T), []);
+    for _ in 0..2 {
+        redis(&mut k, &format!("XTRIM t MAXLEN {}", committed.len()));
+        assert_eq!(k.offsets_committed(T), committed);
+        k.restart();
+    }
+    let last = k.txn(&mut producer, T, &one(), COMMIT);
+    redis(&mut k, "XTRIM t MAXLEN 1");
+    k.expect("READ @t 0 9", &format!("GAP 0 {last} | …END 1"));
 }
 
 #[test]

@@ -68,7 +68,7 @@ fn count(k: &mut Kafka, request: &str, name: &str) -> u64 {
     k.line(request).split(' ').find_map(|word| word.strip_prefix(name)).unwrap().parse().unwrap()
 }
 
-fn redis(k: &mut Kafka, commands: &str) -> String {
+pub(crate) fn redis(k: &mut Kafka, commands: &str) -> String {
     let client = k.h.connect();
     told(&k.h.ask(client, &resp(commands)))
 }

@@ -55,6 +55,11 @@ impl OffsetTally {
         self.extend(&[Span { segment, start, end, count: end - start }], iter::empty());
     }
 
+    /// Adds `count` offsets somewhere in a segment. Those that were in the set already count twice.
+    pub(crate) fn add_within(&mut self, Range { start, end }: Range<u64>, count: u64) {
+        self.insert(Span { segment: start, start, end, count: count.min(end - start) });
+    }
+
     /// Adds a set that has no offset in common with this one. `limits`: offsets at which readers may have to stop.
     /// Counts that end there stay as precise as those that end after the newest offset.
     pub(super) fn add_all(&mut self, other: &OffsetTally, limits: impl Iterator<Item = u64>) {

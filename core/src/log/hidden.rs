@@ -3,7 +3,7 @@
 //!
 //! The answers here need no frames, and can lack older hidden offsets. `read/transactional.rs` finds those.
 
-use super::{Log, LogHandle};
+use super::{Checked, Log, LogHandle};
 use crate::format::offset_tally::OffsetTally;
 use crate::units::Offset;
 use core::ops::Range;
@@ -65,6 +65,22 @@ impl LogHandle {
 
     pub(crate) fn hidden_offsets(&self) -> OffsetTally {
         self.borrow().hidden().cloned().unwrap_or_default()
+    }
+
+    /// The hidden offsets, and those that may be: the log forgets which they are when it rewrites their segment.
+    pub(crate) fn possibly_hidden_offsets(&self) -> OffsetTally {
+        let (log, mut tally) = (self.borrow(), self.hidden_offsets());
+        if !log.has_transactions() {
+            return tally;
+        }
+        for (segment, next) in log.segments.iter().zip(log.segments.iter().skip(1)) {
+            let is_unknown = segment.checked != Checked::Whole && segment.base < log.transactions().forgotten_below();
+            let count = if is_unknown { u64::MAX } else { segment.removed };
+            if count > 0 {
+                tally.add_within(segment.base..next.base, count);
+            }
+        }
+        tally
     }
 
     /// The first offset of a range that is known to be hidden.

@@ -485,6 +485,7 @@ impl Partition {
                 end: self.log().durable().0,
                 decided_end: self.log().decided_end().0,
                 hidden: self.log().hidden_offsets(),
+                possibly_hidden: self.log().possibly_hidden_offsets(),
             },
         }
     }

@@ -507,6 +507,8 @@ pub(crate) struct Extent {
     /// The same, or the first offset of an open transaction.
     pub(crate) decided_end: u64,
     pub(crate) hidden: OffsetTally,
+    /// A trim goes by these, so that it never keeps too few messages.
+    pub(crate) possibly_hidden: OffsetTally,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

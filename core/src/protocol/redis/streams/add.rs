@@ -129,7 +129,7 @@ impl Trim {
         let extent = run.extent(key).await?.unwrap_or_default();
         let end = end.min(extent.decided_end);
         let wanted = match self.keep {
-            Keep::Last(count) => extent.hidden.start_of_last(count, end),
+            Keep::Last(count) => extent.possibly_hidden.start_of_last(count, end),
             Keep::From(place) => run.offset(key, place).await?,
         };
         let wanted = wanted.min(end).min(extent.start.saturating_add(self.limit));
@@ -173,11 +173,11 @@ pub(super) fn xtrim(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let (key, trim) = (words.key()?, Trim::parse(words)?);
     script(setup, async move |run, out| {
         trim.check(run, &key.topic).await?;
-        let (Extent { start, hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
+        let (Extent { start, possibly_hidden, .. }, before) = trim.starts(run, &key, u64::MAX).await?;
         if start < before {
             run.client.call(Request::Purge { topic: key.topic, before }).await?;
         }
-        out.integer(before - start - hidden.count_in(start..before));
+        out.integer(before - start - possibly_hidden.count_in(start..before));
         Ok(())
     })
 }
