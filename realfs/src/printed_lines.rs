@@ -57,7 +57,8 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
         "`--kafka-group-expiry` has deleted the commits of this group. Retention no longer waits for it."),
     (&["TRANSACTION_ABORTED id=… reason=… ageMs=…"], Warning,
         "The broker has aborted a [transaction of Kafka's](kafka-transactions.md), and fenced its producer. The reason \
-         is `timeout`, `operator`, or `lost-records` after a restore, a repair or the removal of its records."),
+         is `timeout`, `operator`, `new-producer` if another has taken its id, or `lost-records` after a restore, \
+         a repair or the removal of its records."),
     (&["PRODUCERS_FORGOTTEN producers=… reason=…"], Warning,
         "[Memory](memory.md) is short, so the producers that were silent longest are forgotten. \
          At most once a minute."),

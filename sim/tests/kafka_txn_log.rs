@@ -497,3 +497,15 @@ fn p24_a_rebuild_spares_a_transaction_that_began_after_the_purge() {
         assert_eq!(Kafka::on(disk, lazy()).txn_end(&producer, COMMIT), 0);
     }
 }
+
+#[test]
+fn the_operator_learns_that_a_new_producer_has_aborted_a_transaction() {
+    let mut k = with_topic(plain());
+    let mut first = k.txn_init("a");
+    k.txn_append(&mut first, T, &one());
+    for _ in 0..2 {
+        k.txn_init("a");
+        let printed = crate::common::reports(&k.h, "TRANSACTION_ABORTED");
+        assert_eq!(printed, ["TRANSACTION_ABORTED id=a reason=new-producer ageMs=0"]);
+    }
+}

@@ -62,6 +62,7 @@ def test_an_operator_sees_and_aborts_a_transaction() -> None:
     table = command(broker, "status")
     assert re.search(r"^t .* @shop 1%\\u\{1b\} \(\d+m?s\)$", table, re.M), table
 
+    assert "no open transaction has the id list" in command(broker, "transactions", "list")
     refused(broker, "confirm with --yes", "transactions", name, "--abort")
     refused(broker, "no open transaction", "transactions", name, "--abort", "--yes", f"--serial={listed['serial'] + 1}")
     refused(broker, "no open transaction", "transactions", "other", "--abort", "--yes")

@@ -185,7 +185,7 @@ pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, comm
 pub(crate) fn audit_transaction_abort(cx: &Context, caller: &Caller, id: &str) {
     let fields = [
         ("action", text("KAFKAABORT")),
-        ("id", text(&names::escape(id))),
+        ("id", text(id)),
         ("user", text(caller.principal().name())),
         ("peer", text(caller.peer())),
     ];

@@ -82,6 +82,10 @@ fn list(client: &mut Client, args: &Args, out: &mut dyn Write) -> Result<(), Fai
     if args.shown.json {
         return Ok(writeln!(out, "{}", escape::json(&all.iter().map(object).collect::<Value>()))?);
     }
+    if let (Some(id), []) = (&args.id, &all[..]) {
+        let id = escape::text(id.as_str());
+        return Ok(writeln!(out, "no open transaction has the id {id}; plimsoll transactions lists the open ones")?);
+    }
     Table::of(&COLUMNS, &all, args.shown.wide).print(out)?;
     if let (Some(_), [only]) = (&args.id, &all[..]) {
         let mut table = Table::new(&["topic", "partition", "first offset"]);

@@ -20,7 +20,6 @@ use crate::coordinator::Coordinator;
 use crate::coordinator::store::{CommitBatch, own_partition, place_of};
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
-use crate::format::names;
 use crate::format::transactional_id::{IdState, Parts, Stage, push_id};
 use crate::io::LogKey;
 use crate::log::LogHandle;
@@ -53,6 +52,7 @@ pub(super) enum AbortReason {
     Timeout,
     Operator,
     LostRecords,
+    NewProducer,
 }
 
 impl Coordinator {
@@ -323,14 +323,15 @@ fn append_record(
     }
 }
 
-fn report_abort(cx: &Context, id: &str, reason: AbortReason, age_ms: u64) {
+pub(super) fn report_abort(cx: &Context, id: &str, reason: AbortReason, age_ms: u64) {
     let reason = match reason {
         AbortReason::Timeout => "timeout",
         AbortReason::Operator => "operator",
         AbortReason::LostRecords => "lost-records",
+        AbortReason::NewProducer => "new-producer",
     };
     let fields = [
-        ("id", FieldValue::Text(names::escape(id).into())),
+        ("id", FieldValue::Text(id.into())),
         ("reason", FieldValue::Text(reason.into())),
         ("ageMs", FieldValue::Number(age_ms)),
     ];

@@ -1,6 +1,6 @@
 //! The rules of the protocol (KIP-98, KIP-360, KIP-447): which request leads to which state.
 
-use super::changes::{AbortReason, REVOKED_EPOCH, Requester, answer, wait_for_room};
+use super::changes::{AbortReason, REVOKED_EPOCH, Requester, answer, ms_since, report_abort, wait_for_room};
 use super::ids::{Entry, memory_of};
 use super::{NotDone, Storage, partitions_of};
 use crate::budget::memory::Use;
@@ -147,7 +147,7 @@ impl Coordinator {
             return Err(Refusal::InvalidTransactionTimeout.into());
         }
         let mut next = IdState { previous: current, timeout_ms, ..IdState::default() };
-        let mut raised = None;
+        let (mut raised, mut aborted_age_ms) = (None, None);
         if let Some(Entry { state, is_revoked, .. }) = self.transactions.ids.get(call.id) {
             if let Some(current) = current {
                 if state.previous == Some(current) && !is_revoked {
@@ -156,6 +156,7 @@ impl Coordinator {
                 }
                 self.owned_by(call.id, current).map_err(|_| Refusal::FencedProducer)?;
             }
+            aborted_age_ms = (state.is_open() && current.is_none()).then(|| ms_since(call.cx, state.began_ms));
             (next.serial, next.commits) = (state.serial, state.commits.clone());
             if state.producer.epoch < REVOKED_EPOCH - 1 && !is_revoked {
                 raised = Some(ProducerEpoch { epoch: state.producer.epoch + 1, ..state.producer });
@@ -166,7 +167,11 @@ impl Coordinator {
         next.producer = raised.unwrap_or_else(|| new_producer(call.cx));
         call.storage.commit_log.prepare(call.cx);
         let requester = Requester { op: call.op, result: CommandResult::Initialized(next.producer) };
-        self.store_state(call.cx, call.storage, call.id, next, Some(requester))
+        self.store_state(call.cx, call.storage, call.id, next, Some(requester))?;
+        if let Some(age_ms) = aborted_age_ms {
+            report_abort(call.cx, call.id, AbortReason::NewProducer, age_ms);
+        }
+        Ok(())
     }
 
     fn check_room_for_id(&self, cx: &Context) -> Result<(), RequestError> {

@@ -28,8 +28,9 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 const BELOW_COMMIT_LOG: &str = "below-commit-log";
-const LOST_COMMITS: &str = "commits of Kafka's groups are lost; retain-consumed waits for the groups that plimsoll \
-                            status names after the start; set their offsets, or delete them";
+const LOST_COMMITS: &str = "commits of Kafka's groups are lost, so they can process messages again, also with \
+                            transactions; retain-consumed waits for the groups that plimsoll status names after the \
+                            start; set their offsets, or delete them";
 
 /// What a segment holds.
 #[derive(Clone, Default)]

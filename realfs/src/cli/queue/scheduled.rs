@@ -104,7 +104,9 @@ pub(super) fn cancel(args: &CancelArgs) -> Result<usize, Failure> {
             // One at a time, because the broker only counts what it has cancelled.
             let why = match client.cancel(Some(log), queue, &[job.offset]) {
                 Ok(0) => why_not(&mut client, log, queue, job.offset)?,
-                Err(error) if error.is(Code::OutOfRange) => "the topic has no such message yet",
+                Err(error) if error.is(Code::OutOfRange) => {
+                    "the topic has no such message yet, or it waits for an open transaction"
+                }
                 cancelled => {
                     cancelled?;
                     say(format_args!("cancelled {job} in {queue}"))?;
