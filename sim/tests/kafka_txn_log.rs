@@ -3,7 +3,7 @@
 use crate::common::{HUNDRED, fail_while, is_log_force, is_reserve, plain, reports, small};
 use crate::kafka_client::{Kafka, record, request};
 use crate::kafka_txn_client::{ABORT, COMMIT, Producer, READ_UNCOMMITTED};
-use crate::kafka_txn_read::redis;
+use crate::kafka_txn_read::{ids, redis};
 use plimsoll_core::config::Config;
 use plimsoll_core::effect::{Effect, IoErrorKind};
 use plimsoll_sim::disk::{Options, POSIX, Seeded, SimDisk};
@@ -414,7 +414,7 @@ fn p13_aborts_that_retention_keeps_do_not_fill_the_memory() {
 }
 
 #[test]
-fn p24_a_trim_does_not_take_forgotten_aborts_for_messages() {
+fn p24_redis_does_not_take_forgotten_aborts_for_messages() {
     let mut k = with_topic(Config { scrub_rate: 0, check_before_ready_bytes: 1, ..little_memory() });
     let (mut producer, mut committed) = (k.txn_init("a"), Vec::new());
     for _ in 0..3 {
@@ -423,6 +423,7 @@ fn p24_a_trim_does_not_take_forgotten_aborts_for_messages() {
     }
     assert_eq!(k.markers(T), []);
     for _ in 0..2 {
+        assert_eq!(ids(&redis(&mut k, "XREAD STREAMS t +")), [*committed.last().unwrap() as u64]);
         redis(&mut k, &format!("XTRIM t MAXLEN {}", committed.len()));
         assert_eq!(k.offsets_committed(T), committed);
         k.restart();

@@ -74,7 +74,7 @@ pub(crate) fn redis(k: &mut Kafka, commands: &str) -> String {
 }
 
 /// The offsets of the ids in a reply of Redis.
-fn ids(reply: &str) -> Vec<u64> {
+pub(crate) fn ids(reply: &str) -> Vec<u64> {
     reply.split(' ').filter_map(|word| word.strip_suffix("-1")?.parse().ok()).collect()
 }
 

@@ -6,7 +6,7 @@ use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
 use crate::error::{Code, RequestErrorV2};
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
-use crate::protocol::{Awaited, Messages, ReadFrom, Reply, Request};
+use crate::protocol::{Awaited, Extent, Item, Messages, ReadFrom, Reply, Request};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -167,15 +167,39 @@ fn write_streams(run: &Run, out: &mut Vec<u8>, streams: &[(&Key, Entries)]) {
 /// Where XREAD begins in a stream.
 enum Begin {
     At(Place),
-    /// So many messages before its end: `$` and `+`.
-    BeforeEnd(u64),
+    /// `$`
+    End,
+    /// `+`
+    Last,
+}
+
+impl Run {
+    /// The offset from which a read gets the stream's last message first.
+    async fn offset_of_last(&self, key: &Key) -> Result<u64, RequestErrorV2> {
+        let Extent { decided_end, hidden, possibly_hidden, .. } = self.extent(key).await?.unwrap_or_default();
+        let earliest = possibly_hidden.start_of_last(1, decided_end);
+        if earliest + 1 >= hidden.skip_back(decided_end) {
+            return Ok(earliest);
+        }
+        // Only the frames tell which of these offsets are markers and aborted records.
+        let reply = unless(Code::NoTopic, self.client.call(Request::Describe { topic: key.topic.clone() }).await)?;
+        let mut found = decided_end;
+        if let Some(Reply::Description { last, .. }) = reply {
+            last.for_each(|item| {
+                if let Item::Message { offset, .. } = item {
+                    found = offset;
+                }
+            });
+        }
+        Ok(found)
+    }
 }
 
 pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let Options { max, wait_ms, streams, .. } = Options::parse(words, false)?;
     let begin = |(key, id): (Key, &[u8])| match id {
-        b"$" => Ok((key, Begin::BeforeEnd(0))),
-        b"+" => Ok((key, Begin::BeforeEnd(1))),
+        b"$" => Ok((key, Begin::End)),
+        b"+" => Ok((key, Begin::Last)),
         id => Place::behind(id).map(|place| (key, Begin::At(place))),
     };
     let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
@@ -184,10 +208,8 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
         for (key, begin) in &streams {
             nexts.push(match *begin {
                 Begin::At(place) => run.offset(key, place).await?,
-                Begin::BeforeEnd(count) => {
-                    let extent = run.extent(key).await?.unwrap_or_default();
-                    extent.hidden.start_of_last(count, extent.decided_end)
-                }
+                Begin::End => run.extent(key).await?.unwrap_or_default().decided_end,
+                Begin::Last => run.offset_of_last(key).await?,
             });
         }
         while found.is_empty() {
