@@ -61,12 +61,12 @@ def check(command: list[str], new_generations_max: int) -> None:
     broker.start()
     client.send_signal(signal.SIGCONT)
     publish()
-    final = ends()
-    until("the commits reach the end", lambda: commits() == final)
+    # The ends can still move: the client's producer may not have sent its last records yet.
+    until("the commits reach the end", lambda: commits() == ends())
     until("all members are back", lambda: assignments(broker))
     # Within this time each member sends a heartbeat, and any commit that it still has.
     time.sleep(4)
-    until("the commits stay at the end", lambda: commits() == final, 30)
+    until("the commits stay at the end", lambda: commits() == ends(), 30)
     equal(assignments(broker), before)
     new_generations = generation(broker, min(before)) - generation_before
     assert 0 <= new_generations <= new_generations_max, f"{new_generations} new generations"
