@@ -161,7 +161,8 @@ fn a_static_member_comes_back_without_a_rebalance_and_fences_the_process_before_
     assert_eq!(errors(&mut k, &again[1]), [UNKNOWN_MEMBER_ID; 2], "its session is over");
     assert_eq!(errors(&mut k, &again[0]), [REBALANCE_IN_PROGRESS, 0]);
     k.restart();
-    assert_eq!(errors(&mut k, &again[0]), [UNKNOWN_MEMBER_ID; 2]);
+    assert_eq!(errors(&mut k, &again[1]), [UNKNOWN_MEMBER_ID; 2]);
+    assert_eq!(errors(&mut k, &again[0]), [REBALANCE_IN_PROGRESS, 0]);
 }
 
 #[test]
