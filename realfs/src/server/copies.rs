@@ -8,7 +8,7 @@ use super::clock::now;
 use super::directory::{Directory, Unopened, named_twice};
 use super::disk::Completion;
 use super::options::ProcessOptions;
-use super::store::{Store, is_address};
+use super::store::{FirstRead, Store, is_address};
 use super::{
     descriptors,
     report::{LogFormat, shell_word},
@@ -67,8 +67,16 @@ pub(super) enum Refused {
     Unusable(String),
 }
 
+/// The last sign of life that a standby has read in the store.
+#[derive(Clone)]
+pub(super) struct LastSign {
+    pub(super) heartbeat: String,
+    /// The heartbeat does not show another standby that has claimed the store, and has not written its own yet.
+    pub(super) read: FirstRead,
+}
+
 /// Opens and locks all directories, and lets the core choose. `last_sign`: for a standby that takes over.
-pub(super) fn open(options: &ProcessOptions, last_sign: Option<String>) -> Result<Directories, Refused> {
+pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Result<Directories, Refused> {
     let paths: Vec<PathBuf> = [options.data.clone()].into_iter().chain(options.copies.iter().cloned()).collect();
     let results = open_all(&paths);
     for (path, result) in paths.iter().zip(&results) {
@@ -78,7 +86,8 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<String>) -> Resul
         }
     }
     let mut opened = BTreeMap::new();
-    let store = store(options, last_sign).map_err(Refused::Unusable)?;
+    let (heartbeat, first_read) = last_sign.map(|sign| (sign.heartbeat, sign.read)).unzip();
+    let store = store(options, heartbeat).map_err(Refused::Unusable)?;
     let mut given = Given {
         directories: Vec::new(),
         needed: options.copies_needed,
@@ -102,7 +111,7 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<String>) -> Resul
     let mut copies = Copies::start(&paths, &opened, options.disk_threads, store.is_some())
         .map_err(|error| Refused::Unusable(format!("cannot start threads for the disks: {error}")))?;
     if let Some(store) = &store {
-        copies.open_store(&store.name, CopyId(paths.len() as u32)).map_err(Refused::Unusable)?;
+        copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(Refused::Unusable)?;
     }
     let choice = copies.choose(given, options.log).map_err(Refused::Unsafe)?;
     let places = paths.iter().map(PathBuf::as_path).chain(store.iter().map(|store| Path::new(&store.name)));
@@ -145,7 +154,7 @@ pub(super) fn copy_ahead(
     let opened = BTreeMap::from([(CopyId(0), directory)]);
     let copies = Copies::start(&paths, &opened, disk_threads, true);
     let mut copies = copies.map_err(|error| format!("cannot start threads: {error}"))?;
-    copies.open_store(address, STORE)?;
+    copies.open_store(address, STORE, None)?;
     let copied = copies.run(Standby::copy_ahead(STORE), PATIENCE, is_over, &|_| {});
     copies.give_up(CopyId(0));
     copied
@@ -272,9 +281,9 @@ impl Copies {
         })
     }
 
-    fn open_store(&mut self, address: &str, copy: CopyId) -> Result<(), String> {
+    fn open_store(&mut self, address: &str, copy: CopyId, first_read: Option<FirstRead>) -> Result<(), String> {
         let (tell, waker) = (self.tell.clone(), self.waker.clone());
-        let store = Store::open(address, move |completed| {
+        let store = Store::open_since(address, first_read, move |completed| {
             // The broker has ended if nobody takes this.
             completed.into_iter().for_each(|completion| drop(tell.send(completion)));
             if let Some(waker) = waker.get() {

@@ -1,10 +1,10 @@
 //! A standby waits until it is to take over from the broker that uses an object store: because that was silent, or because somebody asks for it.
 
 use super::clock::now;
-use super::copies;
+use super::copies::{self, LastSign};
 use super::options::ProcessOptions;
 use super::signals::Signals;
-use super::store::{Monitor, Store};
+use super::store::{FirstRead, Monitor, Store};
 use crate::http::{StandbyState, StandbyStatus};
 use plimsoll_core::copies::Standby;
 use plimsoll_core::effect::{CopyId, Effect, EffectId, FieldValue, Report};
@@ -31,7 +31,7 @@ const STORE: CopyId = CopyId(0);
 /// Why the wait is over.
 pub(super) enum Over {
     /// It takes over, if there was no other sign of life since this one. `None`: in any case.
-    TakeOver(Option<String>),
+    TakeOver(Option<LastSign>),
     /// The process is to stop.
     Stop,
 }
@@ -109,7 +109,7 @@ pub(super) fn wait(
     let is_stop = || signals.is_stop();
     let mut last_failure = None;
     // Read after the last write. It is forgotten at the next one, so a new heartbeat never passes for the last one.
-    let mut heartbeat: Option<Result<String, String>> = None;
+    let mut heartbeat: Option<Result<LastSign, String>> = None;
     let (mut last_write, mut read_at) = (Ok(None), Instant::now());
     loop {
         let write = monitor.last_write(&is_stop);
@@ -148,9 +148,10 @@ pub(super) fn wait(
 }
 
 /// Opens the database in the store, and reads the last heartbeat.
-fn read_heartbeat(address: &str) -> Result<String, String> {
+fn read_heartbeat(address: &str) -> Result<LastSign, String> {
     let (tell, done) = channel();
-    let store = Store::open(address, move |completed| {
+    let read = FirstRead::default();
+    let store = Store::open_since(address, Some(read.clone()), move |completed| {
         // Nobody takes them any more when the heartbeat is read.
         completed.into_iter().for_each(|completion| drop(tell.send(completion)));
     })?;
@@ -166,7 +167,8 @@ fn read_heartbeat(address: &str) -> Result<String, String> {
         }
         if let Some(ended) = ended {
             // The file is closed by an effect that nobody waits for.
-            return ended?.ok_or_else(|| "there is nothing in it to take over".to_owned());
+            let heartbeat = ended?.ok_or("there is nothing in it to take over")?;
+            return Ok(LastSign { heartbeat, read });
         }
         let (id, result) = done.recv_timeout(PATIENCE).map_err(|_| "it does not answer".to_owned())?;
         event = Event::Completed { id, result };

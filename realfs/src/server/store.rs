@@ -1,9 +1,9 @@
 //! The copy in an object store. The default build has none, because the libraries for it take longer to compile than everything else.
 
 #[cfg(not(feature = "store"))]
-pub(crate) use not_built_in::{Checked, Monitor, Store, check, measure_puts, remove_all};
+pub(crate) use not_built_in::{Checked, FirstRead, Monitor, Store, check, measure_puts, remove_all};
 #[cfg(feature = "store")]
-pub(crate) use plimsoll_store::{Checked, Monitor, Store, check, measure_puts, remove_all};
+pub(crate) use plimsoll_store::{Checked, FirstRead, Monitor, Store, check, measure_puts, remove_all};
 
 /// Whether a text is the address of a store, and not the path of a directory.
 pub(crate) fn is_address(text: &str) -> bool {
@@ -17,11 +17,22 @@ mod not_built_in {
     use plimsoll_core::effect::{Effect, EffectId};
     use std::time::Duration;
 
+    #[derive(Clone, Default)]
+    pub(crate) struct FirstRead {}
+
     pub(crate) enum Store {}
 
     impl Store {
         pub(crate) fn open(
             address: &str,
+            _: impl Fn(Vec<Completion>) + Send + Sync + 'static,
+        ) -> Result<Store, String> {
+            Err(refusal(address))
+        }
+
+        pub(crate) fn open_since(
+            address: &str,
+            _: Option<FirstRead>,
             _: impl Fn(Vec<Completion>) + Send + Sync + 'static,
         ) -> Result<Store, String> {
             Err(refusal(address))

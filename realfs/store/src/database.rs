@@ -2,7 +2,7 @@
 
 use crate::claim::Claim;
 use crate::content::Ledger;
-use crate::errors::{from_database, not_claimed};
+use crate::errors::{fenced, from_database, not_claimed};
 use crate::inventory::{Inventory, refuse_foreign};
 use crate::place::Place;
 use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
@@ -11,10 +11,18 @@ use plimsoll_core::effect::IoError;
 use slatedb::config::ScanOptions;
 use slatedb::db_cache::moka::{MokaCache, MokaCacheOptions};
 use slatedb::{DbReader, DbSnapshot, ErrorKind};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// What the database has read stays in memory up to this size.
 const CACHE_BYTES: u64 = 32 << 20;
+
+/// Remembers whose claim a store had when it was first read. Clones share that. See [`Store::open_since`].
+///
+/// [`Store::open_since`]: crate::Store::open_since
+#[derive(Clone, Debug, Default)]
+pub struct FirstRead {
+    epoch: Arc<OnceLock<u64>>,
+}
 
 pub(crate) struct Database {
     place: Place,
@@ -22,6 +30,8 @@ pub(crate) struct Database {
     state: State,
     /// Why a change fails without a claim.
     unclaimed: IoError,
+    /// It is kept until a claim succeeds.
+    first_read: Option<FirstRead>,
 }
 
 enum State {
@@ -44,10 +54,10 @@ impl Drop for Reader {
 }
 
 impl Database {
-    pub(crate) fn new(place: Place) -> Database {
+    pub(crate) fn new(place: Place, first_read: Option<FirstRead>) -> Database {
         let options = MokaCacheOptions { max_capacity: CACHE_BYTES, ..MokaCacheOptions::default() };
         let cache = Arc::new(MokaCache::new_with_opts(options));
-        Database { place, cache, state: State::Unread, unclaimed: not_claimed() }
+        Database { place, cache, state: State::Unread, unclaimed: not_claimed(), first_read }
     }
 
     /// Claims the store, if nobody has done so since it was read.
@@ -59,9 +69,14 @@ impl Database {
             State::Claimed(claim) => Some(claim.epoch),
         };
         self.close();
+        if self.first_read.as_ref().is_some_and(|first| first.epoch.get().copied() != known) {
+            self.unclaimed = fenced();
+            return Err(fenced());
+        }
         let acquired = Claim::acquire(&self.place, known, self.cache.clone(), ledger).await;
         let claim = acquired.inspect_err(|error| self.unclaimed = error.clone())?;
         self.state = State::Claimed(claim.clone());
+        self.first_read = None;
         Ok(claim)
     }
 
@@ -86,6 +101,9 @@ impl Database {
         };
         let building = snapshot_reader(&self.place).with_db_cache(self.cache.clone(), 0);
         let reader = building.build().await.map_err(|error| from_database(&error))?;
+        if let Some(first) = &self.first_read {
+            first.epoch.get_or_init(|| reader.manifest().writer_epoch());
+        }
         self.state = State::Reading(Arc::new(Reader(Arc::new(reader))), Box::new(inventory));
         Ok(true)
     }

@@ -2,6 +2,7 @@
 //!
 //! The hashes answer [`Effect::Compare`]: a start compares each closed segment with the copy, and need not fetch the content for that.
 
+use crate::FirstRead;
 use crate::claim::Claim;
 use crate::content::{Content, PAGE, Page};
 use crate::database::Database;
@@ -108,10 +109,10 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    pub(crate) fn new(place: Place) -> Files {
+    pub(crate) fn new(place: Place, first_read: Option<FirstRead>) -> Files {
         Files {
             content: Content::new(place.clone()),
-            database: Database::new(place.clone()),
+            database: Database::new(place.clone(), first_read),
             place,
             looked: None,
             dirs: HashMap::from([(ROOT, BTreeMap::new())]),

@@ -22,6 +22,7 @@ mod probe;
 mod reading;
 mod verify;
 
+pub use database::FirstRead;
 pub use monitor::Monitor;
 pub use probe::Checked;
 
@@ -59,6 +60,19 @@ impl Store {
     /// # Errors
     /// One sentence: the address is wrong, or there are no threads. Whether the store answers shows the first effect.
     pub fn open(address: &str, done: impl Fn(Vec<Completion>) + Send + Sync + 'static) -> Result<Store, String> {
+        Store::open_since(address, None, done)
+    }
+
+    /// As [`Store::open`], for a standby. Its first claim fails if another process has claimed the store since any
+    /// `Store` with this `first_read` first read it.
+    ///
+    /// # Errors
+    /// As [`Store::open`].
+    pub fn open_since(
+        address: &str,
+        first_read: Option<FirstRead>,
+        done: impl Fn(Vec<Completion>) + Send + Sync + 'static,
+    ) -> Result<Store, String> {
         let place = place::parse(address)?;
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
@@ -71,7 +85,7 @@ impl Store {
             .build()
             .map_err(|error| format!("cannot start threads for {address}: {error}"))?;
         let (work, todo) = unbounded_channel();
-        let serve = move || runtime.block_on(carry_out(Files::new(place), todo, Arc::new(done)));
+        let serve = move || runtime.block_on(carry_out(Files::new(place, first_read), todo, Arc::new(done)));
         std::thread::Builder::new()
             .name("store".into())
             .spawn(serve)
