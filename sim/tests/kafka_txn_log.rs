@@ -200,12 +200,11 @@ fn p13_aborts_are_forgotten_with_their_segments() {
 }
 
 #[test]
-fn only_a_log_with_transactions_gets_the_new_file() {
+fn only_a_directory_with_transactions_gets_the_new_file() {
     let mut k = with_topic(small());
-    let mut producer = k.txn_init("a");
     close_segments(&mut k);
     assert!(k.h.disk.file(PRODUCERS).unwrap().starts_with(b"PLP2"));
-    k.txn(&mut producer, T, &one(), COMMIT);
+    k.txn_init("a");
     close_segments(&mut k);
     assert!(k.h.disk.file(PRODUCERS).unwrap().starts_with(b"PLP3"));
     let format = String::from_utf8_lossy(k.h.disk.file("plimsoll.toml").unwrap());
@@ -497,6 +496,22 @@ fn p24_a_rebuild_spares_a_transaction_that_began_after_the_purge() {
     for disk in with_and_without_producers(k.h.disk.clone()) {
         assert_eq!(Kafka::on(disk, lazy()).txn_end(&producer, COMMIT), 0);
     }
+}
+
+#[test]
+fn p24_retention_before_the_first_record_of_a_transaction_does_not_abort_it_after_a_restart() {
+    let mut k = Kafka::new(lazy());
+    k.expect("CREATE @t retain-bytes=1024", "CREATED t");
+    let mut producer = k.txn_init("a");
+    assert_eq!(k.txn_add(&producer, &[T]), [0]);
+    for _ in 0..3 {
+        close_segments(&mut k);
+        k.restart();
+    }
+    k.expect("READ @t 0 1", "GAP 0 …");
+    k.txn_append(&mut producer, T, &one());
+    k.restart();
+    assert_eq!(k.txn_end(&producer, COMMIT), 0);
 }
 
 #[test]

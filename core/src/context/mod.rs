@@ -20,7 +20,6 @@ use crate::context::statistics::Statistics;
 use crate::context::timers::Timers;
 use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
 use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
-use crate::format::features::FrameFeatures;
 use crate::format::names;
 use crate::io::{Io, LogKey, PartitionId, Progress};
 use crate::log::Trouble;
@@ -61,8 +60,6 @@ pub(crate) struct Context {
     pub(crate) recorder: Option<Rc<Recorder>>,
     /// Whether a message can reach the level `REPLICATED`.
     pub(crate) has_copies: bool,
-    /// Frames with these features may be stored: the primary and its copies list them durably.
-    pub(crate) enabled_features: FrameFeatures,
     /// The largest message that any topic takes. Connections read no larger one.
     pub(crate) message_bytes_max: u32,
     pub(crate) disk: Disk,
@@ -121,7 +118,6 @@ impl Context {
             memory,
             recorder: None,
             has_copies: false,
-            enabled_features: FrameFeatures::NONE,
             disk: Disk::default(),
             sharing: Sharing::default(),
             statistics: Statistics::default(),

@@ -3,7 +3,7 @@
 //!
 //! - the publishes with an id, so that repeated publishes are still recognised, also when their messages were removed;
 //! - the time of the newest message of each closed segment, for retention;
-//! - the open and the aborted transactions, if the log has had any.
+//! - the open and the aborted transactions, if the directory has had any.
 
 use crate::format::frame::LogId;
 use crate::format::transaction_index::TransactionIndex;
@@ -96,7 +96,7 @@ pub(crate) fn encode_with_transactions(
     log_id: &LogId,
 ) -> Vec<u8> {
     let Producers { publishes, below, closed } = producers;
-    let has_transactions = transactions.end() > 0;
+    let has_transactions = transactions.is_stored();
     let mut out = Vec::with_capacity(file_bytes(publishes.len() as u64, closed.len() as u64) as usize);
     out.extend_from_slice(if has_transactions { &MAGIC_3 } else { &MAGIC });
     out.extend_from_slice(log_id);

@@ -43,6 +43,8 @@ pub struct TransactionIndex {
     known_from: u64,
     /// Below this offset a run can stand for records that it has never seen.
     unseen_below: u64,
+    /// See [`TransactionIndex::store_even_if_empty`].
+    is_stored_empty: bool,
     open: BTreeMap<TransactionKey, Open>,
     /// What the open transactions take in the file.
     open_bytes: u64,
@@ -124,7 +126,7 @@ impl TransactionIndex {
     }
 
     fn advance(&mut self, frame: Range<u64>) {
-        // An empty index is not stored, so it may have missed any earlier run.
+        // An empty index is not always stored, so it may have missed any earlier run.
         if self.end == 0 {
             self.unseen_below = frame.start;
         }
@@ -208,6 +210,16 @@ impl TransactionIndex {
         self.end
     }
 
+    /// Whether it is part of the `producers` file.
+    pub(crate) fn is_stored(&self) -> bool {
+        self.end > 0 || self.is_stored_empty
+    }
+
+    /// Only a stored index tells a start that the removed segments had no records of an open transaction.
+    pub(crate) fn store_even_if_empty(&mut self) {
+        self.is_stored_empty = self.end == 0;
+    }
+
     pub(crate) fn forgotten_below(&self) -> u64 {
         self.forgotten_below
     }
@@ -286,6 +298,7 @@ impl TransactionIndex {
             index.aborted.insert((get_key(&mut fields), fields.get_u64()), fields.get_u64());
         }
         index.hidden = OffsetTally::parse(rest)?;
+        index.store_even_if_empty();
         Some(index)
     }
 }

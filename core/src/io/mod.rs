@@ -146,6 +146,7 @@ struct Shared {
     /// The broker stops, so all of these fail at once.
     is_hurried: bool,
     features: FrameFeatures,
+    enabled_features: FrameFeatures,
     /// See [`Io::lock`].
     locked: BTreeSet<(Option<CopyId>, &'static str)>,
 }
@@ -494,6 +495,16 @@ impl Io {
     pub(crate) fn add_features(&self, features: FrameFeatures) {
         let mut shared = self.shared.borrow_mut();
         shared.features = shared.features.union(features);
+    }
+
+    /// Frames with these features may be stored: the primary and its copies list them durably.
+    pub(crate) fn enabled_features(&self) -> FrameFeatures {
+        self.shared.borrow().enabled_features
+    }
+
+    pub(crate) fn enable_features(&self, features: FrameFeatures) {
+        let mut shared = self.shared.borrow_mut();
+        shared.enabled_features = shared.enabled_features.union(features);
     }
 
     /// Waits until no other task replaces this file: both would use the same temporary name.

@@ -443,7 +443,7 @@ impl Dedup {
     ) -> Option<Vec<u8>> {
         let mut publishes = self.below(end);
         publishes.retain(|(id, _)| self.find(*id, now_ms, age_ms_max).is_some());
-        if publishes.is_empty() && closed.is_empty() && transactions.end() == 0 && !self.is_stored {
+        if publishes.is_empty() && closed.is_empty() && !transactions.is_stored() && !self.is_stored {
             return None;
         }
         Some(producers::encode_with_transactions(&Producers { publishes, below: end, closed }, transactions, log_id))

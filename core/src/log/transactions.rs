@@ -8,6 +8,7 @@
 //!   `maintenance/aborts.rs` keeps old aborts from filling it.
 
 use super::Log;
+use crate::format::features::FrameFeatures;
 use crate::format::frame::Frame;
 use crate::format::transaction::{Fate, Marker, TransactionKey};
 use crate::format::transaction_index::{ABORTED_BYTES, Checkpoint, TransactionIndex};
@@ -76,7 +77,11 @@ impl Log {
 
     /// The index for a `producers` file. It covers at least the closed segments, and only what is durable.
     pub(crate) fn forced_transactions(&self) -> TransactionIndex {
-        self.transactions.index.at(&self.transactions.forced)
+        let mut index = self.transactions.index.at(&self.transactions.forced);
+        if self.has_publishers() && self.io.enabled_features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+            index.store_even_if_empty();
+        }
+        index
     }
 
     /// Whether a PURGE or `on-full=drop-oldest` may have taken records of an open transaction, which has none below

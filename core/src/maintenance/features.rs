@@ -50,12 +50,13 @@ impl FeatureUpgrade {
 
     /// The start has listed in the primary all that it has found, and no copy follows yet.
     pub(super) fn started(&mut self, cx: &mut Context, copies: Option<SharedCopies>) {
-        (self.copies, cx.enabled_features) = (copies, cx.io.features());
+        self.copies = copies;
+        cx.io.enable_features(cx.io.features());
     }
 
     /// Answers when frames with these features may be stored.
     pub(super) fn enable(&mut self, cx: &mut Context, features: FrameFeatures) -> HandlerResult {
-        if cx.enabled_features.contains(features) {
+        if cx.io.enabled_features().contains(features) {
             return Ok(Outcome::from_result(CommandResult::Done));
         }
         if self.tasks.is_empty() {
@@ -95,7 +96,7 @@ impl FeatureUpgrade {
             if self.pending.is_empty() {
                 self.not_before = cx.now().after_ms(RETRY_MS);
             }
-            cx.enabled_features = cx.enabled_features.union(self.pending);
+            cx.io.enable_features(self.pending);
             cx.notify(Notice::Wake(Cause::Features));
         }
     }

@@ -33,7 +33,7 @@ impl Partition {
         ProduceRules {
             message_bytes_max: self.message_bytes_max(),
             records: self.topic.kafka_configs().record_rules(),
-            features: cx.enabled_features,
+            features: cx.io.enabled_features(),
             decoders: cx.io.decoders(),
         }
     }

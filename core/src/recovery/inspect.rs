@@ -736,7 +736,7 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
             Some(parsed) => parsed,
             None => return ended(topic.damaged(PRODUCERS_UNREADABLE, path, 0, 0)),
         };
-        if topic.transactions.end() > 0 {
+        if topic.transactions.is_stored() {
             io.add_features(FrameFeatures::KAFKA_TRANSACTIONS);
         }
         // The log may lack a marker that the file has counted. Then only the frames tell what is committed (P24).
@@ -821,7 +821,7 @@ async fn read_segments_of(
         topic.dedup.note(id, publish, window);
     }
     let first = listed[0].base;
-    if topic.transactions.end() == 0 || producers.below < first {
+    if !topic.transactions.is_stored() || producers.below < first {
         topic.transactions.miss_below(first);
     }
     let mut expected = first;

@@ -61,7 +61,7 @@ impl Coordinator {
         after: Option<&str>,
     ) -> Result<Outcome, NotDone> {
         // `plimsoll status` asks too, and need not wait for the groups of a broker that never had a transaction.
-        if cx.enabled_features.contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        if cx.io.enabled_features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
             self.check_loaded(cx, partitions)?;
         }
         let (ids, range) =

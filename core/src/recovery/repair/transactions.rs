@@ -88,7 +88,7 @@ impl<'a> Tracker<'a> {
         }
         let stored: TransactionIndex = stored.unwrap_or_default();
         let spare = log.pending.frames().collect();
-        if stored.end() > 0 {
+        if stored.is_stored() {
             originals.io.add_features(FrameFeatures::KAFKA_TRANSACTIONS);
         }
         Ok(Tracker { log, stored, spare, next: log.start(), unmarked: BTreeMap::new(), lost_end: 0 })
