@@ -72,10 +72,10 @@ impl Log {
         Picture {
             dir: self.dir.clone(),
             toml,
-            // A new sequence, so that the log does not count as unfinished.
+            // The lowest sequence of a finished log (crash story: *the slot of the snapshot*).
             slot: Slot {
                 log_id: self.id,
-                sequence: self.sequence + 1,
+                sequence: watermark::SEQUENCE_UNFINISHED + 1,
                 start: self.start,
                 durable: self.durable(),
                 clean: false,
