@@ -26,6 +26,8 @@ const EFFECTS_MAX: u64 = 200_000;
 
 /// Newer effects overtake an older one at most so often. Otherwise a healthy disk would seem to hang.
 const REORDERED_MAX: u64 = 300;
+/// The same for the effects that overtake all forces.
+const WITHOUT_FORCES_MAX: u64 = 1_000;
 
 impl World {
     pub(super) fn pause(&mut self) -> Flow {
@@ -57,7 +59,11 @@ impl World {
     }
 
     pub(super) fn run_without_forces(&mut self) -> Flow {
-        while self.execute_one_of(|world, effect| world.machine.kind_of(effect) != Some(EffectKind::Force))? {}
+        for _ in 0..WITHOUT_FORCES_MAX {
+            if !self.execute_one_of(|world, effect| world.machine.kind_of(effect) != Some(EffectKind::Force))? {
+                break;
+            }
+        }
         Ok(())
     }
 
