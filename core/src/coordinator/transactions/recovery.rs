@@ -23,7 +23,7 @@ use crate::format::transaction::TransactionKey;
 use crate::io::LogKey;
 use crate::partition::Partitions;
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, btree_map};
 use alloc::vec::Vec;
 
 /// The logs in which each transaction has records and no marker, each with the producer's epoch.
@@ -44,8 +44,14 @@ impl Coordinator {
             if entry.state.is_open() {
                 let transaction = entry.state.transaction();
                 for (key, _) in unmarked.remove(&transaction).unwrap_or_default() {
-                    entry.is_revoked |=
-                        partitions.log(key).is_some_and(|log| log.borrow().is_removing_records(transaction));
+                    let partition = partitions.get(key.partition).expect("just found");
+                    // A repair can lose the state that added a partition. Its records need their marker too.
+                    let added = entry.state.parts.partitions.entry(partition.topic_name().into()).or_default();
+                    if let btree_map::Entry::Vacant(forgotten) = added.entry(partition.index()) {
+                        forgotten.insert(0);
+                        entry.is_revoked = true;
+                    }
+                    entry.is_revoked |= partition.log().borrow().is_removing_records(transaction);
                 }
                 self.store.hold_offsets(&entry.state.parts);
                 cx.sharing.has_transactions = true;
