@@ -11,7 +11,7 @@ use crate::config::ConfigV2;
 use crate::effect::Halt;
 use crate::format::copies_file::Membership;
 use crate::format::features::FrameFeatures;
-use crate::format::history::{History, Removal, UNBROKEN};
+use crate::format::history::{History, RESTORED, Removal, UNBROKEN};
 use crate::format::{layout, topic_file};
 use crate::heal::aside::{Aside, report};
 use crate::heal::directory::{Healing, Mode};
@@ -78,6 +78,8 @@ pub(crate) async fn start(
     let logs = started.logs.iter().map(|found| found.log.borrow()).map(|log| (log.id(), log.dir().into(), log.next()));
     // Each run between the last one of this directory and the new one may have been a start elsewhere.
     let missed = own.run.saturating_sub(own.served_run() + 1);
+    // Without copies, only the first epoch after a restore gives offsets to other messages.
+    let is_old_history_true = copies.is_none() && own.run == 0 && history.epoch().broken_run != RESTORED;
     history.begin_epoch(missed, new_id(), io.now().wall_ms, logs.collect());
     for found in &started.logs {
         if let Role::Topic { groups, toml } = &found.role {
@@ -90,7 +92,7 @@ pub(crate) async fn start(
         copies.borrow_mut().begin_epoch(served, &recorder);
     }
     let is_outdated = served != own || (own.run > 0 && in_copies_file != io.features());
-    let saved = save(&io, &mut started, &recorder, is_outdated.then_some(served)).await;
+    let saved = save(&io, &mut started, &recorder, is_outdated.then_some(served), is_old_history_true).await;
     saved.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
     Ok((started, Some(recorder)))
 }
@@ -119,7 +121,15 @@ async fn keep_commit_log(io: &Io) -> Result<(), Trouble> {
 
 /// A full disk must not prevent the start (P11). The space kept for it is used first. If that is not enough, the old history goes:
 /// without one no copy is trusted, which is safe, and the new one is written when there is room.
-async fn save(io: &Io, started: &mut Started, recorder: &Recorder, own: Option<Membership>) -> Result<(), Trouble> {
+///
+/// An old history that is still true stays. Without it the leader epoch could go back, and transactions would abort.
+async fn save(
+    io: &Io,
+    started: &mut Started,
+    recorder: &Recorder,
+    own: Option<Membership>,
+    is_old_history_true: bool,
+) -> Result<(), Trouble> {
     let has_history = started.has_history;
     let write = async || {
         if !has_history {
@@ -134,7 +144,7 @@ async fn save(io: &Io, started: &mut Started, recorder: &Recorder, own: Option<M
         ballast::release(io).await?;
         written = write().await;
     }
-    if let Err(Trouble::Full(_)) = written {
+    if matches!(written, Err(Trouble::Full(_))) && !is_old_history_true {
         files::remove(io, layout::TOPICS, layout::HISTORY).await?;
         written = write().await;
     }
