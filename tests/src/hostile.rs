@@ -225,6 +225,7 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
     let mut pings = Vec::new();
     std::thread::scope(|scope| {
         scope.spawn(|| attackers.run(attack, middle_time, address));
+        let _end = EndOnDrop(&attackers);
         // On a busy machine, to connect can take much of the time.
         let mut begun = Instant::now();
         while begun.elapsed() < lasts {
@@ -237,7 +238,6 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
             usage[1] = usage[1].most(Usage::of(broker.pid()));
             std::thread::sleep(Duration::from_millis(2));
         }
-        attackers.end();
     });
     pings.sort();
     let ping_p99 = pings[pings.len() * 99 / 100];
@@ -279,6 +279,7 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
             let address = broker.address().to_string();
             let attackers = &attackers;
             scope.spawn(move || attackers.run(attack, middle_time, &address));
+            let _end = EndOnDrop(attackers);
             std::thread::sleep(Duration::from_millis(500));
             let asked = Instant::now();
             if is_killed {
@@ -290,7 +291,6 @@ pub fn run(attack: &Attack, data: &Path, lasts: Duration, bounds: Bounds) -> Out
                     broken.push(format!("the stop ended with {stopped}"));
                 }
             }
-            attackers.end();
             asked.elapsed()
         })
     };
@@ -382,11 +382,16 @@ struct Attacker {
     sent: usize,
 }
 
-impl Attackers {
-    fn end(&self) {
-        self.over.store(true, Ordering::Relaxed);
-    }
+/// Ends an attack, also in a panic. Otherwise the scope would wait for its thread for ever, and hide the failure.
+struct EndOnDrop<'a>(&'a Attackers);
 
+impl Drop for EndOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.over.store(true, Ordering::Relaxed);
+    }
+}
+
+impl Attackers {
     fn run(&self, attack: &Attack, middle_time: u64, address: &str) {
         let mut material = Material::new(middle_time);
         let connect = |_| {
