@@ -234,11 +234,11 @@ impl Scrub {
                 cx.report("DAMAGED", fields);
                 healing.heal(cx, &log, Target::Segment(check.base()), None);
             }
+            // The broker itself has removed or replaced the segment meanwhile.
+            Err(error) if error.kind == IoErrorKind::NotFound && !log.borrow().files().contains(&check.file()) => {}
             // The force has succeeded, but the file has no name any more.
             Err(error) if error.kind == IoErrorKind::NotFound && cx.has_copies => {
-                if log.borrow().files().contains(&check.file()) {
-                    healing.heal(cx, &log, Target::Segment(check.base()), None);
-                }
+                healing.heal(cx, &log, Target::Segment(check.base()), None);
             }
             Err(error) => return cx.halt("forcing a closed segment", &error),
         }
