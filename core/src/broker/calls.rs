@@ -24,7 +24,6 @@ use alloc::format;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
-use siphasher::sip128::SipHasher24;
 
 /// The owners that a call can concern.
 pub(super) struct Calls<'a> {
@@ -137,6 +136,9 @@ impl Calls<'_> {
             {
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
+            Command::Group(_, GroupCommand::ChangeRecord(_)) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
+                catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
+            }
             Command::Group(name, GroupCommand::AwaitStored) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
                 if !coordinator.has_to_store(cx, name) {
                     return Ok(Outcome::from_result(CommandResult::Done));
@@ -149,6 +151,9 @@ impl Calls<'_> {
                 Ok(outcome)
             }
             Command::Group(name, command) => {
+                if let GroupCommand::Session(member, _) = command {
+                    sessions.consume_as(op.id.connection, member);
+                }
                 let outcome = coordinator.run(cx, partitions, op, name, command).or_else(|why| {
                     let id = partitions.named(layout::KAFKA_COMMITS).map(Partition::id).unwrap_or_default();
                     not_published(cx, partitions, id, why)
@@ -185,7 +190,7 @@ fn outdated(
     place: &TopicPartition,
     expected: ExpectedLeader,
 ) -> Result<Option<Refusal>, RequestError> {
-    if expected.topic_id.is_some() && expected.topic_id != Some(id_of(partitions.topic(&place.topic)?)) {
+    if expected.topic_id.is_some() && expected.topic_id != Some(partitions.topic(&place.topic)?.kafka_topic_id()) {
         return Ok(Some(Refusal::OtherTopicId));
     }
     Ok(expected.leader_epoch.and_then(|epoch| match epoch.cmp(&leader_epoch(cx)) {
@@ -193,12 +198,6 @@ fn outdated(
         Ordering::Equal => None,
         Ordering::Greater => Some(Refusal::LaterLeaderEpoch),
     }))
-}
-
-/// The id of a log must stay secret, because its checksums are keyed with it.
-fn id_of(first: &Partition) -> u128 {
-    // In base64 it must not begin with a dash, or tools would take it for a flag.
-    SipHasher24::new_with_key(&first.toml().topic_id()).hash(b"the id of a topic").as_u128() >> 1
 }
 
 fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<&[Arc<str>]>) -> Cluster {
@@ -210,7 +209,7 @@ fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<
             return Err(RequestError::new(Code::Denied, sentence));
         }
         let first = partitions.topic(name)?;
-        Ok(TopicView { id: id_of(first), partitions: first.count(), may_consume: may(Right::Consume, name) })
+        Ok(TopicView { id: first.kafka_topic_id(), partitions: first.count(), may_consume: may(Right::Consume, name) })
     };
     let all: Vec<Arc<str>> = match names {
         Some(names) => names.to_vec(),
@@ -227,7 +226,7 @@ fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<
     cx.io.spend(all.len() as u64 * meter::TOPIC);
     Cluster {
         // The default topic can't be deleted, and every copy has it.
-        id: partitions.named(layout::DEFAULT_TOPIC).map_or(0, |default| id_of(default) ^ 1),
+        id: partitions.named(layout::DEFAULT_TOPIC).map_or(0, |default| default.kafka_topic_id() ^ 1),
         address: op.caller.reached(),
         leader_epoch: leader_epoch(cx),
         topics: all.into_iter().map(|name| (name.clone(), view(&name))).collect(),

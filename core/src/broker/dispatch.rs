@@ -67,7 +67,10 @@ impl Broker {
                 files.into_iter().for_each(|file| cx.io.close(file));
             }
             Notice::LogClosed(key) => sessions.callers().for_each(|caller| caller.usage().forget_log(key)),
-            Notice::QueueDeleted(partition) => catalogue.queue_deleted(partition),
+            Notice::QueueDeleted(partition) => {
+                catalogue.queue_deleted(partition);
+                self.coordinator.queues_changed();
+            }
             Notice::SpaceFreed => {
                 cx.notify(Notice::Wake(Cause::Capacity));
                 cx.notify(Notice::Room);

@@ -226,6 +226,7 @@ impl Broker {
         let Some(caller) = caller else { return };
         waiting.into_iter().for_each(|operation| drop(self.unpark(operation)));
         self.partitions.disconnect(&mut self.cx, &caller);
+        self.coordinator.disconnected(&mut self.cx, &mut self.partitions, connection);
         self.maintenance.disconnected(&mut self.cx, connection);
     }
 

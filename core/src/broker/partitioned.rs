@@ -122,6 +122,14 @@ pub(super) fn resolve(
         TopicRequest::AwaitDeletion { topic, group } => {
             return Ok(Resolved::Outcome(await_deletion(cx, partitions, topic, group)));
         }
+        TopicRequest::DeleteQueue { topic, group } => {
+            let request = Request::Delete { topic: topic.as_str().into(), group: Some(group.clone()) };
+            if let Some(set) = partitions.log_set(topic).filter(|_| partitions.count_if_several(topic).is_some()) {
+                return delete_queue(cx, partitions, op, &set, &request).map(Resolved::Outcome);
+            }
+            partitions.find(topic)?.check_queue(&names::folder(group))?;
+            request
+        }
         TopicRequest::At { indexes, request } => at_positions(partitions, indexes, request)?,
         TopicRequest::PurgeAll(topic) => {
             Request::Purge { topic: topic.clone(), before: partitions.find(name_of(topic))?.log().durable().0 }

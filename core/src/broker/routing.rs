@@ -363,12 +363,15 @@ impl Broker {
     }
 
     /// A client has closed its sending side. Waits without a limit end now. So do those for copies: a producer that has
-    /// given up its connection sends the batch again on another one.
+    /// given up its connection sends the batch again on another one. A share consumer's jobs must go to others soon.
     pub(super) fn input_ended(&mut self, connection: ConnectionId) {
         self.sessions.input_ended(&mut self.cx, connection);
         for id in self.sessions.caller(connection).map(Caller::waiting).unwrap_or_default() {
-            let ends =
-                |parked: &Parked| matches!(*parked.request, Request::Await { .. }) || parked.causes == [Cause::Copies];
+            let ends = |parked: &Parked| match &*parked.request {
+                Request::Await { .. } => true,
+                Request::Call(call) if call.is_share_fetch() => true,
+                _ => parked.causes == [Cause::Copies],
+            };
             if self.waits.get(id).is_some_and(ends) {
                 self.give_up(id);
             }

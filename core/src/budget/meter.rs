@@ -9,7 +9,7 @@
 //! [`Broker::handle`]: crate::broker::Broker::handle
 
 /// The work of one turn.
-const TURN: u64 = 2048;
+pub(crate) const TURN: u64 = 2048;
 /// The work of one call of `Broker::handle`. The turn that reaches it is finished.
 const EVENT: u64 = 4 * TURN;
 

@@ -4,6 +4,7 @@
 use crate::budget::account::Part;
 use crate::budget::memory::Use;
 use crate::context::Context;
+use crate::protocol::{GroupType, GroupView};
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
@@ -22,8 +23,11 @@ pub(super) struct Emptied {
     memory: Part,
 }
 
-struct EmptyGroup {
-    kind: String,
+pub(super) struct EmptyGroup {
+    pub(super) group_type: GroupType,
+    /// The protocol type that its members had.
+    pub(super) kind: String,
+    pub(super) epoch: i32,
     until: Instant,
 }
 
@@ -36,9 +40,8 @@ impl Emptied {
         self.groups.keys()
     }
 
-    /// The protocol type that its members had.
-    pub(super) fn kind_of(&self, name: &str) -> Option<&str> {
-        self.groups.get(name).map(|group| &group.kind[..])
+    pub(super) fn get(&self, name: &str) -> Option<&EmptyGroup> {
+        self.groups.get(name)
     }
 
     /// When to call [`Emptied::expire`].
@@ -46,11 +49,12 @@ impl Emptied {
         self.by_deadline.first().map(|(until, _)| *until)
     }
 
-    pub(super) fn insert(&mut self, cx: &Context, name: &Arc<str>, kind: &str) {
+    pub(super) fn insert(&mut self, cx: &Context, name: &Arc<str>, view: &GroupView) {
+        let &GroupView { group_type, ref kind, generation: epoch, .. } = view;
         self.remove(name);
         let expiry_ms = cx.config.kafka_group_expiry_ms;
         let until = cx.now().after_ms(if expiry_ms == 0 { KEEP_MS } else { expiry_ms.min(KEEP_MS) });
-        self.groups.insert(name.clone(), EmptyGroup { kind: kind.into(), until });
+        self.groups.insert(name.clone(), EmptyGroup { group_type, kind: kind.into(), epoch, until });
         self.by_deadline.insert((until, name.clone()));
         self.memory.set(self.memory.bytes() + bytes_of(name, kind));
         self.expire(cx);

@@ -10,9 +10,11 @@
 //! 3. The commits of the group change only after that message, in the same log. So an outdated generation comes back
 //!    only with the commits that it has left (crash story: *the member that came back*).
 //!
+//! A group of the consumer protocol is stored in the same way, whenever a member has other partitions or another epoch.
+//!
 //! On a full disk only tombstones are written, one for each stored generation. The rest is left to commits (P11).
 
-use super::group::Group;
+use super::members::Members;
 use super::store::{CommitBatch, Store};
 use crate::budget::account::Part;
 use crate::budget::memory::Use;
@@ -122,7 +124,7 @@ impl Generations {
         partitions: &mut Partitions,
         store: &mut Store,
         name: &Arc<str>,
-        group: Option<&Group>,
+        group: Option<&Members>,
     ) -> Result<bool, RequestError> {
         if self.unstored.contains_key(name) && !cx.disk.is_full {
             if let Some(batch) = group.and_then(|group| self.encode(cx, store, name, group)) {
@@ -151,19 +153,26 @@ impl Generations {
             return Ok(true);
         }
         let mut batch = CommitBatch::default();
-        push_generation(&mut batch.batch, name, None);
+        push_generation(&mut batch.batch, name, &[]);
         self.append(cx, partitions, store, name, batch)
     }
 
     /// `None`: the group is too large.
-    fn encode(&self, cx: &Context, store: &Store, name: &Arc<str>, group: &Group) -> Option<CommitBatch> {
-        // This bounds the work. A member takes less than eight times as much memory as its lines have bytes.
-        if group.memory() > 8 * BYTES_MAX {
+    fn encode(&self, cx: &Context, store: &Store, name: &Arc<str>, group: &Members) -> Option<CommitBatch> {
+        // This bounds the work. Members take less than so many times as much memory as their lines have bytes.
+        let factor = if let Members::Classic(_) = group { 8 } else { 80 };
+        if group.memory() > factor * BYTES_MAX {
             return None;
         }
-        let stored = StoredGeneration { lineage: self.lineage, topics: store.assigned_to(name), ..group.to_stored() };
+        let value = match group {
+            Members::Classic(group) => {
+                StoredGeneration { lineage: self.lineage, topics: store.assigned_to(name), ..group.to_stored() }
+                    .render()
+            }
+            Members::Modern(group) => group.to_stored(self.lineage).render(),
+        };
         let mut batch = CommitBatch::default();
-        push_generation(&mut batch.batch, name, Some(&stored));
+        push_generation(&mut batch.batch, name, &value);
         cx.io.spend(group.len() as u64 * meter::TOPIC + meter::bytes(batch.batch.size()));
         (batch.batch.size() as u64 <= bytes_max(cx)).then_some(batch)
     }

@@ -136,6 +136,7 @@ impl Group {
             host: member.host.clone(),
             metadata: member.metadata(&self.protocol).filter(|_| is_decided).cloned().unwrap_or_default(),
             assignment: if is_decided { member.assignment.clone() } else { Bytes::new() },
+            ..MemberView::default()
         };
         GroupView {
             state: if self.members.is_empty() { GroupState::Empty } else { self.state },
@@ -519,7 +520,7 @@ impl Group {
 }
 
 /// It is random, so that no member of an earlier start has it.
-fn new_id(cx: &Context, client: &str) -> String {
+pub(super) fn new_id(cx: &Context, client: &str) -> String {
     let client = &client[..client.floor_char_boundary(100)];
     format!("{client}-{:032x}", u128::from_be_bytes(new_log_id(&cx.io, &cx.config, "a member")))
 }

@@ -6,6 +6,9 @@
 //! Such a run may also have ended any generation before it, so those are not restored (P23).
 
 use super::group::Group;
+use super::members::Members;
+use super::modern::ModernGroup;
+use super::records::Records;
 use super::store::{Store, memory_of, place_of};
 use crate::budget::account::Part;
 use crate::budget::memory::Use;
@@ -15,8 +18,10 @@ use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
 use crate::effect::FieldValue;
 use crate::error::RequestError;
+use crate::format::consumer_group::StoredConsumers;
 use crate::format::group_commit::{CommitKey, CommitValue, GroupCommit, LOST_GROUP, parse_loss};
 use crate::format::group_members::{StoredGeneration, group_of};
+use crate::format::group_record::GroupRecord;
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::message::Message;
 use crate::format::transactional_id::{IdState, id_of};
@@ -61,7 +66,7 @@ pub(super) struct LoadedId {
 
 /// A group with the members that it had before the start.
 pub(super) struct Restored {
-    pub(super) group: Group,
+    pub(super) group: Members,
     pub(super) topics: AssignedPartitions,
     bytes: u64,
 }
@@ -104,6 +109,7 @@ impl Load {
         cx: &mut Context,
         partitions: &mut Partitions,
         store: &mut Store,
+        records: &mut Records,
         task: TaskId,
     ) -> Option<Vec<Range<u64>>> {
         let delivered = self.tasks.resume(task)?;
@@ -114,7 +120,10 @@ impl Load {
                 while let Some(run) = lost.next_if(|run| run.start < offset) {
                     self.take_lost_run(run);
                 }
-                self.take_message(cx, partitions, store, offset, &message);
+                match GroupRecord::parse(&message) {
+                    Some((group, record)) => records.set(group, record),
+                    None => self.take_message(cx, partitions, store, offset, &message),
+                }
             }
         });
         lost.for_each(|run| self.take_lost_run(run));
@@ -181,17 +190,25 @@ impl Load {
         }
         cx.io.spend(meter::bytes(message.value.len()));
         let mut restored = None;
-        if let Some(mut stored) = StoredGeneration::parse(message.value)
-            && stored.lineage == self.lineage
+        if let Some((group, topics)) = self.parse_members(message.value)
             && !cx.memory.is_full(Use::State)
         {
-            let topics = core::mem::take(&mut stored.topics);
-            let group = Group::restore(stored);
             let bytes = group.memory() + memory_of(&name, &topics) as u64;
             self.memory.set(self.memory.bytes() + bytes);
             restored = Some(Restored { group, topics, bytes });
         }
         self.generations.insert(name, restored);
+    }
+
+    fn parse_members(&self, value: &[u8]) -> Option<(Members, AssignedPartitions)> {
+        if let Some(stored) = StoredConsumers::parse(value).filter(|stored| stored.lineage == self.lineage) {
+            let group = ModernGroup::restore(stored);
+            let topics = group.subscribed_partitions();
+            return Some((Members::Modern(group), topics));
+        }
+        let mut stored = StoredGeneration::parse(value).filter(|stored| stored.lineage == self.lineage)?;
+        let topics = core::mem::take(&mut stored.topics);
+        Some((Members::Classic(Group::restore(stored)), topics))
     }
 
     fn take_transactional_id(&mut self, cx: &Context, id: Arc<str>, message: &Message<'_>) {

@@ -3,7 +3,11 @@
 //! | file | what it does |
 //! |---|---|
 //! | this one | finds the group of an operation, and keeps the time and the memory of all |
-//! | `group.rs` | the members of one group, and its rebalances |
+//! | `group.rs` | the members of a classic group, and its rebalances |
+//! | `modern/` | the members of a group of the consumer protocol, or of a share group |
+//! | `members.rs`, `types.rs` | a group of any type, and which type it can get |
+//! | `records.rs` | the configs of groups, and the work queues that share groups use |
+//! | `share_sessions.rs` | passes the fetches and acknowledgements of share groups to their work queues |
 //! | `generations.rs` | writes the members, so that they survive a restart |
 //! | `schedule.rs` | when they are written, and who waits for that |
 //! | `lineage.rs` | tells a restart from a restore, a repair and a takeover |
@@ -23,9 +27,14 @@ mod group;
 mod index;
 mod lineage;
 mod load;
+mod members;
+mod modern;
+mod records;
 mod schedule;
+mod share_sessions;
 mod store;
 mod transactions;
+mod types;
 mod upkeep;
 
 pub(crate) use lineage::Origin;
@@ -38,6 +47,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
+use crate::effect::ConnectionId;
 use crate::format::group_commit::shown_name;
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::names;
@@ -45,7 +55,7 @@ use crate::io::{LogKey, TaskId};
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{NotPublished, Partitions};
 use crate::protocol::{
-    CommandResult, Commit, GroupCommand, GroupState, GroupView, Refusal, TopicPartition, subscribed_topics,
+    CommandResult, Commit, GroupCommand, GroupState, GroupType, GroupView, Refusal, TopicPartition, subscribed_topics,
 };
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -54,7 +64,10 @@ use emptied::Emptied;
 use generations::Generations;
 use group::Group;
 use load::{Load, Restored};
+use members::Members;
+use records::Records;
 use schedule::WRITE_SOON_MS;
+use share_sessions::{SessionCall, ShareSessions};
 use store::Store;
 use transactions::Transactions;
 use upkeep::Upkeep;
@@ -65,13 +78,17 @@ const LOAD_WAIT_MS: u64 = 3_000;
 /// See the module.
 pub(crate) struct Coordinator {
     /// Those that have members, each with its entry in `deadlines` and its memory.
-    groups: BTreeMap<Arc<str>, (Group, Option<Instant>, u64)>,
+    groups: BTreeMap<Arc<str>, (Members, Option<Instant>, u64)>,
     deadlines: BTreeSet<(Instant, Arc<str>)>,
     timer: Option<Instant>,
     memory: Part,
     emptied: Emptied,
     generations: Generations,
     store: Store,
+    records: Records,
+    share_sessions: ShareSessions,
+    /// Counts the changes to topics, work queues and rights. After each, subscriptions are resolved again.
+    version: u64,
     load: Load,
     load_wait_end: Instant,
     upkeep: Upkeep,
@@ -88,6 +105,9 @@ impl Coordinator {
             emptied: Emptied::new(cx),
             generations: Generations::new(cx),
             store: Store::new(cx),
+            records: Records::new(cx),
+            share_sessions: ShareSessions::default(),
+            version: 0,
             load: Load::new(cx),
             load_wait_end: Instant::default(),
             upkeep: Upkeep::default(),
@@ -108,7 +128,7 @@ impl Coordinator {
     }
 
     pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
-        if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, task) {
+        if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, &mut self.records, task) {
             self.upkeep.loaded(cx, &self.store, losses);
             self.restore_members(cx, partitions);
             self.recover_transactions(cx, partitions);
@@ -121,7 +141,12 @@ impl Coordinator {
         for (name, restored) in self.load.take_generations() {
             self.generations.found(&name);
             if let Some(Restored { mut group, topics, .. }) = restored {
-                group.begin_sessions(cx);
+                match &mut group {
+                    Members::Classic(group) => group.begin_sessions(cx),
+                    Members::Modern(group) => {
+                        group.begin_sessions(cx, self.conditions(&name, GroupType::Consumer).session_ms);
+                    }
+                }
                 self.change(cx, partitions, &name, |new, _| *new = group);
                 self.store.restore_assigned(cx, partitions, &name, topics);
             } else {
@@ -142,14 +167,25 @@ impl Coordinator {
 
     /// A topic with these groups has lost its name.
     pub(crate) fn topic_deleted(&mut self, cx: &mut Context, topic: &Arc<str>, groups: &[Arc<str>]) {
+        self.version += 1;
         self.store.topic_deleted(cx, topic, groups);
         self.upkeep.arm(cx, &self.store);
     }
 
     /// Some topic may be new.
     pub(crate) fn topics_changed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.version += 1;
         self.store.topics_changed(cx, partitions);
         self.write_generations_in(cx, WRITE_SOON_MS);
+    }
+
+    /// A work queue may be gone. A share group with members then creates it again.
+    pub(crate) fn queues_changed(&mut self) {
+        self.version += 1;
+    }
+
+    pub(crate) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
+        self.share_sessions.disconnected(cx, partitions, connection);
     }
 
     /// The broker has new settings.
@@ -167,7 +203,9 @@ impl Coordinator {
     pub(crate) fn stop(&mut self, cx: &mut Context, partitions: &Partitions) {
         self.check_markers(cx, partitions);
         let refusal = cx.refusal();
-        self.groups.values_mut().for_each(|(group, ..)| group.refuse_waiting(cx, &refusal));
+        for group in self.groups.values_mut().filter_map(|(members, ..)| members.classic().ok()) {
+            group.refuse_waiting(cx, &refusal);
+        }
     }
 
     pub(crate) fn timer_fired(&mut self, cx: &mut Context, partitions: &mut Partitions) {
@@ -201,17 +239,46 @@ impl Coordinator {
             return refused(Refusal::Loading);
         }
         let result = match command {
+            GroupCommand::MemberHeartbeat(heartbeat) => {
+                return self.member_heartbeat(cx, partitions, op, name, heartbeat).map_err(NotPublished::Refused);
+            }
+            GroupCommand::Session(member, command) => {
+                let call = SessionCall { op, group: name, member, record: self.records.get(name) };
+                return self.share_sessions.run(cx, partitions, &call, command).map_err(NotPublished::Refused);
+            }
+            GroupCommand::Record => Ok(Some(CommandResult::Record(self.records.current(cx, partitions, name)))),
+            GroupCommand::ChangeRecord(change) => return self.change_record(cx, partitions, op, name, change),
+            GroupCommand::QueueProgress(topic) => {
+                return Coordinator::queue_progress(cx, partitions, name, topic).map_err(NotPublished::Refused);
+            }
+            GroupCommand::ResetQueue { place, offset, validate_only } => {
+                let reset = self.reset_queue(cx, partitions, op, name, (place, *offset), *validate_only);
+                return reset.map_err(NotPublished::Refused);
+            }
+            GroupCommand::Commit(..) | GroupCommand::Reset(_) | GroupCommand::Forget(_) | GroupCommand::Report(_)
+                if self.is_share_group(name) =>
+            {
+                Err(Refusal::OtherType(GroupType::Share))
+            }
+            GroupCommand::CheckMember(who) => match self.members(name) {
+                Some(Members::Modern(group)) => group.check_commit(who, &[]).map(|()| Some(CommandResult::Done)),
+                _ => Ok(Some(CommandResult::Done)),
+            },
+            GroupCommand::Join(_) if self.fixed_type(name).is_some_and(|it| it != GroupType::Classic) => {
+                Err(Refusal::OtherProtocol)
+            }
             GroupCommand::Join(join) => {
-                if !self.groups.get(name).is_some_and(|(group, ..)| group.stays_as_large(join)) {
+                if !self.classic(name).is_some_and(|group| group.stays_as_large(join)) {
                     cx.memory.check(Use::State).map_err(NotPublished::Refused)?;
                 }
                 let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
                 let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
-                self.change(cx, partitions, name, |group, cx| group.join(cx, op, join, newest_ms))
+                self.change(cx, partitions, name, |group, cx| group.classic()?.join(cx, op, join, newest_ms))
             }
             GroupCommand::Sync { who, kind, protocol, assignments, topics } => {
-                let assigns = self.groups.get(name).is_some_and(|(group, ..)| group.awaits_partitions_from(who));
+                let assigns = self.classic(name).is_some_and(|group| group.awaits_partitions_from(who));
                 let synced = self.change(cx, partitions, name, |group, cx| {
+                    let group = group.classic()?;
                     group.check_protocol(who, kind.as_deref(), protocol.as_deref())?;
                     group.sync(cx, op.id, who, assignments)
                 });
@@ -222,8 +289,13 @@ impl Coordinator {
                 }
                 synced
             }
-            GroupCommand::Heartbeat(who) => self.change(cx, partitions, name, |group, cx| group.heartbeat(cx, who)),
-            GroupCommand::Leave(who) => self.change(cx, partitions, name, |group, cx| group.leave(cx, who)),
+            GroupCommand::Heartbeat(who) => {
+                self.change(cx, partitions, name, |group, cx| group.classic()?.heartbeat(cx, who))
+            }
+            GroupCommand::Leave(who) => self.change(cx, partitions, name, |members, cx| match members {
+                Members::Classic(group) => group.leave(cx, who),
+                Members::Modern(group) => group.evict(cx, who).map(|()| Some(CommandResult::Done)),
+            }),
             GroupCommand::AwaitStored => return Ok(self.await_stored(cx, partitions, op, name)),
             GroupCommand::Describe => Ok(Some(CommandResult::Group(self.describe(name)))),
             GroupCommand::Report(topic) => {
@@ -231,14 +303,14 @@ impl Coordinator {
                 Ok(Some(CommandResult::GroupReport(self.describe(name), offsets)))
             }
             GroupCommand::Commit(who, commits) => {
-                match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who)) {
+                match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who, commits)) {
                     Ok(()) => return self.commit(cx, partitions, op, name, commits),
                     Err(refusal) => Err(refusal),
                 }
             }
             GroupCommand::Settle => return Ok(self.store.settle(cx, op)),
             GroupCommand::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
-            GroupCommand::Reset(_) if self.group(name).is_some_and(Group::has_members) => Err(Refusal::HasMembers),
+            GroupCommand::Reset(_) if self.members(name).is_some_and(Members::has_members) => Err(Refusal::HasMembers),
             // The commit of that transaction would undo it.
             GroupCommand::Reset(_) if self.store.is_unstable(name) => Err(Refusal::HasPendingOffsets),
             GroupCommand::Forget(places) if self.store.is_unstable_in(name, places.as_deref()) => {
@@ -250,14 +322,19 @@ impl Coordinator {
         result.map_or_else(refused, |result| Ok(result.map_or(Outcome::BLOCKING, Outcome::from_result)))
     }
 
-    fn group(&self, name: &str) -> Option<&Group> {
+    fn classic(&self, name: &str) -> Option<&Group> {
+        if let Members::Classic(group) = self.members(name)? { Some(group) } else { None }
+    }
+
+    fn members(&self, name: &str) -> Option<&Members> {
         self.groups.get(name).map(|(group, ..)| group)
     }
 
     fn exists(&self, name: &str) -> bool {
         self.groups.contains_key(name)
             || self.store.index.active_ms(name).is_some()
-            || self.emptied.kind_of(name).is_some()
+            || self.emptied.get(name).is_some()
+            || self.records.get(name).is_share_group
     }
 
     // ---- commits ----
@@ -288,8 +365,9 @@ impl Coordinator {
         if !self.exists(name) {
             return Ok(Outcome::from_result(CommandResult::Refused(Refusal::NoGroup)));
         }
-        if let Some(group) = self.group(name).filter(|group| group.has_members()) {
-            let Some(places) = places.filter(|_| group.kind() == "consumer") else {
+        if let Some(group) = self.members(name).filter(|group| group.has_members()) {
+            let Some(places) = places.filter(|_| self.classic(name).is_none_or(|group| group.kind() == "consumer"))
+            else {
                 return Ok(Outcome::from_result(CommandResult::Refused(Refusal::HasMembers)));
             };
             let subscribed = subscribed_among(cx, group, places);
@@ -303,7 +381,7 @@ impl Coordinator {
         let outcome = self.store.forget(cx, partitions, op, name, places)?;
         if places.is_none() && !matches!(outcome, Outcome::Wait(_)) {
             // It can have ids with which nobody has joined yet.
-            self.change(cx, partitions, name, |group, _| *group = Group::default());
+            self.change(cx, partitions, name, |group, _| *group = Members::default());
             self.emptied.remove(name);
         }
         Ok(outcome)
@@ -312,8 +390,20 @@ impl Coordinator {
     // ---- groups ----
 
     fn without_members(&self, name: &str) -> GroupView {
-        let kind = self.emptied.kind_of(name).unwrap_or("consumer").into();
-        GroupView { name: name.into(), state: GroupState::Empty, kind, ..GroupView::default() }
+        let emptied = self.emptied.get(name);
+        let (group_type, kind) = match emptied {
+            _ if self.is_share_group(name) => (GroupType::Share, "share"),
+            Some(group) if group.group_type != GroupType::Share => (group.group_type, &group.kind[..]),
+            _ => (GroupType::Classic, "consumer"),
+        };
+        GroupView {
+            name: name.into(),
+            state: GroupState::Empty,
+            group_type,
+            kind: kind.into(),
+            generation: emptied.map_or(0, |group| group.epoch),
+            ..GroupView::default()
+        }
     }
 
     fn describe(&self, name: &Arc<str>) -> GroupView {
@@ -324,18 +414,20 @@ impl Coordinator {
         }
     }
 
-    /// All groups, as far as the client may see them.
+    /// All groups, as far as the client may see them. One that has only configs is `Dead`.
     pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
         if !self.load.is_done(partitions)? {
             return Ok(Outcome::from_result(CommandResult::Refused(Refusal::Loading)));
         }
         let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
         names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
+        names.extend(self.records.groups());
         cx.io.spend(names.len() as u64 * meter::TOPIC);
         names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
         let view = |name: &str| match self.groups.get(name) {
             Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
-            None => self.without_members(name),
+            None if self.exists(name) => self.without_members(name),
+            None => GroupView { name: name.into(), ..GroupView::default() },
         };
         Ok(Outcome::from_result(CommandResult::Groups(names.into_iter().map(view).collect())))
     }
@@ -346,7 +438,7 @@ impl Coordinator {
         cx: &mut Context,
         partitions: &mut Partitions,
         name: &Arc<str>,
-        change: impl FnOnce(&mut Group, &mut Context) -> T,
+        change: impl FnOnce(&mut Members, &mut Context) -> T,
     ) -> T {
         let (group, deadline, memory) = self.groups.entry(name.clone()).or_default();
         let had_members = group.has_members();
@@ -361,8 +453,13 @@ impl Coordinator {
         if has_changed {
             self.generations.changed(name, group.has_members());
         }
+        if let Members::Modern(group) = group
+            && let Some(subscribed) = group.take_subscribed_partitions()
+        {
+            self.store.set_assigned(cx, partitions, name, subscribed);
+        }
         if is_emptied {
-            self.emptied.insert(cx, name, group.kind());
+            self.emptied.insert(cx, name, &group.view(false));
             self.store.index.touch(name, cx.io.now().wall_ms);
             self.store.set_assigned(cx, partitions, name, BTreeMap::new());
         }
@@ -392,14 +489,21 @@ fn load_cause() -> Cause {
 fn is_of_member(command: &GroupCommand) -> bool {
     match command {
         GroupCommand::Join(_) | GroupCommand::Sync { .. } | GroupCommand::Heartbeat(_) | GroupCommand::Leave(_) => true,
+        GroupCommand::MemberHeartbeat(_) | GroupCommand::Session(..) => true,
         GroupCommand::Commit(who, _) => who.generation >= 0,
         _ => false,
     }
 }
 
 /// The topics of these partitions to which a member subscribes. A subscription that can't be read stands for all.
-fn subscribed_among(cx: &Context, group: &Group, places: &[TopicPartition]) -> BTreeSet<Arc<str>> {
+fn subscribed_among(cx: &Context, members: &Members, places: &[TopicPartition]) -> BTreeSet<Arc<str>> {
     let named: BTreeSet<Arc<str>> = places.iter().map(|place| place.topic.clone()).collect();
+    let group = match members {
+        Members::Classic(group) => group,
+        Members::Modern(group) => {
+            return group.subscribed_partitions().into_keys().filter(|topic| named.contains(topic)).collect();
+        }
+    };
     let mut subscribed = BTreeSet::new();
     for subscription in group.subscriptions() {
         let Some(topics) = subscribed_topics(subscription) else { return named };

@@ -1,7 +1,7 @@
 //! When the generations of groups are stored, and who waits for that (P23).
 
 use super::Coordinator;
-use super::group::Group;
+use super::members::Members;
 use super::store::own_partition;
 use crate::context::Context;
 use crate::context::timers::Timer;
@@ -41,7 +41,7 @@ impl Coordinator {
 
     /// Until when a member may wait for the disk. It sends no heartbeats meanwhile, and must not time out.
     pub(crate) fn store_deadline(&self, cx: &Context, name: &str) -> Instant {
-        let timeout_ms = self.group(name).and_then(Group::timeout_ms_min).unwrap_or(u64::MAX);
+        let timeout_ms = self.members(name).and_then(Members::timeout_ms_min).unwrap_or(u64::MAX);
         cx.now().after_ms(STORE_WAIT_MS_MAX.min(timeout_ms / 4))
     }
 

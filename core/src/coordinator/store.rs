@@ -359,7 +359,7 @@ impl Store {
 
     // ---- writing ----
 
-    fn append(
+    pub(super) fn append(
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,

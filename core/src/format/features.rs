@@ -10,8 +10,11 @@ use super::frame::{Frame, KindV2};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u8);
 
-const NAMES: [(FrameFeatures, &str); 2] =
-    [(FrameFeatures::RECORD_BATCHES, "record-batches"), (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions")];
+const NAMES: [(FrameFeatures, &str); 3] = [
+    (FrameFeatures::RECORD_BATCHES, "record-batches"),
+    (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
+    (FrameFeatures::QUEUE_RESETS, "queue-resets"),
+];
 
 impl FrameFeatures {
     pub(crate) const NONE: FrameFeatures = FrameFeatures(0);
@@ -19,6 +22,8 @@ impl FrameFeatures {
     pub(crate) const RECORD_BATCHES: FrameFeatures = FrameFeatures(1);
     /// The records and markers of Kafka's transactions. They are record batches, so this includes that feature.
     pub(crate) const KAFKA_TRANSACTIONS: FrameFeatures = FrameFeatures(2 | FrameFeatures::RECORD_BATCHES.0);
+    /// A work queue was reset to before a cancelled job. No single frame shows that.
+    pub(crate) const QUEUE_RESETS: FrameFeatures = FrameFeatures(4);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {

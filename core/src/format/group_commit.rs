@@ -7,7 +7,8 @@
 //!   first log. In the place of the offset it has the number of messages in the group's next batch, or 0.
 //! - A **loss** has the key `lost <first offset>` and the value `<end offset>`. It says that the broker has acted on a
 //!   run of this topic that a repair has given up.
-//! - A **generation** has the members of a group: see `group_members.rs`.
+//! - A **generation** has the members of a group: see `group_members.rs` and `consumer_group.rs`.
+//! - The **record** of a group has its configs and work queues: see `group_record.rs`.
 //! - For the state of a **transactional id**, see `transactional_id.rs`.
 //!
 //! Earlier releases skip the header, registrations and losses, and read the commits as they always did.

@@ -59,25 +59,34 @@ pub(crate) struct StoredMember {
     pub(crate) protocols: Vec<(String, Bytes)>,
 }
 
-/// `None` adds a tombstone.
-pub(crate) fn push_generation(batch: &mut Batch, group: &str, generation: Option<&StoredGeneration>) {
-    let mut key = KEY_PREFIX.to_vec();
-    percent::encode(&mut key, group.as_bytes());
-    let value = generation.map(StoredGeneration::render).unwrap_or_default();
-    let head = Head { key: Some(&key), ..Head::default() };
-    let nulls = Nulls { value: generation.is_none(), ..Nulls::NONE };
-    batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(&value));
+/// An empty value adds a tombstone.
+pub(crate) fn push_generation(batch: &mut Batch, group: &str, value: &[u8]) {
+    push_keyed(batch, KEY_PREFIX, group, value);
 }
 
 /// The group whose generation or tombstone this is. `None`: it is another kind of message.
 pub(crate) fn group_of(message: &Message<'_>) -> Option<Arc<str>> {
-    let name = str::from_utf8(message.key?.strip_prefix(KEY_PREFIX)?).ok()?;
-    // The commits of a group named `members` have the same prefix.
+    name_in_key(message, KEY_PREFIX)
+}
+
+/// Adds a message whose key is a prefix and the name of a group. An empty value is stored as null.
+pub(super) fn push_keyed(batch: &mut Batch, prefix: &[u8], group: &str, value: &[u8]) {
+    let mut key = prefix.to_vec();
+    percent::encode(&mut key, group.as_bytes());
+    let head = Head { key: Some(&key), ..Head::default() };
+    let nulls = Nulls { value: value.is_empty(), ..Nulls::NONE };
+    batch.push_with_nulls(&head, &nulls, value.len(), |out| out.extend_from_slice(value));
+}
+
+/// The name of the group in such a key.
+pub(super) fn name_in_key(message: &Message<'_>, prefix: &[u8]) -> Option<Arc<str>> {
+    let name = str::from_utf8(message.key?.strip_prefix(prefix)?).ok()?;
+    // The commits of a group that is named like the prefix have more words.
     if name.contains(' ') { None } else { text(name).map(Arc::from) }
 }
 
 impl StoredGeneration {
-    fn render(&self) -> Vec<u8> {
+    pub(crate) fn render(&self) -> Vec<u8> {
         let mut out = Vec::new();
         let start = format!("generation {} {} {}", self.lineage, self.number, self.began_ms);
         push_line(&mut out, &start, &[&self.kind, &self.protocol, &self.leader]);
@@ -215,7 +224,7 @@ mod tests {
             member.protocols.push((name.clone(), data.clone().into()));
             (member.client, member.instance, member.assignment) = (name.clone(), Some(name), data.into());
             let (stored, mut batch) = ((!has_ended).then_some(stored), Batch::default());
-            push_generation(&mut batch, &group, stored.as_ref());
+            push_generation(&mut batch, &group, &stored.as_ref().map(StoredGeneration::render).unwrap_or_default());
             let message = batch.messages().next().expect("one");
             prop_assert_eq!(group_of(&message), Some(Arc::<str>::from(group)));
             prop_assert_eq!(StoredGeneration::parse(message.value), stored);

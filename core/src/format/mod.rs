@@ -6,13 +6,16 @@
 
 pub mod backlog;
 mod batch_head;
+pub(crate) mod cancellations;
 pub mod commit_record;
 pub mod compression;
+pub(crate) mod consumer_group;
 pub mod copies_file;
 pub(crate) mod features;
 pub mod frame;
 pub(crate) mod group_commit;
 pub(crate) mod group_members;
+pub(crate) mod group_record;
 pub(crate) mod history;
 pub mod job;
 pub mod journal;

@@ -3,6 +3,7 @@
 //! operations, and the older segments stay until the last page is forced. docs/file-format.md describes the bytes.
 
 use super::backlog::{Entry, Index};
+use super::cancellations::{self, Cancellations};
 use super::journal::{self, Replayed, Run};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -41,6 +42,13 @@ pub enum Extension<'a> {
     },
     /// These messages of the backlog have become pending.
     Take(Vec<Run>),
+    /// All jobs that the queue knows to be cancelled.
+    Cancellations {
+        /// Their offsets.
+        ranges: Vec<Range<u64>>,
+        /// Cancellations below this offset may be missing.
+        forgotten_below: u64,
+    },
 }
 
 impl<'a> Extension<'a> {
@@ -50,7 +58,16 @@ impl<'a> Extension<'a> {
         let number = |rest: &mut &[u8]| journal::take(rest).map(u64::from_be_bytes);
         match *kind {
             CONTINUED => Some(Extension::Continued { first: number(&mut rest)?, checkpoint: rest }),
-            TAKE => journal::all_runs(&mut rest).map(Extension::Take),
+            TAKE => {
+                let runs = journal::all_runs(&mut rest)?;
+                let [(forgotten_below, 0), ref bounds @ ..] = runs[..] else { return Some(Extension::Take(runs)) };
+                let (pairs, rest) = bounds.as_chunks();
+                if !rest.is_empty() || bounds.iter().any(|(_, count)| *count > 0) {
+                    return Some(Extension::Take(runs));
+                }
+                let ranges = pairs.iter().map(|[(first, _), (end, _)]| *first..*end).collect();
+                Some(Extension::Cancellations { ranges, forgotten_below })
+            }
             NOTES => {
                 let (page, mut entries, mut errors) = (number(&mut rest)?..number(&mut rest)?, Vec::new(), Vec::new());
                 for _ in 0..u32::from_be_bytes(journal::take(&mut rest)?) {
@@ -74,6 +91,11 @@ impl<'a> Extension<'a> {
         match self {
             Extension::Continued { first, checkpoint } => [&[CONTINUED][..], &first.to_be_bytes(), checkpoint].concat(),
             Extension::Take(runs) => journal::encode_runs(TAKE, runs),
+            Extension::Cancellations { ranges, forgotten_below } => {
+                let mut runs = Vec::from([(*forgotten_below, 0)]);
+                runs.extend(ranges.iter().flat_map(|range| [(range.start, 0), (range.end, 0)]));
+                journal::encode_runs(TAKE, &runs)
+            }
             Extension::Notes { page, entries, errors } => {
                 let mut out = Vec::with_capacity(21 + entries.len() * ENTRY_BYTES as usize);
                 out.push(NOTES);
@@ -115,12 +137,17 @@ pub(crate) fn encode_page(backlog: &Index, errors: &Errors, from: u64, entries_m
     (Extension::Notes { page, entries, errors }.encode(), next)
 }
 
+pub(crate) fn encode_cancellations(all: &Cancellations) -> Vec<u8> {
+    Extension::Cancellations { ranges: all.ranges().collect(), forgotten_below: all.forgotten_below }.encode()
+}
+
 /// The state that all frames of a journal add up to.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct QueueState {
     pub(crate) replayed: Replayed,
     pub(crate) backlog: Index,
     pub(crate) errors: Errors,
+    pub(crate) cancellations: Cancellations,
     /// The pages behind the last checkpoint have not repeated the backlog from this offset on.
     unrepeated: Option<u64>,
     /// The journal may be damaged. Then a message that a page lacks can be pending, so it must stay.
@@ -137,6 +164,11 @@ impl QueueState {
     pub(crate) fn confirmed(&self) -> u64 {
         let Replayed { next, pending, .. } = &self.replayed;
         pending.keys().next().copied().into_iter().chain(self.backlog.first()).fold(*next, u64::min)
+    }
+
+    /// All messages below this offset were durable in the topic.
+    pub(crate) fn reached(&self) -> u64 {
+        self.replayed.next.max(self.cancellations.end())
     }
 
     /// As [`Replayed::apply`].
@@ -174,12 +206,18 @@ impl QueueState {
                     self.backlog.take(offset);
                 }
             }
+            Some(Extension::Cancellations { ranges, forgotten_below }) => {
+                self.cancellations = Cancellations::from_list(ranges, forgotten_below);
+            }
             None => {
                 let parsed = journal::Operation::parse(operation)?;
                 match &parsed {
                     journal::Operation::Confirm(runs) => {
                         for run in runs.iter().copied().map(journal::range) {
                             self.errors.extract_if(run.clone(), |_, _| true).for_each(drop);
+                            if runs.last() == Some(&cancellations::MARK) {
+                                self.cancellations.insert(run.clone());
+                            }
                             self.backlog.remove_all(run);
                         }
                     }
@@ -221,6 +259,9 @@ impl QueueState {
         while let Some((page, next)) = from.map(|from| encode_page(&self.backlog, &self.errors, from, PAGE_ENTRIES)) {
             operations.push(page);
             from = next;
+        }
+        if self.cancellations.stored_bytes() > 0 {
+            operations.push(encode_cancellations(&self.cancellations));
         }
         operations
     }

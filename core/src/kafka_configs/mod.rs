@@ -6,10 +6,12 @@
 
 mod change;
 mod describe;
+mod group;
 mod stored;
 mod table;
 
 pub(crate) use change::{ConfigChange, Edit};
 pub(crate) use describe::{BrokerDefaults, DescribedConfig, TopicConfig};
+pub(crate) use group::{GroupConfig, GroupValues, ShareStart};
 pub(crate) use stored::{KafkaConfigs, RecordRules};
 pub(crate) use table::Values;

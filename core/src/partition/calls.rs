@@ -22,6 +22,7 @@ use crate::protocol::{
 use crate::units::Offset;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use siphasher::sip128::SipHasher24;
 
 /// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
 pub(crate) fn leader_epoch(cx: &Context) -> u32 {
@@ -29,6 +30,12 @@ pub(crate) fn leader_epoch(cx: &Context) -> u32 {
 }
 
 impl Partition {
+    /// The id of its topic for Kafka's clients. That of a log must stay secret, because its checksums are keyed with it.
+    pub(crate) fn kafka_topic_id(&self) -> u128 {
+        // In base64 it must not begin with a dash, or tools would take it for a flag.
+        SipHasher24::new_with_key(&self.toml().topic_id()).hash(b"the id of a topic").as_u128() >> 1
+    }
+
     pub(crate) fn produce_rules(&self, cx: &Context) -> ProduceRules {
         ProduceRules {
             message_bytes_max: self.message_bytes_max(),

@@ -16,6 +16,7 @@
 //! | `upkeep.rs` | what maintenance and replication need |
 //! | `committing.rs` | what the commit log needs |
 //! | `calls.rs`, `commits.rs` | what Kafka's clients need, and the offsets that their groups have committed |
+//! | `share_groups.rs` | what share groups need of work queues |
 //! | `table.rs`, `parts.rs` | all partitions, and which of them are one topic |
 //! | `template.rs` | the queues and groups that new partitions get |
 
@@ -35,6 +36,7 @@ mod removal;
 mod requests;
 mod rotation;
 mod settings;
+mod share_groups;
 mod table;
 mod template;
 #[cfg(test)]

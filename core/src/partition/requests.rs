@@ -71,7 +71,7 @@ impl Partition {
             Request::Reserve { max, wait_ms, lease_ms, meta, .. } => {
                 let (queue, topic) = self.queue(group)?;
                 let lease_ms = queue.lease_ms(cx, lease_ms);
-                queue.reserve(cx, topic, op, Reserve { max, wait_ms, lease_ms, meta }, reserved)
+                queue.reserve(cx, topic, op, Reserve { max, wait_ms, lease_ms, meta, share_bytes_max: None }, reserved)
             }
             Request::Claim { ref claim, lease_ms, meta, .. } => {
                 let (queue, topic) = self.queue(group)?;

@@ -1,6 +1,10 @@
 //! The requests and replies that the closed types `Request` and `Reply` have no variant for (decision 21), as plain
 //! data. Most are for Kafka's clients. `broker/calls.rs` runs them.
 
+use super::group_calls::{
+    GroupType, MemberDetails, MemberHeartbeat, Membership, QueueProgress, RecordChange, Resolution, SessionCommand,
+    SessionView,
+};
 use super::script::Client;
 use super::watch::{Watch, Watcher};
 use super::{Isolation, Messages, Publish, Reply, Request, TopicRef, TopicReply, TopicRequest, name_of};
@@ -8,6 +12,7 @@ use crate::access::Right;
 use crate::error::{RequestError, RequestErrorV2};
 use crate::format::compression::Decoders;
 use crate::format::features::FrameFeatures;
+use crate::format::group_record::GroupRecord;
 use crate::format::offset_tally::OffsetTally;
 use crate::format::record_batch::wire;
 use crate::format::transactional_id::ProducerEpoch;
@@ -39,6 +44,10 @@ impl Call {
 
     pub(crate) fn command(&self) -> &Command {
         &self.0
+    }
+
+    pub(crate) fn is_share_fetch(&self) -> bool {
+        matches!(*self.0, Command::Group(_, GroupCommand::Session(_, SessionCommand::Acquire { .. })))
     }
 
     pub(crate) fn is_sign_in(&self) -> bool {
@@ -375,6 +384,23 @@ pub(crate) enum GroupCommand {
     Committed,
     /// Deletes these commits, or all.
     Forget(Option<Vec<TopicPartition>>),
+    /// The result is [`CommandResult::Membership`] or [`CommandResult::Resolve`].
+    MemberHeartbeat(Box<MemberHeartbeat>),
+    /// Fails if a group of the consumer protocol has no such member with this epoch.
+    CheckMember(MemberIdentity),
+    /// Its configs and work queues.
+    Record,
+    ChangeRecord(RecordChange),
+    /// For the member of a share group with this escaped id.
+    Session(Arc<str>, SessionCommand),
+    /// Describes the work queue of the group's name in the topic with this escaped name.
+    QueueProgress(Arc<str>),
+    /// Resets that queue in one partition. Nothing was done if the result is [`CommandResult::NeedsFeatures`].
+    ResetQueue {
+        place: TopicPartition,
+        offset: u64,
+        validate_only: bool,
+    },
 }
 
 /// The indexes of partitions, by the escaped names of their topics.
@@ -476,6 +502,14 @@ pub(crate) enum CommandResult {
         /// The partitions for which an unfinished transaction has an offset (KIP-447).
         unstable: Vec<TopicPartition>,
     },
+    Membership(Membership),
+    /// Nothing was done. Fill in the topics, and send the heartbeat again with this.
+    Resolve(Resolution),
+    Record(GroupRecord),
+    Session(SessionView),
+    /// For each partition. `None`: it lacks the queue, or is not served.
+    QueueProgress(Vec<Option<QueueProgress>>),
+    NeedsFeatures(FrameFeatures),
     Initialized(ProducerEpoch),
     Transaction(TransactionView),
     Transactions {
@@ -587,6 +621,18 @@ pub(crate) enum Refusal {
     Rebalancing,
     OtherProtocol,
     HasMembers,
+    /// The group has this type, and the request is for another one.
+    OtherType(GroupType),
+    /// The member has to give up its partitions, and join again.
+    FencedEpoch,
+    /// The member can try again with the epoch from its next heartbeat.
+    StaleEpoch,
+    /// A static member with this instance has not left.
+    InstanceInUse,
+    GroupFull,
+    NoSession,
+    OtherSessionEpoch,
+    SessionLimit,
     /// An open transaction has offsets of the group.
     HasPendingOffsets,
     NoGroup,
@@ -599,7 +645,7 @@ pub(crate) enum Refusal {
     /// No such transaction is open, or it lacks this partition or group, or it has ended the other way.
     InvalidTransactionState,
     InvalidTransactionTimeout,
-    /// The request may be meant for an earlier transaction. Nothing was done, and its connection must be closed.
+    /// The request may be delayed, and meant for an earlier state. Nothing was done, and its connection must be closed.
     OldConnection,
     /// The change is durable, but too few copies have it. The client has to repeat the request.
     NotReplicated,
@@ -630,7 +676,7 @@ pub(crate) struct TopicView {
     pub(crate) may_consume: bool,
 }
 
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Slice {
     pub(crate) start: u64,
     pub(crate) visible: u64,
@@ -699,6 +745,8 @@ pub(crate) enum GroupState {
     Preparing,
     /// They wait for their assignments.
     Completing,
+    /// A member of the consumer protocol has not reached its target.
+    Reconciling,
     Stable,
 }
 
@@ -706,6 +754,7 @@ pub(crate) enum GroupState {
 pub(crate) struct GroupView {
     pub(crate) name: Arc<str>,
     pub(crate) state: GroupState,
+    pub(crate) group_type: GroupType,
     pub(crate) generation: i32,
     pub(crate) kind: String,
     pub(crate) protocol: String,
@@ -717,7 +766,7 @@ pub(crate) struct GroupView {
     pub(crate) members: Vec<MemberView>,
 }
 
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct MemberView {
     pub(crate) id: String,
     pub(crate) instance: Option<String>,
@@ -725,4 +774,5 @@ pub(crate) struct MemberView {
     pub(crate) host: String,
     pub(crate) metadata: Bytes,
     pub(crate) assignment: Bytes,
+    pub(crate) details: MemberDetails,
 }

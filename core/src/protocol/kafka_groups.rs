@@ -7,7 +7,7 @@ use super::call::{
 };
 use super::kafka::Assignment;
 use super::script::{Client, Order, Script};
-use super::{Reply, Request, SeekTo};
+use super::{GroupType, Reply, Request, SeekTo};
 use crate::budget::meter;
 use crate::error::{Code, RequestErrorV2};
 use crate::format::{group_commit, names};
@@ -106,7 +106,7 @@ async fn list(
             let CommandResult::Groups(all) = run_command(client, Command::Groups).await? else {
                 unreachable!("they were asked for")
             };
-            all.into_iter().map(|view| view.name).collect()
+            all.into_iter().filter(|view| view.group_type != GroupType::Share).map(|view| view.name).collect()
         }
     };
     let names_bytes: usize = groups.iter().map(|name| 2 * size_of_val(name) + name.len()).sum();
@@ -139,7 +139,10 @@ async fn report(client: &Client, group: &Arc<str>, scope: Option<&Scope>) -> Res
     client.keep(size_of_val(&offsets[..]) + size_of_val(&view.members[..]));
     let mut owners = BTreeMap::new();
     for (number, member) in view.members.iter().enumerate().filter(|_| view.kind == "consumer") {
-        let assignment = Assignment::parse(&member.assignment);
+        let assignment = match view.group_type {
+            GroupType::Classic => Assignment::parse(&member.assignment),
+            _ => Assignment::of(&member.details.assigned),
+        };
         client.keep(assignment.memory);
         for (topic, indexes) in assignment.topics {
             client.pause(meter::REQUEST + indexes.len() as u64 * meter::PENDING).await;
@@ -272,6 +275,11 @@ async fn partition_count(client: &Client, topic: &str) -> Result<u32, RequestErr
 async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> Result<CommandResult, RequestErrorV2> {
     match run_command(client, Command::Group(group.clone(), request)).await? {
         CommandResult::Refused(Refusal::NoGroup) => Err(no_group(group)),
+        CommandResult::Refused(Refusal::OtherType(_)) => {
+            let name = group_commit::shown_name(group);
+            let message = format!("{name} is a share group; plimsoll queue list --all shows its work queues");
+            Err(refusal(Code::WrongKind, message))
+        }
         CommandResult::Refused(Refusal::HasPendingOffsets) => {
             let message = format!(
                 "an open transaction has offsets of group {}; wait for its end, or abort it with plimsoll transactions",

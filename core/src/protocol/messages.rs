@@ -98,6 +98,15 @@ impl Messages {
         self.parts.iter().map(bytes).sum()
     }
 
+    /// For a work queue: the offset of each message, and how often it was handed out.
+    pub(crate) fn deliveries(&self) -> impl Iterator<Item = (u64, u32)> {
+        let offsets = self.parts.iter().flat_map(|part| match part {
+            Part::Frames { offsets, .. } | Part::Compressed { offsets, .. } => offsets.clone(),
+            Part::Topic(..) | Part::Gap(_) => 0..0,
+        });
+        offsets.zip(self.deliveries.iter().copied())
+    }
+
     /// The gaps, in order.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = &Range<u64>> {
         self.parts.iter().filter_map(|part| match part {

@@ -10,6 +10,7 @@ mod compound;
 mod decoding;
 mod failed;
 mod features;
+mod group_calls;
 mod input;
 mod kafka;
 mod kafka_groups;
@@ -26,6 +27,7 @@ mod request;
 pub(crate) mod script;
 mod watch;
 
+pub(crate) use crate::format::consumer_group::TopicIdPartition;
 pub use crate::format::percent;
 pub(crate) use crate::format::transactional_id::ProducerEpoch;
 pub(crate) use call::{AppendOptions, AppendTime, DryRun, ProduceRules, TopicCommand};
@@ -40,6 +42,10 @@ pub(crate) use call::{ProducerView, TransactionCommand, TransactionState, Transa
 pub use compound::{Compound, Join};
 pub use failed::REDRIVE_QUEUE;
 pub use features::Features;
+pub(crate) use group_calls::{
+    Acknowledgement, AcquireLimits, Acquired, GroupType, MemberDetails, MemberHeartbeat, Membership, QueueProgress,
+    RecordChange, Resolution, SessionCommand, SessionView, TopicAssignment, Verdict,
+};
 pub use input::{Body, BodyReader, Input};
 pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};

@@ -1,7 +1,9 @@
 //! Requests and replies about the partitions of a topic, as plain data.
 
+use super::group_calls::Acquired;
 use super::{Request, SeekTo, TopicRef, TopicStatus, name_of};
 use crate::queue_settings::QueueSettings;
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -19,6 +21,8 @@ pub(crate) enum TopicRequest {
     ExtendQueue { topic: TopicRef, group: String, at: SeekTo },
     /// The step of an `OPEN` that decides which partitions have the queue. The reply does not wait for their creation.
     CreateQueue(TopicRef, NewQueue),
+    /// Deletes a work queue in all partitions of a topic.
+    DeleteQueue { topic: String, group: String },
     /// The last step of a `DELETE`: waits until no partition is deleting this work queue.
     AwaitDeletion { topic: String, group: String },
 }
@@ -76,6 +80,8 @@ pub(crate) enum Label {
     Source(PartitionName),
     /// For a transaction: the index for each part.
     Parts(Vec<u32>),
+    /// For the messages of a share consumer.
+    Acquired(Box<Acquired>),
 }
 
 /// A request that has to run in each of these logs. There is at least one.
@@ -90,7 +96,9 @@ impl TopicRequest {
         match self {
             TopicRequest::Partitions(topic) => ("PARTITIONS", Some(name_of(topic))),
             TopicRequest::At { request, .. } => request.verb_and_topic(),
-            TopicRequest::AwaitDeletion { topic, .. } => ("DELETE", Some(topic)),
+            TopicRequest::DeleteQueue { topic, .. } | TopicRequest::AwaitDeletion { topic, .. } => {
+                ("DELETE", Some(topic))
+            }
             TopicRequest::PurgeAll(topic) => ("PURGE", Some(name_of(topic))),
             TopicRequest::ExtendQueue { topic, .. } | TopicRequest::CreateQueue(topic, _) => {
                 ("OPEN", Some(name_of(topic)))

@@ -3,7 +3,7 @@
 //! A script is a client inside its connection: it can do nothing that the connection could not do with single requests, and each of
 //! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
 
-use super::{Reply, Request};
+use super::{Label, Reply, Request};
 use crate::error::RequestErrorV2;
 use crate::event::Now;
 use alloc::boxed::Box;
@@ -52,6 +52,7 @@ struct Exchange {
     step: Cell<Option<Step>>,
     replies: RefCell<VecDeque<(u32, Result<Reply, RequestErrorV2>)>>,
     now: Cell<Now>,
+    label: Cell<Option<Label>>,
     bytes: Cell<u64>,
 }
 
@@ -83,6 +84,11 @@ impl Client {
     /// The same if one is there already.
     pub(crate) fn finished(&self) -> Option<(u32, Result<Reply, RequestErrorV2>)> {
         self.0.replies.borrow_mut().pop_front()
+    }
+
+    /// The label of the last reply that had one.
+    pub(crate) fn take_label(&self) -> Option<Label> {
+        self.0.label.take()
     }
 
     /// Counts [work](crate::budget::meter) of its own, and lets other clients have their turns (P13).
@@ -150,6 +156,10 @@ impl Script {
     /// Takes the reply to its request with this index.
     pub(crate) fn give(&self, index: u32, reply: Result<Reply, RequestErrorV2>) {
         self.client.0.replies.borrow_mut().push_back((index, reply));
+    }
+
+    pub(crate) fn give_label(&self, label: Label) {
+        self.client.0.label.set(Some(label));
     }
 
     /// Begins, or goes on.

@@ -901,7 +901,7 @@ pub(crate) fn slots_of(bytes: &[u8], log_id: &LogId) -> Watermark {
 
 /// Uses the decision table for a log whose earlier segments are valid.
 fn judge(mut topic: TopicFindings, path: String, scanned: Scanned) -> TopicFindings {
-    let queues = topic.queues.iter().filter_map(|queue| Some((queue.group.clone()?, queue.state.replayed.next)));
+    let queues = topic.queues.iter().filter_map(|queue| Some((queue.group.clone()?, queue.state.reached())));
     let highest = topic.groups.iter().cloned().chain(queues).max_by_key(|(_, offset)| *offset);
     let groups = highest.as_ref().map_or(0, |(_, offset)| *offset);
     let found = scanned.found.as_ref().and_then(|found| found.evidence).map_or(0, |evidence| evidence.durable);

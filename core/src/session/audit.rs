@@ -10,7 +10,7 @@ use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
 use crate::format::{group_commit, layout, names};
 use crate::operation::{Caller, Principal};
-use crate::protocol::{GroupCommand, Request, SeekTo, name_of};
+use crate::protocol::{GroupCommand, RecordChange, Request, SeekTo, name_of};
 use crate::topic::Topics;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -169,6 +169,20 @@ pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, comm
             let topic = commits.first().map_or("", |commit| &*commit.place.topic);
             let to: Vec<String> = commits.iter().map(|it| format!("{}:{}", it.place.index, it.offset)).collect();
             Vec::from([("action", text("KAFKARESET")), ("topic", text(topic)), group(), ("to", text(&to.join(",")))])
+        }
+        GroupCommand::ResetQueue { place, offset, .. } => {
+            let to = text(&format!("{}:{offset}", place.index));
+            Vec::from([("action", text("KAFKARESET")), ("topic", text(&place.topic)), group(), ("to", to)])
+        }
+        GroupCommand::ChangeRecord(RecordChange::DeleteShareGroup) => {
+            Vec::from([("action", text("KAFKADELETE")), group()])
+        }
+        GroupCommand::ChangeRecord(RecordChange::Configs(configs)) => {
+            let mut changes = Vec::new();
+            for (name, value) in configs {
+                changes.push(format!("{name}={}", value.as_deref().unwrap_or("default").escape_debug()));
+            }
+            Vec::from([("action", text("CONFIGURE")), group(), ("settings", text(&changes.join(",")))])
         }
         GroupCommand::Forget(places) => {
             let mut fields = Vec::from([("action", text("KAFKADELETE")), group()]);

@@ -3,7 +3,8 @@
 use crate::access::{Right, RightV2, Rights};
 use crate::format::{group_commit, names};
 use crate::protocol::{
-    Command, GroupCommand, OffsetQuery, Request, TopicCommand, TopicRef, TopicRequest, TransactionCommand, name_of,
+    Command, GroupCommand, OffsetQuery, RecordChange, Request, TopicCommand, TopicRef, TopicRequest,
+    TransactionCommand, name_of,
 };
 use crate::topic::Topics;
 
@@ -94,14 +95,16 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
         Command::Partitioned(request) => match request {
             TopicRequest::Partitions(topic) => may_for_log(Right::Observe, topic),
             TopicRequest::At { request, .. } => check(topics, request, rights),
-            TopicRequest::AwaitDeletion { topic, .. } => may(Right::Manage, topic),
+            TopicRequest::DeleteQueue { topic, .. } | TopicRequest::AwaitDeletion { topic, .. } => {
+                may(Right::Manage, topic)
+            }
             TopicRequest::PurgeAll(topic) => may_for_log(Right::Manage, topic),
             TopicRequest::ExtendQueue { topic, .. } | TopicRequest::CreateQueue(topic, _) => {
                 may_for_log(Right::Consume, topic)
             }
         },
         Command::Sasl { .. } => Ok(()),
-        // `ProduceRules` or `MayTransact` comes first.
+        // `ProduceRules`, `MayTransact` or `ResetQueue` comes first.
         Command::EnableFeatures(_) => Ok(()),
         // Lists have only what the client may see.
         Command::Topics(_)
@@ -138,19 +141,32 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
             let may_for_group =
                 |right| need(rights.allow(right, &group_commit::shown_name(group)), Missing::KafkaGroup(right, group));
             match command {
-                GroupCommand::Describe | GroupCommand::Report(_) | GroupCommand::Settle | GroupCommand::Committed => {
-                    may_for_group(Right::Observe)
-                }
+                GroupCommand::Describe
+                | GroupCommand::Report(_)
+                | GroupCommand::Settle
+                | GroupCommand::Committed
+                | GroupCommand::CheckMember(_)
+                | GroupCommand::Record => may_for_group(Right::Observe),
                 GroupCommand::Join(_)
                 | GroupCommand::Sync { .. }
                 | GroupCommand::Heartbeat(_)
                 | GroupCommand::AwaitStored
+                | GroupCommand::MemberHeartbeat(_)
+                | GroupCommand::Session(..)
                 | GroupCommand::Leave(_) => may_for_group(Right::Consume),
                 GroupCommand::Commit(_, offsets) | GroupCommand::Reset(offsets) => {
                     may_for_group(Right::Consume)?;
                     offsets.iter().try_for_each(|commit| may(Right::Consume, &commit.place.topic))
                 }
-                GroupCommand::Forget(_) => may_for_group(Right::Manage),
+                GroupCommand::QueueProgress(topic) => may_for_group(Right::Observe).and(may(Right::Observe, topic)),
+                GroupCommand::ResetQueue { place, .. } => {
+                    may_for_group(Right::Consume).and(may(Right::Consume, &place.topic))
+                }
+                GroupCommand::ChangeRecord(RecordChange::AddQueues(queues)) => {
+                    may_for_group(Right::Consume)?;
+                    queues.values().try_for_each(|queue| may(Right::Consume, &queue.topic))
+                }
+                GroupCommand::Forget(_) | GroupCommand::ChangeRecord(_) => may_for_group(Right::Manage),
             }
         }
     }

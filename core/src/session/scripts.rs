@@ -43,9 +43,29 @@ pub(super) struct Scripts {
 
 struct Running {
     script: Script,
-    /// The result of its operation while that is held or incomplete. Such an operation runs alone.
-    result: Option<Result<Reply, RequestErrorV2>>,
+    /// The results that are held or incomplete, by the indexes of their operations.
+    held: BTreeMap<u32, Result<Reply, RequestErrorV2>>,
     is_ready: bool,
+}
+
+impl Running {
+    /// Takes a step towards a result.
+    fn prepare(&mut self, index: u32, output: &Output) {
+        match (output, self.held.get_mut(&index)) {
+            (Output::Part(Reply::Topics(more)), Some(Ok(Reply::Topics(topics)))) => topics.extend_from_slice(more),
+            (Output::Part(Reply::End(_)) | Output::Duplicate, _) => {}
+            (Output::Held(reply) | Output::Part(reply), _) => drop(self.held.insert(index, result_of(reply))),
+            (Output::Label(label), _) => self.script.give_label(label.clone()),
+            _ => unreachable!("a script names single logs"),
+        }
+    }
+}
+
+fn result_of(reply: &Reply) -> Result<Reply, RequestErrorV2> {
+    match reply {
+        Reply::Error(error) => Err(error.clone().into()),
+        reply => Ok(reply.clone()),
+    }
 }
 
 impl Scripts {
@@ -66,7 +86,7 @@ impl Scripts {
             self.waiting = Some(number);
         }
         self.bytes += script.bytes();
-        self.running.insert(number, Running { script, result: None, is_ready });
+        self.running.insert(number, Running { script, held: BTreeMap::new(), is_ready });
     }
 
     /// Whether the next request has to wait. Nothing follows a script that runs alone, so only the last one can be such.
@@ -84,29 +104,24 @@ impl Scripts {
     pub(super) fn deliver(&mut self, operation: u64, output: &Output) -> bool {
         let (number, index) = split(operation);
         let running = self.running.get_mut(&number).expect("the session has asked");
-        match (output, &mut running.result) {
-            (Output::Part(Reply::Topics(more)), Some(Ok(Reply::Topics(topics)))) => topics.extend_from_slice(more),
-            (Output::Part(Reply::End(_)) | Output::Duplicate | Output::Release, _) => {}
-            (Output::Label(_) | Output::FanOut(_), _) => unreachable!("a script names single logs"),
-            (Output::Refused(error), place) => *place = Some(Err(error.clone())),
-            (Output::Reply(Reply::Error(error)) | Output::Held(Reply::Error(error)), place) => {
-                *place = Some(Err(error.clone().into()));
+        let result = match output {
+            Output::Reply(reply) => result_of(reply),
+            Output::Refused(error) => Err(error.clone()),
+            &Output::Published { offset, level, batch } => Ok(Reply::Published { offset: offset.0, level, batch }),
+            Output::Release => running.held.remove(&index).expect("an operation has a result"),
+            _ => {
+                running.prepare(index, output);
+                return false;
             }
-            (Output::Reply(reply) | Output::Held(reply) | Output::Part(reply), place) => {
-                *place = Some(Ok(reply.clone()))
-            }
-            (&Output::Published { offset, level, batch }, place) => {
-                *place = Some(Ok(Reply::Published { offset: offset.0, level, batch }));
-            }
+        };
+        // An error can take the place of a held reply.
+        if !running.held.is_empty() {
+            running.held.remove(&index);
         }
-        let has_ended =
-            matches!(output, Output::Reply(_) | Output::Refused(_) | Output::Published { .. } | Output::Release);
-        if has_ended {
-            self.operations -= 1;
-            running.script.give(index, running.result.take().expect("an operation has a result"));
-            self.ready.extend((!mem::replace(&mut running.is_ready, true)).then_some(number));
-        }
-        has_ended
+        self.operations -= 1;
+        running.script.give(index, result);
+        self.ready.extend((!mem::replace(&mut running.is_ready, true)).then_some(number));
+        true
     }
 
     /// Lets the next script go on. `is_first`: whether all replies before the one with this number are ready.

@@ -380,6 +380,11 @@ fn journal_fields(frame: &Frame<'_>) -> Option<Vec<(&'static str, Value)>> {
             [operation_fields(operation_of(frame)?), vec![("backlogFrom", first.into())]].concat()
         }
         Some(Extension::Take(taken)) => vec![("operation", "take".into()), ("messages", runs(taken))],
+        Some(Extension::Cancellations { ranges, forgotten_below }) => vec![
+            ("operation", "cancellations".into()),
+            ("messages", ranges.iter().map(|range| format!("{range:?}")).collect()),
+            ("forgottenBelow", forgotten_below.into()),
+        ],
         Some(Extension::Notes { page, entries, errors }) => {
             let mut fields = vec![("operation", "notes".into())];
             fields.extend((!page.is_empty()).then(|| ("page", format!("{}..{}", page.start, page.end).into())));
@@ -412,7 +417,12 @@ fn runs(runs: Vec<Run>) -> Value {
 fn operation_fields(operation: Operation) -> Vec<(&'static str, Value)> {
     match operation {
         Operation::Reserve(reserved) => vec![("operation", "reserve".into()), ("messages", runs(reserved))],
-        Operation::Confirm(confirmed) => vec![("operation", "confirm".into()), ("messages", runs(confirmed))],
+        Operation::Confirm(mut confirmed) => {
+            let mark = confirmed.pop_if(|run| *run == (0, 0));
+            let mut fields = vec![("operation", "confirm".into()), ("messages", runs(confirmed))];
+            fields.extend(mark.map(|_| ("cancelled", true.into())));
+            fields
+        }
         Operation::Abort { offset, due_ms } => {
             vec![("operation", "abort".into()), ("message", offset.into()), ("due", time_text(due_ms))]
         }

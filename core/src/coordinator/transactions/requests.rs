@@ -15,7 +15,7 @@ use crate::log::create::new_log_id;
 use crate::operation::{Cause, Operation, Outcome};
 use crate::partition::Partitions;
 use crate::protocol::{
-    CommandResult, Commit, Content, MemberIdentity, Publish, Refusal, TopicPartition, TransactionCommand,
+    CommandResult, Commit, Content, GroupType, MemberIdentity, Publish, Refusal, TopicPartition, TransactionCommand,
 };
 use alloc::format;
 use alloc::sync::Arc;
@@ -217,10 +217,15 @@ impl Coordinator {
         let offsets = next.parts.groups.get_mut(group).ok_or(Refusal::InvalidTransactionState)?;
         self.transactions.ids.known_mut(call.id).delays.admit_offsets(call.op)?;
         let partitions = &mut *call.storage.partitions;
+        if self.is_share_group(group) {
+            return Err(Refusal::OtherType(GroupType::Share).into());
+        }
         if who.generation >= 0 || !who.member.is_empty() || who.instance.is_some() {
-            match self.change(call.cx, partitions, group, |members, cx| members.check_commit(cx, who)) {
+            match self.change(call.cx, partitions, group, |members, cx| members.check_commit(cx, who, commits)) {
                 // The next owner of a partition waits for its pending offset, so a rebalance does no harm.
                 Ok(()) | Err(Refusal::Rebalancing) => {}
+                // Producers know only the errors of classic groups.
+                Err(Refusal::StaleEpoch) => return Err(Refusal::OldGeneration.into()),
                 Err(refusal) => return Err(refusal.into()),
             }
         }

@@ -36,6 +36,9 @@ pub(in crate::partition) struct Reserve {
     pub(in crate::partition) wait_ms: u64,
     pub(in crate::partition) lease_ms: u64,
     pub(in crate::partition) meta: bool,
+    /// Set for a share consumer. It gets its messages in the order of their offsets, and asks again by itself if none
+    /// of them could be delivered.
+    pub(in crate::partition) share_bytes_max: Option<u64>,
 }
 
 /// What messages are read for.
@@ -232,7 +235,7 @@ impl Queue {
         cx: &mut Context,
         topic: &Topic,
         op: &Operation,
-        taken: Vec<Taken>,
+        mut taken: Vec<Taken>,
         purpose: Purpose,
     ) -> Outcome {
         op.caller.usage().queues.insert(self.key());
@@ -240,8 +243,13 @@ impl Queue {
             self.note_member(cx, op);
         }
         self.callers.insert(op.id.connection, op.caller.clone());
+        let mut reply_bytes = cx.reply_bytes_max();
+        if let Purpose::Reserve { request: Reserve { share_bytes_max: Some(bytes), .. }, .. } = purpose {
+            taken.sort_unstable_by_key(|taken| taken.offset);
+            reply_bytes = reply_bytes.min(bytes);
+        }
         // Not the visible offset: a message that was delivered before may be above that after a restart.
-        let (log, limit, reply_bytes, op) = (topic.log.shared(), topic.log.durable(), cx.reply_bytes_max(), op.clone());
+        let (log, limit, op) = (topic.log.shared(), topic.log.durable(), op.clone());
         self.deliveries.spawn(cx, topic.log.in_use(), |io| async move {
             let mut read = read_taken(io, log, &taken, limit, reply_bytes).await;
             read.offsets.sort_unstable();
@@ -257,7 +265,9 @@ impl Queue {
         Ended { op, purpose, taken, mut read }: Ended,
     ) {
         let mut is_screened = false;
-        let needs_screening = read.has_job_header || self.toml.queue.get(QueueSetting::ExpireMs) > 0;
+        let cancellations = self.share.cancellations();
+        let has_cancelled = cancellations.end() > 0 && taken.iter().any(|it| cancellations.contains(it.offset.0));
+        let needs_screening = read.has_job_header || has_cancelled || self.toml.queue.get(QueueSetting::ExpireMs) > 0;
         if needs_screening && !self.log().is_retired() {
             let out = self.screen(cx, topic, op.id, &mut read.messages);
             read.offsets.retain(|offset| out.binary_search(&offset.0).is_err());
@@ -284,10 +294,15 @@ impl Queue {
                 self.put_back(cx, &op, &taken, &[], cx.now());
                 cx.outbox.refuse(op.id, no_topic(topic.full_name()));
             }
+            Purpose::Reserve { request, gap, .. } if request.share_bytes_max.is_some() => {
+                if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
+                    cx.outbox.answer(op.id, Reply::nothing());
+                }
+            }
             Purpose::Reserve { request, deadline, gap } => {
                 if !self.reserved(cx, topic, &op, (request, gap), &taken, read) {
                     // Nothing could be read. If there are other messages, they are delivered now.
-                    let Reserve { max, wait_ms, lease_ms, meta } = request;
+                    let Reserve { max, wait_ms, lease_ms, meta, .. } = request;
                     let (topic, group) = (Some(topic.full_name().into()), self.full_name.clone());
                     let runs_again = is_screened || (op.is_in_rotation && cx.is_serving());
                     let wait_ms = if runs_again { cx.now().ms_until(deadline) } else { wait_ms };

@@ -11,7 +11,7 @@ use super::share::Share;
 use crate::context::Context;
 use crate::format::frame;
 use crate::format::journal::{Run, encode_confirm};
-use crate::format::queue_state::{PAGE_ENTRIES, encode_checkpoint, encode_page};
+use crate::format::queue_state::{PAGE_ENTRIES, encode_cancellations, encode_checkpoint, encode_page};
 use crate::log::admit::Appended;
 use crate::log::commit::Answer;
 use crate::log::rules::Rules;
@@ -56,9 +56,10 @@ enum Checkpoint {
     /// disk was full.
     Due,
     /// The checkpoint is in the segment with this base offset. The page that begins with the message `from` is next.
+    /// `None`: only the list of cancellations is missing, which counts as a page.
     Paging {
         base: Offset,
-        from: u64,
+        from: Option<u64>,
     },
     /// The checkpoint, or its last page, has this offset, in the segment with this base offset. It is not durable yet.
     At {
@@ -164,11 +165,18 @@ impl Journal {
         if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_retired() {
             return;
         }
-        let (page, next) = encode_page(share.backlog.index(), share.errors(), from, cx.io.scaled(PAGE_ENTRIES));
+        let (page, next) = match from {
+            Some(from) => encode_page(share.backlog.index(), share.errors(), from, cx.io.scaled(PAGE_ENTRIES)),
+            None => (encode_cancellations(share.cancellations()), None),
+        };
+        let has_more = next.is_some() || (from.is_some() && share.cancellations().stored_bytes() > 0);
         let Appended::At(at) = self.append_now(cx, &page) else { return };
-        self.checkpoint =
-            next.map_or(Checkpoint::At { offset: Offset(at), base }, |from| Checkpoint::Paging { base, from });
-        self.pages += u64::from(next.is_some());
+        self.checkpoint = if has_more {
+            Checkpoint::Paging { base, from: next }
+        } else {
+            Checkpoint::At { offset: Offset(at), base }
+        };
+        self.pages += u64::from(has_more);
         self.apply_rules(cx);
         self.log().want_durable(cx, Offset(at));
     }
@@ -231,7 +239,7 @@ impl Journal {
         self.log().want_durable(cx, offset);
         let base = self.log().active_base();
         self.checkpoint =
-            if pages_bytes > 0 { Checkpoint::Paging { base, from: 0 } } else { Checkpoint::At { offset, base } };
+            if pages_bytes > 0 { Checkpoint::Paging { base, from: Some(0) } } else { Checkpoint::At { offset, base } };
         for record in mem::take(&mut self.records) {
             self.release_when_written(offset, record.awaited_by);
         }

@@ -7,7 +7,7 @@ use crate::budget::memory::Use;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::frame::Kind;
-use crate::format::journal::{self, Reason};
+use crate::format::journal::{self, Reason, Run};
 use crate::format::queue_state::Extension;
 use crate::io::LogKey;
 use crate::log::LogHandle;
@@ -51,7 +51,7 @@ impl Queue {
         } else {
             self.check_reserved(op, &offsets, "nothing was confirmed")?;
         }
-        let Some(at) = self.append_confirmation(cx, &offsets)? else { return Ok(self.journal.wait_for_room(cx)) };
+        let Some(at) = self.append_confirmation(cx, &offsets, None)? else { return Ok(self.journal.wait_for_room(cx)) };
         let count = offsets.len() as u64;
         let answer = if level.is_some_and(|level| level.definition().needs_copies) {
             Answer::Confirmed { count }
@@ -71,9 +71,14 @@ impl Queue {
         &mut self,
         cx: &mut Context,
         offsets: &[Offset],
+        mark: Option<Run>,
     ) -> Result<Option<Offset>, RequestError> {
         self.journal.flush(cx, &self.share);
-        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        let mut runs = journal::runs(offsets.iter().map(|offset| offset.0));
+        if let Some(mark) = mark {
+            runs.push(mark);
+        }
+        let record = journal::encode_confirm(&runs);
         match self.journal.append(cx, &record) {
             Appended::At(at) => Ok(Some(Offset(at))),
             Appended::Later => Ok(None),
@@ -161,13 +166,17 @@ impl Queue {
             }
             self.share.note_error(offset, error);
         }
+        self.give_back_for(cx, topic, offset, delay_ms);
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
+    }
+
+    pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &Topic, offset: Offset, delay_ms: u64) {
         self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
         // Without a delay there is nothing to record: a restart makes the message available anyway.
         if delay_ms > 0 {
             self.record_delay(cx, offset, delay_ms);
         }
-        self.changed(cx, topic);
-        Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
     }
 
     pub(in crate::partition) fn extend(

@@ -98,6 +98,7 @@ impl Queue {
     #[inline]
     fn expects_times(&self, topic: &Topic) -> bool {
         self.share.next() < self.look.suspected.max(self.look.needed).max(topic.log.scheduled_end())
+            || self.share.next().0 < self.share.cancellations().end()
     }
 
     /// Whether the backlog can't grow.
@@ -206,6 +207,13 @@ impl Queue {
             self.look.is_disk_full = appended == Appended::Full;
             if let Appended::At(_) = appended {
                 foreign.retain(|offset| *offset >= next.0);
+                // After a reset the queue meets cancelled jobs again.
+                if next.0 < self.share.cancellations().end() {
+                    let offsets = entries.iter().map(|entry| entry.offset);
+                    foreign.extend(offsets.filter(|offset| self.share.cancellations().contains(*offset)));
+                    foreign.sort_unstable();
+                    foreign.dedup();
+                }
                 self.skip_foreign(cx, &foreign);
             } else {
                 self.look.found = Found { entries, foreign };

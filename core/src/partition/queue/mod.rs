@@ -12,7 +12,9 @@
 //! | `leases.rs` | CONFIRM, ABORT, EXTEND and STEAL |
 //! | `dead_letters.rs` | gives up on a message |
 //! | `steering.rs`, `members.rs` | what only the commands for streams need |
+//! | `acknowledgements.rs`, `reset.rs` | what only share groups need |
 
+mod acknowledgements;
 mod backlog;
 mod dead_letters;
 mod delivery;
@@ -21,6 +23,7 @@ mod journal;
 mod leases;
 mod look_ahead;
 mod members;
+mod reset;
 mod screening;
 mod settings;
 mod share;
@@ -213,6 +216,7 @@ impl Queue {
             return;
         }
         if progress.has_rolled {
+            self.trim_cancellations(cx, topic);
             self.journal.rolled();
         }
         if progress.has_room {

@@ -31,7 +31,9 @@ impl Queue {
             let Item::Message { offset, message, deliveries } = item else { return };
             let due_ms = message.due_ms();
             if !self.share.is_read_by(Offset(offset), by) {
-            } else if message.only_queue().is_some_and(|only| only != name.as_bytes()) {
+            } else if message.only_queue().is_some_and(|only| only != name.as_bytes())
+                || self.share.cancellations().contains(offset)
+            {
                 foreign.push(offset);
             } else if deliveries == Some(1) && due_ms.is_some_and(|due_ms| due_ms > now_ms) {
                 early.push(entry(offset, &message, self.is_ordered()));
@@ -45,7 +47,9 @@ impl Queue {
             old.sort_unstable();
             self.journal.push(Extension::Take(journal::runs(old.iter().copied())).encode(), None);
         }
-        old.iter().for_each(|offset| self.share.outdate(Offset(*offset)));
+        for offset in &old {
+            self.share.give_up(Offset(*offset), journal::Reason::TooOld);
+        }
         foreign.sort_unstable();
         self.skip_foreign(cx, &foreign);
         if !early.is_empty() {

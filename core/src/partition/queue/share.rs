@@ -19,6 +19,7 @@ use crate::budget::account::{Account, Part};
 use crate::effect::ConnectionId;
 use crate::event::Now;
 use crate::format::backlog::Entry;
+use crate::format::cancellations::Cancellations;
 use crate::format::journal::{self, Dying, Kept, Reason, Replayed, Run};
 use crate::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
 use crate::operation::Consumer;
@@ -150,6 +151,8 @@ pub(super) struct Share {
     pub(super) backoff: Backoff,
     errors: Errors,
     error_bytes: u64,
+    cancellations: Cancellations,
+    cancellations_memory: Part,
     /// What the pending messages take of the memory.
     memory: Part,
 }
@@ -165,11 +168,12 @@ impl Share {
     /// Creates the state from the journal. There are no leases, because the connections that had them are gone. No message
     /// waits for longer than `delay_ms_max`.
     pub(super) fn recovered(state: QueueState, now: Now, delay_ms_max: u64) -> Share {
-        let QueueState { replayed, backlog, errors, .. } = state;
+        let QueueState { replayed, backlog, errors, cancellations, .. } = state;
         let mut share = Share { next: Offset(replayed.next), sequence: replayed.sequence, ..Share::default() };
         (share.backlog, share.error_bytes) =
             (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
         share.errors = errors;
+        share.change_cancellations(|own| *own = cancellations);
         let since = Instant(now.monotonic_ns);
         for (offset, kept) in &replayed.pending {
             // If the wall clock was set back, the message still does not wait longer than its original delay.
@@ -189,6 +193,7 @@ impl Share {
     pub(super) fn join(&mut self, account: &Account) {
         self.memory.join(account);
         self.backlog.join(account);
+        self.cancellations_memory.join(account);
     }
 
     /// The state that must survive a restart.
@@ -287,6 +292,22 @@ impl Share {
             Some(pending) => matches!(pending.state, State::Ready { .. }),
             None => self.backlog.index().get(offset.0).is_some(),
         }
+    }
+
+    pub(super) fn cancellations(&self) -> &Cancellations {
+        &self.cancellations
+    }
+
+    pub(super) fn change_cancellations(&mut self, change: impl FnOnce(&mut Cancellations)) {
+        change(&mut self.cancellations);
+        self.cancellations_memory.set(self.cancellations.memory());
+    }
+
+    /// Whether none of these messages can be delivered any more.
+    pub(super) fn has_finished(&self, Range { start, end }: Range<u64>) -> bool {
+        let is_pending = self.pending.range(Offset(start)..Offset(end)).next().is_some();
+        let is_in_backlog = self.backlog.index().from(start).next().is_some_and(|entry| entry.offset < end);
+        end <= self.next.0 && !is_pending && !is_in_backlog
     }
 
     // ---- reading ----
@@ -416,9 +437,9 @@ impl Share {
         self.pending.range(from..).any(|(_, pending)| matches!(pending.state, State::Reading { .. }))
     }
 
-    /// No message from this offset on was delivered, and all before it were.
-    pub(super) fn move_to(&mut self, next: Offset) {
-        while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= next) {
+    /// No message from this offset on was delivered, and all before it were. Those below `kept_below` stay pending.
+    pub(super) fn move_to(&mut self, next: Offset, kept_below: Offset) {
+        while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= kept_below) {
             self.finish(offset);
         }
         self.backlog.clear();
@@ -561,8 +582,15 @@ impl Share {
         {
             self.put_back(offset, Instant::ZERO, |_| true);
         }
-        for offset in self.owned.get(&Consumer::Connection(connection)).cloned().unwrap_or_default() {
-            self.give_back(offset, now, Reason::Disconnected, deliveries_max);
+        self.give_back_all(&Consumer::Connection(connection), now, deliveries_max);
+    }
+
+    /// Ends the leases of a consumer that is gone.
+    pub(super) fn give_back_all(&mut self, consumer: &Consumer, now: Instant, deliveries_max: Option<u64>) {
+        for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
+            if self.holder(offset).is_some() {
+                self.give_back(offset, now, Reason::Disconnected, deliveries_max);
+            }
         }
     }
 
@@ -602,9 +630,9 @@ impl Share {
         &self.errors
     }
 
-    /// What the backlog and the errors take in the journal, roughly.
+    /// What the backlog, the errors and the cancellations take in the journal, roughly.
     pub(super) fn notes_bytes(&self) -> u64 {
-        self.backlog.index().len() * ENTRY_BYTES + self.error_bytes
+        self.backlog.index().len() * ENTRY_BYTES + self.error_bytes + self.cancellations.stored_bytes()
     }
 
     pub(super) fn note_error(&mut self, offset: Offset, error: &str) {
@@ -612,10 +640,12 @@ impl Share {
         self.error_bytes = self.error_bytes + error_bytes(error) - replaced;
     }
 
-    /// A message has waited for too long.
-    pub(super) fn outdate(&mut self, offset: Offset) {
-        let pending = self.remove(offset).expect("it is being read");
-        self.die(offset, Pending { reason: Reason::TooOld, ..pending });
+    /// A pending message becomes a dead letter, however often it was delivered.
+    pub(super) fn give_up(&mut self, offset: Offset, reason: Reason) -> Dying {
+        let pending = self.remove(offset).expect("it is pending");
+        let dying = Dying { sequence: self.sequence, reason };
+        self.die(offset, Pending { reason, ..pending });
+        dying
     }
 
     fn die(&mut self, offset: Offset, pending: Pending) {

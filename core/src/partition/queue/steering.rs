@@ -6,6 +6,7 @@ use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::journal::encode_checkpoint;
+use crate::format::queue_state::encode_cancellations;
 use crate::log::admit::Appended;
 use crate::log::commit::Answer;
 use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output};
@@ -36,29 +37,55 @@ impl Queue {
         if self.share.is_reading_from(to) {
             return Ok(Outcome::wait([Cause::Reads(self.key())]));
         }
-        self.journal.flush(cx, &self.share);
+        // Redis has no cancelled entries, so its clients get all again.
+        if to.0 < self.share.cancellations().end() {
+            let mut kept = self.share.cancellations().clone();
+            kept.undo_from(to.0);
+            if self.append_for_move(cx, &encode_cancellations(&kept))?.is_none() {
+                return Ok(self.journal.wait_for_room(cx));
+            }
+            self.share.change_cancellations(|cancellations| *cancellations = kept);
+        }
+        let Some(at) = self.record_move(cx, topic, to, to)? else { return Ok(self.journal.wait_for_room(cx)) };
+        cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
+        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.changed(cx, topic);
+        Ok(Outcome::Pending)
+    }
+
+    /// Moves the queue, and returns the offset of the checkpoint. Only the pending messages below `kept_below` stay.
+    /// `None`: the journal has no room yet.
+    pub(super) fn record_move(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        to: Offset,
+        kept_below: Offset,
+    ) -> Result<Option<Offset>, RequestError> {
         cx.io.spend(self.share.pending() * meter::PENDING);
         let mut state = self.share.checkpoint(cx.io.now());
-        state.pending.retain(|offset, _| *offset < to.0);
+        state.pending.retain(|offset, _| *offset < kept_below.0);
         state.next = to.0;
-        let at = match self.journal.append(cx, &encode_checkpoint(&state)) {
-            Appended::At(at) => Offset(at),
-            Appended::Later => return Ok(self.journal.wait_for_room(cx)),
-            Appended::Full => {
-                let message = format!("no room to record where work queue {} is; it stays; try again", self.name);
-                return Err(RequestError::new(Code::DiskFull, message));
-            }
-        };
-        self.share.move_to(to);
+        let Some(at) = self.append_for_move(cx, &encode_checkpoint(&state))? else { return Ok(None) };
+        self.share.move_to(to, kept_below);
         // Retention and packing must spare at once what is to be delivered again.
         self.journal.unconfirm_from(self.share.floor());
         self.journal.confirmed_below(self.share.floor(), at);
         topic.log.borrow_mut().cancel_packing();
         cx.recount_soon(topic.id());
-        cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
-        self.log().wait(Level::Durable, at, op.id, Answer::Held);
-        self.changed(cx, topic);
-        Ok(Outcome::Pending)
+        Ok(Some(at))
+    }
+
+    fn append_for_move(&mut self, cx: &mut Context, record: &[u8]) -> Result<Option<Offset>, RequestError> {
+        self.journal.flush(cx, &self.share);
+        match self.journal.append(cx, record) {
+            Appended::At(at) => Ok(Some(Offset(at))),
+            Appended::Later => Ok(None),
+            Appended::Full => {
+                let message = format!("no room to record where work queue {} is; it stays; try again", self.name);
+                Err(RequestError::new(Code::DiskFull, message))
+            }
+        }
     }
 
     /// Gives the caller new leases as a CLAIM does. The messages are not read, so that is no delivery.

@@ -5,6 +5,7 @@ use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
+use crate::format::cancellations;
 use crate::log::commit::Answer;
 use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::partition::topic::Topic;
@@ -74,10 +75,13 @@ impl Queue {
         if offsets.is_empty() {
             return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
         }
-        let Some(at) = self.append_confirmation(cx, &offsets)? else { return Ok(self.journal.wait_for_room(cx)) };
+        let Some(at) = self.append_confirmation(cx, &offsets, Some(cancellations::MARK))? else {
+            return Ok(self.journal.wait_for_room(cx));
+        };
         cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
         self.log().wait(Level::Durable, at, op.id, Answer::Held);
         self.finish(cx, topic, &offsets, at);
+        self.note_cancelled(cx, topic, &offsets);
         Ok(Outcome::Pending)
     }
 

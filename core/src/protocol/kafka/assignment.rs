@@ -1,12 +1,15 @@
 //! What the leader of a group of consumers assigns to a member, and what a member subscribes to.
 
 use super::decode::{Decode, Reader};
+use crate::format::names;
+use crate::protocol::TopicAssignment;
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 
 /// No topic has more. Further entries are skipped, which bounds the work for one topic (P13).
 const PARTITIONS_MAX: usize = 1024;
+const INDEX_BYTES: usize = 16;
 
 /// See the module.
 pub(in crate::protocol) struct Assignment {
@@ -17,9 +20,18 @@ pub(in crate::protocol) struct Assignment {
 }
 
 impl Assignment {
+    /// The same for a member to which the broker has assigned.
+    pub(in crate::protocol) fn of(assigned: &[TopicAssignment]) -> Assignment {
+        let mut assignment = Assignment { topics: Vec::new(), memory: size_of_val(assigned) };
+        for TopicAssignment { name, indexes, .. } in assigned {
+            assignment.memory += name.len() + indexes.len() * INDEX_BYTES;
+            assignment.topics.push((names::unescape(name).into(), indexes.iter().map(|it| *it as u32).collect()));
+        }
+        assignment
+    }
+
     /// Bytes that don't have the form that consumers use assign nothing.
     pub(in crate::protocol) fn parse(bytes: &Bytes) -> Assignment {
-        const INDEX_BYTES: usize = 16;
         let mut reader = Reader::new(bytes.clone());
         let _version = reader.read::<i16>();
         let topics: Vec<AssignedTopic> = reader.read().unwrap_or_default();

@@ -1,16 +1,18 @@
-//! What the requests about the configs of topics share. `kafka_configs/` has the configs themselves.
+//! What the requests about the configs share. `kafka_configs/` has the configs themselves.
 
 use super::duplicates::{self, Occurrence};
+use super::group_configs;
 use super::prelude::*;
 use crate::access::Right;
 use crate::kafka_configs::{ConfigChange, DescribedConfig, Edit};
-use crate::protocol::{Command, CommandResult, Refusal, TopicCommand};
+use crate::protocol::{Command, CommandResult, TopicCommand};
 use crate::settings::{Origin, SETTINGS, Setting};
 use alloc::format;
 
 /// Types of resources.
 pub(super) const TOPIC: i8 = 2;
 pub(super) const BROKER: i8 = 4;
+pub(super) const GROUP: i8 = 32;
 
 /// The operations of an [`Alteration`].
 pub(super) const SET: i8 = 0;
@@ -35,15 +37,11 @@ pub(super) async fn of_topic(exchange: &Exchange, name: &str) -> Outcome<Vec<Des
     }
 }
 
-pub(super) fn only_topics() -> Failure {
+pub(super) fn unknown_resource() -> Failure {
     Failure::new(
         INVALID_REQUEST,
-        "only topics have configs here; plimsoll config show lists the settings of the broker",
+        "only topics and groups have configs here; plimsoll config show lists the settings of the broker",
     )
-}
-
-pub(super) fn invalid(reason: String) -> Failure {
-    Failure::of(Refusal::InvalidConfig(reason))
 }
 
 pub(super) fn partition_count(count: i32) -> Outcome<u32> {
@@ -71,15 +69,28 @@ pub(super) struct Alteration {
 
 pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, validate_only: bool) -> Outcome {
     resource.occurrence.check("resource")?;
+    if resource.resource_type == GROUP {
+        let edits = edits_of(exchange, resource.alterations).await?;
+        return group_configs::alter(exchange, resource.name, edits, resource.replaces_all, validate_only).await;
+    }
     if resource.resource_type != TOPIC {
-        return Err(only_topics());
+        return Err(unknown_resource());
     }
     let escaped = exchange.authorize(Right::Manage, resource.name).await?;
-    for occurrence in duplicates::find(&resource.alterations, |alteration| &alteration.name) {
+    let mut change = if resource.replaces_all { ConfigChange::replacing_all() } else { ConfigChange::default() };
+    for (name, edit) in edits_of(exchange, resource.alterations).await? {
+        exchange.next_entry().await;
+        change.add(&name, edit).map_err(Failure::of_config)?;
+    }
+    exchange.command(Command::Topic(escaped, TopicCommand::Alter { change, validate_only })).await.map(drop)
+}
+
+async fn edits_of(exchange: &Exchange, alterations: Vec<Alteration>) -> Outcome<Vec<(String, Edit)>> {
+    for occurrence in duplicates::find(&alterations, |alteration| &alteration.name) {
         occurrence.check("config")?;
     }
-    let mut change = if resource.replaces_all { ConfigChange::replacing_all() } else { ConfigChange::default() };
-    for Alteration { name, operation, value } in resource.alterations {
+    let mut edits = Vec::with_capacity(alterations.len());
+    for Alteration { name, operation, value } in alterations {
         exchange.next_entry().await;
         let edit = match (operation, value) {
             (DELETE, _) => Edit::Delete,
@@ -89,9 +100,9 @@ pub(super) async fn alter(exchange: &Exchange, resource: ResourceChange<'_>, val
             (_, None) => return Err(Failure::new(INVALID_REQUEST, needs_value(&name))),
             _ => return Err(Failure::new(INVALID_REQUEST, "the operation must be SET, DELETE, APPEND or SUBTRACT")),
         };
-        change.add(&name, edit).map_err(invalid)?;
+        edits.push((name, edit));
     }
-    exchange.command(Command::Topic(escaped, TopicCommand::Alter { change, validate_only })).await.map(drop)
+    Ok(edits)
 }
 
 pub(super) fn needs_value(config: &str) -> String {

@@ -4,6 +4,7 @@
 //! counts, and take one long turn (P13). Its long arrays are [`Streamed`] instead.
 
 use crate::format::varint::put_varint;
+use alloc::borrow::Cow;
 use alloc::vec::Vec;
 use core::any::type_name;
 use core::marker::PhantomData;
@@ -219,6 +220,12 @@ impl Encode for Option<&str> {
 impl Encode for &str {
     fn encode(&self, writer: &mut Writer) {
         Some(*self).encode(writer);
+    }
+}
+
+impl Encode for Cow<'_, str> {
+    fn encode(&self, writer: &mut Writer) {
+        Some(&**self).encode(writer);
     }
 }
 

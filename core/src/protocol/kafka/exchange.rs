@@ -59,8 +59,6 @@ pub(super) struct Connection {
     pub(super) has_bare_tokens: bool,
     /// As whom it has signed in with SASL.
     pub(super) user: Option<String>,
-    /// What the client has called its library.
-    pub(super) software: String,
     /// The topics that it has fetched by id.
     topics: BTreeMap<u128, Arc<str>>,
     /// One of those may have been deleted.

@@ -1,9 +1,10 @@
 //! Kafka's error codes, and which of them stands for each error of the broker. Clients decide by the code whether to try again.
 
 use crate::error::{Code, RequestErrorV2};
-use crate::protocol::{CommandResult, Level, Refusal, Reply};
+use crate::protocol::{CommandResult, GroupType, Level, Refusal, Reply};
 use alloc::format;
 use alloc::rc::Rc;
+use alloc::string::String;
 
 pub(super) const UNKNOWN_SERVER_ERROR: i16 = -1;
 pub(super) const OFFSET_OUT_OF_RANGE: i16 = 1;
@@ -60,6 +61,7 @@ pub(super) const FENCED_LEADER_EPOCH: i16 = 74;
 pub(super) const UNKNOWN_LEADER_EPOCH: i16 = 75;
 pub(super) const UNSUPPORTED_COMPRESSION_TYPE: i16 = 76;
 pub(super) const MEMBER_ID_REQUIRED: i16 = 79;
+pub(super) const GROUP_MAX_SIZE_REACHED: i16 = 81;
 pub(super) const FENCED_INSTANCE_ID: i16 = 82;
 pub(super) const GROUP_SUBSCRIBED_TO_TOPIC: i16 = 86;
 pub(super) const INVALID_RECORD: i16 = 87;
@@ -68,8 +70,17 @@ pub(super) const PRODUCER_FENCED: i16 = 90;
 pub(super) const UNKNOWN_TOPIC_ID: i16 = 100;
 pub(super) const TRANSACTIONAL_ID_NOT_FOUND: i16 = 105;
 pub(super) const FETCH_SESSION_TOPIC_ID_ERROR: i16 = 106;
+pub(super) const FENCED_MEMBER_EPOCH: i16 = 110;
+pub(super) const UNRELEASED_INSTANCE_ID: i16 = 111;
+pub(super) const UNSUPPORTED_ASSIGNOR: i16 = 112;
+pub(super) const STALE_MEMBER_EPOCH: i16 = 113;
 pub(super) const MISMATCHED_ENDPOINT_TYPE: i16 = 114;
 pub(super) const UNSUPPORTED_ENDPOINT_TYPE: i16 = 115;
+pub(super) const INVALID_RECORD_STATE: i16 = 121;
+pub(super) const SHARE_SESSION_NOT_FOUND: i16 = 122;
+pub(super) const INVALID_SHARE_SESSION_EPOCH: i16 = 123;
+pub(super) const INVALID_REGULAR_EXPRESSION: i16 = 128;
+pub(super) const SHARE_SESSION_LIMIT_REACHED: i16 = 133;
 
 /// An error as Kafka's clients get it. Only some responses have room for the message.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -110,7 +121,9 @@ impl Failure {
     pub(super) fn of_group(error: RequestErrorV2) -> Failure {
         let code = match error.code.to_v1() {
             Code::Denied => GROUP_AUTHORIZATION_FAILED,
-            Code::NoTopic => UNKNOWN_TOPIC_OR_PARTITION,
+            Code::NoTopic | Code::NoGroup | Code::WrongKind => UNKNOWN_TOPIC_OR_PARTITION,
+            Code::GroupBusy => NON_EMPTY_GROUP,
+            Code::OutOfRange => OFFSET_OUT_OF_RANGE,
             Code::TooLarge => INVALID_COMMIT_OFFSET_SIZE,
             Code::BadRequest => POLICY_VIOLATION,
             Code::Corrupt => UNKNOWN_SERVER_ERROR,
@@ -163,13 +176,37 @@ impl Failure {
             Refusal::OtherTopicId => (UNKNOWN_TOPIC_ID, ""),
             Refusal::Loading => (COORDINATOR_LOAD_IN_PROGRESS, ""),
             Refusal::IdRequired(id) => return Failure::new(MEMBER_ID_REQUIRED, id),
-            Refusal::UnknownMember => (UNKNOWN_MEMBER_ID, ""),
-            Refusal::FencedInstance => (FENCED_INSTANCE_ID, ""),
+            Refusal::UnknownMember => (UNKNOWN_MEMBER_ID, "the group has no such member; join again"),
+            Refusal::FencedInstance => (FENCED_INSTANCE_ID, "another consumer has this group.instance.id now"),
             Refusal::OldGeneration => (ILLEGAL_GENERATION, ""),
             Refusal::Rebalancing => (REBALANCE_IN_PROGRESS, ""),
             Refusal::OtherProtocol => (INCONSISTENT_GROUP_PROTOCOL, ""),
-            Refusal::HasMembers | Refusal::HasPendingOffsets => (NON_EMPTY_GROUP, ""),
-            Refusal::NoGroup => (GROUP_ID_NOT_FOUND, ""),
+            Refusal::HasMembers => (NON_EMPTY_GROUP, "the group has members; stop its consumers first"),
+            Refusal::HasPendingOffsets => (NON_EMPTY_GROUP, ""),
+            Refusal::NoGroup => (GROUP_ID_NOT_FOUND, "there is no such group"),
+            Refusal::OtherType(GroupType::Classic) => {
+                (GROUP_ID_NOT_FOUND, "it is a classic group; stop all its consumers before you change group.protocol")
+            }
+            Refusal::OtherType(GroupType::Consumer) => {
+                (GROUP_ID_NOT_FOUND, "it is a consumer group; use another group.id")
+            }
+            Refusal::OtherType(GroupType::Share) => (GROUP_ID_NOT_FOUND, "it is a share group; use another group.id"),
+            Refusal::FencedEpoch => {
+                (FENCED_MEMBER_EPOCH, "the member has another epoch; give up all partitions, and join again")
+            }
+            Refusal::StaleEpoch => (STALE_MEMBER_EPOCH, ""),
+            Refusal::InstanceInUse => (
+                UNRELEASED_INSTANCE_ID,
+                "another consumer has this group.instance.id; close it, or wait until its session has ended",
+            ),
+            Refusal::GroupFull => (GROUP_MAX_SIZE_REACHED, "the group can't have more members; stop some"),
+            Refusal::NoSession => (SHARE_SESSION_NOT_FOUND, "the member has no share session; open one"),
+            Refusal::OtherSessionEpoch => {
+                (INVALID_SHARE_SESSION_EPOCH, "the share session has another epoch; open it again")
+            }
+            Refusal::SessionLimit => {
+                (SHARE_SESSION_LIMIT_REACHED, "the session has too many partitions, or --memory is used up")
+            }
             Refusal::NoTransactionalId => (TRANSACTIONAL_ID_NOT_FOUND, ""),
             Refusal::OtherProducer => (
                 INVALID_PRODUCER_ID_MAPPING,
@@ -184,6 +221,10 @@ impl Failure {
             Refusal::NotReplicated => (COORDINATOR_NOT_AVAILABLE, ""),
         };
         Failure::new(code, message)
+    }
+
+    pub(super) fn of_config(reason: String) -> Failure {
+        Failure::of(Refusal::InvalidConfig(reason))
     }
 
     /// A response can't name a lower level than was asked for.

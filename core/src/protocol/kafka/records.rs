@@ -6,7 +6,7 @@ use crate::format::record_batch::wire::{
     CHECKED_FROM, CONTROL, HEAD_BYTES, LENGTH_FROM, LOG_APPEND_TIME, MAGIC, TRANSACTIONAL,
 };
 use crate::format::varint::put_varint;
-use crate::protocol::{Isolation, Item, Slice, StoredItem};
+use crate::protocol::{Acquired, Isolation, Item, Messages, Slice, StoredItem};
 use alloc::vec::Vec;
 use bytes::BufMut;
 
@@ -108,6 +108,16 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, isolation: Iso
     }
     let end = if isolation == Isolation::Committed { slice.stable } else { slice.visible };
     Encoded { bytes: out.len() - begin, records: count, reaches_end: slice.next >= end && !is_cut }
+}
+
+/// Batches with all these jobs. They are reserved, so none may be left out.
+pub(super) fn encode_acquired(messages: Messages, source: &Acquired) -> Vec<u8> {
+    let &Acquired { leader_epoch, uses_append_time, .. } = source;
+    let slice = Slice { messages, leader_epoch, uses_append_time, ..Slice::default() };
+    let mut out = Vec::new();
+    encode(&mut out, &slice, 0, Isolation::Committed, Room { bytes: usize::MAX, is_first: true });
+    out.shrink_to_fit();
+    out
 }
 
 /// Appends a batch that has nothing for the application, and moves the consumer to the end of the slice.

@@ -136,6 +136,12 @@ impl Sample for &str {
     }
 }
 
+impl Sample for alloc::borrow::Cow<'_, str> {
+    fn sample(sampler: &mut Sampler) -> Self {
+        String::sample(sampler).into()
+    }
+}
+
 impl Sample for String {
     fn sample(sampler: &mut Sampler) -> Self {
         sampler.text("").into()

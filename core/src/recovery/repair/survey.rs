@@ -192,7 +192,7 @@ impl Survey<'_> {
             }
         }
         self.toml(&log);
-        Ok(state.replayed.next)
+        Ok(state.reached())
     }
 
     async fn identify(&mut self, name: LogName) -> Result<FoundLog, Obstacle> {

@@ -1,4 +1,4 @@
-//! AlterConfigs replaces the configs of topics: those that it leaves out get their defaults.
+//! AlterConfigs replaces the configs of topics and groups: those that it leaves out get their defaults.
 
 use crate::protocol::kafka::configs;
 use crate::protocol::kafka::configs::{Alteration, ResourceChange};

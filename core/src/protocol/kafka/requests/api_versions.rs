@@ -27,19 +27,10 @@ response! {
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
-    let request: ApiVersionsRequest = exchange.request.read()?;
-    let software = &mut exchange.connection.borrow_mut().software;
-    if exchange.version >= 3 {
-        *software = request.client_software_name.chars().take(100).collect();
-    }
-    // If the request of KIP-848 is not offered, other clients fail at once, or use classic groups. librdkafka would
-    // wait for ever in silence.
-    let is_librdkafka = software.contains("rdkafka") || software.contains("confluent-kafka");
+    let _: ApiVersionsRequest = exchange.request.read()?;
     let mut api_keys = Vec::new();
     for Api { key, versions, .. } in exchange.apis {
-        if is_librdkafka || *key != super::consumer_group_heartbeat::API.key {
-            api_keys.push(ApiVersion { api_key: *key, min_version: *versions.start(), max_version: *versions.end() });
-        }
+        api_keys.push(ApiVersion { api_key: *key, min_version: *versions.start(), max_version: *versions.end() });
     }
     let error_code = if exchange.version < 0 { UNSUPPORTED_VERSION } else { 0 };
     exchange.response.write(&ApiVersionsResponse { error_code, api_keys: &api_keys, ..Default::default() });

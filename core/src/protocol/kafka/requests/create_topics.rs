@@ -151,8 +151,8 @@ async fn plan(exchange: &Exchange, new: &NewTopic, occurrence: Occurrence, begin
     // As in Kafka, the last of several values counts here.
     for config in &new.configs {
         exchange.next_entry().await;
-        let value = config.value.clone().ok_or_else(|| configs::invalid(configs::needs_value(&config.name)))?;
-        change.add(&config.name, Edit::Set(value)).map_err(configs::invalid)?;
+        let value = config.value.clone().ok_or_else(|| Failure::of_config(configs::needs_value(&config.name)))?;
+        change.add(&config.name, Edit::Set(value)).map_err(Failure::of_config)?;
     }
     if begins {
         let begin = TopicCommand::BeginCreation { count, change: change.clone() };

@@ -1,7 +1,10 @@
-//! DeleteGroups deletes groups that have no members, with their commits.
+//! DeleteGroups deletes groups that have no members, with their commits or their work queues.
 
 use crate::protocol::kafka::commits::forget;
+use crate::protocol::kafka::groups::{authorize_manager, group_command, record_of, view_in};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::kafka::share_queues;
+use crate::protocol::{GroupCommand, GroupType, RecordChange};
 use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
@@ -30,8 +33,25 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let groups = BTreeSet::from_iter(request.groups_names);
     exchange.response.write(&DeleteGroupsResponse { results: Streamed::new(groups.len()), ..Default::default() });
     for group_id in &groups {
-        let deleted = forget(exchange, group_id, None).await;
+        let deleted = delete(exchange, group_id).await;
         exchange.response.write(&GroupResponse { group_id, error_code: deleted.error_code() });
     }
     Some(())
+}
+
+async fn delete(exchange: &Exchange, group: &str) -> Outcome {
+    let described = group_command(exchange, group, GroupCommand::Describe).await;
+    if view_in(&described).is_none_or(|view| view.group_type != GroupType::Share) {
+        return forget(exchange, group, None).await.map(drop);
+    }
+    authorize_manager(exchange, group).await?;
+    share_queues::check_idle(exchange, group, false).await?;
+    let record = record_of(exchange, group).await?;
+    for queue in record.queues.values() {
+        share_queues::check_deletion(exchange, group, &queue.topic).await?;
+    }
+    for queue in record.queues.values() {
+        share_queues::delete(exchange, group, &queue.topic).await?;
+    }
+    group_command(exchange, group, GroupCommand::ChangeRecord(RecordChange::DeleteShareGroup)).await.map(drop)
 }

@@ -1,9 +1,10 @@
-//! DescribeConfigs reads the configs of topics, and a few of the broker.
+//! DescribeConfigs reads the configs of topics and groups, and a few of the broker.
 
-use crate::kafka_configs::{DescribedConfig, Values};
-use crate::protocol::kafka::configs;
+use crate::kafka_configs::{DescribedConfig, GroupConfig, GroupValues, Values};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::kafka::{configs, group_configs};
 use crate::settings::Origin;
+use alloc::collections::BTreeMap;
 
 pub(super) const API: Api =
     Api { key: 32, versions: 1..=4, flexible_from: Some(4), handle: |exchange| Box::pin(handle(exchange)) };
@@ -15,6 +16,8 @@ const INT: i8 = 3;
 const LONG: i8 = 5;
 const DOUBLE: i8 = 6;
 const LIST: i8 = 7;
+/// Kafka's number for a value that was set for a group.
+const SOURCE_GROUP: i8 = 8;
 
 request! {
     struct DescribeConfigsRequest {
@@ -74,12 +77,13 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             configs::TOPIC => {
                 configs::of_topic(exchange, &resource_name).await.map(|all| all.into_iter().map(of_topic).collect())
             }
+            configs::GROUP => group_configs::own_values(exchange, &resource_name).await.map(of_group),
             // Tools look for these before they offer to do something.
             configs::BROKER => Ok(Vec::from([
                 of_broker("default.replication.factor", INT, "1"),
                 of_broker("delete.topic.enable", BOOLEAN, "true"),
             ])),
-            _ => Err(configs::only_topics()),
+            _ => Err(configs::unknown_resource()),
         };
         if let Ok(entries) = &mut described {
             entries.retain(|entry| keys.is_empty() || keys.iter().any(|key| key == entry.name));
@@ -94,7 +98,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         for Entry { name, config_type, values } in described.unwrap_or_default() {
             let mut synonyms = Vec::new();
             for (value, origin) in &values {
-                synonyms.push(Synonym { name, value: Some(value), source: configs::source(*origin) });
+                let is_set_for_group = resource_type == configs::GROUP && *origin == Origin::Topic;
+                let source = if is_set_for_group { SOURCE_GROUP } else { configs::source(*origin) };
+                synonyms.push(Synonym { name, value: Some(value), source });
             }
             exchange.response.write(&Config {
                 name,
@@ -128,6 +134,21 @@ fn of_topic(config: DescribedConfig) -> Entry {
         Values::Policies | Values::Replicas => LIST,
     };
     Entry { name: config.definition.name, config_type, values: config.values }
+}
+
+fn of_group(mut own_values: BTreeMap<String, String>) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    for config in GroupConfig::ALL {
+        let config_type = match config.values {
+            GroupValues::Int { .. } => INT,
+            GroupValues::Boolean => BOOLEAN,
+            GroupValues::Isolation | GroupValues::Start | GroupValues::Text => STRING,
+        };
+        let mut values = Vec::from_iter(own_values.remove(config.name).map(|value| (value, Origin::Topic)));
+        values.push((config.default.into(), Origin::Default));
+        entries.push(Entry { name: config.name, config_type, values });
+    }
+    entries
 }
 
 fn of_broker(name: &'static str, config_type: i8, value: &str) -> Entry {

@@ -1,9 +1,9 @@
-//! DescribeGroups reports the state and the members of groups.
+//! DescribeGroups reports the state and the members of classic groups. As in Kafka, any other group is `Dead`.
 
-use crate::protocol::GroupCommand;
 use crate::protocol::kafka::authorized;
 use crate::protocol::kafka::groups::{group_command, state_name, view_in};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::{GroupCommand, GroupType, GroupView};
 use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
@@ -62,6 +62,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             });
             continue;
         };
+        let view = if view.group_type == GroupType::Classic { view } else { &GroupView::default() };
         exchange.response.write(&Group {
             error_code: 0,
             group_id,

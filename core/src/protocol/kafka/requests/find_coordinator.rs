@@ -48,7 +48,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             TOPIC_AUTHORIZATION_FAILED => Failure { code: denied, ..failure },
             _ => Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure },
         }),
-        _ => Err(Failure::new(INVALID_REQUEST, "Plimsoll does not support share groups; use a consumer group")),
+        _ => Err(Failure::new(INVALID_REQUEST, "the key must be the id of a group or a transactional id")),
     };
     let Endpoint { node_id, host, port } = cluster.as_ref().map_or(Endpoint::NONE, Endpoint::of);
     let (error_code, error_message) = (cluster.error_code(), cluster.error_message());

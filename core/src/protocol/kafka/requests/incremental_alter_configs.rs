@@ -1,4 +1,4 @@
-//! IncrementalAlterConfigs changes some configs of topics, and keeps the others.
+//! IncrementalAlterConfigs changes some configs of topics and groups, and keeps the others.
 
 use crate::protocol::kafka::configs;
 use crate::protocol::kafka::configs::{Alteration, ResourceChange};

@@ -1,18 +1,18 @@
 //! ListGroups lists the groups that the user may see.
 
-use crate::protocol::kafka::exchange::command_result;
-use crate::protocol::kafka::groups::state_name;
+use crate::protocol::GroupState;
+use crate::protocol::kafka::groups::{all_groups, state_name};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{Call, Command, CommandResult, GroupView, Request};
 use alloc::collections::BTreeSet;
 
 pub(super) const API: Api =
-    Api { key: 16, versions: 0..=4, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
+    Api { key: 16, versions: 0..=5, flexible_from: Some(3), handle: |exchange| Box::pin(handle(exchange)) };
 
 request! {
     struct ListGroupsRequest {
         /// Empty means all.
         states_filter: Vec<String> [4..],
+        types_filter: Vec<String> [5..],
     }
 }
 
@@ -27,15 +27,17 @@ response! {
         group_id: &'a str,
         protocol_type: &'a str,
         group_state: &'a str [4..],
+        group_type: &'a str [5..],
     }
 }
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: ListGroupsRequest = exchange.request.read()?;
     let states: BTreeSet<String> = request.states_filter.iter().map(|state| state.to_ascii_lowercase()).collect();
-    let listed = exchange.run(Request::Call(Call::new(Command::Groups)), Failure::of_group).await.map(command_result);
-    let mut groups: Vec<&GroupView> =
-        if let Ok(CommandResult::Groups(groups)) = &listed { groups.iter().collect() } else { Vec::new() };
+    let types: BTreeSet<String> = request.types_filter.iter().map(|name| name.to_ascii_lowercase()).collect();
+    let listed = all_groups(exchange).await;
+    let mut groups = Vec::from_iter(listed.iter().flatten().filter(|group| group.state != GroupState::Dead));
+    groups.retain(|group| types.is_empty() || types.contains(group.group_type.name()));
     groups.retain(|group| states.is_empty() || states.contains(&state_name(group.state).to_ascii_lowercase()));
     exchange.response.write(&ListGroupsResponse {
         error_code: listed.error_code(),
@@ -47,6 +49,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             group_id: &group.name,
             protocol_type: &group.kind,
             group_state: state_name(group.state),
+            group_type: group.group_type.name(),
         });
     }
     Some(())

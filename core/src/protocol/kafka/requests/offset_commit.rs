@@ -6,7 +6,7 @@ use crate::protocol::kafka::prelude::*;
 use crate::protocol::{CommandResult, Commit, GroupCommand, MemberIdentity, TopicPartition};
 
 pub(super) const API: Api =
-    Api { key: 8, versions: 2..=8, flexible_from: Some(8), handle: |exchange| Box::pin(handle(exchange)) };
+    Api { key: 8, versions: 2..=9, flexible_from: Some(8), handle: |exchange| Box::pin(handle(exchange)) };
 
 request! {
     struct OffsetCommitRequest {
@@ -73,6 +73,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     } else {
         group_command(exchange, &request.group_id, GroupCommand::Commit(who, commits)).await
     };
+    // Only version 9 has that error.
+    let stale_code = if exchange.version < 9 { UNSUPPORTED_VERSION } else { STALE_MEMBER_EPOCH };
+    let stored = stored.map_err(|failure| failure.replacing(STALE_MEMBER_EPOCH, stale_code));
 
     exchange
         .response

@@ -3,12 +3,14 @@
 //! No leader epoch is returned. A commit is never safer than the messages before it, so a takeover can't leave one
 //! after the end of the log.
 
-use crate::protocol::kafka::commits::committed;
+use crate::protocol::kafka::commits::{Committed, committed};
+use crate::protocol::kafka::groups::group_command;
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::{GroupCommand, MemberIdentity};
 use alloc::collections::{BTreeMap, BTreeSet};
 
 pub(super) const API: Api =
-    Api { key: 9, versions: 1..=8, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
+    Api { key: 9, versions: 1..=9, flexible_from: Some(6), handle: |exchange| Box::pin(handle(exchange)) };
 
 request! {
     struct OffsetFetchRequest {
@@ -20,6 +22,8 @@ request! {
 
     struct GroupRequest {
         group_id: String,
+        member_id: Option<String> [9..],
+        member_epoch: i32 [9..] = -1,
         /// Null means all that have a commit.
         topics: Option<Vec<TopicRequest>>,
     }
@@ -61,14 +65,14 @@ response! {
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: OffsetFetchRequest = exchange.request.read()?;
     let has_groups = exchange.version >= 8;
-    let mut groups = BTreeMap::from_iter(request.groups.into_iter().map(|group| (group.group_id, group.topics)));
+    let mut groups = BTreeMap::from_iter(request.groups.into_iter().map(|group| (group.group_id.clone(), group)));
     if has_groups {
         exchange.response.write(&OffsetFetchResponse { groups: Streamed::new(groups.len()), ..Default::default() });
     } else {
-        groups.insert(request.group_id, request.topics);
+        groups.insert(request.group_id, GroupRequest { topics: request.topics, ..Default::default() });
     }
-    for (group_id, wanted) in groups {
-        let known = committed(exchange, &group_id).await;
+    for (group_id, GroupRequest { member_id, member_epoch, topics: wanted, .. }) in groups {
+        let known = committed_for(exchange, &group_id, member_id.unwrap_or_default(), member_epoch).await;
         let mut partitions: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
         match (&known, wanted) {
             // Version 1 can report an error only in the partitions.
@@ -109,4 +113,13 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         }
     }
     Some(())
+}
+
+/// Tools and classic members name no member.
+async fn committed_for(exchange: &Exchange, group: &str, member: String, epoch: i32) -> Outcome<Committed> {
+    if !member.is_empty() || epoch >= 0 {
+        let who = MemberIdentity { member, instance: None, generation: epoch };
+        group_command(exchange, group, GroupCommand::CheckMember(who)).await?;
+    }
+    committed(exchange, group).await
 }

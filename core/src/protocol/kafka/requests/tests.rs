@@ -3,9 +3,15 @@
 //! A message is filled with drawn values and encoded. The judge must read all its bytes, and find each value under the
 //! same name. From the bytes of a request, the broker must then read the same values.
 
+use super::consumer_group_describe::ConsumerGroupDescribeResponse;
+use super::consumer_group_heartbeat::ConsumerGroupHeartbeatRequest;
+use super::share_group_describe::ShareGroupDescribeResponse;
+use super::share_group_heartbeat::ShareGroupHeartbeatRequest;
 use super::*;
 use crate::protocol::kafka::decode::{Decode, Reader};
+use crate::protocol::kafka::descriptions::DescribeRequest;
 use crate::protocol::kafka::encode::{Encode, Writer};
+use crate::protocol::kafka::heartbeats::HeartbeatResponse;
 use crate::protocol::kafka::message::response;
 use crate::protocol::kafka::sample::{Sample, Sampler};
 use alloc::collections::BTreeMap;
@@ -18,6 +24,10 @@ use kafka_protocol::messages;
 use kafka_protocol::protocol::{Decodable, Request};
 
 const SEEDS: u64 = 16;
+/// The judge lacks the last version of these requests, and the fields that it adds. The simulator's client has them.
+const NEWER_THAN_JUDGE: [i16; 3] =
+    [share_fetch::API.key, share_acknowledge::API.key, describe_share_group_offsets::API.key];
+const NEWER_FIELDS: [&str; 4] = [".share_acquire_mode", ".is_renew_ack", ".acquisition_lock_timeout_ms", ".lag"];
 
 #[test]
 fn kafka_protocol_agrees_with_every_version_of_every_message() {
@@ -65,8 +75,29 @@ fn kafka_protocol_agrees_with_every_version_of_every_message() {
         describe_producers: DescribeProducersRequest, DescribeProducersResponse;
         describe_transactions: DescribeTransactionsRequest, DescribeTransactionsResponse;
         list_transactions: ListTransactionsRequest, ListTransactionsResponse;
-        consumer_group_heartbeat: ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse;
+        list_config_resources: ListConfigResourcesRequest, ListConfigResourcesResponse;
+        share_fetch: ShareFetchRequest, ShareFetchResponse;
+        share_acknowledge: ShareAcknowledgeRequest, ShareAcknowledgeResponse;
+        describe_share_group_offsets: DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse;
+        alter_share_group_offsets: AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse;
+        delete_share_group_offsets: DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse;
     };
+    let with_shared_types = [
+        judge_api::<ConsumerGroupHeartbeatRequest, HeartbeatResponse, messages::ConsumerGroupHeartbeatRequest>(
+            &consumer_group_heartbeat::API,
+        ),
+        judge_api::<ShareGroupHeartbeatRequest, HeartbeatResponse, messages::ShareGroupHeartbeatRequest>(
+            &share_group_heartbeat::API,
+        ),
+        judge_api::<DescribeRequest, ConsumerGroupDescribeResponse, messages::ConsumerGroupDescribeRequest>(
+            &consumer_group_describe::API,
+        ),
+        judge_api::<DescribeRequest, ShareGroupDescribeResponse, messages::ShareGroupDescribeRequest>(
+            &share_group_describe::API,
+        ),
+    ];
+    let mut judged = [&judged[..], &with_shared_types].concat();
+    judged.sort_unstable();
     assert_eq!(Vec::from_iter(APIS.iter().map(|api| api.key)), judged, "every request needs a row here");
 }
 
@@ -119,7 +150,7 @@ where
 {
     // Kafka 4 has removed the schemas of Produce 0 to 2, which only get an error. The simulator's client has them.
     let first = if api.key == PRODUCE { 3 } else { *api.versions.start() };
-    for version in first..=*api.versions.end() {
+    for version in first..=*api.versions.end() - i16::from(NEWER_THAN_JUDGE.contains(&api.key)) {
         assert_eq!(api.is_flexible(version), Theirs::header_version(version) == 2, "key {}", api.key);
         for seed in 0..SEEDS {
             let (request, bytes) = judge::<OurRequest>(api, version, seed, read_as::<Theirs>).unwrap();
@@ -160,7 +191,8 @@ fn compare(name: &str, sampler: Sampler, mut writer: Writer, read: Read) -> Resu
     }
     let theirs = values_in(&printed);
     for (path, value) in &sampler.values {
-        if theirs.get(path) != Some(&value.as_str()) {
+        let is_newer = !theirs.contains_key(path) && NEWER_FIELDS.iter().any(|field| path.ends_with(field));
+        if !is_newer && theirs.get(path) != Some(&value.as_str()) {
             return Err(wrong(format!("{path} is {value}, but the judge has {:?}", theirs.get(path))));
         }
     }

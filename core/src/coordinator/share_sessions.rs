@@ -1,0 +1,288 @@
+//! Share sessions: the partitions that a member of a share group fetches from, and the order of its requests.
+//!
+//! A member is a named consumer of the group's work queues. Its requests can come over any connection of its user. Its
+//! session ends with the connection that has opened it, and its jobs go to others then.
+
+use super::records::topic_exists;
+use crate::access::Right;
+use crate::budget::account::Part;
+use crate::budget::memory::Use;
+use crate::budget::meter;
+use crate::context::Context;
+use crate::context::notice::Notice;
+use crate::effect::ConnectionId;
+use crate::error::{Code, RequestError};
+use crate::format::group_record::GroupRecord;
+use crate::format::names;
+use crate::io::LogKey;
+use crate::kafka_configs::GroupConfig;
+use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
+use crate::partition::{Partition, Partitions};
+use crate::protocol::{
+    Acknowledgement, AcquireLimits, Call, Command, CommandResult, GroupCommand, Refusal, Reply, Request,
+    SessionCommand, SessionView, Ticket, TopicIdPartition, TopicPartition, Verdict,
+};
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+/// Each fetch looks at all partitions of its session (P13).
+const PARTITIONS_MAX: usize = 1 << 14;
+/// The memory for a session with the longest names, and for each partition and queue that it has.
+const SESSION_BYTES: usize = 2560;
+const ENTRY_BYTES: usize = 64;
+
+/// A group, and a member with its user.
+type SessionKey = (Arc<str>, Consumer);
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct ShareSessions {
+    sessions: BTreeMap<SessionKey, Session>,
+    by_connection: BTreeMap<ConnectionId, BTreeSet<SessionKey>>,
+}
+
+struct Session {
+    connection: ConnectionId,
+    next_epoch: i32,
+    partitions: BTreeSet<TopicIdPartition>,
+    /// The search for jobs begins here, so that no partition starves.
+    next_partition: TopicIdPartition,
+    /// The journals of the queues from which it has got jobs.
+    queues: BTreeSet<LogKey>,
+    /// Its last operation that has waited for jobs.
+    waiting: Option<Ticket>,
+    memory: Part,
+}
+
+/// An operation of a member, whose caller consumes under the member's name.
+pub(super) struct SessionCall<'a> {
+    pub(super) op: &'a Operation,
+    pub(super) group: &'a Arc<str>,
+    pub(super) member: &'a Arc<str>,
+    pub(super) record: &'a GroupRecord,
+}
+
+impl ShareSessions {
+    pub(super) fn run(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        call: &SessionCall<'_>,
+        command: &SessionCommand,
+    ) -> HandlerResult {
+        let key = (call.group.clone(), call.op.caller.consumer());
+        let result = match command {
+            SessionCommand::Advance { epoch, added, forgotten } => {
+                let advanced = self.advance(cx, call.op, key, *epoch, added, forgotten);
+                advanced.map(|session| CommandResult::Session(session.view(cx, partitions, call)))
+            }
+            SessionCommand::Acknowledge(partition, acknowledgements) => {
+                return call.acknowledge(cx, partitions, *partition, acknowledgements);
+            }
+            SessionCommand::Acquire { limits, excluded } => match self.sessions.get_mut(&key) {
+                Some(session) => return Ok(session.acquire(cx, partitions, call, *limits, excluded)),
+                None => Err(Refusal::NoSession),
+            },
+            SessionCommand::Close => {
+                self.close(cx, partitions, &key);
+                Ok(CommandResult::Done)
+            }
+        };
+        Ok(Outcome::from_result(result.unwrap_or_else(CommandResult::Refused)))
+    }
+
+    pub(super) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
+        for key in self.by_connection.remove(&connection).unwrap_or_default() {
+            self.close(cx, partitions, &key);
+        }
+    }
+
+    fn advance(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        key: SessionKey,
+        epoch: i32,
+        added: &[TopicIdPartition],
+        forgotten: &[TopicIdPartition],
+    ) -> Result<&Session, Refusal> {
+        if epoch == SessionCommand::FIRST_EPOCH {
+            if cx.memory.is_full(Use::State) || added.len() > PARTITIONS_MAX {
+                return Err(Refusal::SessionLimit);
+            }
+            self.open(cx, op.id.connection, &key);
+        }
+        let session = self.sessions.get_mut(&key).ok_or(Refusal::NoSession)?;
+        if epoch == SessionCommand::LAST_EPOCH {
+            return Ok(session);
+        }
+        if epoch != session.next_epoch {
+            return Err(Refusal::OtherSessionEpoch);
+        }
+        let new = added.iter().filter(|partition| !session.partitions.contains(partition)).count();
+        if new > 0 && (cx.memory.is_full(Use::State) || session.partitions.len() + new > PARTITIONS_MAX) {
+            return Err(Refusal::SessionLimit);
+        }
+        session.next_epoch = epoch.checked_add(1).unwrap_or(1);
+        session.partitions.extend(added);
+        for partition in forgotten {
+            session.partitions.remove(partition);
+        }
+        session.recount();
+        Ok(session)
+    }
+
+    /// A member that opens its session again keeps its jobs.
+    fn open(&mut self, cx: &mut Context, connection: ConnectionId, key: &SessionKey) {
+        let session = Session {
+            connection,
+            next_epoch: SessionCommand::FIRST_EPOCH,
+            partitions: BTreeSet::new(),
+            next_partition: TopicIdPartition { topic_id: 0, index: 0 },
+            queues: self.remove(cx, key).map(|before| before.queues).unwrap_or_default(),
+            waiting: None,
+            memory: cx.memory.part(Use::State),
+        };
+        self.sessions.insert(key.clone(), session);
+        self.by_connection.entry(connection).or_default().insert(key.clone());
+    }
+
+    fn close(&mut self, cx: &mut Context, partitions: &mut Partitions, key: &SessionKey) {
+        let (_, consumer) = key;
+        for journal in self.remove(cx, key).map(|session| session.queues).unwrap_or_default() {
+            if let Some(partition) = partitions.get_mut(journal.partition) {
+                partition.release_all(cx, journal, consumer);
+            }
+        }
+    }
+
+    fn remove(&mut self, cx: &mut Context, key: &SessionKey) -> Option<Session> {
+        let session = self.sessions.remove(key)?;
+        if let Some(keys) = self.by_connection.get_mut(&session.connection) {
+            keys.remove(key);
+        }
+        // Nobody would process the jobs that it gets.
+        if let Some(waiting) = session.waiting {
+            cx.notify(Notice::GiveUp(waiting));
+        }
+        Some(session)
+    }
+}
+
+impl Session {
+    fn recount(&mut self) {
+        self.memory.set((SESSION_BYTES + (self.partitions.len() + self.queues.len()) * ENTRY_BYTES) as u64);
+    }
+
+    fn view(&self, cx: &Context, partitions: &mut Partitions, call: &SessionCall<'_>) -> SessionView {
+        let (queue, mut failures, mut lease_ms) = (call.queue(), Vec::new(), None);
+        for partition in &self.partitions {
+            match call.find(cx, partitions, *partition) {
+                Ok(found) => lease_ms = found.lease_ms_of(cx, &queue).into_iter().chain(lease_ms).min(),
+                Err(error) => failures.push((*partition, error)),
+            }
+        }
+        SessionView { lease_ms: lease_ms.unwrap_or_else(|| GroupConfig::LOCK.number(call.record)), failures }
+    }
+
+    /// Asks the queues and waits for them in one step, so it misses no job, and takes turns with other consumers.
+    fn acquire(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        call: &SessionCall<'_>,
+        limits: AcquireLimits,
+        excluded: &[TopicIdPartition],
+    ) -> Outcome {
+        // A client that has closed its sending side can't acknowledge.
+        if call.op.caller.has_ended() {
+            return Outcome::Done(Reply::nothing());
+        }
+        let (queue, mut causes) = (call.queue(), Vec::new());
+        let in_turn = self.partitions.range(self.next_partition..).chain(self.partitions.range(..self.next_partition));
+        for &partition in in_turn.filter(|partition| !excluded.contains(partition)) {
+            let Ok(found) = call.find(cx, partitions, partition) else { continue };
+            match found.acquire(cx, call.op, &queue, partition, limits) {
+                None | Some((_, Outcome::Done(_))) => {}
+                Some((_, Outcome::Wait(wait))) => causes.extend(wait.causes),
+                Some((journal, delivery)) => {
+                    self.next_partition = TopicIdPartition { index: partition.index + 1, ..partition };
+                    self.queues.insert(journal);
+                    self.recount();
+                    return delivery;
+                }
+            }
+        }
+        if call.op.deadline.is_some_and(|deadline| deadline <= cx.now()) {
+            return Outcome::Done(Reply::nothing());
+        }
+        self.waiting = Some(call.op.id);
+        causes.push(Cause::Rotation);
+        Outcome::no_messages(&cx.config, cx.now(), causes, limits.wait_ms)
+    }
+}
+
+impl SessionCall<'_> {
+    fn queue(&self) -> String {
+        queue_of(self.group)
+    }
+
+    /// The error `None`: the group uses no topic with that id.
+    fn find<'p>(
+        &self,
+        cx: &Context,
+        partitions: &'p mut Partitions,
+        TopicIdPartition { topic_id, index }: TopicIdPartition,
+    ) -> Result<&'p mut Partition, Option<RequestError>> {
+        cx.io.spend(meter::REQUEST);
+        let queue = self.record.queues.get(&topic_id).ok_or(None)?;
+        if !cx.allows(&self.op.caller, Right::Consume, &queue.topic) {
+            let message = format!("{} may not consume this topic", self.op.caller.principal().name());
+            return Err(Some(RequestError::new(Code::Denied, message)));
+        }
+        if !topic_exists(partitions, topic_id, queue) {
+            return Err(None);
+        }
+        partitions.at(&TopicPartition { topic: queue.topic.clone(), index }).map_err(Some)
+    }
+
+    fn acknowledge(
+        &self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        partition: TopicIdPartition,
+        acknowledgements: &[Acknowledgement],
+    ) -> HandlerResult {
+        let found = match self.find(cx, partitions, partition) {
+            Ok(found) => found,
+            Err(Some(error)) => return Err(error),
+            Err(None) => return Ok(Outcome::from_result(CommandResult::Refused(Refusal::OtherTopicId))),
+        };
+        if acknowledgements.iter().any(|it| it.verdict == Verdict::Renew) && !GroupConfig::RENEW.is_true(self.record) {
+            let message = format!("the group has {}=false; nothing was acknowledged", GroupConfig::RENEW.name);
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        let queue = self.queue();
+        if !acknowledgements.is_empty()
+            && let Some(outcome) = found.acknowledge(cx, self.op, &queue, acknowledgements)?
+        {
+            return Ok(outcome);
+        }
+        let mut outcome = found.await_force(cx, self.op, &queue)?;
+        if let Outcome::Wait(wait) = &mut outcome {
+            let only_force =
+                GroupCommand::Session(self.member.clone(), SessionCommand::Acknowledge(partition, Vec::new()));
+            wait.request = Some(Box::new(Request::Call(Call::new(Command::Group(self.group.clone(), only_force)))));
+        }
+        Ok(outcome)
+    }
+}
+
+/// The folder of the work queues of a share group.
+pub(super) fn queue_of(group: &str) -> String {
+    names::folder(&names::escape(group)).into()
+}

@@ -1,0 +1,123 @@
+//! The jobs of a work queue that were cancelled. They stay cancelled when a share group resets the queue (P15).
+//!
+//! The journal records them with empty runs, which earlier releases skip:
+//!
+//! - A confirmation that ends with [`MARK`] is a cancellation.
+//! - A `take` with only empty runs lists all cancellations: [`Cancellations::forgotten_below`], and then the first
+//!   offset and the end of each range. It follows the last page of a checkpoint.
+//!
+//! They matter only after a reset has moved the queue back before one of them. That reset needs a feature of the format.
+
+use super::journal::Run;
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+pub(crate) const MARK: Run = (0, 0);
+/// The memory for a range, and its bytes in the list.
+const RANGE_MEMORY: u64 = 40;
+const RANGE_BYTES: u64 = 24;
+
+/// See the module.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Cancellations {
+    /// The end of each range by its first offset. No two touch.
+    ranges: BTreeMap<u64, u64>,
+    /// Cancellations below this offset may be missing.
+    pub(crate) forgotten_below: u64,
+}
+
+impl Cancellations {
+    pub(crate) fn from_list(ranges: Vec<Range<u64>>, forgotten_below: u64) -> Cancellations {
+        let mut cancellations = Cancellations { ranges: BTreeMap::new(), forgotten_below };
+        for range in ranges {
+            cancellations.insert(range);
+        }
+        cancellations
+    }
+
+    pub(crate) fn ranges(&self) -> impl ExactSizeIterator<Item = Range<u64>> {
+        self.ranges.iter().map(|(first, end)| *first..*end)
+    }
+
+    pub(crate) fn memory(&self) -> u64 {
+        self.ranges.len() as u64 * RANGE_MEMORY
+    }
+
+    /// About the size of the list in the journal. 0: none is needed.
+    pub(crate) fn stored_bytes(&self) -> u64 {
+        (self.ranges.len() as u64 + u64::from(self.forgotten_below > 0)) * RANGE_BYTES
+    }
+
+    /// No job from this offset on is cancelled.
+    #[inline]
+    pub(crate) fn end(&self) -> u64 {
+        self.ranges.last_key_value().map_or(self.forgotten_below, |(_, end)| self.forgotten_below.max(*end))
+    }
+
+    pub(crate) fn contains(&self, offset: u64) -> bool {
+        self.ranges.range(..=offset).next_back().is_some_and(|(_, end)| offset < *end)
+    }
+
+    pub(crate) fn insert(&mut self, mut new: Range<u64>) {
+        if new.is_empty() {
+            return;
+        }
+        while let Some((&first, &end)) = self.ranges.range(..=new.end).next_back()
+            && end >= new.start
+        {
+            self.ranges.remove(&first);
+            new = first.min(new.start)..end.max(new.end);
+        }
+        self.ranges.insert(new.start, new.end);
+    }
+
+    /// The log now starts at this offset.
+    pub(crate) fn trim(&mut self, start: u64) {
+        while let Some(first) = self.ranges.first_entry().filter(|first| *first.get() <= start) {
+            first.remove();
+        }
+        if self.forgotten_below <= start {
+            self.forgotten_below = 0;
+        }
+    }
+
+    pub(crate) fn forget_oldest(&mut self) {
+        if let Some((_, end)) = self.ranges.pop_first() {
+            self.forgotten_below = self.forgotten_below.max(end);
+        }
+    }
+
+    /// The jobs from this offset on are no longer cancelled.
+    pub(crate) fn undo_from(&mut self, offset: u64) {
+        self.ranges.split_off(&offset);
+        if let Some(end) = self.ranges.values_mut().next_back() {
+            *end = offset.min(*end);
+        }
+        self.forgotten_below = self.forgotten_below.min(offset);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use alloc::collections::BTreeSet;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn the_ranges_have_the_offsets_of_a_plain_set(
+            runs in prop::collection::vec((0..60u64, 0..6u64), 0..20),
+            undone in 0..70u64,
+        ) {
+            let ranges = Vec::from_iter(runs.into_iter().map(|(first, count)| first..first + count));
+            let mut cancellations = Cancellations::from_list(ranges.clone(), 0);
+            cancellations.undo_from(undone);
+            let expected: BTreeSet<u64> = ranges.into_iter().flatten().filter(|offset| *offset < undone).collect();
+            prop_assert_eq!(&BTreeSet::from_iter((0..70).filter(|offset| cancellations.contains(*offset))), &expected);
+            prop_assert_eq!(cancellations.end(), expected.last().map_or(0, |last| last + 1));
+            let ends = expected.iter().filter(|offset| !expected.contains(&(**offset + 1)));
+            prop_assert_eq!(cancellations.ranges().len(), ends.count());
+        }
+    }
+}
