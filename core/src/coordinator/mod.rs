@@ -65,6 +65,7 @@ use generations::Generations;
 use group::Group;
 use load::{Load, Restored};
 use members::Members;
+use modern::ModernGroup;
 use records::Records;
 use schedule::WRITE_SOON_MS;
 use share_sessions::{SessionCall, ShareSessions};
@@ -262,6 +263,7 @@ impl Coordinator {
             }
             GroupCommand::CheckMember(who) => match self.members(name) {
                 Some(Members::Modern(group)) => group.check_commit(who, &[]).map(|()| Some(CommandResult::Done)),
+                None if self.without_members(name).group_type == GroupType::Consumer => Err(Refusal::UnknownMember),
                 _ => Ok(Some(CommandResult::Done)),
             },
             GroupCommand::Join(_) if self.fixed_type(name).is_some_and(|it| it != GroupType::Classic) => {
@@ -396,14 +398,11 @@ impl Coordinator {
             Some(group) if group.group_type != GroupType::Share => (group.group_type, &group.kind[..]),
             _ => (GroupType::Classic, "consumer"),
         };
-        GroupView {
-            name: name.into(),
-            state: GroupState::Empty,
-            group_type,
-            kind: kind.into(),
-            generation: emptied.map_or(0, |group| group.epoch),
-            ..GroupView::default()
-        }
+        let view = match group_type {
+            GroupType::Classic => GroupView::default(),
+            _ => ModernGroup::new(group_type, emptied.map_or(1, |group| group.epoch)).view(false),
+        };
+        GroupView { name: name.into(), state: GroupState::Empty, kind: kind.into(), ..view }
     }
 
     fn describe(&self, name: &Arc<str>) -> GroupView {
@@ -501,7 +500,11 @@ fn subscribed_among(cx: &Context, members: &Members, places: &[TopicPartition]) 
     let group = match members {
         Members::Classic(group) => group,
         Members::Modern(group) => {
-            return group.subscribed_partitions().into_keys().filter(|topic| named.contains(topic)).collect();
+            cx.io.spend((named.len() * group.len()) as u64 * meter::PENDING);
+            let matched = group.subscribed_partitions();
+            let is_subscribed =
+                |topic: &Arc<str>| matched.contains_key(topic) || group.names_topic(&names::unescape(topic));
+            return named.into_iter().filter(is_subscribed).collect();
         }
     };
     let mut subscribed = BTreeSet::new();

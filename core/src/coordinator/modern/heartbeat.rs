@@ -147,7 +147,11 @@ impl ModernGroup {
     fn take_resolution(&mut self, id: &str, resolution: &Resolution) -> bool {
         let mut has_changed = false;
         for (topic_id, topic) in &resolution.topics {
-            has_changed |= self.topics.insert(*topic_id, topic.clone()).as_ref() != Some(topic);
+            // Another member may have seen a growth that this one has missed.
+            if self.topics.get(topic_id).is_none_or(|known| known.partitions < topic.partitions) {
+                self.topics.insert(*topic_id, topic.clone());
+                has_changed = true;
+            }
         }
         let topics: Arc<BTreeSet<u128>> = Arc::new(resolution.topics.keys().copied().collect());
         let user = self.members[id].user.clone();

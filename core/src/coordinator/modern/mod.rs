@@ -75,6 +75,9 @@ impl ModernGroup {
 
     /// An operator removes a member by its id or its instance.
     pub(super) fn evict(&mut self, cx: &Context, who: &MemberIdentity) -> Result<(), Refusal> {
+        if self.group_type == GroupType::Share {
+            return Err(Refusal::UnknownMember);
+        }
         let id = match &who.instance {
             Some(instance) => self.holder_of(instance).ok_or(Refusal::UnknownMember)?.0.clone(),
             None => who.member.clone(),
@@ -100,6 +103,11 @@ impl ModernGroup {
         };
         let holds = |commit| since(commit).is_some_and(|since| (since..member.state.epoch).contains(&who.generation));
         if !commits.is_empty() && commits.iter().all(holds) { Ok(()) } else { Err(Refusal::StaleEpoch) }
+    }
+
+    /// Whether a member names this topic, whose name is not escaped. It need not have noticed that it exists.
+    pub(super) fn names_topic(&self, name: &str) -> bool {
+        self.members.values().any(|member| member.state.subscription.names.contains(name))
     }
 
     /// All partitions of the topics to which a member subscribes.

@@ -3,6 +3,7 @@
 use super::ModernGroup;
 use super::member::Member;
 use crate::protocol::{GroupState, GroupType, GroupView, MemberDetails, MemberView, TopicAssignment, TopicIdPartition};
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 impl ModernGroup {
@@ -26,7 +27,7 @@ impl ModernGroup {
                     epoch: member.state.epoch,
                     rack: member.state.rack.clone(),
                     subscription: member.state.subscription.clone(),
-                    assigned: self.assignment_of(member),
+                    assigned: self.owned_by(member),
                     target: self.by_topic(member.target.iter().copied()),
                 },
                 ..MemberView::default()
@@ -45,6 +46,14 @@ impl ModernGroup {
             TopicAssignment { topic_id: *topic_id, name: topic.name.clone(), indexes }
         };
         member.state.topics.iter().map(whole_topic).collect()
+    }
+
+    /// With the partitions that it has to revoke.
+    fn owned_by(&self, member: &Member) -> Vec<TopicAssignment> {
+        if member.state.revoking.is_empty() {
+            return self.assignment_of(member);
+        }
+        self.by_topic(BTreeSet::from_iter(member.state.owned().copied()).into_iter())
     }
 
     fn by_topic(&self, sorted: impl Iterator<Item = TopicIdPartition>) -> Vec<TopicAssignment> {

@@ -8,7 +8,7 @@ use crate::budget::meter;
 use crate::error::Code;
 use crate::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
 use crate::format::{layout, names};
-use crate::protocol::{CommandResult, GroupCommand, GroupType, MemberHeartbeat, Membership};
+use crate::protocol::{CommandResult, GroupCommand, GroupType, MemberHeartbeat, Membership, Request};
 use alloc::format;
 
 /// The memory for a topic while a subscription is resolved, beside its name (P13).
@@ -57,6 +57,8 @@ pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Out
     });
     if membership.awaits_store {
         await_stored(exchange, group).await;
+        // A stop ends that wait too. After the restart another member could get these partitions (P25).
+        exchange.client.call(Request::Ping).await.ok()?;
     }
     Some(())
 }
