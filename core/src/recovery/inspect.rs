@@ -239,7 +239,7 @@ pub struct TopicFindings {
 }
 
 impl TopicFindings {
-    fn new(name: &str, group: Option<&str>, stride: u64) -> TopicFindings {
+    pub(super) fn new(name: &str, group: Option<&str>, stride: u64) -> TopicFindings {
         TopicFindings {
             name: name.into(),
             group: group.map(String::from),

@@ -115,7 +115,7 @@ impl Room {
 
 /// What the next `producers` file of a log can take.
 fn producers_room(log: &TopicFindings) -> u64 {
-    log.dedup.room.bytes() + if log.transactions.end() > 0 { log.transactions.encoded_bytes() } else { 0 }
+    log.dedup.room.bytes() + if log.transactions.is_stored() { log.transactions.encoded_bytes() } else { 0 }
 }
 
 /// `None`: the disk is full.
@@ -123,5 +123,18 @@ fn if_room<T>(result: Result<T, Trouble>) -> Result<Option<T>, Trouble> {
     match result {
         Err(Trouble::Full(_)) => Ok(None),
         result => result.map(Some),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn p11_an_empty_index_of_transactions_needs_room_if_it_is_stored() {
+        let mut log = TopicFindings::new("t", None, 4096);
+        let without = producers_room(&log);
+        log.transactions.store_even_if_empty();
+        assert_eq!(producers_room(&log), without + log.transactions.encoded_bytes());
     }
 }
