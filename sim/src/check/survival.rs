@@ -11,6 +11,7 @@ use crate::history::log::Entry;
 use crate::history::register::{Cell, NONE, YES};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::image::LogImage;
+use crate::stored::{self, Layer};
 use plimsoll_core::protocol::Level;
 
 /// What has to survive.
@@ -236,7 +237,18 @@ impl Start<'_> {
 
     fn cell(&mut self, log: usize, cell: Cell) -> Check {
         let value = durability::stored_value(self.history, log, cell, self.disk).expect("it is stored");
-        self.decide(log, cell, value)
+        let folder = self.history.logs[log].folder();
+        let is_served = || stored::committed(Layer::Cache, &folder, Group::Ordered.name(), self.disk).is_some();
+        if cell != Cell::Committed(Group::Ordered) || value != 0 || is_served() {
+            return self.decide(log, cell, value);
+        }
+        // A deletion stores the offset 0, and then removes the file. If the force of that removal has failed, there was
+        // no reply, and the group is gone until a power loss brings it back. Both must be allowed, and both stay so.
+        self.verify(log, cell, NONE)?;
+        self.decide(log, cell, value)?;
+        let now = self.history.tick();
+        self.history.logs[log].cells.add_intermediate(cell, NONE, now);
+        Ok(())
     }
 
     fn decide(&mut self, log: usize, cell: Cell, value: i64) -> Check {
