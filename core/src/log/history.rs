@@ -5,14 +5,14 @@ use crate::format::history::{History, Removal};
 use crate::format::layout;
 use crate::io::{Io, IoResult};
 use crate::log::{Trouble, files};
-use crate::recovery::reading::read_whole;
+use crate::recovery::reading::read_with_retry;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::cell::{Cell, Ref, RefCell};
 
 /// Reads the history of a directory. `None`: it has none, or a damaged one.
 pub(crate) async fn read(io: &Io) -> IoResult<Option<History>> {
-    Ok(read_whole(io, layout::HISTORY).await?.and_then(|file| History::parse(&file)))
+    Ok(read_with_retry(io, layout::HISTORY).await?.and_then(|file| History::parse(&file)))
 }
 
 /// The history of the primary, shared by the tasks that change it.

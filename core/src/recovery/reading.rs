@@ -66,6 +66,17 @@ pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, I
     Ok(Some(bytes))
 }
 
+/// As [`read_whole`], but tries twice. For callers to whom an unreadable file is a damaged one.
+///
+/// Crash story: a deletion was durable, and had not reached the copy. At the next start one read of the history failed.
+/// The copy's older file replaced it, and the deleted group was fetched as a missing one (P5, P20).
+pub(crate) async fn read_with_retry(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
+    match read_whole(io, path).await {
+        Err(_) if !io.has_timed_out() => read_whole(io, path).await,
+        read => read,
+    }
+}
+
 /// Reads a small file, up to 1 MiB. `None` if there is none.
 pub(super) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
     let (file, length) = match io.open(path.into()).await {

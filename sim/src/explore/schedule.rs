@@ -160,11 +160,6 @@ impl World {
             trigger.skips -= 1;
         }
         let fault = fired.as_ref().filter(|it| it.hazard == Hazard::IoError).map(|it| self.io_error(it.kind));
-        // A start that can't read the history has lost the leader epochs (docs/healing.md).
-        if fault.is_some() && kind == Some(EffectKind::Read) && self.machine.path_of(effect) == layout::HISTORY {
-            self.restart_followers();
-            self.history.may_lose_epochs();
-        }
         self.machine.execute_with(effect, fault);
         if matches!(kind, Some(EffectKind::Write | EffectKind::Rename)) {
             self.features_are_listed(effect.0)?;

@@ -1,0 +1,76 @@
+//! One failed read is no damage: a start must not replace that file by the older one of a copy (P3, P5, P12, P20).
+
+use super::{machine, set, started};
+use plimsoll_core::effect::{CopyId, Effect, EffectId};
+use plimsoll_core::format::layout;
+use plimsoll_sim::copies::{Condition, Machine};
+use plimsoll_sim::disk::{Replay, SimDisk};
+
+/// The second directory counts as current, and lacks the last changes.
+fn killed_ahead_of_its_copy() -> Machine {
+    let mut machine = machine(2);
+    let client = started(&mut machine);
+    let shared = [
+        "CREATE @t",
+        "CREATE @gone",
+        "PUB @t DURABLE a",
+        "SEEK @t moved 0",
+        "SEEK @t gone 1",
+        "RESERVE @t gone-queue 1 0 60000",
+        "PUB @t REPLICATED b",
+    ];
+    let own = ["DELETE @gone", "DELETE @t gone", "DELETE @t gone-queue", "SEEK @t moved 2", "ALTER @t dedup-texts=7"];
+    for (condition, requests) in [(Condition::Works, &shared[..]), (Condition::Hangs, &own[..])] {
+        set(&mut machine, 1, condition);
+        for request in requests {
+            let reply = machine.ask(client, &format!("{request}\n"));
+            assert!(!reply.starts_with("ERR"), "{request}: {reply}");
+        }
+    }
+    assert!(machine.reports.iter().all(|report| report.name != "COPY_LOST"));
+    machine.kill(&mut Replay::default());
+    set(&mut machine, 1, Condition::Works);
+    machine
+}
+
+fn reads_small_file(disk: &SimDisk, id: EffectId) -> bool {
+    let path = match disk.pending().find(|(of, _)| *of == id) {
+        Some((_, Effect::Read { file, .. })) => disk.path_of(*file),
+        Some((_, Effect::Open { path, .. })) => Some(path.clone()),
+        _ => None,
+    };
+    path.is_some_and(|path| layout::is_in(&path, layout::TOPICS) && !path.ends_with(layout::LOG_SUFFIX))
+}
+
+#[test]
+fn p20_one_failed_read_at_a_start_undoes_no_change() {
+    let changed = |machine: &Machine| {
+        let mut tree = machine.directories[0].disk.tree();
+        tree.retain(|path, _| path.starts_with("topics/") && !path.contains(layout::TMP));
+        tree.retain(|path, _| ["gone", "moved", "/t/topic.toml"].iter().any(|part| path.contains(part)));
+        tree
+    };
+    for failing in 1.. {
+        let mut machine = killed_ahead_of_its_copy();
+        let (before, mut reads) = (changed(&machine), 0);
+        machine.reports.clear();
+        machine.start();
+        while machine.is_running() && !machine.is_ready() {
+            let (copy, id) = machine.runnable()[0];
+            if copy == CopyId(0) && reads_small_file(&machine.directories[0].disk, id) {
+                reads += 1;
+                if reads == failing {
+                    set(&mut machine, 0, Condition::Fails);
+                }
+            }
+            machine.execute((copy, id));
+            set(&mut machine, 0, Condition::Works);
+        }
+        assert_eq!(changed(&machine), before, "read {failing}");
+        assert!(machine.reports.iter().all(|report| report.name != "HEALED"), "read {failing}: {:?}", machine.reports);
+        if reads < failing {
+            assert!(machine.is_ready() && reads > 10);
+            break;
+        }
+    }
+}
