@@ -9,6 +9,8 @@
 //!   writes. A later write does not wait for the force, and is not covered by it.
 //! - If a write fails, the next force of the file is not carried out: it fails with [`IoErrorKind::AfterFailedWrite`].
 //!   The force after that runs normally.
+//! - A force of a file that has no name any more fails with [`IoErrorKind::NotFound`], because its data ends with the
+//!   process. A removal or a rename does not wait for an earlier force.
 //! - Effects on **names** (`Create`, `Link`, `Rename`, `Remove`, `MakeDir`, `RemoveDir`, `ForceDir`) in the same
 //!   directory run in the order in which they were emitted. A rename does not force its directory.
 //! - Every effect that touches the disk, and every [`Effect::CheckPassword`], is completed exactly once, by an [`Event::Completed`](crate::event::Event) with

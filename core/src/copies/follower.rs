@@ -36,6 +36,8 @@ struct Running {
     memory: u64,
     /// It is no error if the path does not exist.
     may_be_missing: bool,
+    /// The file, if this is a force on a disk.
+    forced: Option<FileId>,
 }
 
 /// What carries out the effects in one copy.
@@ -176,7 +178,8 @@ impl Follower {
         {
             let id = self.io.start(entry.effect.clone());
             let completed_ns = entry.completed_ns;
-            self.running.insert(id, Running { position: 0, completed_ns, memory: 0, may_be_missing: false });
+            let running = Running { position: 0, completed_ns, memory: 0, may_be_missing: false, forced: Some(file) };
+            self.running.insert(id, running);
             self.ahead.insert(entry.id, id);
         }
     }
@@ -287,7 +290,11 @@ impl Follower {
 
     fn emit(&mut self, entry: &Entry, memory: u64, effect: Effect, may_be_missing: bool) {
         let Entry { position, completed_ns, .. } = *entry;
-        let running = Running { position, completed_ns, memory, may_be_missing };
+        let forced = match effect {
+            Effect::Force { file } if !self.is_store => Some(file),
+            _ => None,
+        };
+        let running = Running { position, completed_ns, memory, may_be_missing, forced };
         if !self.is_store || may_be_missing || !self.missing.is_empty() {
             self.emit_together();
             return self.start(effect, running);
@@ -316,10 +323,15 @@ impl Follower {
 
     /// An effect on the copy has ended. After an error the copy can't be used any more.
     pub(super) fn ended(&mut self, id: EffectId, result: IoResult<()>) -> Result<(), IoError> {
-        let Some(Running { position, memory, may_be_missing, .. }) = self.running.remove(&id) else { return Ok(()) };
+        let Some(Running { position, memory, may_be_missing, forced, .. }) = self.running.remove(&id) else {
+            return Ok(());
+        };
         self.running_at.remove(&(position, id));
         self.memory.set(self.memory.bytes() - memory);
         self.running_bytes -= memory;
+        // The primary does not wait for the scrub's force before it closes and removes a segment. So the removal can
+        // overtake that force here too.
+        let may_be_missing = may_be_missing || forced.is_some_and(|file| self.names.path(file).is_none());
         match result {
             Err(error) if !(may_be_missing && error.kind == IoErrorKind::NotFound) => Err(error),
             _ => Ok(()),

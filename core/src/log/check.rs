@@ -180,7 +180,8 @@ impl Check {
     }
 
     /// Whether the segment still uses this file.
-    fn is_there(&self, log: &SharedLog) -> bool {
+    /// Whether the log still has this file. Otherwise it may be closed.
+    pub(crate) fn is_there(&self, log: &SharedLog) -> bool {
         log.borrow().segment_of(self.base).is_some_and(|segment| segment.file == self.file)
     }
 }

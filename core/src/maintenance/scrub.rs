@@ -28,6 +28,8 @@ const ACTIVE_MS: u64 = 100;
 const SLOWER_WHEN_ACTIVE: u64 = 4;
 /// How often a round looks whether its second half and the healing have ended.
 const HEALING_MS: u64 = 100;
+/// How often it tries a segment again that packing may be replacing.
+const PACKING_MS: u64 = 100;
 
 /// The state of scrubbing.
 pub(super) struct Scrub {
@@ -236,6 +238,11 @@ impl Scrub {
             }
             // The broker itself has removed or replaced the segment meanwhile.
             Err(error) if error.kind == IoErrorKind::NotFound && !log.borrow().files().contains(&check.file()) => {}
+            // Packing renames its new file before the log uses it. Only its end shows who has taken the name.
+            Err(error) if error.kind == IoErrorKind::NotFound && log.borrow().is_packing() => {
+                round.running = Some((log.key().partition, check));
+                return self.continue_at(cx, cx.now().after_ms(PACKING_MS));
+            }
             // The force has succeeded, but the file has no name any more.
             Err(error) if error.kind == IoErrorKind::NotFound && cx.has_copies => {
                 healing.heal(cx, &log, Target::Segment(check.base()), None);
@@ -281,6 +288,9 @@ fn slowdown(cx: &Context, activity: Activity<'_>) -> u64 {
 /// Reads the next piece of a segment from the device, and not from a cache that hides damage. The error is that of a failed
 /// force.
 async fn read_piece(io: &Io, log: &SharedLog, check: &mut Check) -> Result<Progress, IoError> {
+    if !check.is_there(log) {
+        return Ok(Progress::Gone);
+    }
     let file = check.file();
     if check.position() == 0 {
         // If somebody has copied this file here, it may never have been forced.

@@ -216,7 +216,8 @@ fn must_halt(effect: &Effect, error: &IoError) -> bool {
     match effect {
         Effect::Write { .. } | Effect::Reserve { .. } => error.kind != NoSpace && error.kind != TooManyFiles,
         Effect::Create { .. } => !matches!(error.kind, NoSpace | TooManyFiles | Exists),
-        Effect::Force { .. } => error.kind != AfterFailedWrite,
+        // In this world only the broker removes files, so it must expect that of a file without a name.
+        Effect::Force { .. } => !matches!(error.kind, AfterFailedWrite | NotFound),
         Effect::ForceDir { .. } | Effect::Truncate { .. } => true,
         Effect::Rename { .. } => error.kind != NotFound,
         _ => false,

@@ -213,6 +213,9 @@ impl SimDisk {
         let (how, kind) = match fault {
             None => {
                 self.commit_file(seq, ino);
+                if !self.has_name_in(ROOT, ino) {
+                    return Err(error(IoErrorKind::NotFound, "a forced file has no name", &format!("{file:?}")));
+                }
                 return Ok(Outcome::Done);
             }
             Some(Fault::Force(how)) => (how, IoErrorKind::Other),
@@ -403,6 +406,12 @@ impl SimDisk {
             fits = ((position + fits - 1) / self.unit() * self.unit()).saturating_sub(position);
         }
         fits
+    }
+
+    /// Whether the process sees a name of this file in the directory or below it.
+    fn has_name_in(&self, dir: Ino, ino: Ino) -> bool {
+        let leads_to_it = |child: &Ino| *child == ino || self.has_name_in(*child, ino);
+        self.dirs.get(&dir).is_some_and(|dir| dir.cached.values().any(leads_to_it))
     }
 
     fn open(&mut self, file: FileId, ino: Ino) {

@@ -75,6 +75,10 @@ impl NaiveDisk {
                 if std::mem::take(&mut handle.write_failed) {
                     return Err(error(IoErrorKind::AfterFailedWrite, "a write before this force failed", ""));
                 }
+                let inode = handle.inode;
+                if !self.files.values().any(|named| *named == inode) {
+                    return Err(error(IoErrorKind::NotFound, "a forced file has no name", &format!("{file:?}")));
+                }
             }
             Effect::DropCache { file } => {
                 self.handle(*file)?;

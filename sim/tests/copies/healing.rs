@@ -443,17 +443,29 @@ fn p20_a_reader_has_damage_healed_also_in_the_active_segment() {
 }
 
 #[test]
-fn p20_a_segment_that_is_unlinked_everywhere_is_healed_from_the_open_file() {
+fn p20_a_closed_segment_that_is_unlinked_everywhere_is_healed_from_the_open_file() {
     let (mut machine, client) = serving();
     assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
-    machine.places().into_iter().for_each(|place| machine.tamper(place, &|disk| Vandal::new(disk).delete(LAST)));
+    machine.places().into_iter().for_each(|place| machine.tamper(place, &|disk| Vandal::new(disk).delete(FIRST)));
     machine.ask(client, "SCRUB NOW\n");
     assert!(machine.run_until(|machine| told(machine, "HEAL")));
-    assert!(told(&machine, &format!("HEALED file={LAST} from=memory")));
+    assert!(told(&machine, &format!("HEALED file={FIRST} from=memory")));
     machine.lose_power(&mut Seeded::new(0, 0));
     let client = started(&mut machine);
     has_everything(&mut machine, client);
     assert_eq!(machine.ask(client, "READ @t 10 1\n"), "MSG 10 last\nEND 1\n");
+}
+
+#[test]
+fn p10_an_active_segment_that_is_unlinked_everywhere_halts_the_broker() {
+    let (mut machine, client) = serving();
+    assert!(machine.ask(client, TRANSACTION).starts_with("COMMITTED REPLICATED 10"));
+    machine.places().into_iter().for_each(|place| machine.tamper(place, &|disk| Vandal::new(disk).delete(LAST)));
+    machine.ask(client, "SCRUB NOW\n");
+    assert!(machine.run_until(|machine| !machine.is_running()));
+    assert!(matches!(&machine.ended, Some(Ended::Halted(reason)) if reason.contains("no name")), "{:?}", machine.ended);
+    machine.kill(&mut Replay::default());
+    refused(&mut machine);
 }
 
 #[test]

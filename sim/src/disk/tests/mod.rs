@@ -831,3 +831,14 @@ fn removed_directories_are_forgotten_when_the_process_ends() {
     disk.submit(EffectId(9), Effect::ForceDir { dir: "".into() });
     disk.execute(EffectId(9), None).unwrap();
 }
+
+#[test]
+fn a_force_fails_when_its_file_has_lost_its_last_name() {
+    let mut process = Process::on(&POSIX);
+    let file = process.durable("A", b"a");
+    process.run(Effect::Link { from: "A".into(), to: "B".into() });
+    process.run(Effect::Remove { path: "A".into() });
+    process.force(file);
+    process.run(Effect::Remove { path: "B".into() });
+    assert_eq!(process.attempt(Effect::Force { file }, None).unwrap_err().kind, IoErrorKind::NotFound);
+}
