@@ -2,6 +2,7 @@
 //!
 //! A field is `name:type`. `name@3:type` exists from version 3 on, and `name@0-2:type` only in those versions. `*type` is an array, and
 //! `[ … ]` an array of structures. A type that ends in `?` can be null. A number that ends in `-` is -1 if a request does not give it.
+//! `{ … }` is one structure, and `{? … }` one that can be null. Only responses have them.
 
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
@@ -27,7 +28,7 @@ pub struct Field {
     pub(super) versions: RangeInclusive<i16>,
     /// Its type as the table spells it.
     pub kind: &'static str,
-    /// If it is an array of structures: their fields.
+    /// If it is a structure or an array of them: their fields.
     pub fields: Vec<Field>,
 }
 
@@ -50,7 +51,8 @@ fn fields(words: &mut dyn Iterator<Item = &'static str>) -> Vec<Field> {
         let (name, versions) = head.split_once('@').unwrap_or((head, "0"));
         let (first, last) = versions.split_once('-').unwrap_or((versions, "99"));
         let versions = first.parse().expect("a version")..=last.parse().expect("a version");
-        all.push(Field { name, versions, kind, fields: if kind == "[" { fields(words) } else { Vec::new() } });
+        let fields = if kind.starts_with(['[', '{']) { fields(words) } else { Vec::new() };
+        all.push(Field { name, versions, kind, fields });
     }
     all
 }
@@ -59,9 +61,11 @@ fn fields(words: &mut dyn Iterator<Item = &'static str>) -> Vec<Field> {
 type Row = (&'static str, i16, i16, i16, i16, &'static str, &'static str);
 
 const ALTERED: &str = "throttle:i32 resources:[ error:i16 message:str? kind:i8 name:str ]";
+const ASSIGNED: &str = "throttle:i32 error:i16 message:str? member:str? epoch:i32 interval:i32
+    assignment:{? topics:[ id:uuid partitions:*i32 ] }";
 
 #[rustfmt::skip]
-static TABLE: [Row; 38] = [
+static TABLE: [Row; 48] = [
     ("Produce", 0, 0, 9, 9,
         "transaction@3:str? acks:i16- timeout:i32 topics:[ name:str partitions:[ index:i32 records:bytes ] ]",
         "topics:[ name:str partitions:[ index:i32 error:i16 offset:i64 time@2:i64 start@5:i64 errors@8:[ index:i32 message:str? ]
@@ -80,12 +84,13 @@ static TABLE: [Row; 38] = [
         "throttle@3:i32 brokers:[ node:i32 host:str port:i32 rack@1:str? ] cluster@2:str? controller@1:i32 topics:[ error:i16 name:str?
          id@10:uuid internal@1:i8 partitions:[ error:i16 index:i32 leader:i32 epoch@7:i32 replicas:*i32 in_sync:*i32 offline@5:*i32 ]
          operations@8:i32 ] operations@8-10:i32"),
-    ("OffsetCommit", 8, 2, 8, 8,
+    ("OffsetCommit", 8, 2, 9, 8,
         "group:str generation:i32- member:str instance@7:str? retention@2-4:i64- topics:[ name:str
          partitions:[ index:i32 offset:i64 epoch@6:i32- metadata:str? ] ]",
         "throttle@3:i32 topics:[ name:str partitions:[ index:i32 error:i16 ] ]"),
-    ("OffsetFetch", 9, 1, 8, 6,
-        "group@0-7:str topics@0-7:[ name:str partitions:*i32 ] groups@8:[ group:str topics:[ name:str partitions:*i32 ] ] stable@7:i8",
+    ("OffsetFetch", 9, 1, 9, 6,
+        "group@0-7:str topics@0-7:[ name:str partitions:*i32 ]
+         groups@8:[ group:str member@9:str? epoch@9:i32- topics:[ name:str partitions:*i32 ] ] stable@7:i8",
         "throttle@3:i32 topics@0-7:[ name:str partitions:[ index:i32 offset:i64 epoch@5:i32 metadata:str? error:i16 ] ] error@2-7:i16
          groups@8:[ group:str topics:[ name:str partitions:[ index:i32 offset:i64 epoch:i32 metadata:str? error:i16 ] ] error:i16 ]"),
     ("FindCoordinator", 10, 0, 4, 3,
@@ -108,7 +113,8 @@ static TABLE: [Row; 38] = [
         "groups:*str operations@3:i8",
         "throttle@1:i32 groups:[ error:i16 group:str state:str kind:str protocol:str
          members:[ member:str instance@4:str? client:str host:str metadata:bytes assignment:bytes ] operations@3:i32 ]"),
-    ("ListGroups", 16, 0, 4, 3, "states@4:*str", "throttle@1:i32 error:i16 groups:[ group:str kind:str state@4:str ]"),
+    ("ListGroups", 16, 0, 5, 3,
+        "states@4:*str types@5:*str", "throttle@1:i32 error:i16 groups:[ group:str kind:str state@4:str type@5:str ]"),
     ("SaslHandshake", 17, 0, 1, 99, "mechanism:str", "error:i16 mechanisms:*str"),
     ("ApiVersions", 18, 0, 4, 3, "software@3:str version@3:str", "error:i16 apis:[ key:i16 first:i16 last:i16 ] throttle@1:i32"),
     ("CreateTopics", 19, 2, 7, 5,
@@ -176,4 +182,44 @@ static TABLE: [Row; 38] = [
     ("ListTransactions", 66, 0, 1, 0,
         "states:*str producers:*i64 duration@1:i64-",
         "throttle:i32 error:i16 unknown_states:*str transactions:[ transaction:str producer:i64 state:str ]"),
+    ("ConsumerGroupHeartbeat", 68, 0, 1, 0,
+        "group:str member:str epoch:i32 instance:str? rack:str? rebalance:i32- names:*str? pattern@1:str? assignor:str?
+         topics:[? id:uuid partitions:*i32 ]",
+        ASSIGNED),
+    ("ConsumerGroupDescribe", 69, 0, 1, 0,
+        "groups:*str operations:i8",
+        "throttle:i32 groups:[ error:i16 message:str? group:str state:str epoch:i32 assignment_epoch:i32 assignor:str
+         members:[ member:str instance:str? rack:str? epoch:i32 client:str host:str names:*str pattern:str?
+         assignment:{ topics:[ id:uuid name:str partitions:*i32 ] }
+         target:{ topics:[ id:uuid name:str partitions:*i32 ] } type@1:i8 ] operations:i32 ]"),
+    ("ListConfigResources", 74, 0, 1, 0, "kinds@1:*i8", "throttle:i32 error:i16 resources:[ name:str kind@1:i8 ]"),
+    ("ShareGroupHeartbeat", 76, 1, 1, 0, "group:str member:str epoch:i32 rack:str? names:*str?", ASSIGNED),
+    ("ShareGroupDescribe", 77, 1, 1, 0,
+        "groups:*str operations:i8",
+        "throttle:i32 groups:[ error:i16 message:str? group:str state:str epoch:i32 assignment_epoch:i32 assignor:str
+         members:[ member:str rack:str? epoch:i32 client:str host:str names:*str
+         assignment:{ topics:[ id:uuid name:str partitions:*i32 ] } ] operations:i32 ]"),
+    ("ShareFetch", 78, 1, 2, 0,
+        "group:str? member:str? epoch:i32 wait:i32 min:i32 max:i32 max_records:i32 batch:i32 mode@2:i8 renews@2:i8
+         topics:[ id:uuid partitions:[ index:i32 acknowledgements:[ first:i64 last:i64 types:*i8 ] ] ]
+         forgotten:[ id:uuid partitions:*i32 ]",
+        "throttle:i32 error:i16 message:str? lease:i32 topics:[ id:uuid partitions:[ index:i32 error:i16 message:str?
+         acknowledge_error:i16 acknowledge_message:str? leader:{ node:i32 epoch:i32 } records:bytes
+         acquired:[ first:i64 last:i64 deliveries:i16 ] ] ] brokers:[ node:i32 host:str port:i32 rack:str? ]"),
+    ("ShareAcknowledge", 79, 1, 2, 0,
+        "group:str? member:str? epoch:i32 renews@2:i8
+         topics:[ id:uuid partitions:[ index:i32 acknowledgements:[ first:i64 last:i64 types:*i8 ] ] ]",
+        "throttle:i32 error:i16 message:str? lease@2:i32 topics:[ id:uuid partitions:[ index:i32 error:i16 message:str?
+         leader:{ node:i32 epoch:i32 } ] ] brokers:[ node:i32 host:str port:i32 rack:str? ]"),
+    ("DescribeShareGroupOffsets", 90, 0, 1, 0,
+        "groups:[ group:str topics:[? name:str partitions:*i32 ] ]",
+        "throttle:i32 groups:[ group:str topics:[ name:str id:uuid
+         partitions:[ index:i32 offset:i64 epoch:i32 lag@1:i64 error:i16 message:str? ] ] error:i16 message:str? ]"),
+    ("AlterShareGroupOffsets", 91, 0, 0, 0,
+        "group:str topics:[ name:str partitions:[ index:i32 offset:i64 ] ]",
+        "throttle:i32 error:i16 message:str?
+         topics:[ name:str id:uuid partitions:[ index:i32 error:i16 message:str? ] ]"),
+    ("DeleteShareGroupOffsets", 92, 0, 0, 0,
+        "group:str topics:[ name:str ]",
+        "throttle:i32 error:i16 message:str? topics:[ name:str id:uuid error:i16 message:str? ]"),
 ];

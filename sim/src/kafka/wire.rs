@@ -168,6 +168,10 @@ impl Form {
         if kind == "uuid" {
             return rest.split_off(..16).map(from_bytes);
         }
+        if kind.starts_with('{') {
+            let is_null = kind.ends_with('?') && number(rest, 1)? < 0;
+            return if is_null { Some(Value::Null) } else { self.fields(rest, fields) };
+        }
         let is_string = kind.starts_with("str");
         let length =
             if self.is_flexible { varint(rest)? as i64 - 1 } else { number(rest, if is_string { 2 } else { 4 })? };
