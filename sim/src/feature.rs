@@ -54,6 +54,8 @@ named! {
         Compression => "compression", "A compressed batch was stored.";
         Sessions => "sessions", "A fetch has continued a session.";
         KafkaTransactions => "kafka-txns", "A Kafka producer has committed a transaction with records.";
+        ConsumerProtocol => "kip-848", "A member has committed with an epoch of Kafka's consumer protocol.";
+        ShareGroups => "share-groups", "A share consumer has accepted a record.";
     }
 }
 

@@ -76,6 +76,25 @@ fn many_seeds_keep_p24_with_kafka_transactions() {
 }
 
 #[test]
+fn many_seeds_keep_p25_and_p15_with_consumer_groups_and_share_groups() {
+    let subjects = [
+        "partitions handed over",
+        "commits of an earlier owner",
+        "members with an epoch fenced",
+        "heartbeats of restored members",
+        "joins after a change of protocol",
+        "offsets with an epoch in transactions",
+        "records accepted",
+        "records rejected",
+        "leases renewed",
+        "queues reset",
+        "cancellations kept by resets",
+    ];
+    check_sample(Preset::KAFKA_GROUPS, 50, &subjects.map(|subject| (subject, 1)));
+    check_sample(Preset::KAFKA_GROUPS_WITH_COPIES, 10, &[("records accepted", 10), ("takeovers", 1)]);
+}
+
+#[test]
 fn many_seeds_keep_p18_when_disks_are_lost() {
     check_sample(Preset::COPIES, 100, &[("replicated", 1000)]);
     check_sample(Preset::JOBS_WITH_COPIES, 20, &[("replicated", 20)]);

@@ -44,7 +44,7 @@ fn draw(random: &mut Seeded, name: &str, kind: &str, fields: &[Field]) -> Value 
         // Without a response there would be nothing to check.
         _ if name == "acks" => pick(random, &[-1, -1, 1, 2]).into(),
         _ if name == "session" && is_usual => 200.into(),
-        "i8" => pick(random, &[0, 0, 1, 2, 2, 4, -1]).into(),
+        "i8" => pick(random, &[0, 0, 1, 2, 2, 3, 4, 32, -1]).into(),
         "i16" | "i32" | "i64" if is_usual => pick(random, &[-1, 0, 0, 1, 1, 3]).into(),
         "i16" | "i32" | "i64" => {
             pick(random, &[-2, -3, 2000, i32::MAX.into(), i32::MIN.into(), i64::MAX, i64::MIN]).into()
@@ -59,6 +59,8 @@ fn draw(random: &mut Seeded, name: &str, kind: &str, fields: &[Field]) -> Value 
             "name" | "names" => pick(random, &["t", "t", "new"]),
             "group" | "groups" => "g",
             "transaction" | "transactions" if kind == "str" => "x",
+            "pattern" => pick(random, &["t.*", "(a|[b-z]){1,9}", "(", "(t{999}){999}"]),
+            "assignor" => pick(random, &["uniform", "range"]),
             "member" | "transaction" => return Value::Null,
             "config" | "keys" => pick(random, &["retention.ms", "cleanup.policy", "segment.ms", "max.message.bytes"]),
             _ => pick(random, &["1", "compact", "PLAIN"]),
@@ -152,6 +154,42 @@ fn requests_in_a_transaction() {
         k.txn_init("x");
         let (stable, end) = k.stable_and_end(T);
         assert_eq!((stable, k.markers(T).len()), (end, 1));
+    });
+}
+
+/// Drawn requests would hardly ever name a member, a share session or a topic id that exists.
+#[test]
+fn requests_of_members() {
+    const HEARTBEATS: [(&str, &str); 2] = [("ConsumerGroupHeartbeat", "g"), ("ShareGroupHeartbeat", "s")];
+    const OTHERS: [(&str, &str); 3] = [("OffsetCommit", "g"), ("ShareFetch", "s"), ("ShareAcknowledge", "s")];
+    seeded::check!(100).with_type::<u64>().for_each(|seed| {
+        let (mut random, mut k) = (Seeded::new(*seed, 0), furnished());
+        let id = k.call("Metadata", json!({"topics": [{"name": "t"}]}))["topics"][0]["id"].clone();
+        let joins = |k: &mut Kafka| {
+            for (name, group) in HEARTBEATS {
+                let join = json!({"group": group, "member": "m", "rebalance": 1000, "names": ["t"], "topics": []});
+                assert_eq!(k.call(name, join).int("error"), 0, "{name}");
+            }
+        };
+        joins(&mut k);
+        k.append(T, &vec![record("k", Some("v")); 4]);
+        for _ in 0..8 {
+            let topics = json!([{"id": id, "partitions": [{}]}]);
+            let open = json!({"group": "s", "member": "m", "max": 1000, "max_records": 4, "topics": topics});
+            assert_eq!(k.call("ShareFetch", open).int("error"), 0);
+            let (name, group) = pick(&mut random, &[&HEARTBEATS[..], &OTHERS].concat());
+            let mut body = draw_fields(&mut random, &wire::api(name).request);
+            (body["group"], body["member"], body["wait"]) = (group.into(), "m".into(), 0.into());
+            if random.chance(1, 2) {
+                body["epoch"] = 1.into();
+            }
+            for topic in body.get_mut("topics").and_then(Value::as_array_mut).into_iter().flatten() {
+                topic["id"] = id.clone();
+            }
+            assert!(!k.call(name, body).is_null(), "{name}");
+        }
+        k.restart();
+        joins(&mut k);
     });
 }
 

@@ -175,33 +175,6 @@ fn a_static_leader_that_cannot_skip_the_assignment_is_not_told_that_it_leads_aga
     assert_ne!(joined["leader"], joined["member"], "nobody would get what it assigns");
 }
 
-/// Only librdkafka is offered the request, because it would otherwise wait in silence.
-#[test]
-fn a_heartbeat_of_kip_848_is_refused_with_a_sentence() {
-    const KEY: u8 = 68;
-    let mut k = Kafka::new(plain());
-    for (software, is_offered) in [("apache-kafka-java", false), ("librdkafka", true), ("confluent-kafka-go", true)] {
-        let offers = k.call("ApiVersions", json!({"software": software}));
-        let offer = offers.list("apis").iter().find(|api| api["key"] == KEY);
-        assert_eq!(offer.map(|api| [api.int("first"), api.int("last")]), is_offered.then_some([0, 1]), "{software}");
-    }
-    let framed = |parts: &[&[u8]]| [&(parts.concat().len() as u32).to_be_bytes()[..], &parts.concat()].concat();
-    let sentence = b"Plimsoll does not support group.protocol=consumer (KIP-848); set group.protocol=classic";
-    // The correlation id, no tags and no throttling; behind the sentence no member, epoch, interval, assignment and tags.
-    let (head, error) = ([0, 0, 0, 9, 0, 0, 0, 0, 0], (UNSUPPORTED_VERSION as i16).to_be_bytes());
-    let refusal = framed(&[&head, &error, &[sentence.len() as u8 + 1], sentence, &[0; 9], &[0xff, 0]]);
-    for version in 0..=2 {
-        // The member `m` joins `g` and subscribes to `t`. From version 1 on, a pattern could follow.
-        let join = b"\x02g\x02m\0\0\0\0\0\0\0\0\x03\xe8\x02\x02t";
-        let nulls = vec![0; 3 + usize::from(version > 0)];
-        k.h.send(k.client, &framed(&[&[0, KEY, 0, version, 0, 0, 0, 9], b"\0\x03sim\0", join, &nulls]));
-        let expected = if version < 2 { (refusal.clone(), true) } else { (Vec::new(), false) };
-        assert_eq!((k.h.reply_bytes(k.client).to_vec(), k.h.is_connected(k.client)), expected, "{version}");
-    }
-    k.client = k.h.connect();
-    assert!(k.call("ListGroups", json!({})).list("groups").is_empty());
-}
-
 #[test]
 fn p12_retention_of_what_is_consumed_respects_commits_also_before_they_are_loaded() {
     let mut k = with_topic(small(), "retain-consumed=yes");

@@ -38,8 +38,11 @@ fn p13_requests_of_extreme_shapes_are_counted_and_take_short_turns() {
         let mut random = Seeded::new(seed, 0);
         for api in APIS.iter() {
             for wide in arrays_in(&api.request) {
-                let shape = Shape::draw(&mut random, api, wide);
-                let checked = Rig::new().check(&shape.request(), shape.entries);
+                let (mut shape, mut rig) = (Shape::draw(&mut random, api, wide), Rig::new());
+                if shape.is_of_member() {
+                    shape.topic_id = rig.join();
+                }
+                let checked = rig.check(&shape.request(), shape.entries);
                 failures.extend(checked.err().map(|what| format!("seed {seed}, {shape}: {what}")));
             }
         }
@@ -161,6 +164,8 @@ struct Shape {
     wide: Vec<&'static str>,
     entries: u64,
     names: Names,
+    /// That of `t`, in the request of a member.
+    topic_id: Value,
 }
 
 fn pick<T: Copy>(random: &mut Seeded, all: &[T]) -> T {
@@ -172,7 +177,7 @@ impl Shape {
         let names = pick(random, &[Names::Same, Names::Same, Names::Distinct, Names::Escaped, Names::Empty]);
         // A request has at most 65,536 entries and 8 MiB.
         let entries = if matches!(names, Names::Escaped) { 3000 } else { pick(random, &[4000, 8000]) };
-        let mut shape = Shape { api, version: 0, wide, entries, names };
+        let mut shape = Shape { api, version: 0, wide, entries, names, topic_id: Value::Null };
         // Not every version has every array.
         let has_array = |version: &i16| {
             let length =
@@ -181,6 +186,11 @@ impl Shape {
         };
         shape.version = pick(random, &Vec::from_iter(api.versions.clone().filter(has_array)));
         shape
+    }
+
+    /// Such a request is refused at once unless it names a member or a share session.
+    fn is_of_member(&self) -> bool {
+        matches!(self.api.name, "ConsumerGroupHeartbeat" | "ShareGroupHeartbeat" | "ShareFetch" | "ShareAcknowledge")
     }
 
     fn request(&self) -> Vec<u8> {
@@ -199,7 +209,9 @@ impl Shape {
             let indexes = at..at + count;
             let value = match field.kind.strip_prefix('*') {
                 Some(kind) => indexes.map(|at| self.value(field.name, kind, at)).collect(),
-                None if field.kind == "[" => indexes.map(|at| self.fields(&field.fields, rest, entries, at)).collect(),
+                None if field.kind.starts_with('[') => {
+                    indexes.map(|at| self.fields(&field.fields, rest, entries, at)).collect()
+                }
                 None => self.value(field.name, field.kind, at),
             };
             if !value.is_null() {
@@ -213,6 +225,13 @@ impl Shape {
     fn value(&self, name: &str, kind: &str, at: u64) -> Value {
         match (name, self.names) {
             ("transaction" | "instance", _) if kind == "str?" => Value::Null,
+            ("pattern" | "assignor", _) => Value::Null,
+            ("group", _) if self.is_of_member() => if self.api.name.starts_with("Share") { "s" } else { "g" }.into(),
+            ("member", _) if self.is_of_member() => "m".into(),
+            ("epoch" | "max_records" | "max" | "types", _) if self.is_of_member() => 1.into(),
+            ("first" | "last", _) => at.into(),
+            ("id", Names::Distinct) if self.is_of_member() => at.to_string().into(),
+            ("id", _) => self.topic_id.clone(),
             ("transaction", _) => "x".into(),
             ("records", _) => wire::from_bytes(&records::batch(ANYBODY, &[Record::default()])),
             // Nobody creates thousands of topics here.
@@ -231,7 +250,7 @@ impl Shape {
 
 impl std::fmt::Display for Shape {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Shape { api, version, wide, entries, names } = self;
+        let Shape { api, version, wide, entries, names, .. } = self;
         write!(f, "{} {version} with {entries} {}, names {names:?}", api.name, wide.join("."))
     }
 }
@@ -311,6 +330,18 @@ impl Rig {
         self.allocated += measure(|| self.replies.clear()).bytes_current;
         self.handle(Event::Sent { connection, bytes: bytes.len() as u64 });
         wire::take(&mut bytes).expect("a response").1
+    }
+
+    /// `m` joins the consumer group `g` and the share group `s`, and opens a session. Returns the id of `t`.
+    fn join(&mut self) -> Value {
+        let client = self.connect();
+        for (name, group) in [("ConsumerGroupHeartbeat", "g"), ("ShareGroupHeartbeat", "s"), ("ShareFetch", "s")] {
+            let body = json!({"group": group, "member": "m", "rebalance": 1000, "names": ["t"], "topics": []});
+            let response = self.exchange(client, &wire::request(wire::api(name), 1, 0, &body));
+            assert!(response["error"] == 0 && response.get("epoch").is_none_or(|epoch| epoch == 1), "{response}");
+        }
+        let metadata = wire::request(wire::api("Metadata"), 12, 0, &json!({"topics": [{"name": "t"}]}));
+        self.exchange(client, &metadata)["topics"][0]["id"].clone()
     }
 
     fn connect(&mut self) -> ConnectionId {

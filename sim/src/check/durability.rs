@@ -125,6 +125,8 @@ pub(super) fn stored_value(history: &History, number: usize, cell: Cell, disk: &
             LogImage::read(layout::KAFKA_COMMITS, disk).commit(group.name(), &log.id, &topic, log.index)
         }
         Cell::QueueExists(queue) => of_queue(queue).map(|_| YES),
+        // It follows the configs of its group, which are no cell.
+        Cell::QueueSetting(Queue::Shared) => None,
         Cell::QueueSetting(queue) => {
             let lease = of_queue(queue).and_then(|toml| toml.queue.iter().find(|(row, _)| row.name == "lease-ms"));
             lease.map(|(_, value)| value as i64)

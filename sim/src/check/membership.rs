@@ -2,6 +2,7 @@
 //! member of an earlier generation can't commit (P5). A start restores no generation after which another has
 //! committed (P23).
 
+use super::ownership;
 use crate::history::call::{Membership, Outcome, Refusal, SESSION_MS};
 use crate::history::{History, Sent, SoleMember};
 use crate::promise::{Check, broken};
@@ -12,6 +13,7 @@ pub(super) fn answered(history: &mut History, sent: &Sent, member: &Membership, 
             if (membership.id == membership.generation.leader) != members.contains(&membership.id) {
                 return broken("P5", format!("only the leader gets the members, and is among them: {outcome:?}"));
             }
+            ownership::was_empty(history, sent)?;
             history.generation = Some(membership.generation.clone());
             let rank = history.generations_told.values().max().map_or(1, |last| last + 1);
             history.generations_told.insert(membership.generation.clone(), rank);
@@ -45,6 +47,7 @@ pub(super) fn committed(history: &mut History, sent: &Sent, member: &Membership,
         }
         return Ok(());
     }
+    ownership::was_empty(history, sent)?;
     let told = history.generations_told.get(&member.generation).copied().unwrap_or(0);
     if sent.generation.is_none() {
         if told < history.process.fenced_before {

@@ -15,10 +15,12 @@
 //! | P12, P20: what may be removed, and that it stays away | `removal.rs` |
 //! | P12: a group of a whole topic is in each partition | `topic_groups.rs` |
 //! | P15: work queues and dead letters | `queues.rs` |
+//! | P15: acknowledgements and resets of share groups | `shares.rs` |
 //! | P21: all or nothing | `atomicity.rs` |
 //! | P22: space is freed | `space.rs` |
 //! | P24: readers get the one outcome of a Kafka transaction | `isolation.rs` |
 //! | P24: fencing, and what a commit has stored | `transactions.rs` |
+//! | P23, P25: one owner for each partition | `ownership.rs` |
 //!
 //! `requests.rs` enters each request and reply into the history, and calls these.
 
@@ -29,11 +31,13 @@ pub(crate) mod format;
 pub(crate) mod isolation;
 mod membership;
 mod offsets;
+mod ownership;
 pub(crate) mod queues;
 mod reading;
 mod refusals;
 pub(crate) mod removal;
 pub(crate) mod requests;
+mod shares;
 pub(crate) mod space;
 pub(crate) mod survival;
 mod topic_groups;

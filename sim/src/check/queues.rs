@@ -4,9 +4,9 @@
 use super::{durability, offsets};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
-use crate::history::call::{LogOp, Queue, QueueOp};
+use crate::history::call::{LogOp, Moment, Queue, QueueOp};
 use crate::history::log::{Lease, Retention};
-use crate::history::register::{Cell, NONE};
+use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 use crate::stored::image::{Content, LogImage};
@@ -42,6 +42,14 @@ pub(super) fn delivered(history: &mut History, sent: &Sent, op: QueueOp, job: Jo
     Ok(())
 }
 
+/// The lease that a job has certainly had from that moment until now.
+pub(super) fn lease(history: &History, Job { log, queue, offset }: Job, since: Moment) -> Option<Lease> {
+    let known = &history.logs[log];
+    let lease = known.leases.get(&(queue, offset)).filter(|it| it.granted < since && it.until_ns > history.now_ns)?;
+    let may_run_again = known.may_be_reset(queue) && known.cells.may_be(Cell::Done(queue, offset), YES, lease.granted);
+    (!may_run_again).then_some(*lease)
+}
+
 fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDisk) -> Option<String> {
     let Job { log, queue, offset } = job;
     let known = &history.logs[log];
@@ -50,16 +58,18 @@ fn objection(history: &History, sent: &Sent, op: QueueOp, job: Job, disk: &SimDi
     if !known.cells.may_be(Cell::Done(queue, offset), NONE, sent.moment) {
         return Some("after it was confirmed or cancelled".into());
     }
+    let is_in = |jobs: &BTreeMap<_, Moment>| jobs.get(&(queue, offset)).is_some_and(|since| *since < sent.moment);
+    if !history.has_lost_data && (is_in(&known.cancelled) || (is_in(&known.rejected) && !known.may_be_reset(queue))) {
+        return Some("after it was cancelled or rejected".into());
+    }
     if entry.retry_for.is_some_and(|other| other != queue) {
         return Some("although it is the retry of another queue".into());
     }
     if message.due_ms > Some(history.wall_max_ms) {
         return Some("before it is due".into());
     }
-    if let Some(lease) = known.leases.get(&(queue, offset))
+    if let Some(lease) = lease(history, job, sent.moment)
         && !matches!(op, QueueOp::Claim { .. })
-        && lease.granted < sent.moment
-        && lease.until_ns > history.now_ns
     {
         return Some(format!("while client {} has it", lease.client));
     }
@@ -92,6 +102,13 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
     if history.transaction_of(known.entries[&offset].message).is_some_and(|number| history.may_be_aborted(number)) {
         return true;
     }
+    if known.may_be_reset(queue) && known.cancelled.contains_key(&(queue, offset)) {
+        return true;
+    }
+    // Without its config a share group begins at the end.
+    if queue == Queue::Shared && durability::journal(known, queue, disk).is_some_and(|it| offset < it.begins) {
+        return true;
+    }
     let is_its_letter = |letter| origin(history, log, &letter) == Some((queue, offset));
     history.is_damaged
         || letters(history, log, disk).into_iter().flat_map(|it| it.messages.into_values()).any(is_its_letter)
@@ -120,11 +137,16 @@ pub(super) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
     let (mut origins, mut retries_left) = (BTreeSet::new(), BTreeMap::new());
     for letter in letters.iter().flat_map(|it| it.messages.values()) {
         let Some((queue, offset)) = origin(history, log, letter) else { continue };
-        if !origins.insert((queue, offset)) {
+        if !origins.insert((queue, offset)) && !known.may_be_reset(queue) {
             return broken("P16", format!("offset {offset} of {name} has two dead letters of {}", queue.name()));
         }
         *retries_left.entry((queue, History::number_in(letter))).or_insert(0) += 1;
-        let has_reason = letter.header("dead-error") == Some(&format!("of-{offset}"));
+        let has_reason = match letter.header("dead-error") {
+            Some("rejected by a share consumer") => known.shared.contains(&queue),
+            _ if known.rejected.contains_key(&(queue, offset)) && !known.may_be_reset(queue) => false,
+            Some(error) => error == format!("of-{offset}"),
+            None => known.shared.contains(&queue),
+        };
         if letter.header("dead-reason") == Some("aborted") && !has_reason && !history.was_ever_full {
             return broken("P15", format!("a dead letter of {name} lacks its reason: {letter:?}"));
         }
@@ -167,7 +189,7 @@ pub(crate) fn unfinished(history: &History, log: usize, queue: Queue, disk: &Sim
         return Some(offset);
     }
     let keeps_retries = matches!(plan.retention, Retention::Everything | Retention::Unconsumed);
-    if !keeps_retries || known.purged_below > 0 || !known.destroyed.is_empty() {
+    if !keeps_retries || known.purged_below > 0 || !known.destroyed.is_empty() || known.may_be_reset(queue) {
         return None;
     }
     // A retry does not reach the letters from before the topic has grown (docs/partitions.md).

@@ -61,6 +61,7 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         _ if !sent.has_rights => false,
         // P22 bounds how long these last.
         Refusal::Loading | Refusal::OldLeaderEpoch | Refusal::Rejoin | Refusal::JoinAs(_) => true,
+        Refusal::NoSession => sent.call.share.as_ref().is_some_and(|share| share.is_wrong),
         Refusal::DiskFull => process.was_full && !only_reads(operation),
         Refusal::OverMemory => config.memory_bytes > 0,
         Refusal::TooFewCopies => disks.machine.places().len() > 1,
@@ -77,7 +78,13 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
             }
             Operation::Topic(..) => *refusal == Refusal::OverCapacity && config.total_capacity_bytes > 0,
             Operation::Unsubscribe(_) => *refusal == Refusal::Conflict,
-            Operation::Member(..) | Operation::NewProducer | Operation::Transaction(_) => false,
+            // The group has the other protocol, or a static member has not left.
+            Operation::Member(..) | Operation::Heartbeat(_) => {
+                *refusal == Refusal::Conflict && history.members.were_tried
+            }
+            Operation::ShortenSessions | Operation::Share(_) | Operation::NewProducer | Operation::Transaction(_) => {
+                false
+            }
         },
     }
 }
@@ -106,6 +113,9 @@ fn has_cause_in_log(
         (Refusal::QueueFull, LogOp::Queue(..)) => history.end_max(log) >= u64::from(config.pending_max),
         (Refusal::NeedsPartition, _) if !sent.call.is_for_topic => {
             known.cells.possible(Cell::Partitions, sent.moment).len() > 1
+        }
+        (Refusal::NoTopic, LogOp::Queue(queue, _)) if sent.call.share.is_some() => {
+            history.attached.get(&(*queue, log)).is_none_or(|since| *since > sent.moment)
         }
         (Refusal::NoQueue, LogOp::Queue(queue, _)) => known.cells.may_be(Cell::QueueExists(*queue), NONE, sent.moment),
         (Refusal::Conflict, LogOp::Publish { .. } | LogOp::Read { .. }) => false,

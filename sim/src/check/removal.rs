@@ -2,7 +2,7 @@
 //!
 //! Retention is judged by what consumers have got, and not by what the broker believes them to have committed.
 
-use super::{isolation, queues};
+use super::{isolation, ownership, queues};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
 use crate::history::call::{Group, Moment, Queue};
@@ -166,6 +166,7 @@ fn waiting_consumer(history: &History, log: usize, offset: u64, entry: Entry, di
         let may_be_absent = match group {
             Group::Ordered => known.cells.may_be(Cell::Committed(group), NONE, since),
             Group::Members if history.sole_member.as_ref().is_some_and(is_assigned) => false,
+            Group::Members if ownership::has_owner(history, log, since) => false,
             _ => first.cells.may_be(Cell::Subscribed(group), NONE, since),
         };
         if !may_be_absent && known.consumed.get(&group).is_none_or(|next| *next <= offset) {

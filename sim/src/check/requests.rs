@@ -3,7 +3,10 @@
 pub(crate) use super::durability::Disks;
 
 use super::durability::{self, Claim};
-use super::{epochs, membership, offsets, queues, reading, refusals, removal, topic_groups, topics, transactions};
+use super::{
+    epochs, membership, offsets, ownership, queues, reading, refusals, removal, shares, topic_groups, topics,
+    transactions,
+};
 use crate::feature::Feature;
 use crate::history::call::{
     Call, Group, LATE_COMMIT, LogOp, MemberOp, Membership, Moment, Operation, Outcome, QueueOp, Refusal, TopicOp,
@@ -32,6 +35,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
             history.logs[write.log].cells.begin(write.cell, write.value, moment);
         }
         begin(history, operation, moment);
+        shares::sent(history, &sent, operation);
         if let Operation::Log(log, op) = operation {
             topic_groups::sent(history, &sent, *log, op);
         }
@@ -97,6 +101,7 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &Sent, out
         if sent.has_rights {
             answered_one(history, disks, sent, operation, outcome)?;
             transactions::answered(history, disks, sent, operation, outcome)?;
+            shares::answered(history, disks, sent, operation, outcome)?;
         }
     }
     if sent.call.is_transaction && !matches!(outcomes[0], Outcome::Refused(_)) {
@@ -158,6 +163,7 @@ fn writes(history: &History, operation: &Operation) -> Vec<CellWrite> {
             }
         }
         Operation::Member(..) | Operation::NewProducer | Operation::Transaction(_) => {}
+        Operation::Heartbeat(_) | Operation::ShortenSessions | Operation::Share(_) => {}
     }
     writes
 }
@@ -198,9 +204,11 @@ fn begin(history: &mut History, operation: &Operation, moment: Moment) {
         Operation::Topic(topic, op) => history.topics[*topic].unfinished = Some(*op),
         Operation::Transaction(op) => transactions::sent(history, op, moment),
         Operation::Member(_, MemberOp::Join { .. } | MemberOp::Leave) => history.sole_member = None,
+        Operation::Heartbeat(heartbeat) => ownership::sent(history, heartbeat),
+        Operation::ShortenSessions => history.members.may_have_short_sessions = true,
         Operation::Member(leader, MemberOp::Sync { plan }) => {
             for (id, logs) in plan {
-                let member = Membership { generation: leader.generation.clone(), id: id.clone() };
+                let member = Membership::classic(leader.generation.clone(), id.clone());
                 history.assignments.insert(member, logs.clone());
             }
         }
@@ -245,6 +253,8 @@ fn answered_one(
     match (operation, outcome) {
         (Operation::Log(log, op), _) => answered_on_log(history, disks, sent, *log, op, outcome),
         (Operation::Member(member, _), _) => membership::answered(history, sent, member, outcome),
+        (Operation::Heartbeat(heartbeat), _) => ownership::answered(history, sent, heartbeat, outcome),
+        (Operation::Unsubscribe(Group::Members), Outcome::Done { .. }) => ownership::was_empty(history, sent),
         (Operation::NewProducer, Outcome::Done { value: Some(id), .. }) if !history.producers.insert(*id) => {
             broken("P16", format!("two producers get the id {id}"))
         }
@@ -300,6 +310,9 @@ fn answered_on_log(
         // A copy can be between storing the group and deleting it.
         (LogOp::DeleteGroup, Outcome::Done { .. }) => {
             history.logs[log].cells.add_intermediate(Cell::Committed(Group::Ordered), 0, sent.moment);
+        }
+        (LogOp::Commit { member: Some(member), .. }, _) if member.has_epoch => {
+            ownership::committed(history, sent, member, log, outcome)?;
         }
         (LogOp::Commit { member: Some(member), .. }, _) => membership::committed(history, sent, member, outcome)?,
         (LogOp::GetCommitted { group }, Outcome::Done { value: Some(offset), .. }) if history.is_live(log) => {

@@ -11,6 +11,7 @@ use crate::promise::{Check, broken};
 use crate::stored::image;
 use plimsoll_core::format::layout;
 use plimsoll_core::settings::Setting;
+use siphasher::sip128::SipHasher24;
 
 /// Returns how many partitions the topic says that it has. Fewer may exist.
 pub(super) fn find_logs(history: &mut History, topic: usize, disk: &SimDisk) -> usize {
@@ -26,6 +27,8 @@ pub(super) fn find_logs(history: &mut History, topic: usize, disk: &SimDisk) -> 
         if known.is_none() {
             let now = history.tick();
             let mut log = Log { topic, index, id: toml.log_id, stored_name, ..Log::default() };
+            let first = if index == 0 { log.id } else { history.logs[logs[0]].id };
+            log.topic_id = SipHasher24::new_with_key(&first).hash(b"the id of a topic").as_u128() >> 1;
             log.cells.settle(Cell::Exists, YES, now, now);
             log.cells.settle(Cell::Partitions, partitions as i64, now, now);
             let before = history.logs.iter().rfind(|log| (log.topic, log.index) == (topic, index));
@@ -36,6 +39,10 @@ pub(super) fn find_logs(history: &mut History, topic: usize, disk: &SimDisk) -> 
             if index > 0 {
                 inherit(history, logs[index], disk, now);
                 join_requests(history, logs[index], logs[0]);
+            }
+            if history.has_share_members {
+                let now = history.tick();
+                history.logs[logs[index]].cells.begin(Cell::QueueExists(Queue::Shared), YES, now);
             }
         }
         if logs.len() == partitions {

@@ -177,6 +177,11 @@ fn step_is_done(history: &mut History, disks: Disks<'_>, sent: &Sent, number: us
     };
     match step {
         Step::AddLog(_) | Step::AddGroup(_) => Ok(()),
+        Step::Stage(offset, Some(member)) if member.has_epoch => {
+            transaction.offset_acknowledged = Some(now);
+            history.count("offsets with an epoch in transactions");
+            super::ownership::committed(history, sent, member, offset.log, &Outcome::DONE)
+        }
         Step::Stage(_, Some(member)) if sent.generation.as_ref().is_some_and(|it| *it != member.generation) => {
             broken("P24", format!("{member:?} adds an offset, and the group is at {:?}", sent.generation))
         }

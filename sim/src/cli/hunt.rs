@@ -41,7 +41,7 @@ pub(crate) struct Args {
     threads: Option<u16>,
 }
 
-const PRESETS: [(&str, Preset); 11] = [
+const PRESETS: [(&str, Preset); 13] = [
     ("any", Preset::ANY),
     ("copies", Preset::COPIES),
     ("store", Preset::STORE),
@@ -53,6 +53,8 @@ const PRESETS: [(&str, Preset); 11] = [
     ("kafka-copies", Preset::KAFKA_WITH_COPIES),
     ("kafka-txns", Preset::KAFKA_TRANSACTIONS),
     ("kafka-txns-copies", Preset::KAFKA_TRANSACTIONS_WITH_COPIES),
+    ("kafka-groups", Preset::KAFKA_GROUPS),
+    ("kafka-groups-copies", Preset::KAFKA_GROUPS_WITH_COPIES),
 ];
 
 pub(crate) fn run(args: Args) -> Result<Exit, String> {

@@ -17,10 +17,15 @@ pub(crate) struct Args {
     /// Give every seed transactional producers
     #[arg(long)]
     transactions: bool,
+    /// Give every seed members of the consumer protocol, and share consumers
+    #[arg(long, conflicts_with = "transactions")]
+    groups: bool,
 }
 
 pub(crate) fn run(args: Args) -> Result<Exit, String> {
     let (command, preset) = match (args.transactions, args.copies) {
+        (_, false) if args.groups => ("kafka --groups", Preset::KAFKA_GROUPS),
+        (_, true) if args.groups => ("kafka --groups --copies", Preset::KAFKA_GROUPS_WITH_COPIES),
         (false, false) => ("kafka", Preset::KAFKA),
         (false, true) => ("kafka --copies", Preset::KAFKA_WITH_COPIES),
         (true, false) => ("kafka --transactions", Preset::KAFKA_TRANSACTIONS),

@@ -57,6 +57,9 @@ pub(crate) const ACTIONS: &[Action] = &[
     action("poll", 100, Some(Feature::Sessions), &[Kafka], |actor| actor.poll()),
     action("transact in Kafka", 400, Some(Feature::KafkaTransactions), &[Kafka], |actor| actor.transact_in_kafka()),
     action("abort a transaction", 8, Some(Feature::KafkaTransactions), &[Line], |actor| actor.abort_as_operator()),
+    action("consume with an epoch", 500, Some(Feature::ConsumerProtocol), &[Kafka], |actor| actor.consume_with_epoch()),
+    action("share", 400, Some(Feature::ShareGroups), &[Kafka], |actor| actor.consume_shared()),
+    action("share jobs", 60, Some(Feature::ShareGroups), &[Line, Redis], |actor| actor.work_beside_share_group()),
 ];
 
 /// A client that is about to act.

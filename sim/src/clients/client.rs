@@ -2,9 +2,11 @@
 
 use super::codec::Codec;
 use super::fetch_session::FetchSession;
+use super::member::Member;
+use super::sharing::ShareSession;
 use super::transactor::Transactor;
 use crate::history::call::{
-    Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, Refusal,
+    Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, Refusal, ShareOp,
 };
 use plimsoll_core::effect::ConnectionId;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -21,6 +23,7 @@ pub(crate) struct Client {
     pub(crate) producer: Producer,
     pub(crate) transactor: Transactor,
     pub(crate) consumer: Consumer,
+    pub(crate) member: Member,
     pub(crate) session: FetchSession,
 }
 
@@ -50,6 +53,9 @@ pub(crate) struct Consumer {
     pub(super) membership: Membership,
     pub(super) earlier_membership: Option<Membership>,
     pub(super) phase: Phase,
+    /// As a member of the group of [`Queue::Shared`].
+    pub(super) share_epoch: i64,
+    pub(super) share_sessions: BTreeMap<Queue, ShareSession>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -82,6 +88,7 @@ impl Client {
             producer,
             transactor: Transactor::default(),
             consumer,
+            member: Member::default(),
             session: FetchSession::default(),
         }
     }
@@ -98,6 +105,7 @@ impl Client {
         self.connection = None;
         self.session = FetchSession::default();
         self.consumer.held.clear();
+        self.consumer.share_sessions.clear();
         self.consumer.positions.retain(|(group, _), _| *group != Group::Ordered);
         for stream in self.producer.streams.values_mut() {
             stream.next = 0;
@@ -109,6 +117,13 @@ impl Client {
             _ if self.transactor.awaits(operation) => self.transactor.answered(outcome),
             (Operation::NewProducer, Outcome::Done { value, .. }) => self.producer.id = self.producer.id.or(*value),
             (Operation::Log(log, op), _) => self.consumer.answered_on_log(*log, op, outcome),
+            (Operation::Heartbeat(heartbeat), _) => self.member.answered(heartbeat, outcome),
+            (
+                Operation::Share(ShareOp::Heartbeat { queue: Queue::Shared, .. }),
+                Outcome::Heard { epoch: epoch @ 1.., .. },
+            ) => {
+                self.consumer.share_epoch = *epoch;
+            }
             (Operation::Member(_, op), _) => self.consumer.answered_as_member(op, outcome),
             _ => {}
         }

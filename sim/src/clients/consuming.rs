@@ -46,7 +46,7 @@ impl Actor<'_> {
         Call { session: Some(self.client.session.next_fetch(&call, self.history)), ..call }
     }
 
-    fn max(&mut self) -> u64 {
+    pub(super) fn max(&mut self) -> u64 {
         self.dice.pick("most", &[50, 1, 3, 3])
     }
 
@@ -83,7 +83,7 @@ impl Actor<'_> {
     }
 
     /// A Kafka consumer finds its positions, and then reads and commits.
-    fn consume(&mut self, group: Group, logs: &[usize], member: Option<Membership>) -> Option<Call> {
+    pub(super) fn consume(&mut self, group: Group, logs: &[usize], member: Option<Membership>) -> Option<Call> {
         let positions = &self.client.consumer.positions;
         for (state, op) in [(None, LogOp::GetCommitted { group }), (Some(&Position::Reset), LogOp::GetStart)] {
             let unknown = logs.iter().filter(|log| positions.get(&(group, **log)) == state);
@@ -137,7 +137,7 @@ impl Actor<'_> {
         for (place, id) in members.into_iter().enumerate() {
             let own = logs.iter().copied().filter(|log| (log + leader.generation.number as usize) % count == place);
             // A leader that syncs again in one generation says the same.
-            let member = Membership { generation: leader.generation.clone(), id };
+            let member = Membership::classic(leader.generation.clone(), id);
             let own = self.history.assignments.get(&member).cloned().unwrap_or_else(|| own.collect());
             plan.push((member.id, own));
         }
@@ -193,7 +193,15 @@ impl Actor<'_> {
         self.work(queue, steps)
     }
 
-    fn work(&mut self, queue: Queue, steps: &[(&str, u32)]) -> Option<Call> {
+    pub(super) fn work_beside_share_group(&mut self) -> Option<Call> {
+        let steps: &[(&str, u32)] = match self.speaks(Feature::Redis) {
+            true => &[("next", 40), ("claim", 2)],
+            false => &[("next", 20), ("fail", 6), ("cancel", 8), ("retry", 4)],
+        };
+        self.work(Queue::Shared, steps)
+    }
+
+    pub(crate) fn work(&mut self, queue: Queue, steps: &[(&str, u32)]) -> Option<Call> {
         let step = self.dice.weighted("step", steps);
         let held = &mut self.client.consumer.held;
         let own = held.iter().copied().find(|(log, of, _)| *of == queue && self.history.is_live(*log));

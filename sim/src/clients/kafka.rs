@@ -1,10 +1,11 @@
 //! Kafka's requests, in every version that can say the same.
 
 use super::codec::{Codec, Decoded};
+use super::kafka_groups;
 use crate::feature::Feature;
 use crate::history::call::{
-    Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, Reader, Refusal, SESSION_MS, Step,
-    TopicOp, TransactionOp,
+    Delivery, Generation, Group, LogOp, MemberOp, Membership, Operation, Outcome, QueueOp, Reader, Refusal, SESSION_MS,
+    ShareOp, Step, TopicOp, TransactionOp,
 };
 use crate::history::log::RecordRule;
 use crate::history::{History, PublishId, Sent};
@@ -54,6 +55,10 @@ fn version(name: &str, sent: &Sent, history: &History) -> i16 {
     let first = &sent.call.operations[0];
     let versions = match (name, sent.on_logs().next()) {
         (_, Some((_, LogOp::Read { reader: Reader::Follower { .. }, .. }))) => 9..=12,
+        (_, Some((_, LogOp::Commit { member: Some(Membership { has_epoch: true, .. }), .. }))) => 9..=9,
+        // Version 0 can neither set nor clear a pattern.
+        _ if matches!(first, Operation::Heartbeat(heartbeat) if heartbeat.subscription.is_some()) => 1..=1,
+        _ if kafka_groups::renews(sent) => 2..=2,
         ("Produce", _) if sent.on_logs().any(|(_, op)| has_zstd(op)) => 7..=9,
         ("Produce", _) => 3..=9,
         ("Fetch", _) if sent.call.session.is_some() => 7..=12,
@@ -74,6 +79,9 @@ fn version(name: &str, sent: &Sent, history: &History) -> i16 {
 }
 
 fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
+    if let Some(share) = &sent.call.share {
+        return kafka_groups::in_session(sent, share, history);
+    }
     let topic = |(log, op)| json!({"name": history.topic_of(log).name, "partitions": [partition(log, op, history)]});
     let is_named = |log: &usize| sent.call.session.as_ref().is_none_or(|session| !session.unchanged.contains(log));
     let topics: Value = sent.on_logs().filter(|(log, _)| is_named(log)).map(topic).collect();
@@ -126,6 +134,12 @@ fn request(sent: &Sent, history: &History) -> (&'static str, Value) {
             ("DeleteTopics", json!({"topics": [{"name": name}], "names": [name]}))
         }
         Operation::Member(member, op) => of_member(member, op, history),
+        Operation::Heartbeat(heartbeat) => kafka_groups::heartbeat(heartbeat, history),
+        Operation::ShortenSessions => kafka_groups::shorten_sessions(),
+        Operation::Share(op) => kafka_groups::of_share_group(op, history),
+        Operation::Log(_, LogOp::Queue(queue, QueueOp::Reset { .. })) => {
+            ("AlterShareGroupOffsets", json!({"group": queue.name(), "topics": topics}))
+        }
         Operation::NewProducer => ("InitProducerId", json!({})),
         Operation::Unsubscribe(group) => ("DeleteGroups", json!({"groups": [group.name()]})),
         Operation::Transaction(TransactionOp::Init { producer, current }) => {
@@ -154,7 +168,9 @@ fn partition(log: usize, op: &LogOp, history: &History) -> Value {
             let epoch = if let Reader::Follower { leader } = reader { leader } else { -1 };
             json!({"index": index, "epoch": epoch, "offset": from, "max": fetch_bytes(max)})
         }
-        LogOp::Commit { next: offset, .. } | LogOp::Purge { before: offset } => {
+        LogOp::Commit { next: offset, .. }
+        | LogOp::Purge { before: offset }
+        | LogOp::Queue(_, QueueOp::Reset { to: offset }) => {
             json!({"index": index, "offset": offset})
         }
         LogOp::GetStart => json!({"index": index, "time": EARLIEST}),
@@ -264,6 +280,8 @@ fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome
         return Some(vec![failure(error, reply)?; operations.len()]);
     }
     let outcome = match &operations[0] {
+        _ if sent.call.share.is_some() => return kafka_groups::outcomes_in_session(sent, history, reply),
+        Operation::Heartbeat(_) | Operation::Share(ShareOp::Heartbeat { .. }) => kafka_groups::heard(reply)?,
         Operation::Log(log, LogOp::GetLeaderEpoch) => match part_for(*log, history, reply) {
             Some(part) if part.int("error") == 0 => Outcome::value(part.int("epoch")),
             _ => Outcome::Refused(Refusal::NoTopic),
@@ -275,7 +293,7 @@ fn outcomes(sent: &Sent, history: &History, reply: &Value) -> Option<Vec<Outcome
         Operation::Member(_, MemberOp::Join { .. }) => {
             let generation = Generation { number: reply.int("generation"), leader: reply.text("leader").into() };
             let members = reply.list("members").iter().map(|member| member.text("member").into()).collect();
-            Outcome::Joined { membership: Membership { generation, id: reply.text("member").into() }, members }
+            Outcome::Joined { membership: Membership::classic(generation, reply.text("member").into()), members }
         }
         Operation::Member(_, MemberOp::Sync { .. }) => {
             let (_, logs) = reply.text("assignment").rsplit_once("logs=").unwrap_or(("", "[]"));
@@ -320,6 +338,9 @@ fn part_for<'a>(log: usize, history: &History, reply: &'a Value) -> Option<&'a V
 }
 
 fn on_log(sent: &Sent, op: &LogOp, part: &Value, reply: &Value) -> Option<Outcome> {
+    if let LogOp::Queue(..) = op {
+        return kafka_groups::changed(sent, part.int("error"), reply);
+    }
     if part.int("error") != 0 {
         return failure(part.int("error"), reply);
     }
@@ -350,11 +371,8 @@ fn fetched(from: u64, bytes_max: u64, part: &Value, reply: &Value) -> Option<Del
     }
     let times = fetched.records.iter().map(|(_, record)| record.time).collect();
     let mut messages = Vec::new();
-    for (offset, Record { key, value, headers, .. }) in fetched.records {
-        let headers = headers.into_iter().map(|(name, value)| (text(&name), text(&value.unwrap_or_default())));
-        // Only tombstones have no bytes, and they must stay null.
-        let value = value.map_or(Some(String::new()), |value| (!value.is_empty()).then(|| text(&value)))?;
-        messages.push((offset as u64, Content { key: key.as_deref().map(text), value, headers: headers.collect() }));
+    for (offset, record) in fetched.records {
+        messages.push((offset as u64, content_of(record)?));
     }
     let delivery = Delivery::with_silent_gaps(messages, from, fetched.next.map_or(from, |next| next as u64));
     Some(Delivery {
@@ -367,7 +385,14 @@ fn fetched(from: u64, bytes_max: u64, part: &Value, reply: &Value) -> Option<Del
     })
 }
 
-fn failure(error: i64, reply: &Value) -> Option<Outcome> {
+pub(super) fn content_of(Record { key, value, headers, .. }: Record) -> Option<Content> {
+    let headers = headers.into_iter().map(|(name, value)| (text(&name), text(&value.unwrap_or_default())));
+    // Only tombstones have no bytes, and they must stay null.
+    let value = value.map_or(Some(String::new()), |value| (!value.is_empty()).then(|| text(&value)))?;
+    Some(Content { key: key.as_deref().map(text), value, headers: headers.collect() })
+}
+
+pub(super) fn failure(error: i64, reply: &Value) -> Option<Outcome> {
     use Refusal::*;
     Some(Outcome::Refused(match error {
         NOT_LEADER_OR_FOLLOWER => return Some(Outcome::Unknown(Ending)),
@@ -379,9 +404,11 @@ fn failure(error: i64, reply: &Value) -> Option<Outcome> {
         NOT_ENOUGH_REPLICAS => TooFewCopies,
         OFFSET_OUT_OF_RANGE => OutOfRange,
         CORRUPT_MESSAGE | UNKNOWN_SERVER_ERROR => Corrupt,
-        UNKNOWN_TOPIC_OR_PARTITION => NoTopic,
+        UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID => NoTopic,
         COORDINATOR_LOAD_IN_PROGRESS => Loading,
-        ILLEGAL_GENERATION | REBALANCE_IN_PROGRESS => Rejoin,
+        ILLEGAL_GENERATION | REBALANCE_IN_PROGRESS | FENCED_MEMBER_EPOCH | STALE_MEMBER_EPOCH | FENCED_INSTANCE_ID => {
+            Rejoin
+        }
         UNKNOWN_MEMBER_ID => JoinAs(String::new()),
         MEMBER_ID_REQUIRED => JoinAs(reply.text("member").into()),
         TOPIC_AUTHORIZATION_FAILED | GROUP_AUTHORIZATION_FAILED | TRANSACTIONAL_ID_AUTHORIZATION_FAILED => Denied,
@@ -389,6 +416,9 @@ fn failure(error: i64, reply: &Value) -> Option<Outcome> {
         UNSTABLE_OFFSET_COMMIT => Unstable,
         OUT_OF_ORDER_SEQUENCE_NUMBER => OutOfOrder,
         NON_EMPTY_GROUP | GROUP_ID_NOT_FOUND => Conflict,
+        INCONSISTENT_GROUP_PROTOCOL | UNRELEASED_INSTANCE_ID | INVALID_RECORD_STATE => Conflict,
+        SHARE_SESSION_NOT_FOUND | INVALID_SHARE_SESSION_EPOCH => NoSession,
+        SHARE_SESSION_LIMIT_REACHED => OverMemory,
         FENCED_LEADER_EPOCH => OldLeaderEpoch,
         _ => return None,
     }))

@@ -150,7 +150,7 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
                 }
                 QueueOp::Open => match queue {
                     Queue::Stream => format!("OPEN {name} start"),
-                    Queue::Jobs => format!("OPEN {name} start max-deliveries=2 retry-ms=2"),
+                    Queue::Jobs | Queue::Shared => format!("OPEN {name} start max-deliveries=2 retry-ms=2"),
                     Queue::ByKey => format!("OPEN {name} start max-deliveries=2 order=key"),
                 },
                 QueueOp::Configure { lease_ms } => format!("CONFIGURE {name} lease-ms={lease_ms}"),
@@ -162,7 +162,7 @@ fn on_log(address: &Address, op: &LogOp, call: &Call, history: &History) -> Stri
                 }
                 QueueOp::Cancel { offset } => format!("CANCEL {name} {partition}{offset}"),
                 QueueOp::Retry => format!("RETRY {name} all"),
-                QueueOp::Take { .. } | QueueOp::Rewind => unreachable!("the line protocol has no {op:?}"),
+                _ => unreachable!("the line protocol has no {op:?}"),
             }
         }
         other => unreachable!("the line protocol has no {other:?}"),

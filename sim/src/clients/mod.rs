@@ -7,10 +7,13 @@ mod codec;
 mod consuming;
 mod fetch_session;
 mod kafka;
+mod kafka_groups;
 mod line;
+mod member;
 mod producing;
 mod redis;
 mod resp;
+mod sharing;
 mod transacting;
 mod transactor;
 mod whole_topic;
@@ -46,6 +49,8 @@ const ROSTER: [(&str, &dyn Codec, bool); 12] = [
 pub(crate) const LINE: usize = 0;
 pub(crate) const REDIS: usize = 1;
 pub(crate) const KAFKA: usize = 2;
+/// The Kafka clients that have rights.
+pub(crate) const ALL_KAFKA: [usize; 3] = [KAFKA, 5, 6];
 /// The first client that names whole topics.
 pub(crate) const TOPICS: usize = 10;
 

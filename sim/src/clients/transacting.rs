@@ -53,7 +53,8 @@ impl Actor<'_> {
 
     fn plan_step(&mut self, producer: usize) -> Option<()> {
         let open = self.client.transactor.transaction;
-        let (ends, consumes) = (u32::from(open.is_some()), self.with(Feature::KafkaGroups, 3));
+        let ends = u32::from(open.is_some());
+        let consumes = self.with(Feature::KafkaGroups, 3) + self.with(Feature::ConsumerProtocol, 3);
         let steps = [("produce", 8), ("offset", consumes), ("commit", 5 * ends), ("abort", 2 * ends)];
         match self.dice.weighted("step", &steps) {
             "produce" => self.plan_batch(producer)?,
@@ -89,7 +90,9 @@ impl Actor<'_> {
         }
         let is_member = matches!(&self.client.consumer.phase, Phase::Assigned(logs) if logs.contains(&log));
         let member = is_member.then(|| self.client.consumer.membership.clone());
-        let group = if is_member { Group::Members } else { Group::Assigned };
+        let owns = self.client.member.owned.contains(&self.history.id_of(log));
+        let member = owns.then(|| self.client.member.membership.clone()).or(member);
+        let group = if member.is_some() { Group::Members } else { Group::Assigned };
         let next = self.client.position(group, log).unwrap_or_else(|| self.offset(log));
         self.plan(transaction, Step::AddGroup(group));
         self.plan(transaction, Step::Stage(StagedOffset { log, group, next }, member));

@@ -36,6 +36,7 @@ impl World {
         self.history.topics.clear();
         self.history.transactions.clear();
         let has_transactions = !std::mem::take(&mut self.history.kafka).all.is_empty();
+        let has_members = self.history.members.were_tried || self.history.has_share_members;
         self.copies.stranded.clear();
         self.recover_fully()?;
         self.must_succeed(&["CREATE @table compact=yes tombstone-ms=1000 compact-max-lag-ms=1000".into()])?;
@@ -43,6 +44,9 @@ impl World {
         for day in 0..7 * WEEKS {
             if has_transactions {
                 self.abandon_a_transaction(&format!("day-{day}"))?;
+            }
+            if has_members {
+                self.abandon_groups(day)?;
             }
             self.live_a_day(day)?;
             let (peak, disk) = (&mut weeks[day / 7], self.disk());
@@ -96,6 +100,21 @@ impl World {
         self.wait(5000)
     }
 
+    /// Nobody leaves. A share group does not expire, so it is deleted on the next day.
+    fn abandon_groups(&mut self, day: usize) -> Flow {
+        if let Some(before) = day.checked_sub(1) {
+            self.must_succeed_in_kafka("DeleteGroups", &json!({"groups": [format!("ShareGroupHeartbeat-{before}")]}))?;
+        }
+        for name in ["ConsumerGroupHeartbeat", "ShareGroupHeartbeat"] {
+            let join = json!({
+                "group": format!("{name}-{day}"), "member": "visitor", "rebalance": 1000, "names": ["table"],
+                "pattern": format!("day-{day}.*"), "topics": [],
+            });
+            self.must_succeed_in_kafka(name, &join)?;
+        }
+        Ok(())
+    }
+
     /// It times out, compaction removes its record, and its id expires.
     fn abandon_a_transaction(&mut self, name: &str) -> Flow {
         let init = self.must_succeed_in_kafka("InitProducerId", &json!({"transaction": name, "timeout": 600_000}))?;
@@ -138,7 +157,8 @@ impl World {
         let (version, mut reply) = (i16::min(7, *wire::api(name).versions.end()), Value::Null);
         self.eventually(|world| {
             reply = world.ask_kafka(name, version, body)?;
-            let has_failed = reply.partitions().chain([&reply]).any(|part| part.int("error") != 0);
+            let has_failed =
+                reply.partitions().chain(reply.list("groups")).chain([&reply]).any(|part| part.int("error") != 0);
             Ok(has_failed.then(|| format!("{name} is answered {reply}")))
         })?;
         Ok(reply)

@@ -40,6 +40,7 @@ impl World {
             }
         }
         self.transactions_end()?;
+        self.all_partitions_get_owners()?;
         // A work queue sets a message aside for a whole minute if it can't be read.
         if self.history.was_ever_unreadable {
             self.wait(10_000)?;
@@ -51,7 +52,7 @@ impl World {
         for log in logs.iter().copied() {
             self.publishing_resumes(log)?;
             // Each queue has to pass the retries of the others.
-            for queue in [Queue::Jobs, Queue::ByKey, Queue::Jobs, Queue::Stream] {
+            for queue in [Queue::Shared, Queue::Jobs, Queue::ByKey, Queue::Jobs, Queue::Shared, Queue::Stream] {
                 self.drain(log, queue)?;
             }
             self.groups_finish(log)?;
@@ -170,12 +171,17 @@ impl World {
         if queue == Queue::Stream && self.dice.percent("claims by id", self.plan.with(Feature::Redis, 50)) {
             self.claim_by_id(log)?;
         }
+        let shares = self.history.logs[log].shared.contains(&queue) && self.dice.percent("a share consumer works", 70);
         self.eventually(|world| {
             if queue != Queue::Stream {
                 world.ask(LINE, call(QueueOp::Retry))?;
             }
+            if shares {
+                world.accept_all(log, queue)?;
+            }
+            let reserve = (!shares).then_some(QueueOp::Reserve { max: 100, lease_ms: 10_000 });
             // Redis's consumers keep their messages without a connection.
-            for take in [QueueOp::Claim { max: 100, ids_from: None }, QueueOp::Reserve { max: 100, lease_ms: 10_000 }] {
+            for take in [QueueOp::Claim { max: 100, ids_from: None }].into_iter().chain(reserve) {
                 let mut rounds = 0;
                 while let Outcome::Delivered(delivery) = world.ask(LINE, call(take))?
                     && delivery.span().is_some()

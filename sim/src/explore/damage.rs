@@ -35,7 +35,7 @@ impl World {
         let Some(log) = logs.get(self.dice.below("log", logs.len())).copied() else { return Ok(()) };
         self.is_calm = true;
         if self.plan.has_copies() && !self.dice.percent("the copies are stale", 30) {
-            self.resident_may_rejoin();
+            self.members_may_rejoin();
             self.havoc()?;
         } else {
             // The checkers read the disk when a broker is ready, so that must have healed all of it.
@@ -167,7 +167,8 @@ impl World {
     fn draw_victim(&mut self) -> Victim {
         let rare = [Victim::GroupOffset, Victim::SettingsOfCommits, Victim::SettingsOfQueue];
         let usual = [Victim::Segment, Victim::Segment, Victim::Segment, Victim::KafkaCommits, Victim::KafkaCommits];
-        self.dice.pick("file", &[&usual[..], &rare, &Queue::ALL.map(Victim::Journal)].concat())
+        let queues = Queue::ALL.into_iter().filter(|queue| *queue != Queue::Shared || self.history.has_share_members);
+        self.dice.pick("file", &[&usual[..], &rare, &Vec::from_iter(queues.map(Victim::Journal))].concat())
     }
 
     /// `None`: the primary has no such file.
@@ -207,7 +208,7 @@ impl World {
 
     /// `plimsoll repair --in-place` on the primary, with all copies.
     pub(super) fn repair(&mut self) -> Flow {
-        self.resident_may_rejoin();
+        self.members_may_rejoin();
         self.history.note_break();
         self.make_room();
         let (primary, copies) = (self.primary(), self.other_places());

@@ -8,7 +8,7 @@
 //! | when effects run, and requests travel | `schedule.rs`, `network.rs` |
 //! | how a process starts and ends | `process.rs` |
 //! | what happens to disks and machines | `disks.rs`, `takeover.rs`, `backup.rs`, `damage.rs`, `havoc/` |
-//! | what clients do in several steps | `episodes.rs`, `resident.rs`, `transactions.rs` |
+//! | what clients do in several steps | `episodes.rs`, `groups.rs`, `resident.rs`, `transactions.rs` |
 //! | faults in several steps | `coincidences.rs` |
 //!
 //! The clients are in `clients/`, what they were told in `history/`, and the checkers in `check/`.
@@ -20,6 +20,7 @@ mod coincidences;
 mod damage;
 mod disks;
 mod episodes;
+mod groups;
 mod havoc;
 mod network;
 mod plan;

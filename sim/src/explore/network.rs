@@ -28,6 +28,9 @@ impl World {
         if let Some(session) = &call.session {
             self.trace.tell(now_ns, Lane::Client(number), Kind::Plain, format_args!("as {session:?}"));
         }
+        if let Some(share) = &call.share {
+            self.trace.tell(now_ns, Lane::Client(number), Kind::Plain, format_args!("as {share:?}"));
+        }
         let moment = requests::sent(&mut self.history, number, client.has_rights, call);
         let bytes = client.codec.encode(&self.history.open[&moment], &self.history);
         if client.open.is_empty() {
@@ -116,7 +119,11 @@ impl World {
         let client = &mut self.clients[number];
         let Some(connection) = client.connection else { return Ok(false) };
         let Some(received) = self.machine.received(connection) else {
-            if self.machine.is_running() && !self.history.process.is_stopping && !self.process.evicts_clients {
+            // A share session has no error code for a broker that loads its groups or halts.
+            let process = self.history.process;
+            let is_sharing = client.open.iter().any(|moment| self.history.open[moment].call.share.is_some());
+            let lacks_code = is_sharing && (!process.has_served_shares || process.had_io_error);
+            if self.machine.is_running() && !process.is_stopping && !self.process.evicts_clients && !lacks_code {
                 return fail("P14", format!("the broker closes the connection of {}", client.name));
             }
             self.disconnect(number);
@@ -146,6 +153,9 @@ impl World {
         self.stats.requests += 1;
         let disks = Disks { machine: &self.machine, primary, needed: self.copies.needed };
         requests::answered(&mut self.history, disks, &sent, &outcomes)?;
+        if let Some(share) = &sent.call.share {
+            client.consumer.answered_in_session(share, &outcomes);
+        }
         for (operation, outcome) in sent.call.operations.iter().zip(&outcomes) {
             client.answered(operation, outcome);
             let Operation::Log(log, op) = operation else { continue };

@@ -70,6 +70,17 @@ impl Preset {
         with: &[Feature::Kafka, Feature::KafkaTransactions, Feature::Copies, Feature::Repair],
         ..Preset::DAMAGE
     };
+    /// Kafka's consumer protocol and share groups on one disk.
+    pub const KAFKA_GROUPS: Preset =
+        Preset::on_one_disk(&[Feature::Kafka, Feature::ConsumerProtocol, Feature::ShareGroups]);
+    /// The same while disks are lost.
+    pub const KAFKA_GROUPS_WITH_COPIES: Preset = Preset::losing_disks(&[
+        Feature::Kafka,
+        Feature::ConsumerProtocol,
+        Feature::ShareGroups,
+        Feature::Copies,
+        Feature::Takeover,
+    ]);
 
     const fn on_one_disk(with: &'static [Feature]) -> Preset {
         Preset { with, without: &[Feature::Copies, Feature::Store], hazards: &[Hazard::PowerLoss] }
@@ -113,10 +124,13 @@ impl Plan {
                 Feature::Store | Feature::Users | Feature::Limits | Feature::Packing => 20,
                 Feature::Purge | Feature::Deletion | Feature::Backup => 30,
                 Feature::KafkaTransactions => 35 * u32::from(features.contains(&Feature::Kafka)),
+                Feature::ConsumerProtocol | Feature::ShareGroups => 25 * u32::from(features.contains(&Feature::Kafka)),
                 _ => 50,
             };
             let is_on = match feature {
-                Feature::KafkaTransactions => dice.percent_aside(feature.name(), percent),
+                Feature::KafkaTransactions | Feature::ConsumerProtocol | Feature::ShareGroups => {
+                    dice.percent_aside(feature.name(), percent)
+                }
                 _ => dice.percent(feature.name(), percent),
             };
             features.extend(is_on.then_some(feature));
@@ -138,7 +152,7 @@ impl Plan {
         let profiles = Profile::all();
         let profile = dice.pick("file system", &[0, 0, 0, 2, 3, 4, 5].map(|at| profiles[at].name));
         let profile = profiles.into_iter().find(|it| it.name == profile).expect("it is one of them");
-        // Those of Kafka's transactions are frequent anyway.
+        // Those from Kafka's transactions on are frequent anyway.
         let favourites = ACTIONS.iter().take_while(|action| action.feature != Some(Feature::KafkaTransactions)).count();
         Plan {
             severity: dice.pick("severity", &[1, 1, 2, 4]),

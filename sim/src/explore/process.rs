@@ -106,6 +106,10 @@ impl World {
     }
 
     pub(super) fn forget_process(&mut self) {
+        let may_lack_room = self.history.process.was_full || self.machine.config.memory_bytes > 0;
+        if may_lack_room || self.history.members.may_be_unstored || self.history.is_damaged {
+            self.history.members.forget();
+        }
         self.process = Process::default();
         self.history.process = Circumstances { started: self.history.tick(), ..Circumstances::default() };
         self.history.process.fenced_before = self.history.newest_committer;
@@ -257,11 +261,11 @@ impl World {
         let dropped = survival::started(&mut self.history, self.machine.disk(primary), survival)?;
         if survival.is_lossy() {
             self.clients_go_back(survival);
-            self.resident_must_rejoin();
+            self.members_must_rejoin();
         }
         // A start without room gives up the history.
         if self.history.process.was_full && self.plan.has_copies() {
-            self.resident_may_rejoin();
+            self.members_may_rejoin();
         }
         self.copies.stranded.retain(|(disk, _)| *disk != primary);
         if let Some(home) = home.filter(|home| *home != primary) {

@@ -20,7 +20,9 @@ impl World {
     }
 
     /// A process is ready on a backup, or on another directory than the last one.
-    pub(super) fn resident_must_rejoin(&mut self) {
+    pub(super) fn members_must_rejoin(&mut self) {
+        self.history.attached.clear();
+        self.history.members.forget();
         if let Some(resident) = &mut self.resident {
             // A second takeover can return to the first directory, which has lost nothing of its own.
             let is_first = resident.expected == Expected::Member;
@@ -29,7 +31,9 @@ impl World {
     }
 
     /// A repair has run, or the history may be lost.
-    pub(super) fn resident_may_rejoin(&mut self) {
+    pub(super) fn members_may_rejoin(&mut self) {
+        self.history.attached.clear();
+        self.history.members.forget();
         if let Some(resident) = &mut self.resident {
             resident.expected = Expected::Either;
         }

@@ -68,6 +68,8 @@ const INCIDENTS: &[Incident] = &[
     ),
     incident("a late batch", |it| it.plan.with(Feature::KafkaTransactions, 4), World::batch_comes_late),
     incident("a read during a commit", |it| it.plan.with(Feature::KafkaTransactions, 8), World::read_during_commit),
+    incident("members go on", |it| it.plan.with(Feature::ConsumerProtocol, 40), World::members_go_on),
+    incident("a share group is reset", |it| it.plan.with(Feature::ShareGroups, 20), World::reset_share_group),
 ];
 
 impl World {

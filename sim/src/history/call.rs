@@ -1,5 +1,6 @@
 //! What a client asks and is told, in words that belong to no protocol.
 
+use super::members::{Heartbeat, Partitions};
 use crate::stored::image::Content;
 use plimsoll_core::format::names;
 use plimsoll_core::protocol::Level;
@@ -19,7 +20,7 @@ pub(crate) const SESSION_MS: u64 = 400;
 pub(crate) enum Group {
     /// The broker remembers how far it has delivered.
     Ordered,
-    /// A Kafka group whose members share the partitions.
+    /// A Kafka group whose members share the partitions, by the classic protocol or by the consumer protocol.
     Members,
     /// A Kafka group whose consumers choose their partitions themselves.
     Assigned,
@@ -46,17 +47,25 @@ pub(crate) enum Queue {
     Jobs,
     /// The same, with `order=key`.
     ByKey,
+    /// A share group creates it with its own settings, unless another worker is first.
+    Shared,
 }
 
 impl Queue {
-    pub(crate) const ALL: [Queue; 3] = [Queue::Stream, Queue::Jobs, Queue::ByKey];
+    pub(crate) const ALL: [Queue; 4] = [Queue::Stream, Queue::Jobs, Queue::ByKey, Queue::Shared];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
             Queue::Stream => "stream",
             Queue::Jobs => "jobs",
             Queue::ByKey => "by key",
+            Queue::Shared => "shared",
         }
+    }
+
+    /// No client gives it a shorter lease as its setting.
+    pub(crate) fn lease_ms_min(self) -> u64 {
+        if self == Queue::Shared { 1000 } else { 10_000 }
     }
 
     pub(crate) fn escaped(self) -> String {
@@ -79,6 +88,7 @@ pub(crate) struct Call {
     /// How long the broker may wait for messages.
     pub(crate) wait_ms: u64,
     pub(crate) session: Option<SessionFetch>,
+    pub(crate) share: Option<ShareRequest>,
     /// It may get the records of open and aborted transactions.
     pub(crate) reads_uncommitted: bool,
     /// It wants no committed offset that a transaction may still replace.
@@ -98,6 +108,20 @@ pub(crate) struct SessionFetch {
     pub(crate) known_ends: BTreeMap<usize, u64>,
 }
 
+/// A request in a share consumer's session. It can both acknowledge and reserve.
+#[derive(Clone, Debug)]
+pub(crate) struct ShareRequest {
+    pub(crate) queue: Queue,
+    pub(crate) member: &'static str,
+    /// 0 opens the session, and -1 closes it.
+    pub(crate) epoch: i64,
+    /// The session has never had this epoch.
+    pub(crate) is_wrong: bool,
+    /// The logs that the session has already.
+    pub(crate) unchanged: Vec<usize>,
+    pub(crate) forgotten: Vec<usize>,
+}
+
 /// Unlike the number of a log, it stays the same when its topic is deleted and created again.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct TopicPartition {
@@ -114,6 +138,7 @@ impl Call {
             level: Level::Durable,
             wait_ms: 0,
             session: None,
+            share: None,
             reads_uncommitted: false,
             requires_stable: false,
         }
@@ -140,6 +165,11 @@ pub(crate) enum Operation {
     Log(usize, LogOp),
     Topic(usize, TopicOp),
     Member(Membership, MemberOp),
+    /// Of the consumer protocol.
+    Heartbeat(Heartbeat),
+    /// Gives the members of the consumer protocol sessions of [`SESSION_MS`].
+    ShortenSessions,
+    Share(ShareOp),
     /// Asks for the id of an idempotent producer.
     NewProducer,
     /// Deletes a Kafka group.
@@ -153,9 +183,21 @@ impl Operation {
         match self {
             Operation::Log(log, _) => Some(*log),
             Operation::Transaction(op) => op.log(),
+            Operation::Share(ShareOp::Heartbeat { log, .. }) => *log,
             _ => None,
         }
     }
+}
+
+/// What a share consumer does beside its work on jobs.
+#[derive(Clone, Debug)]
+pub(crate) enum ShareOp {
+    /// It subscribes to the topic of `log`, or without one to all topics.
+    Heartbeat { queue: Queue, member: Membership, log: Option<usize> },
+    /// Gives the group of [`Queue::Shared`] short leases and few deliveries, and lets it begin at the start.
+    Configure,
+    /// Ends the session.
+    Close,
 }
 
 /// For Kafka's transactions. Their batches are sent by [`LogOp::Publish`].
@@ -297,6 +339,18 @@ pub(crate) enum QueueOp {
     Cancel {
         offset: u64,
     },
+    /// Makes it a dead letter at once.
+    Reject {
+        offset: u64,
+    },
+    /// Its lease begins anew.
+    Renew {
+        offset: u64,
+    },
+    /// All before this offset is done, and all others run again unless they were cancelled.
+    Reset {
+        to: u64,
+    },
     /// Runs all its dead letters again.
     Retry,
     /// Moves it back to the start.
@@ -323,6 +377,22 @@ pub(crate) struct Generation {
 pub(crate) struct Membership {
     pub(crate) generation: Generation,
     pub(crate) id: String,
+    /// The number of its generation is an epoch of its own, and there is no leader.
+    pub(crate) has_epoch: bool,
+}
+
+impl Membership {
+    pub(crate) fn classic(generation: Generation, id: String) -> Membership {
+        Membership { generation, id, has_epoch: false }
+    }
+
+    pub(crate) fn with_epoch(id: &str, epoch: i64) -> Membership {
+        Membership { generation: Generation { number: epoch, leader: String::new() }, id: id.into(), has_epoch: true }
+    }
+
+    pub(crate) fn epoch(&self) -> i64 {
+        self.generation.number
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -354,6 +424,11 @@ pub(crate) enum Outcome {
         members: Vec<String>,
     },
     Assigned(Vec<usize>),
+    /// A heartbeat has succeeded. Without an assignment the last one holds.
+    Heard {
+        epoch: i64,
+        assignment: Option<Partitions>,
+    },
     Initialized {
         id: i64,
         epoch: i16,
@@ -447,6 +522,8 @@ pub(crate) enum Refusal {
     /// A transaction has an offset for the group.
     Unstable,
     Rejoin,
+    /// There is no such share session, or it has another epoch.
+    NoSession,
     /// The member has to join with this id, or with none.
     JoinAs(String),
 }

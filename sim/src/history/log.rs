@@ -113,6 +113,8 @@ pub(crate) struct Log {
     pub(crate) topic: usize,
     pub(crate) index: usize,
     pub(crate) id: LogId,
+    /// What Kafka's clients know its topic by. It must never change.
+    pub(crate) topic_id: u128,
     pub(crate) stored_name: String,
     /// The batches that were sent to it.
     pub(crate) batches: Vec<usize>,
@@ -145,6 +147,16 @@ pub(crate) struct Log {
     pub(crate) taken: BTreeMap<(Queue, u64), Moment>,
     /// The messages that a worker may have confirmed or cancelled, as themselves or as a retry.
     pub(crate) finished: BTreeSet<(Queue, usize)>,
+    /// The jobs that somebody has tried to cancel, each since when that is certain. `Moment::MAX`: it is not.
+    pub(crate) cancelled: BTreeMap<(Queue, u64), Moment>,
+    /// The jobs that a share consumer has rejected, each since when.
+    pub(crate) rejected: BTreeMap<(Queue, u64), Moment>,
+    /// The queues that share consumers have used. These can't say why a job has failed.
+    pub(crate) shared: BTreeSet<Queue>,
+    /// The queues that other workers have tried to create.
+    pub(crate) opened: BTreeSet<Queue>,
+    /// The resets that were not refused, by the moment at which they were sent.
+    pub(crate) resets: BTreeMap<Moment, Queue>,
     /// Somebody has tried to move or delete the ordered group.
     pub(crate) was_moved: bool,
     /// Somebody has tried to fetch by the name of its topic.
@@ -172,6 +184,10 @@ impl Log {
 
     pub(crate) fn dir(&self) -> String {
         layout::topic(&self.folder())
+    }
+
+    pub(crate) fn may_be_reset(&self, queue: Queue) -> bool {
+        self.resets.values().any(|other| *other == queue)
     }
 
     pub(crate) fn note_consumed(&mut self, group: Group, next: u64) {

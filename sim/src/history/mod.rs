@@ -3,13 +3,15 @@
 pub(crate) mod call;
 mod fates;
 pub(crate) mod log;
+pub(crate) mod members;
 pub(crate) mod register;
 pub(crate) mod transactions;
 
 use crate::feature::{Feature, Meetings};
 use crate::stored::image::Content;
-use call::{Call, Generation, LogOp, Membership, Moment, Operation, TopicOp, TopicPartition, TransactionOp};
+use call::{Call, Generation, LogOp, Membership, Moment, Operation, Queue, TopicOp, TopicPartition, TransactionOp};
 use log::{Log, Topic, TopicPlan};
+use members::{Members, PartitionId};
 use register::{Cell, NONE};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -48,6 +50,11 @@ pub(crate) struct History {
     pub(crate) sole_member: Option<SoleMember>,
     /// What the leaders have given to each member.
     pub(crate) assignments: BTreeMap<Membership, Vec<usize>>,
+    pub(crate) members: Members,
+    /// A share consumer has tried to join the group of [`Queue::Shared`], which can then create that in any topic.
+    pub(crate) has_share_members: bool,
+    /// The logs that were assigned to a member of a share group, each since when. Its sessions can read these.
+    pub(crate) attached: BTreeMap<(Queue, usize), Moment>,
     pub(crate) process: Circumstances,
     /// The setting `--pad-forces`.
     pub(crate) padding_bytes: u64,
@@ -85,6 +92,8 @@ pub(crate) struct Circumstances {
     pub(crate) is_stopping: bool,
     pub(crate) has_named_limit: bool,
     pub(crate) has_lost_replies: bool,
+    /// It has answered in a share session, so its groups are loaded.
+    pub(crate) has_served_shares: bool,
     /// The last moment at which enough copies counted for `REPLICATED`. `Moment::MAX`: they do now.
     pub(crate) had_copies: Moment,
     pub(crate) started: Moment,
@@ -200,6 +209,15 @@ impl History {
         TopicPartition { topic: self.logs[log].topic, index: self.logs[log].index }
     }
 
+    pub(crate) fn id_of(&self, log: usize) -> PartitionId {
+        PartitionId { topic_id: self.logs[log].topic_id, index: self.logs[log].index }
+    }
+
+    /// The live logs among these partitions.
+    pub(crate) fn logs_among(&self, partitions: &BTreeSet<PartitionId>) -> Vec<usize> {
+        self.live_logs().into_iter().filter(|log| partitions.contains(&self.id_of(*log))).collect()
+    }
+
     pub(crate) fn plan_of(&self, log: usize) -> TopicPlan {
         self.topic_of(log).plan
     }
@@ -271,8 +289,9 @@ impl History {
         let known = self.logs[log].entries.keys().next_back().map_or(0, |last| last + 1);
         let markers = self.logs[log].transactional.len();
         let end = known + (self.unplaced(log).count() + markers) as u64;
-        // Each of the two queues with dead letters can have retried every message.
-        if self.logs[log].has_retries { 3 * end } else { end }
+        // Each queue with dead letters can have retried every message.
+        let queues = 2 + u64::from(self.logs[log].cells.was_set(Cell::QueueExists(Queue::Shared)));
+        if self.logs[log].has_retries { (1 + queues) * end } else { end }
     }
 
     pub(crate) fn acted(&mut self, log: usize, feature: Feature) {

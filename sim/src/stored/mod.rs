@@ -405,6 +405,10 @@ impl Journal {
                 while !rest.is_empty() {
                     let first = u64::from_be_bytes(take(&mut rest)?);
                     let count = u64::from(u32::from_be_bytes(take(&mut rest)?));
+                    // Empty runs only tell of cancellations.
+                    if count == 0 {
+                        continue;
+                    }
                     let reached = self.next..first.max(self.next);
                     self.pending.extend(reached.map(|offset| (offset, 0)));
                     for offset in first..first + count {

@@ -1,0 +1,82 @@
+//! The members of Kafka's consumer protocol: what they send, and what they were told.
+
+use super::call::{Membership, Moment, SESSION_MS};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The epochs of a heartbeat that have a meaning of their own.
+pub(crate) const JOINS: i64 = 0;
+pub(crate) const LEAVES: i64 = -1;
+pub(crate) const LEAVES_FOR_A_WHILE: i64 = -2;
+/// A rebalance timeout that is shorter than the session of a group without configs.
+pub(crate) const LONG_REBALANCE_MS: u64 = 30_000;
+
+/// The broker can assign a partition before the history knows its log.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct PartitionId {
+    pub(crate) topic_id: u128,
+    pub(crate) index: usize,
+}
+
+pub(crate) type Partitions = BTreeSet<PartitionId>;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Subscription {
+    pub(crate) topics: Vec<usize>,
+    pub(crate) by_pattern: bool,
+    pub(crate) assignor: Option<&'static str>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Heartbeat {
+    pub(crate) member: Membership,
+    pub(crate) instance: Option<&'static str>,
+    pub(crate) rebalance_ms: u64,
+    /// For both, `None` means unchanged.
+    pub(crate) subscription: Option<Subscription>,
+    pub(crate) owned: Option<Partitions>,
+    /// Its id or its epoch was never given out.
+    pub(crate) is_wrong: bool,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Members {
+    pub(crate) by_id: BTreeMap<String, Owner>,
+    /// Who has had a partition in which epoch, and since when another has had it. `Moment::MAX`: nobody is known to.
+    pub(crate) tenures: BTreeMap<(Membership, PartitionId), Moment>,
+    /// A client has sent a heartbeat.
+    pub(crate) were_tried: bool,
+    /// A client has tried to set the session timeout.
+    pub(crate) may_have_short_sessions: bool,
+    /// A response may have stopped waiting for the disk (P23).
+    pub(crate) may_be_unstored: bool,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Owner {
+    pub(crate) joined: Moment,
+    pub(crate) assignment: Partitions,
+    /// What it has got and not released, each since when.
+    pub(crate) owns: BTreeMap<PartitionId, Moment>,
+    /// None of its timeouts has begun before this time.
+    pub(crate) heard_ns: u64,
+    pub(crate) rebalance_ms: u64,
+    /// Its heartbeats since the last one that has succeeded. Each may have changed its epoch.
+    pub(crate) attempts: u32,
+}
+
+impl Members {
+    /// Those that the broker can't have evicted yet.
+    pub(crate) fn alive(&self, now_ns: u64) -> impl Iterator<Item = (&String, &Owner)> {
+        self.by_id.iter().filter(move |(_, owner)| {
+            let timeout_ms = if self.may_have_short_sessions { SESSION_MS } else { owner.rebalance_ms };
+            now_ns < owner.heard_ns + timeout_ms * 1_000_000
+        })
+    }
+
+    /// The broker may have lost its members, or gone back to earlier ones.
+    pub(crate) fn forget(&mut self) {
+        self.by_id.clear();
+        self.tenures.clear();
+        self.may_be_unstored = false;
+    }
+}
