@@ -41,6 +41,7 @@ pub(super) fn is_missing(history: &History, part: &Operation, disk: &SimDisk) ->
         }
         LogOp::Queue(queue, QueueOp::Confirm { offset }) => {
             !known.cells.was_cleared(Cell::AllDone(queue))
+                && !known.may_be_reset(queue)
                 && durability::stored_value(history, *log, Cell::Done(queue, offset), disk) != Some(YES)
         }
         LogOp::Commit { group, next, .. } => {

@@ -17,6 +17,7 @@ pub(super) fn sent(history: &mut History, heartbeat: &Heartbeat) {
     }
     if member.epoch() <= JOINS {
         members.by_id.remove(&member.id);
+        members.ended.remove(&member.id);
     }
     // Epochs can begin anew when the group was empty.
     if member.epoch() == JOINS {
@@ -34,6 +35,9 @@ pub(super) fn answered(history: &mut History, sent: &Sent, heartbeat: &Heartbeat
     match outcome {
         Outcome::Heard { .. } if heartbeat.is_wrong => broken("P25", format!("{member:?} is taken for a member")),
         _ if heartbeat.is_wrong || member.epoch() < JOINS => Ok(()),
+        Outcome::Heard { .. } if history.members.ended.contains(&member.id) => {
+            broken("P23", format!("{member:?} is still a member after a restore or a takeover"))
+        }
         Outcome::Heard { epoch, assignment } => {
             heard(history, sent, heartbeat, assignment.as_ref());
             is_only_owner(history, &Membership::with_epoch(&member.id, *epoch))

@@ -61,12 +61,14 @@ impl World {
             self.act_until_answered(KAFKA, |actor| Some(actor.share_heartbeat(queue, JOINS, Some(log))))?;
         }
         let mut operations = Vec::new();
-        for _ in 0..=self.history.end_max(log) {
+        for _ in 0..=2 * self.history.end_max(log) {
+            // The next job of a key is free only when the accept in this request is durable.
+            let accepts = !operations.is_empty();
             operations.push(on(QueueOp::Reserve { max: 100, lease_ms: queue.lease_ms_min() }));
             self.act_until_answered(KAFKA, |actor| Some(actor.in_share_session(queue, operations)))?;
             let Some(Outcome::Delivered(delivery)) = self.last_reply.pop() else { break };
             operations = delivery.messages.into_iter().map(|(offset, _)| on(QueueOp::Confirm { offset })).collect();
-            if operations.is_empty() {
+            if operations.is_empty() && !accepts {
                 break;
             }
         }

@@ -22,7 +22,7 @@ impl World {
     /// A process is ready on a backup, or on another directory than the last one.
     pub(super) fn members_must_rejoin(&mut self) {
         self.history.attached.clear();
-        self.history.members.forget();
+        self.history.members.end(true);
         if let Some(resident) = &mut self.resident {
             // A second takeover can return to the first directory, which has lost nothing of its own.
             let is_first = resident.expected == Expected::Member;
@@ -33,7 +33,7 @@ impl World {
     /// A repair has run, or the history may be lost.
     pub(super) fn members_may_rejoin(&mut self) {
         self.history.attached.clear();
-        self.history.members.forget();
+        self.history.members.end(false);
         if let Some(resident) = &mut self.resident {
             resident.expected = Expected::Either;
         }
