@@ -15,7 +15,7 @@
 //! On a full disk only tombstones are written, one for each stored generation. The rest is left to commits (P11).
 
 use super::members::Members;
-use super::store::{CommitBatch, Store};
+use super::store::{CommitBatch, Store, own_partition};
 use crate::budget::account::Part;
 use crate::budget::memory::Use;
 use crate::budget::meter;
@@ -23,6 +23,7 @@ use crate::context::Context;
 use crate::error::RequestError;
 use crate::format::group_members::{StoredGeneration, push_generation};
 use crate::format::layout::KAFKA_COMMITS;
+use crate::operation::Cause;
 use crate::partition::Partitions;
 use crate::protocol::Ticket;
 use crate::units::Offset;
@@ -141,8 +142,31 @@ impl Generations {
         self.revoke(cx, partitions, store, name)
     }
 
+    /// Makes sure that no restart finds an outdated generation, or returns what it has to wait for.
+    pub(super) fn supersede(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        store: &mut Store,
+        name: &Arc<str>,
+        group: Option<&Members>,
+    ) -> Result<Option<Cause>, RequestError> {
+        if !self.is_outdated(name) {
+            return Ok(None);
+        }
+        let log = own_partition(partitions).log().clone();
+        if !matches!(group, Some(Members::Modern(_))) {
+            return Ok((!self.revoke(cx, partitions, store, name)?).then(|| Cause::Room(log.key())));
+        }
+        // After a tombstone and a crash, a newcomer would get partitions that the members still read (P25).
+        self.drop_durable(log.durable());
+        let cause =
+            if self.in_flight.is_empty() { Cause::Room(log.key()) } else { Cause::Durable(log.key().partition) };
+        Ok((!self.write(cx, partitions, store, name, group)?).then_some(cause))
+    }
+
     /// Appends a tombstone if the group's stored generation is outdated. `false`: it has to wait for room.
-    pub(super) fn revoke(
+    fn revoke(
         &mut self,
         cx: &mut Context,
         partitions: &mut Partitions,

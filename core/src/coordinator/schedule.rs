@@ -30,15 +30,9 @@ impl Coordinator {
         partitions: &mut Partitions,
         name: &Arc<str>,
     ) -> Result<Option<Outcome>, NotPublished> {
-        // After a tombstone and a crash, a newcomer would get partitions that the members still read (P25).
-        if self.generations.is_outdated(name) && matches!(self.members(name), Some(Members::Modern(_))) {
-            let log = own_partition(partitions).log().clone();
-            self.generations.drop_durable(log.durable());
-            let is_done = self.write_generation(cx, partitions, name).map_err(NotPublished::Refused)?;
-            return Ok((!is_done).then(|| Outcome::wait([Cause::Room(log.key()), Cause::Durable(log.key().partition)])));
-        }
-        let is_done = self.generations.revoke(cx, partitions, &mut self.store, name).map_err(NotPublished::Refused)?;
-        Ok((!is_done).then(|| Outcome::wait([Cause::Room(own_partition(partitions).log().key())])))
+        let group = self.groups.get(name).map(|(group, ..)| group);
+        let cause = self.generations.supersede(cx, partitions, &mut self.store, name, group);
+        Ok(cause.map_err(NotPublished::Refused)?.map(|cause| Outcome::wait([cause])))
     }
 
     /// Whether the group needs the topic of the commits for its generation.

@@ -179,7 +179,6 @@ impl Check {
         Progress::Damaged(Damage { offset: self.expected, position, reason })
     }
 
-    /// Whether the segment still uses this file.
     /// Whether the log still has this file. Otherwise it may be closed.
     pub(crate) fn is_there(&self, log: &SharedLog) -> bool {
         log.borrow().segment_of(self.base).is_some_and(|segment| segment.file == self.file)

@@ -152,8 +152,11 @@ impl Coordinator {
             }
             for group in entry.state.parts.groups.keys() {
                 // Crash story: *the member that came back*.
-                if !self.generations.revoke(cx, storage.partitions, &mut self.store, group)? {
-                    return Err(wait_for_room(storage.partitions));
+                let members = self.groups.get(group).map(|(members, ..)| members);
+                if let Some(cause) =
+                    self.generations.supersede(cx, storage.partitions, &mut self.store, group, members)?
+                {
+                    return Err(NotDone::Wait(cause));
                 }
             }
             push_offsets(&mut batch, storage.partitions, &entry.state.parts);

@@ -1,0 +1,241 @@
+//! Share groups are work queues (P15).
+
+use crate::common::{is_log_force, plain, publish, small};
+use crate::kafka_client::{Kafka, at, only_partition, record, request};
+use plimsoll_core::access::{Identity, Users};
+use plimsoll_core::config::Config;
+use plimsoll_sim::kafka::codes::*;
+use plimsoll_sim::kafka::records;
+use plimsoll_sim::kafka::wire::Parts;
+use serde_json::{Value, json};
+
+const ACCEPT: i8 = 1;
+const RELEASE: i8 = 2;
+const REJECT: i8 = 3;
+const RENEW: i8 = 4;
+
+/// A member of the group `g`, with a session for partition 0 of the topic `t`.
+struct Member {
+    id: String,
+    topic_id: Value,
+    epoch: i64,
+}
+
+impl Member {
+    #[track_caller]
+    fn join(k: &mut Kafka, id: &str) -> Member {
+        let response = k.call("ShareGroupHeartbeat", json!({"group": "g", "member": id, "names": ["t"]}));
+        assert_eq!(response.int("error"), 0, "{response}");
+        Member { id: id.into(), topic_id: response["assignment"]["topics"][0]["id"].clone(), epoch: 0 }
+    }
+
+    fn next_request(&mut self, acknowledgements: Value) -> Value {
+        self.epoch += 1;
+        json!({"group": "g", "member": self.id, "epoch": self.epoch - 1, "max": 1 << 20, "max_records": 500,
+            "topics": [{"id": self.topic_id, "partitions": [{"index": 0, "acknowledgements": acknowledgements}]}]})
+    }
+
+    /// Returns offsets with their delivery counts.
+    #[track_caller]
+    fn fetch(&mut self, k: &mut Kafka) -> Vec<(i64, i64)> {
+        acquired(&k.call("ShareFetch", self.next_request(json!([]))))
+    }
+
+    fn acknowledgement(&mut self, first: usize, types: &[i8]) -> Vec<u8> {
+        let mut body = self.next_request(json!([{"first": first, "last": first + types.len() - 1, "types": types}]));
+        body["renews"] = i8::from(types.contains(&RENEW)).into();
+        request("ShareAcknowledge", &body)
+    }
+
+    #[track_caller]
+    fn acknowledge(&mut self, k: &mut Kafka, first: usize, types: &[i8]) -> i64 {
+        only_partition(&k.exchange(&self.acknowledgement(first, types))).int("error")
+    }
+
+    fn leave(self, k: &mut Kafka) {
+        for name in ["ShareAcknowledge", "ShareGroupHeartbeat"] {
+            k.call(name, json!({"group": "g", "member": self.id, "epoch": -1}));
+        }
+    }
+}
+
+#[track_caller]
+fn acquired(response: &Value) -> Vec<(i64, i64)> {
+    assert_eq!(response.int("error"), 0, "{response}");
+    let Some(partition) = response.partitions().next() else { return Vec::new() };
+    let mut jobs = Vec::new();
+    for range in partition.list("acquired") {
+        jobs.extend((range.int("first")..=range.int("last")).map(|offset| (offset, range.int("deliveries"))));
+    }
+    let records = records::decode(&partition.bytes("records")).unwrap().records;
+    assert!(records.iter().map(|(offset, _)| offset).eq(jobs.iter().map(|(offset, _)| offset)));
+    jobs
+}
+
+fn with_jobs(config: Config, settings: &str, count: u64) -> Kafka {
+    let mut k = Kafka::new(config);
+    k.expect(format!("CREATE @t\nOPEN @t g start {settings}").trim(), "CREATED t | OPENED 0 new");
+    publish(&mut k.h, "t", 0, count);
+    k
+}
+
+fn set_config(k: &mut Kafka, name: &str, value: Option<&str>) -> i64 {
+    let config = json!({"config": name, "operation": i8::from(value.is_none()), "value": value});
+    let body = json!({"resources": [{"kind": 32, "name": "g", "configs": [config]}]});
+    k.call("IncrementalAlterConfigs", body).list("resources")[0].int("error")
+}
+
+fn reset(k: &mut Kafka, offset: i64) -> i64 {
+    let mut body = at(("t", 0), json!({"offset": offset}));
+    body["group"] = "g".into();
+    let response = k.call("AlterShareGroupOffsets", body);
+    response.partitions().next().unwrap_or(&response).int("error")
+}
+
+fn delete(k: &mut Kafka) -> i64 {
+    k.call("DeleteGroups", json!({"groups": ["g"]})).list("groups")[0].int("error")
+}
+
+#[test]
+fn p15_an_accept_and_a_reject_are_answered_after_the_force() {
+    for (verdict, letters) in [(ACCEPT, "END 0"), (REJECT, "…rejected…END 40")] {
+        let mut k = with_jobs(plain(), "", 40);
+        let mut a = Member::join(&mut k, "a");
+        assert_eq!(a.fetch(&mut k).len(), 40);
+        k.h.hold(is_log_force);
+        k.h.send(k.client, &a.acknowledgement(0, &[verdict; 40]));
+        assert!(k.responses(k.client).is_empty());
+        k.h.release();
+        assert_eq!(only_partition(&k.responses(k.client)[0]).int("error"), 0);
+        k.restart();
+        assert_eq!(Member::join(&mut k, "a").fetch(&mut k), []);
+        k.expect("FAILED @t g 0 99", letters);
+    }
+}
+
+#[test]
+fn p15_released_jobs_wait_and_come_in_the_order_of_their_offsets() {
+    let mut k = with_jobs(plain(), "lease-ms=1000 retry-ms=100", 3);
+    let (mut a, mut b) = (Member::join(&mut k, "a"), Member::join(&mut k, "b"));
+    assert_eq!((a.fetch(&mut k).len(), a.acknowledge(&mut k, 2, &[RELEASE]), b.fetch(&mut k)), (3, 0, vec![]));
+    k.h.advance_ms(900);
+    assert_eq!(a.acknowledge(&mut k, 1, &[RENEW]), 0);
+    assert_eq!(a.acknowledge(&mut k, 0, &[ACCEPT; 3]), INVALID_RECORD_STATE, "all or nothing");
+    assert_eq!(b.acknowledge(&mut k, 1, &[ACCEPT]), INVALID_RECORD_STATE);
+    k.h.advance_ms(900);
+    assert_eq!((b.fetch(&mut k), a.acknowledge(&mut k, 1, &[ACCEPT])), (vec![(0, 2), (2, 2)], 0));
+}
+
+#[test]
+fn a_member_and_a_worker_get_jobs_in_the_order_in_which_they_have_waited() {
+    let mut k = with_jobs(plain(), "", 0);
+    let mut fetch = Member::join(&mut k, "a").next_request(json!([]));
+    fetch["wait"] = 5000.into();
+    k.h.send(k.client, &request("ShareFetch", &fetch));
+    let worker = k.h.connect();
+    k.h.send(worker, b"RESERVE @t g 1 5000 30000\n");
+    publish(&mut k.h, "t", 0, 1);
+    assert_eq!((acquired(&k.responses(k.client)[0]), k.h.replies(worker)), (vec![(0, 1)], String::new()));
+    k.h.disconnect(k.client);
+    assert!(k.h.replies(worker).starts_with("MSG 0 "), "the session has ended with its connection");
+}
+
+#[test]
+fn p15_a_reset_keeps_the_cancellations_across_checkpoints_and_restarts() {
+    for settings in ["", "order=key"] {
+        let mut k = with_jobs(small(), settings, 5);
+        k.expect("CANCEL @t g 1 3", "CANCELLED 2");
+        let has_feature =
+            |k: &Kafka| String::from_utf8_lossy(k.h.disk.file("plimsoll.toml").unwrap()).contains("resets");
+        assert!(!has_feature(&k));
+        let first_segments = Vec::from_iter(k.h.disk.files().into_keys().filter(|it| it.contains("/g/log/")));
+        for round in 0..30 {
+            let mut a = Member::join(&mut k, "a");
+            assert_eq!(a.fetch(&mut k), [(0, 1), (2, 1), (4, 1)]);
+            assert_eq!((a.acknowledge(&mut k, 2, &[ACCEPT]), reset(&mut k, 0)), (0, NON_EMPTY_GROUP));
+            a.leave(&mut k);
+            assert_eq!(reset(&mut k, 0), 0);
+            if round % 3 == 0 {
+                k.restart();
+            }
+        }
+        assert!(has_feature(&k) && k.h.disk.file(&first_segments[0]).is_none());
+        assert_eq!((reset(&mut k, 6), reset(&mut k, 3)), (OFFSET_OUT_OF_RANGE, 0));
+        assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [(4, 1)]);
+    }
+}
+
+#[test]
+fn p13_a_queue_forgets_its_oldest_cancellations_and_refuses_a_reset_before_them() {
+    let mut k = with_jobs(plain(), "", 0);
+    k.append(("t", 0), &vec![record("k", Some("v")); 33_000]);
+    let offsets = Vec::from_iter((0..=1 << 14).map(|number| (2 * number).to_string()));
+    for some in offsets.chunks(100) {
+        k.expect(&format!("CANCEL @t g {}", some.join(" ")), "CANCELLED …");
+    }
+    assert_eq!((reset(&mut k, 0), reset(&mut k, 1)), (OFFSET_OUT_OF_RANGE, 0));
+    assert_eq!(Member::join(&mut k, "a").fetch(&mut k)[..2], [(1, 1), (3, 1)]);
+}
+
+#[test]
+fn kafkas_defaults_hold_only_for_a_queue_that_the_group_creates() {
+    for (is_own, limit) in [(true, "… max-deliveries=5 …"), (false, "… max-deliveries=0 …")] {
+        let mut k = with_jobs(plain(), "", 2);
+        if is_own {
+            k.expect("DELETE @t g", "DELETED …");
+        }
+        assert_eq!(set_config(&mut k, "share.record.lock.duration.ms", Some("7000")), 0);
+        k.restart();
+        assert_eq!(Member::join(&mut k, "a").fetch(&mut k).len(), if is_own { 0 } else { 2 });
+        k.expect("CONFIGURE @t g", limit);
+        assert_eq!(set_config(&mut k, "share.delivery.count.limit", Some("2")), 0);
+        k.expect("CONFIGURE @t g", "CONFIGURED lease-ms=7000 … max-deliveries=2 …");
+        assert_eq!(set_config(&mut k, "share.delivery.count.limit", None), 0);
+        k.expect("CONFIGURE @t g", limit);
+    }
+}
+
+#[test]
+fn a_deletion_spares_queues_that_have_workers_or_that_the_group_never_used() {
+    let mut k = with_jobs(plain(), "", 1);
+    k.expect("CREATE @u\nOPEN @u g start", "CREATED u | OPENED 0 new");
+    assert_eq!(delete(&mut k), GROUP_ID_NOT_FOUND);
+    Member::join(&mut k, "a").leave(&mut k);
+    k.restart();
+    let worker = k.h.connect();
+    assert!(k.h.ask(worker, b"RESERVE @t g 1 0 30000\n").starts_with("MSG 0 "));
+    assert_eq!((delete(&mut k), reset(&mut k, 0)), (NON_EMPTY_GROUP, NON_EMPTY_GROUP));
+    k.h.disconnect(worker);
+    assert_eq!((delete(&mut k), delete(&mut k)), (0, GROUP_ID_NOT_FOUND));
+    k.expect("QUEUES @t\nQUEUES @u", "END 0 | QUEUE … END 1");
+}
+
+#[test]
+fn p14_the_right_for_a_group_gives_none_for_its_queues_or_the_sessions_of_others() {
+    let mut k = with_jobs(plain(), "", 1);
+    let users = Some(Users::parse("anna $x consume=t,kafka:g\nbert $x consume=kafka:g manage=kafka:g").unwrap());
+    k.h.kill_and_restart(Config { users, ..plain() });
+    let [anna, bert] = ["anna", "bert"].map(|name| k.h.connect_as("127.0.0.1:1", Identity::Named(name.into())));
+    k.client = anna;
+    let mut a = Member::join(&mut k, "a");
+    assert_eq!(a.fetch(&mut k), [(0, 1)]);
+    assert_eq!(set_config(&mut k, "share.delivery.count.limit", Some("2")), GROUP_AUTHORIZATION_FAILED);
+    k.client = bert;
+    assert_eq!(k.exchange(&a.acknowledgement(0, &[ACCEPT])).int("error"), SHARE_SESSION_NOT_FOUND);
+    a.epoch = 0;
+    let fetched = only_partition(&k.call("ShareFetch", a.next_request(json!([]))));
+    a.leave(&mut k);
+    let configured = set_config(&mut k, "share.delivery.count.limit", Some("2"));
+    assert_eq!([fetched.int("error"), configured, reset(&mut k, 0), delete(&mut k)], [TOPIC_AUTHORIZATION_FAILED; 4]);
+}
+
+#[test]
+fn p13_sessions_count_towards_the_memory_until_their_connection_ends() {
+    let mut k = with_jobs(Config { memory_bytes: 16 << 20, ..plain() }, "", 1);
+    let open = |k: &mut Kafka, number: u32| k.call("ShareFetch", json!({"group": "g", "member": number.to_string()}));
+    let refused = (0..10_000).map(|number| open(&mut k, number).int("error")).find(|error| *error != 0);
+    assert_eq!(refused, Some(SHARE_SESSION_LIMIT_REACHED));
+    k.h.disconnect(k.client);
+    k.client = k.h.connect();
+    assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [(0, 1)]);
+}
