@@ -28,18 +28,11 @@ def entries(outcome: str, reason: Reason, words: str, *tests: str) -> dict[str, 
 
 
 FRANZ_GO = {
-    **entries(
-        "SKIP", Reason.NOT_YET, "the new consumer protocol (KIP-848)",
-        "Test848RegexBrokerResolves", "TestGroupETL/range/848", "TestGroupETL/sticky/848", "TestGroupSimple/848",
-        "TestTxnEtl/range/848", "TestTxnEtl/sticky/848",
-    ),
-    **entries(
-        "SKIP", Reason.NOT_YET, "share groups",
-        "TestConsumeRegexShareSkipsInternal", "TestShareGroup", "TestShareGroupAckOnClose", "TestShareGroupETL",
-        "TestShareGroupOffsetsAdmin",
-    ),
     **entries("FAIL", Reason.REFUSED, "OAuth", "TestOAuthAuth"),
-    **entries("FAIL", Reason.REFUSED, "__consumer_offsets", "TestConsumeRegex"),
+    **entries(
+        "FAIL", Reason.REFUSED, "__consumer_offsets",
+        "Test848RegexBrokerResolves", "TestConsumeRegex", "TestConsumeRegexShareSkipsInternal",
+    ),
     **entries(
         "SKIP", Reason.AS_ON_KAFKA, "the broker advertises Produce 2",
         "TestIssueProduceBrokerTooOldFailsRecords",

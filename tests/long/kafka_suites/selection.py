@@ -29,6 +29,8 @@ RUN_ALONE = [
     "TestReaderConsumerGroup/verify_offset_committed",
     "TestReaderConsumerGroup/verify_offset_committed_when_using_interval_committer",
 ]
+# Its subtest 848 skips itself unless an earlier test in the same process has asked for the broker's versions.
+RUN_TWICE = ["TestGroupSimple"]
 
 FRANZ_GO_PACKAGES = [
     Package(
