@@ -28,6 +28,7 @@ var (
 	newest  = map[kmsg.Key]int16{}
 	// For the topic and the group of the story.
 	name string
+	told int
 	// If it is set, all requests use this connection.
 	shared net.Conn
 )
@@ -43,6 +44,16 @@ var stories = map[kmsg.Key]func(){
 	kmsg.AddPartitionsToTxn: transactions, kmsg.AddOffsetsToTxn: transactions, kmsg.TxnOffsetCommit: transactions,
 	kmsg.DescribeProducers: transactions, kmsg.DescribeTransactions: transactions, kmsg.ListTransactions: transactions,
 	kmsg.EndTxn: transactions, kmsg.WriteTxnMarkers: markers,
+	kmsg.ConsumerGroupHeartbeat: consumers, kmsg.ConsumerGroupDescribe: consumers,
+	kmsg.ShareGroupHeartbeat: shareMembers, kmsg.ShareGroupDescribe: shareMembers,
+	kmsg.ShareFetch: deliveries, kmsg.ShareAcknowledge: deliveries, kmsg.DescribeShareGroupOffsets: shareOffsets,
+	kmsg.AlterShareGroupOffsets: shareOffsets, kmsg.DeleteShareGroupOffsets: shareOffsets,
+	kmsg.ListConfigResources: configResources,
+}
+
+var secondStories = map[kmsg.Key]func(){
+	kmsg.OffsetCommit: consumerCommits, kmsg.OffsetFetch: consumerCommits, kmsg.TxnOffsetCommit: consumerCommits,
+	kmsg.DescribeConfigs: groupConfigs, kmsg.AlterConfigs: groupConfigs, kmsg.IncrementalAlterConfigs: groupConfigs,
 }
 
 // These requests have another story, and also take part in that of transactions: in this version and in their newest.
@@ -67,16 +78,18 @@ func main() {
 	})
 	for _, api := range offered {
 		key = kmsg.Key(api.ApiKey)
-		// It is offered only so that clients are refused at once.
-		if key == kmsg.ConsumerGroupHeartbeat {
-			continue
-		}
 		if stories[key] == nil {
 			log.Fatalf("%s is offered, but has no story", key.Name())
 		}
 		for version = api.MinVersion; version <= api.MaxVersion; version++ {
 			name = fmt.Sprintf("t%d-%d", key, version)
 			stories[key]()
+			if secondStories[key] != nil {
+				tell(secondStories[key])
+			}
+			if meetings[key] != nil {
+				tell(everyGroupType)
+			}
 			first, ok := alsoInTransactions[key]
 			if ok && (version == first || version == api.MaxVersion || key == kmsg.InitProducerID) {
 				name += "x"
@@ -91,6 +104,17 @@ func main() {
 		name = fmt.Sprint("x", number)
 		story()
 	}
+}
+
+// Runs each story under a name of its own.
+func tell(all ...func()) {
+	outer := name
+	for _, story := range all {
+		told++
+		name = fmt.Sprint(outer, "-", told)
+		story()
+	}
+	name = outer
 }
 
 func produce() {
@@ -947,6 +971,13 @@ func ask(label string, which kmsg.Key, fields F) kmsg.Response {
 		if fetched, ok := response.(*kmsg.FetchResponse); ok && len(fetched.Topics) > 0 {
 			line["records"] = records(fetched.Topics[0].Partitions[0])
 			line["waited"] = time.Since(began).Milliseconds() >= int64(request.(*kmsg.FetchRequest).MaxWaitMillis)*9/10
+		}
+		switch response := response.(type) {
+		case *kmsg.ShareFetchResponse:
+			line["records"] = acquired(response)
+			line["acknowledged"] = acknowledgedPartitions(request.(*kmsg.ShareFetchRequest))
+		case *kmsg.ConsumerGroupHeartbeatResponse, *kmsg.ShareGroupHeartbeatResponse:
+			line["epoch"] = fields["MemberEpoch"]
 		}
 		must(json.NewEncoder(os.Stdout).Encode(line))
 	}
