@@ -3,14 +3,16 @@ import java.util.*;
 import java.util.concurrent.Callable;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.*;
 
-/** The programs of group.py and jvm.py. The arguments are the name of one, the broker's address, and for `group` a topic. */
+/**
+ * The programs of group.py and jvm.py. The arguments are the name of one, the broker's address, and for `group` a topic
+ * and a protocol.
+ */
 public class Programs {
     static String address;
     static volatile boolean sending = true, consuming = true;
@@ -18,17 +20,16 @@ public class Programs {
     public static void main(String[] arguments) throws Exception {
         address = arguments[1];
         switch (arguments[0]) {
-            case "group" -> group(arguments[2]);
-            case "refusals" -> refusals();
+            case "group" -> group(arguments[2], arguments[3]);
             case "count" -> count(Arrays.copyOfRange(arguments, 2, arguments.length));
             default -> throw new IllegalArgumentException(arguments[0]);
         }
     }
 
-    static void group(String topic) throws Exception {
+    static void group(String topic, String protocol) throws Exception {
         start(() -> produce(topic));
         for (int member : List.of(0, 1, 2)) {
-            start(() -> consume(topic, member));
+            start(() -> consume(topic, protocol, member));
         }
         System.in.read();
         sending = false;
@@ -49,8 +50,13 @@ public class Programs {
         return null;
     }
 
-    static Void consume(String topic, int member) {
-        try (var consumer = consumer("group.id", topic, "auto.offset.reset", "earliest", "enable.auto.commit", "false", "heartbeat.interval.ms", "300")) {
+    static Void consume(String topic, String protocol, int member) {
+        var settings = settings("group.id", topic, "group.protocol", protocol, "auto.offset.reset", "earliest",
+            "enable.auto.commit", "false");
+        if (protocol.equals("classic")) {
+            settings.put("heartbeat.interval.ms", "300");
+        }
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(topic));
             while (consuming) {
                 var records = consumer.poll(Duration.ofMillis(100));
@@ -67,31 +73,6 @@ public class Programs {
             }
         }
         return null;
-    }
-
-    /** Prints how each attempt ends. */
-    static void refusals() {
-        attempt("KIP-848", () -> {
-            try (var consumer = consumer("group.protocol", "consumer")) {
-                consumer.subscribe(List.of("orders"));
-                consumer.poll(Duration.ofSeconds(30));
-            }
-        });
-        attempt("share", () -> {
-            try (var consumer = new KafkaShareConsumer<>(settings("group.id", "shared"), new StringDeserializer(), new StringDeserializer())) {
-                consumer.subscribe(List.of("orders"));
-                consumer.poll(Duration.ofSeconds(30));
-            }
-        });
-    }
-
-    static void attempt(String name, Runnable action) {
-        try {
-            action.run();
-            System.out.println(name + " no error");
-        } catch (KafkaException error) {
-            System.out.println(name + " " + error + " " + error.getCause());
-        }
     }
 
     /** Counts the values of `words`, and writes each new count to `counts` as `word=count`. It ends at the end of its input. */
@@ -118,12 +99,6 @@ public class Programs {
 
     static KafkaProducer<String, String> producer(String... pairs) {
         return new KafkaProducer<>(settings(pairs), new StringSerializer(), new StringSerializer());
-    }
-
-    static KafkaConsumer<String, String> consumer(String... pairs) {
-        var settings = settings(pairs);
-        settings.putIfAbsent("group.id", "billing");
-        return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
     }
 
     static Map<String, Object> settings(String... pairs) {

@@ -107,7 +107,8 @@ def test_franz_go() -> None:
         restart(broker)
         job.resume()
     job.finish()
-    assert "--- PASS: TestTxnEtl/range " in Path("client.log").read_text()
+    for test in ("range", "range/848"):
+        assert f"--- PASS: TestTxnEtl/{test} " in Path("client.log").read_text(), test
 
 
 def java_program(name: str, libraries: Path) -> list[str]:

@@ -265,15 +265,6 @@ def test_client_certificates() -> None:
     equal(broker.read("orders"), {0: "paid"})
 
 
-def test_kip_848_fails_at_once() -> None:
-    broker = Broker()
-    broker.lines("CREATE @t")
-    consumer = Consumer(at(broker, {"group.id": "g", "group.protocol": "consumer"}))
-    consumer.subscribe(["t"])
-    error = error_of(lambda: poll_error(consumer))
-    assert "support" in error.str(), error
-
-
 def test_compaction() -> None:
     check_compaction("none", "64KiB")
 

@@ -52,8 +52,12 @@ func produce(sending context.Context) {
 }
 
 func consume(consuming context.Context, member int) {
-	client := connect(kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
-		kgo.HeartbeatInterval(300*time.Millisecond))
+	protocol := kgo.HeartbeatInterval(300 * time.Millisecond)
+	if os.Args[3] == "consumer" {
+		protocol = kgo.ServerSideBalancer()
+	}
+	client := connect(kgo.ConsumerGroup(topic), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
+		kgo.BlockRebalanceOnPoll(), protocol)
 	defer client.Close()
 	for consuming.Err() == nil {
 		poll, cancel := context.WithTimeout(consuming, 100*time.Millisecond)

@@ -1,7 +1,8 @@
 """A producer and a group of three members work while the broker is killed. The ledger then checks what they were told.
 
-A client is a program that takes an address and a topic. It sends the numbers from 0 on, each as key and value, and consumes them in a
-group of the topic's name. After a line on its standard input it sends no more, and at the end of the input it ends. It prints:
+A client is a program that takes an address, a topic and a group protocol. It sends the numbers from 0 on, each as key
+and value, and consumes them in a group of the topic's name. After a line on its standard input it sends no more, and at
+the end of the input it ends. It prints:
 
     acknowledged PARTITION OFFSET VALUE
     refused VALUE REASON
@@ -22,31 +23,34 @@ from collections import Counter
 
 import packages
 from group_ledger import Ledger, Logs
-from harness import Broker, committed, equal, until
+from harness import Broker, committed, configure_group, equal, until
 
 PARTITIONS = 6
 KILLS = 3
 
 
-def confluent() -> None:
-    check([sys.executable, "-B", str(packages.HERE / "group_client.py")])
+def confluent(protocol: str = "classic") -> None:
+    check([sys.executable, "-B", str(packages.HERE / "group_client.py")], protocol)
 
 
-def franz() -> None:
-    check([str(packages.franz())])
+def franz(protocol: str = "classic") -> None:
+    check([str(packages.franz())], protocol)
 
 
-def java() -> None:
-    check(packages.java("Programs", "group", classes=packages.java_programs()))
+def java(protocol: str = "classic") -> None:
+    check(packages.java("Programs", "group", classes=packages.java_programs()), protocol)
 
 
-def check(command: list[str]) -> None:
+def check(command: list[str], protocol: str) -> None:
     gate = Gate()
     broker = Broker("--advertise", gate.address)
     broker.lines(f"CREATE @orders partitions={PARTITIONS}")
+    if protocol == "consumer":
+        configure_group(broker.port, "orders", {"consumer.heartbeat.interval.ms": 300})
     gate.target = broker.port
     with open("client.log", "w") as log:
-        client = subprocess.Popen([*command, gate.address, "orders"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+        client = subprocess.Popen([*command, gate.address, "orders", protocol], stdin=subprocess.PIPE,
+                                  stdout=subprocess.PIPE, stderr=log, text=True)
     assert client.stdin
     ledger, lock = Ledger(), threading.Lock()
     # How often each kind of line has come since the last start. A commit counts for its member.
@@ -85,6 +89,7 @@ def check(command: list[str]) -> None:
             seen.clear()
         gate.drops_answers, gate.target = False, broker.port
     until("the producer and all three members work", all_work)
+    equal("=uniform" in broker.lines("KAFKAGROUPS")[0], protocol == "consumer")
     print(file=client.stdin, flush=True)
     until("the producer has all its answers", lambda: seen["flushed"])
     final = logs()

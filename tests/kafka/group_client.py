@@ -34,9 +34,10 @@ def produce(address: str, topic: str) -> None:
     say("flushed")
 
 
-def consume(address: str, topic: str, member: int) -> None:
+def consume(address: str, topic: str, protocol: str, member: int) -> None:
+    settings = {"heartbeat.interval.ms": 300} if protocol == "classic" else {"group.protocol": protocol}
     consumer = Consumer({"bootstrap.servers": address, "group.id": topic, "auto.offset.reset": "earliest",
-                         "enable.auto.commit": False, "heartbeat.interval.ms": 300})
+                         "enable.auto.commit": False, **settings})
     consumer.subscribe([topic])
     while not stop_consuming.is_set():
         for record in consumer.consume(500, 0.05):
@@ -56,7 +57,7 @@ def consume(address: str, topic: str, member: int) -> None:
 
 if __name__ == "__main__":
     threading.excepthook = lambda failure: say("crashed", repr(failure.exc_value))
-    threading.Thread(target=produce, args=sys.argv[1:]).start()
+    threading.Thread(target=produce, args=sys.argv[1:3]).start()
     for index in range(3):
         threading.Thread(target=consume, args=(*sys.argv[1:], index)).start()
     sys.stdin.readline()

@@ -7,7 +7,7 @@ import socket
 import struct
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TypeVar
 
@@ -95,6 +95,17 @@ def committed(port: int, group: str, topic: str, partitions: int) -> dict[int, i
             return offsets
 
     return until("the commits are loaded", ask)
+
+
+def configure_group(port: int, group: str, configs: Mapping[str, object]) -> None:
+    """Sets group configs with IncrementalAlterConfigs 0, so that a case needs no second client for that."""
+    request = struct.pack(">hhi", 44, 0, 0) + string("test") + struct.pack(">ib", 1, 32) + string(group)
+    request += struct.pack(">i", len(configs))
+    request += b"".join(string(name) + b"\0" + string(str(value)) for name, value in configs.items()) + b"\0"
+    with socket.create_connection(("127.0.0.1", port), timeout=60) as connection, connection.makefile("rb") as reply:
+        connection.sendall(struct.pack(">i", len(request)) + request)
+        error, message_bytes = struct.unpack(">16xhh", reply.read(20))
+        assert error == 0, f"error {error}: {reply.read(max(message_bytes, 0))!r}"
 
 
 def string(text: str) -> bytes:

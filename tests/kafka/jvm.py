@@ -1,4 +1,4 @@
-"""What only Java has: its errors, Kafka Streams and Kafka Connect."""
+"""What only Java has: Kafka Streams and Kafka Connect."""
 
 from __future__ import annotations
 
@@ -14,17 +14,6 @@ from pathlib import Path
 import packages
 from common import free_port
 from harness import Broker, committed, equal, plimsoll, until
-
-
-def refusals() -> None:
-    broker = Broker()
-    broker.lines("CREATE @orders")
-    command = packages.java("Programs", "refusals", broker.address, classes=packages.java_programs())
-    output = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
-    print(output)
-    errors = dict(line.split(" ", 1) for line in output.splitlines())
-    for name, words in {"KIP-848": "group.protocol=classic", "share": "support"}.items():
-        assert words in errors[name] and "Timeout" not in errors[name], name
 
 
 def streams() -> None:

@@ -56,10 +56,11 @@ def old_confluent() -> Path:
     return installed("old-confluent-kafka", OLD_CONFLUENT, None, {}, commands) / "v/bin/python"
 
 
-def franz(program: str = "group", folder: Path = HERE) -> Path:
+def franz(program: str = "group", folder: Path = HERE, version: str = FRANZ) -> Path:
     """A program in Go that uses franz-go."""
-    commands = [f"go mod init {program}", f"go get github.com/twmb/franz-go/pkg/kgo@v{FRANZ}", f"go build -o {program} {program}.go"]
-    return installed(f"franz-go-{program}", FRANZ, folder / f"{program}.go", {}, commands) / program
+    commands = [f"go mod init {program}", f"go get github.com/twmb/franz-go/pkg/kgo@v{version}",
+                f"go build -o {program} {program}.go"]
+    return installed(f"franz-go-{program}", version, folder / f"{program}.go", {}, commands) / program
 
 
 def kafka_go() -> Path:

@@ -46,7 +46,7 @@ def check(command: list[str], new_generations_max: int) -> None:
         return {partition: len(broker.read(f"orders#{partition}")) for partition in range(PARTITIONS)}
 
     with open("client.log", "w") as log:
-        client = subprocess.Popen([*command, broker.address, "orders"], stdin=subprocess.PIPE,
+        client = subprocess.Popen([*command, broker.address, "orders", "classic"], stdin=subprocess.PIPE,
                                   stdout=subprocess.DEVNULL, stderr=log, text=True)
     # This stops the producer of a client that has one.
     print(file=client.stdin, flush=True)

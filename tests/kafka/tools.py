@@ -11,10 +11,13 @@ from harness import Broker, committed, equal
 CLASSES = {
     "topics": "org.apache.kafka.tools.TopicCommand",
     "consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+    "share-groups": "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
+    "groups": "org.apache.kafka.tools.GroupsCommand",
     "configs": "org.apache.kafka.tools.ConfigCommand",
     "get-offsets": "org.apache.kafka.tools.GetOffsetShell",
     "console-producer": "org.apache.kafka.tools.ConsoleProducer",
     "console-consumer": "org.apache.kafka.tools.consumer.ConsoleConsumer",
+    "console-share-consumer": "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
     "log-dirs": "org.apache.kafka.tools.LogDirsCommand",
     "transactions": "org.apache.kafka.tools.TransactionsCommand",
 }
@@ -65,11 +68,11 @@ def test_groups_and_offsets() -> None:
     equal(committed(broker.port, "g", "t", 1), {0: -1})
 
 
-def tool(broker: Broker, command: str, stdin: str = "", status: int = 0) -> str:
-    """Returns the output, and after a failure the errors too."""
+def tool(broker: Broker, command: str, stdin: str = "", status: int | None = 0) -> str:
+    """Returns the output, and after a failure the errors too. `None` is a failure with any status."""
     name, *arguments = command.split()
     ended = subprocess.run(packages.java(CLASSES[name], "--bootstrap-server", broker.address, *arguments),
                            input=stdin, capture_output=True, text=True, timeout=120)
     print(f"$ {command}\n{ended.stdout}{ended.stderr}")
-    equal(ended.returncode, status)
-    return ended.stdout + (ended.stderr if status else "")
+    assert status in (None, ended.returncode), f"the status is {ended.returncode}"
+    return ended.stdout + (ended.stderr if status != 0 else "")

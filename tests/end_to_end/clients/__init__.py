@@ -1,6 +1,6 @@
 """Every client of the check. To add one, subclass `base.Client` and name it here. A new port also needs a line in `broker.LISTENERS`."""
 
-from . import cli, http, kafka, python, redis, rust
+from . import cli, http, kafka, python, redis, rust, share
 
 CLIENTS = {
     "rust-threads": rust.Threads,
@@ -17,4 +17,5 @@ CLIENTS = {
     "redis-py": redis.RedisPy,
     **{name: redis.library(name) for name in ("ioredis", "node-redis", "go-redis", "Jedis", "redis-rs")},
     **kafka.CLIENTS,
+    **share.CLIENTS,
 }

@@ -15,40 +15,49 @@ sys.path += [str(ROOT / "tests/kafka"), str(ROOT / "tests/peers")]
 
 import packages  # noqa: E402
 from group_ledger import Ledger  # noqa: E402
-from harness import committed  # noqa: E402
+from harness import committed, configure_group  # noqa: E402
 
 PARTITIONS = 6
 
 
-def program(install):
+def program(install, protocol):
     """`install` returns the command."""
 
     def prepare(_options, _directory):
         client.command = install()
 
-    client = SimpleNamespace(is_downloaded=True, prepare=prepare, make_lane=lambda rig, name: Group(rig, name, client.command))
+    def make_lane(rig, name):
+        return Group(rig, name, client.command, protocol)
+
+    client = SimpleNamespace(is_downloaded=True, prepare=prepare, make_lane=make_lane)
     return client
 
 
+PROGRAMS = {
+    "confluent-kafka": lambda: [packages.confluent(), "-B", packages.HERE / "group_client.py"],
+    "franz-go": lambda: [packages.franz()],
+    "kafka-java": lambda: packages.java("Programs", "group", classes=packages.java_programs()),
+}
 CLIENTS = {
-    "confluent-kafka": program(lambda: [packages.confluent(), "-B", packages.HERE / "group_client.py"]),
-    "franz-go": program(lambda: [packages.franz()]),
-    "kafka-java": program(lambda: packages.java("Programs", "group", classes=packages.java_programs())),
+    **{name: program(install, "classic") for name, install in PROGRAMS.items()},
+    **{f"{name}-consumer": program(install, "consumer") for name, install in PROGRAMS.items()},
 }
 
 
 class Group(Lane):
     """A lane that is its own workload."""
 
-    def __init__(self, rig, topic, command):
+    def __init__(self, rig, topic, command, protocol):
         super().__init__(rig, topic, rig.advertised, f"partitions={PARTITIONS}")
-        self.command, self.lane = command, self
+        self.command, self.protocol, self.lane = command, protocol, self
+        if protocol == "consumer":
+            configure_group(self.broker.ports["line"], topic, {"consumer.heartbeat.interval.ms": 300})
         self.ledger, self.lock, self.has_flushed = Ledger(), threading.Lock(), threading.Event()
         # The kinds of line that have come since the first restart.
         self.seen = Counter()
 
     def begin(self):
-        self.process = self.processes.start(*self.command, self.proxy.address, self.topic)
+        self.process = self.processes.start(*self.command, self.proxy.address, self.topic, self.protocol)
         self.listener = background(self.listen)
         self.rig.after_restart.append(self.check_commits)
         return self
