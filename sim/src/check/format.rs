@@ -19,12 +19,15 @@ pub(crate) fn batches_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> 
     is_listed(name, disk, durable, "\"record-batches\"", |frame| frame.record_batch().is_some())
 }
 
-fn is_listed(name: &str, disk: &SimDisk, durable: Layer, feature: &str, needs_it: fn(&Frame<'_>) -> bool) -> Check {
+pub(super) fn lists(disk: &SimDisk, durable: Layer, feature: &str) -> bool {
     let lists_it = |file: Option<Vec<u8>>| file.is_some_and(|file| text(&file).contains(feature));
-    for path in [layout::FORMAT, layout::COPIES] {
-        if lists_it(durable.file(disk, path, 0, 8192)) && lists_it(disk.cached_file(path, 0, 8192)) {
-            return Ok(());
-        }
+    let is_in = |path| lists_it(durable.file(disk, path, 0, 8192)) && lists_it(disk.cached_file(path, 0, 8192));
+    is_in(layout::FORMAT) || is_in(layout::COPIES)
+}
+
+fn is_listed(name: &str, disk: &SimDisk, durable: Layer, feature: &str, needs_it: fn(&Frame<'_>) -> bool) -> Check {
+    if lists(disk, durable, feature) {
+        return Ok(());
     }
     for folder in disk.cached_names(layout::TOPICS).unwrap_or_default() {
         if StoredLog::new(Layer::Cache, &folder).has_frame(disk, needs_it) {

@@ -62,7 +62,8 @@ pub(super) fn delivered(
 
 /// A Kafka producer gives each record its number as its time. All other times are the broker's.
 fn has_its_time(history: &mut History, log: usize, offset: u64, time: i64) -> Check {
-    if !history.is_live(log) {
+    // A retry is a new message, with the time of the retry.
+    if !history.is_live(log) || history.logs[log].entries[&offset].retry_for.is_some() {
         return Ok(());
     }
     let number = history.logs[log].entries[&offset].message;

@@ -1,9 +1,10 @@
 //! What share groups add to work queues (P15): only the holder of a job acknowledges it, an assignment comes after its
 //! queue, and a reset runs all jobs again that were not cancelled. `queues.rs` judges the deliveries.
 
-use super::durability::{self, Disks};
+use super::durability::{self, Claim, Disks};
 use super::queues::{self, Job};
-use super::topics;
+use super::{format, topics};
+use crate::disk::SimDisk;
 use crate::feature::Feature;
 use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp, Refusal, ShareOp};
 use crate::history::log::{Lease, Retention};
@@ -11,6 +12,7 @@ use crate::history::members::JOINS;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
+use crate::stored::Layer;
 use crate::stored::image::LogImage;
 
 /// Notes what an operation allows the broker to do from now on.
@@ -73,7 +75,7 @@ pub(super) fn answered(
             QueueOp::Confirm { offset } | QueueOp::Reject { offset } | QueueOp::Renew { offset }
                 if sent.call.share.is_some() =>
             {
-                acknowledged(history, sent, op, Job { log, queue, offset }, outcome)
+                acknowledged(history, disks, sent, op, Job { log, queue, offset }, outcome)
             }
             _ => Ok(()),
         },
@@ -102,7 +104,14 @@ fn assigned(history: &mut History, disks: Disks<'_>, sent: &Sent, queue: Queue, 
     Ok(())
 }
 
-fn acknowledged(history: &mut History, sent: &Sent, op: QueueOp, job: Job, outcome: &Outcome) -> Check {
+fn acknowledged(
+    history: &mut History,
+    disks: Disks<'_>,
+    sent: &Sent,
+    op: QueueOp,
+    job: Job,
+    outcome: &Outcome,
+) -> Check {
     let Job { log, queue, offset } = job;
     let (now, name) = (history.tick(), history.address(log));
     let holder = queues::lease(history, job, sent.moment).map(|lease| lease.client);
@@ -125,6 +134,12 @@ fn acknowledged(history: &mut History, sent: &Sent, op: QueueOp, job: Job, outco
         QueueOp::Reject { .. } => {
             history.logs[log].rejected.insert((queue, offset), now);
             history.count("records rejected");
+            let has_it = |disk: &SimDisk| {
+                let journal = durability::journal(&history.logs[log], queue, disk).unwrap_or_default();
+                journal.is_done(offset) || journal.dying.contains(&offset) || history.logs[log].may_be_reset(queue)
+            };
+            let claim = Claim { log, level: sent.call.level, sent: sent.moment };
+            durability::verify(history, disks, claim, "P15", &has_it, &|| format!("{op:?}"))?;
         }
         _ if holder.is_some() => {
             let until_ns = sent.at_ns + queue.lease_ms_min() * 1_000_000;
@@ -175,13 +190,20 @@ fn reset(history: &mut History, disks: Disks<'_>, sent: &Sent, first: Job, outco
     is_stored(history, disks, sent, first)
 }
 
-fn is_stored(history: &History, disks: Disks<'_>, sent: &Sent, Job { log, queue, .. }: Job) -> Check {
+fn is_stored(history: &History, disks: Disks<'_>, sent: &Sent, first: Job) -> Check {
+    let Job { log, queue, offset: to } = first;
     let (known, disk) = (&history.logs[log], disks.primary());
     if history.is_damaged || !history.is_live(log) {
         return Ok(());
     }
     let journal = durability::journal(known, queue, disk).unwrap_or_default();
     for offset in LogImage::read(&known.folder(), disk).messages.into_keys() {
+        let was_cancelled = known.cancelled.get(&(queue, offset)).is_some_and(|since| *since < sent.moment);
+        // An earlier release would deliver it.
+        let needs_feature = was_cancelled && offset >= to && !history.has_lost_data && !history.may_drop(log, offset);
+        if needs_feature && !format::lists(disk, Layer::Platter, "\"queue-resets\"") {
+            return broken("P15", "a queue is reset to before a cancelled job, and its directory does not say so");
+        }
         let (job, is_done) = (Job { log, queue, offset }, journal.is_done(offset));
         let is_right = known.cells.may_be(Cell::Done(queue, offset), if is_done { YES } else { NONE }, Moment::MAX);
         let may_be_skipped =

@@ -357,6 +357,8 @@ pub(crate) struct Journal {
     pub(crate) pending: BTreeMap<u64, u32>,
     /// The messages below `next` that it has only looked at.
     backlog: BTreeSet<u64>,
+    /// The messages that it has decided to make dead letters.
+    pub(crate) dying: BTreeSet<u64>,
     /// The queue never delivers a message below this one.
     pub(crate) begins: u64,
 }
@@ -426,15 +428,19 @@ impl Journal {
                     self.next = self.next.max(first + count);
                 }
             }
+            4 => _ = self.dying.insert(u64::from_be_bytes(take(&mut rest)?)),
             // A checkpoint.
             5 => {
+                self.dying.clear();
                 let next = u64::from_be_bytes(take(&mut rest)?);
                 let _sequence: [u8; 4] = take(&mut rest)?;
                 let mut pending = BTreeMap::new();
                 while !rest.is_empty() {
                     let offset = u64::from_be_bytes(take(&mut rest)?);
                     pending.insert(offset, u32::from_be_bytes(take(&mut rest)?));
-                    let _due_and_dying: [u8; 13] = take(&mut rest)?;
+                    let _due_and_sequence: [u8; 12] = take(&mut rest)?;
+                    let [reason] = take(&mut rest)?;
+                    self.dying.extend((reason != 0).then_some(offset));
                 }
                 (self.next, self.pending) = (next, pending);
                 self.backlog.clear();
