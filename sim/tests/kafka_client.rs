@@ -30,7 +30,12 @@ pub(crate) fn at((topic, index): (&str, u32), mut fields: Value) -> Value {
 /// The bytes of a request, in the last version that names its topics and has one group.
 pub(crate) fn request(name: &str, body: &Value) -> Vec<u8> {
     let api = wire::api(name);
-    wire::request(api, api.versions.end() - i16::from(["Fetch", "OffsetFetch"].contains(&name)), 0, body)
+    let version = match name {
+        "Fetch" => 12,
+        "OffsetFetch" => 7,
+        _ => *api.versions.end(),
+    };
+    wire::request(api, version, 0, body)
 }
 
 pub(crate) fn produce(place: (&str, u32), batch: &[u8]) -> Vec<u8> {
