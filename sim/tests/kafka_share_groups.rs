@@ -239,3 +239,41 @@ fn p13_sessions_count_towards_the_memory_until_their_connection_ends() {
     k.client = k.h.connect();
     assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [(0, 1)]);
 }
+
+#[test]
+fn a_member_gets_the_first_jobs_of_a_topic_that_it_has_waited_for() {
+    let mut k = Kafka::new(plain());
+    let mut a = Member::join(&mut k, "a");
+    k.expect("CREATE @t\nPUB @t DURABLE job", "CREATED t | OK 0 DURABLE");
+    let response = k.call("ShareGroupHeartbeat", json!({"group": "g", "member": "a", "epoch": 1}));
+    a.topic_id = response["assignment"]["topics"][0]["id"].clone();
+    assert_eq!(a.fetch(&mut k), [(0, 1)]);
+}
+
+#[test]
+fn a_job_that_always_fails_waits_even_if_the_queue_has_no_delay_and_no_limit() {
+    let mut k = with_jobs(plain(), "", 1);
+    let mut a = Member::join(&mut k, "a");
+    for deliveries in 1..=5 {
+        assert_eq!((a.fetch(&mut k), a.acknowledge(&mut k, 0, &[RELEASE])), (vec![(0, deliveries)], 0));
+    }
+    assert_eq!(a.fetch(&mut k), []);
+    k.h.advance_ms(1000);
+    assert_eq!(a.fetch(&mut k), [(0, 6)]);
+}
+
+#[test]
+fn a_mistake_leaves_no_share_group_and_one_without_queues_can_be_deleted_by_its_name() {
+    let mut k = Kafka::new(plain());
+    Member::join(&mut k, "a").leave(&mut k);
+    k.expect("CREATE @t\nPUB @t DURABLE job", "CREATED t | OK 0 DURABLE");
+    k.expect("SEEK @t g end", "…1…");
+    let refused = k.call("ShareGroupHeartbeat", json!({"group": "g", "member": "a", "names": ["t"]}));
+    k.restart();
+    assert_eq!([refused.int("error"), delete(&mut k)], [GROUP_ID_NOT_FOUND; 2]);
+    k.expect("DELETE @t g", "DELETED …");
+    Member::join(&mut k, "a").leave(&mut k);
+    k.expect("KAFKADELETE g", "ERR … is a share group…");
+    k.expect("DELETE @t g\nKAFKADELETE g", "DELETED … | KAFKADELETED");
+    assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);
+}

@@ -6,6 +6,7 @@
 //! | `group.rs` | the members of a classic group, and its rebalances |
 //! | `modern/` | the members of a group of the consumer protocol, or of a share group |
 //! | `members.rs`, `types.rs` | a group of any type, and which type it can get |
+//! | `views.rs` | lists and describes groups |
 //! | `records.rs` | the configs of groups, and the work queues that share groups use |
 //! | `share_sessions.rs` | passes the fetches and acknowledgements of share groups to their work queues |
 //! | `generations.rs` | writes the members, so that they survive a restart |
@@ -36,6 +37,7 @@ mod store;
 mod transactions;
 mod types;
 mod upkeep;
+mod views;
 
 pub(crate) use lineage::Origin;
 pub(crate) use transactions::{NotDone, Storage, TransactionStatus};
@@ -48,14 +50,13 @@ use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::timers::Timer;
 use crate::effect::ConnectionId;
-use crate::format::group_commit::shown_name;
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::names;
 use crate::io::{LogKey, TaskId};
-use crate::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::operation::{Cause, Operation, Outcome};
 use crate::partition::{NotPublished, Partitions};
 use crate::protocol::{
-    CommandResult, Commit, GroupCommand, GroupState, GroupType, GroupView, Refusal, TopicPartition, subscribed_topics,
+    CommandResult, Commit, GroupCommand, GroupType, RecordChange, Refusal, TopicPartition, subscribed_topics,
 };
 use crate::units::Instant;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -65,7 +66,6 @@ use generations::Generations;
 use group::Group;
 use load::{Load, Restored};
 use members::Members;
-use modern::ModernGroup;
 use records::Records;
 use schedule::WRITE_SOON_MS;
 use share_sessions::{SessionCall, ShareSessions};
@@ -256,6 +256,9 @@ impl Coordinator {
                 let reset = self.reset_queue(cx, partitions, op, name, (place, *offset), *validate_only);
                 return reset.map_err(NotPublished::Refused);
             }
+            GroupCommand::Forget(None) if self.has_lost_its_queues(cx, partitions, name) => {
+                return self.change_record(cx, partitions, op, name, &RecordChange::DeleteShareGroup);
+            }
             GroupCommand::Commit(..) | GroupCommand::Reset(_) | GroupCommand::Forget(_) | GroupCommand::Report(_)
                 if self.is_share_group(name) =>
             {
@@ -390,46 +393,6 @@ impl Coordinator {
     }
 
     // ---- groups ----
-
-    fn without_members(&self, name: &str) -> GroupView {
-        let emptied = self.emptied.get(name);
-        let (group_type, kind) = match emptied {
-            _ if self.is_share_group(name) => (GroupType::Share, "share"),
-            Some(group) if group.group_type != GroupType::Share => (group.group_type, &group.kind[..]),
-            _ => (GroupType::Classic, "consumer"),
-        };
-        let view = match group_type {
-            GroupType::Classic => GroupView::default(),
-            _ => ModernGroup::new(group_type, emptied.map_or(1, |group| group.epoch)).view(false),
-        };
-        GroupView { name: name.into(), state: GroupState::Empty, kind: kind.into(), ..view }
-    }
-
-    fn describe(&self, name: &Arc<str>) -> GroupView {
-        match self.groups.get(name) {
-            Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
-            None if self.exists(name) => self.without_members(name),
-            None => GroupView { name: name.clone(), ..GroupView::default() },
-        }
-    }
-
-    /// All groups, as far as the client may see them. One that has only configs is `Dead`.
-    pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
-        if !self.load.is_done(partitions)? {
-            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::Loading)));
-        }
-        let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
-        names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
-        names.extend(self.records.groups());
-        cx.io.spend(names.len() as u64 * meter::TOPIC);
-        names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
-        let view = |name: &str| match self.groups.get(name) {
-            Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
-            None if self.exists(name) => self.without_members(name),
-            None => GroupView { name: name.into(), ..GroupView::default() },
-        };
-        Ok(Outcome::from_result(CommandResult::Groups(names.into_iter().map(view).collect())))
-    }
 
     /// Calls `change` with a group, which may be new, and then counts it again.
     fn change<T>(

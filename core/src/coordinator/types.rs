@@ -30,6 +30,13 @@ impl Coordinator {
         self.fixed_type(name) == Some(GroupType::Share)
     }
 
+    /// Whether it is a share group whose work queues are all deleted.
+    pub(super) fn has_lost_its_queues(&self, cx: &Context, partitions: &Partitions, name: &str) -> bool {
+        let (record, queue) = (self.records.current(cx, partitions, name), queue_of(name));
+        let mut used = record.queues.values().flat_map(|used| partitions.of_topic(&used.topic));
+        record.is_share_group && self.is_share_group(name) && !used.any(|partition| partition.has_queue(&queue))
+    }
+
     fn check_type(&self, name: &Arc<str>, wanted: GroupType) -> Result<(), Refusal> {
         let has_commits = || self.store.index.active_ms(name).is_some() || self.store.is_committing(name);
         match self.fixed_type(name) {

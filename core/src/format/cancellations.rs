@@ -6,7 +6,7 @@
 //! - A `take` with only empty runs lists all cancellations: [`Cancellations::forgotten_below`], and then the first
 //!   offset and the end of each range. It follows the last page of a checkpoint.
 //!
-//! They matter only after a reset has moved the queue back before one of them. That reset needs a feature of the format.
+//! They matter only after a reset has moved the queue back before one of them. That reset needs a format feature.
 
 use super::journal::Run;
 use alloc::collections::BTreeMap;

@@ -2,7 +2,8 @@
 //! tail, so `plimsoll.toml` and `copies.toml` list its feature first (`maintenance/features.rs`).
 //!
 //! A directory gets a feature with its first such frame, and keeps it. To add one, give it a constant, a row in
-//! [`NAMES`], and an arm in [`FrameFeatures::of`].
+//! [`NAMES`], and an arm in [`FrameFeatures::of`]. `queue-resets` has no frame of its own, and is listed in the
+//! same way.
 
 use super::frame::{Frame, KindV2};
 

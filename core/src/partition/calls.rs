@@ -30,7 +30,7 @@ pub(crate) fn leader_epoch(cx: &Context) -> u32 {
 }
 
 impl Partition {
-    /// The id of its topic for Kafka's clients. That of a log must stay secret, because its checksums are keyed with it.
+    /// The id of its topic for Kafka's clients. That of a log must stay secret, because it keys the checksums.
     pub(crate) fn kafka_topic_id(&self) -> u128 {
         // In base64 it must not begin with a dash, or tools would take it for a flag.
         SipHasher24::new_with_key(&self.toml().topic_id()).hash(b"the id of a topic").as_u128() >> 1

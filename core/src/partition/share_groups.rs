@@ -11,6 +11,10 @@ use crate::protocol::{Acknowledgement, AcquireLimits, Acquired, Label, QueueProg
 use crate::units::Offset;
 
 impl Partition {
+    pub(crate) fn has_queue(&self, queue: &str) -> bool {
+        self.queues.has(queue)
+    }
+
     /// `None`: it has no such queue.
     pub(crate) fn lease_ms_of(&mut self, cx: &Context, queue: &str) -> Option<u64> {
         Some(self.queues.named(queue)?.lease_ms(cx, 0))

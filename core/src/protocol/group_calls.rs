@@ -59,6 +59,8 @@ pub(crate) struct Resolution {
     pub(crate) subscription: Arc<Subscription>,
     /// The coordinator's count of changes to topics and rights. `None`: ask again at the next heartbeat.
     pub(crate) version: Option<u64>,
+    /// Since when the member has this subscription, by the wall clock. `None`: it is new.
+    pub(crate) since_ms: Option<i64>,
     pub(crate) topics: SubscribedTopics,
 }
 

@@ -277,8 +277,11 @@ async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> 
         CommandResult::Refused(Refusal::NoGroup) => Err(no_group(group)),
         CommandResult::Refused(Refusal::OtherType(_)) => {
             let name = group_commit::shown_name(group);
-            let message = format!("{name} is a share group; plimsoll queue list --all shows its work queues");
-            Err(refusal(Code::WrongKind, message))
+            let message = format!(
+                "{name} is a share group; plimsoll queue list --all shows its work queues, and it can be deleted \
+                 after them"
+            );
+            Err(refusal(Code::BadName, message))
         }
         CommandResult::Refused(Refusal::HasPendingOffsets) => {
             let message = format!(

@@ -18,7 +18,7 @@ pub const KAFKA_GROUP_PREFIX: &str = "kafka:";
 pub struct KafkaGroup {
     /// Its `group.id`.
     pub name: String,
-    /// As in Kafka: `Empty`, `PreparingRebalance`, `CompletingRebalance` or `Stable`.
+    /// As in Kafka: `Empty`, `PreparingRebalance`, `CompletingRebalance`, `Reconciling` or `Stable`.
     pub state: String,
     /// The assignor, such as `range`. Empty until the members have chosen one.
     pub protocol: String,
@@ -40,7 +40,7 @@ pub struct KafkaMember {
     pub client: String,
     /// The address from which it has joined.
     pub host: String,
-    /// Its partitions. Empty during a rebalance.
+    /// Its partitions. Empty during a rebalance of a classic group.
     pub assigned: Vec<KafkaAssignment>,
 }
 

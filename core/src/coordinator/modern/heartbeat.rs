@@ -60,11 +60,12 @@ impl ModernGroup {
         let needs_resolution = resolution.is_none() && (joins || !member.is_some_and(is_resolved));
         let expires = cx.now().after_ms(conditions.session_ms);
         if needs_resolution {
+            let since_ms = member.filter(|it| it.state.subscription == subscription).map(|it| it.subscribed_ms);
             if let Some(member) = self.members.get_mut(&heartbeat.member).filter(|_| !joins) {
                 member.expires = expires;
             }
             let version = Some(conditions.version);
-            return Ok(CommandResult::Resolve(Resolution { subscription, version, topics: BTreeMap::new() }));
+            return Ok(CommandResult::Resolve(Resolution { subscription, version, since_ms, topics: BTreeMap::new() }));
         }
 
         let assignor = self.assignor();
@@ -74,6 +75,9 @@ impl ModernGroup {
         member.expires = expires;
         member.connection = Some(op.id.connection);
         member.user = op.caller.principal().name().into();
+        if member.state.subscription != subscription {
+            member.subscribed_ms = cx.io.now().wall_ms;
+        }
         // Topics that are created while the memory is full have to wait.
         let may_grow = joins || member.state.subscription != subscription || !cx.memory.is_full(Use::State);
         let resolution = resolution.filter(|it| may_grow || it.topics.len() <= member.state.topics.len());

@@ -27,6 +27,8 @@ pub(super) struct Member {
     pub(super) user: String,
     /// See [`Resolution::version`](crate::protocol::Resolution::version).
     pub(super) resolved: Option<u64>,
+    /// When it got its subscription, by the wall clock.
+    pub(super) subscribed_ms: i64,
     /// The memory for what the client has sent.
     text_bytes: usize,
 }

@@ -24,6 +24,9 @@ use alloc::vec::Vec;
 const REJECTED: &str = "rejected by a share consumer";
 /// The most errors in one record.
 const NOTES_MAX: usize = 1024;
+/// A queue with neither a retry delay nor a limit waits so long after a job's fifth delivery, and after each later one.
+const DELIVERIES_WITHOUT_DELAY: u32 = 5;
+const FALLBACK_DELAY_MS: u64 = 1_000;
 
 impl Queue {
     /// The ranges are in order, and don't overlap. `None`: they have taken effect, and [`Queue::await_force`] gives the
@@ -69,7 +72,7 @@ impl Queue {
         }
         self.reject(&rejected);
         for offset in released {
-            let delay_ms = self.share.backoff.delay_ms(self.share.deliveries(offset));
+            let delay_ms = self.release_delay_ms(cx, topic, self.share.deliveries(offset));
             self.give_back_for(cx, topic, offset, delay_ms);
         }
         let until = cx.now().after_ms(self.lease_ms(cx, 0));
@@ -79,6 +82,16 @@ impl Queue {
         self.journal.flush(cx, &self.share);
         self.changed(cx, topic);
         Ok((accepted.is_empty() && rejected.is_empty()).then(|| Outcome::from_result(CommandResult::Done)))
+    }
+
+    /// Other workers choose a delay if the queue has none. Kafka's clients can't, and would spin on a job that fails.
+    fn release_delay_ms(&self, cx: &Context, topic: &Topic, deliveries: u32) -> u64 {
+        match self.share.backoff.delay_ms(deliveries) {
+            0 if deliveries >= DELIVERIES_WITHOUT_DELAY && self.deliveries_max(topic).is_none() => {
+                FALLBACK_DELAY_MS.min(cx.config.delay_ms_max)
+            }
+            delay_ms => delay_ms,
+        }
     }
 
     /// Dead letters are moved a few at a time, but the reply needs all of them recorded.

@@ -70,8 +70,8 @@ impl Queue {
         let known_from = self.share.cancellations().forgotten_below;
         if to.0 < known_from {
             let message = format!(
-                "work queue {name} of {log} no longer knows which jobs before offset {known_from} were cancelled; reset \
-                 it to that offset, or delete it and create it again"
+                "work queue {name} of {log} no longer knows which jobs before offset {known_from} were cancelled; \
+                 reset it to that offset, or delete it and create it again"
             );
             return Err(RequestError::new(Code::OutOfRange, message));
         }

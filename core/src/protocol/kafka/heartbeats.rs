@@ -4,12 +4,12 @@ use super::groups::{await_stored, check_id, group_command};
 use super::pattern::Pattern;
 use super::prelude::*;
 use super::share_queues;
+use crate::access::Right;
 use crate::budget::meter;
 use crate::error::Code;
 use crate::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
 use crate::format::{layout, names};
 use crate::protocol::{CommandResult, GroupCommand, GroupType, MemberHeartbeat, Membership, Request};
-use alloc::format;
 
 /// The memory for a topic while a subscription is resolved, beside its name (P13).
 const TOPIC_BYTES: usize = 256;
@@ -81,7 +81,9 @@ async fn run(exchange: &mut Exchange, group: &str, mut heartbeat: MemberHeartbea
         resolution.topics = topics_of(exchange, &resolution.subscription).await.map_err(Failure::at_coordinator)?;
         if heartbeat.group_type == GroupType::Share {
             // A queue that begins at the end must exist before a member believes that it gets all new messages.
-            for (topic_id, failure) in share_queues::ensure(exchange, group, &resolution.topics).await? {
+            for (topic_id, failure) in
+                share_queues::ensure(exchange, group, &resolution.topics, resolution.since_ms).await?
+            {
                 if !share_queues::may_pass(&failure) {
                     return Err(failure);
                 }
@@ -104,7 +106,8 @@ async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outc
                 topics.insert(view.id, SubscribedTopic { name, partitions: view.partitions });
             }
             (_, Err(error)) if error.code != Code::Denied => {}
-            _ => return Err(Failure::new(TOPIC_AUTHORIZATION_FAILED, format!("the user may not consume {name}"))),
+            // This refuses it, and tells the operator.
+            _ => drop(exchange.authorize(Right::Consume, name).await?),
         }
     }
     if subscription.pattern.is_empty() {

@@ -48,10 +48,13 @@ pub(super) fn may_pass(failure: &Failure) -> bool {
 }
 
 /// Makes it a share group with a work queue in each of these topics. Returns the topics in which that has failed.
+///
+/// A topic that was created after `subscribed_ms` has only new jobs, so its queue begins at the start.
 pub(super) async fn ensure(
     exchange: &Exchange,
     group: &str,
     topics: &SubscribedTopics,
+    subscribed_ms: Option<i64>,
 ) -> Outcome<BTreeMap<u128, Failure>> {
     let record = record_of(exchange, group).await?;
     let (mut added, mut lacking, mut failures) = (BTreeMap::new(), Vec::new(), BTreeMap::new());
@@ -69,7 +72,7 @@ pub(super) async fn ensure(
             Err(failure) => drop(failures.insert(*topic_id, failure)),
         }
     }
-    if !added.is_empty() || !record.is_share_group {
+    if !added.is_empty() {
         let ids = Vec::from_iter(added.keys().copied());
         match group_command(exchange, group, GroupCommand::ChangeRecord(RecordChange::AddQueues(added))).await {
             Ok(_) => {}
@@ -80,8 +83,15 @@ pub(super) async fn ensure(
         }
     }
     for (topic_id, is_new) in lacking {
+        let topic = &topics[&topic_id];
+        let since_ms = subscribed_ms.filter(|_| !record.queues.contains_key(&topic_id));
+        let start = if !is_new || is_newer(exchange, topic, since_ms).await {
+            ShareStart::Earliest
+        } else {
+            ShareStart::of(&record)
+        };
         if !failures.contains_key(&topic_id)
-            && let Err(failure) = create(exchange, group, &topics[&topic_id], &record, is_new).await
+            && let Err(failure) = create(exchange, group, topic, &record, start).await
         {
             failures.insert(topic_id, failure);
         }
@@ -89,10 +99,26 @@ pub(super) async fn ensure(
     Ok(failures)
 }
 
+async fn is_newer(exchange: &Exchange, topic: &SubscribedTopic, than_ms: Option<i64>) -> bool {
+    let Some(than_ms) = than_ms else { return false };
+    let first = if topic.partitions == 1 { topic.name.clone() } else { names::partition(&topic.name, 0).into() };
+    let contents = exchange.command(Command::Contents { topic: first, with_queues: false }).await;
+    matches!(contents, Ok(CommandResult::Contents(contents)) if contents.created_ms >= than_ms)
+}
+
 /// Returns how many partitions have the queue. `newcomer`: the record of a group that has not used it yet. The queue
 /// gets the configs that were set for that group, if the client may manage the topic.
 async fn inspect(exchange: &Exchange, group: &str, topic: &Arc<str>, newcomer: Option<&GroupRecord>) -> Outcome<usize> {
-    let count = progress(exchange, group, topic).await?.iter().flatten().count();
+    let partitions = progress(exchange, group, topic).await?;
+    let count = partitions.iter().flatten().count();
+    // If an ordered group has the name, fail before anything is stored.
+    if count == 0 {
+        let first = if partitions.len() == 1 { String::from(&**topic) } else { names::partition(topic, 0) };
+        let probe = Request::Consumers { topic: Some(first.into()), group: queue_name(group)? };
+        if let Some(error) = exchange.client.call(probe).await.err().filter(|error| error.is(Code::WrongKind)) {
+            return Err(of_queue(error));
+        }
+    }
     if let Some(record) = newcomer.filter(|_| count > 0) {
         let change = QueueChange(settings_for(record, topic, false).0.map(|value| value.map(Some)));
         let configured = configure(exchange, group, topic, change).await;
@@ -118,18 +144,18 @@ pub(super) fn settings_for(record: &GroupRecord, topic: &str, is_own: bool) -> Q
     settings
 }
 
-/// Unless the queue `is_new`, this only finishes an interrupted creation. A queue of some partitions keeps its scope.
+/// If some partitions have the queue, this only finishes an interrupted creation, and ignores `start`.
 async fn create(
     exchange: &Exchange,
     group: &str,
     topic: &SubscribedTopic,
     record: &GroupRecord,
-    is_new: bool,
+    start: ShareStart,
 ) -> Outcome {
-    let (start, settings) = (ShareStart::of(record), settings_for(record, &topic.name, true));
+    let settings = settings_for(record, &topic.name, true);
     let begins_at_end = start != ShareStart::Earliest;
     let mut queue = NewQueue { name: queue_name(group)?, settings, begins_at_end, ..NewQueue::default() };
-    if let (ShareStart::AgeMs(age_ms), true) = (start, is_new) {
+    if let ShareStart::AgeMs(age_ms) = start {
         queue.offsets = offsets_at(exchange, topic, exchange.client.wall_ms().saturating_sub(age_ms) as i64).await?;
     }
     let name = queue.name.clone();

@@ -101,7 +101,7 @@ async fn reset_all(exchange: &Exchange, request: &AlterShareGroupOffsetsRequest)
         }
         resets.push(TopicReset { topic_id, partitions });
     }
-    if let Some(failure) = share_queues::ensure(exchange, group, &topics).await?.into_values().next() {
+    if let Some(failure) = share_queues::ensure(exchange, group, &topics, None).await?.into_values().next() {
         return Err(failure);
     }
     for validate_only in [true, false] {
