@@ -4,8 +4,8 @@
 //! A member owns a partition from the response that assigns it until it sends a heartbeat that releases it.
 
 use crate::feature::Feature;
-use crate::history::call::{Membership, Moment, Outcome, Refusal, SESSION_MS};
-use crate::history::members::{Heartbeat, JOINS, Owner, Partitions};
+use crate::history::call::{Heartbeat, Membership, Moment, Outcome, Partitions, Refusal, SESSION_MS};
+use crate::history::members::{JOINS, Owner};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 

@@ -3,7 +3,6 @@
 use super::codec::Codec;
 use super::fetch_session::FetchSession;
 use super::member::Member;
-use super::sharing::ShareSession;
 use super::transactor::Transactor;
 use crate::history::call::{
     Group, LogOp, MemberOp, Membership, Moment, Operation, Outcome, Queue, QueueOp, Reader, Refusal, ShareOp,
@@ -189,4 +188,11 @@ impl Consumer {
             _ => Phase::Outside,
         };
     }
+}
+
+#[derive(Default)]
+pub(super) struct ShareSession {
+    /// That of its next request.
+    pub(super) epoch: i64,
+    pub(super) logs: Vec<usize>,
 }

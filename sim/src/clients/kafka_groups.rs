@@ -1,10 +1,11 @@
 //! The requests of Kafka's consumer protocol and of its share groups. They name topics by their ids.
 
-use super::kafka::{content_of, failure};
+use super::kafka_outcomes::{content_of, failure};
 use crate::history::call::{
-    Delivery, Group, LogOp, Operation, Outcome, Queue, QueueOp, Refusal, SESSION_MS, ShareOp, ShareRequest,
+    Delivery, Group, Heartbeat, LogOp, Operation, Outcome, PartitionId, Partitions, Queue, QueueOp, Refusal,
+    SESSION_MS, ShareOp, ShareRequest,
 };
-use crate::history::members::{Heartbeat, JOINS, PartitionId, Partitions};
+use crate::history::members::JOINS;
 use crate::history::{History, Sent};
 use crate::kafka::codes::KAFKA_STORAGE_ERROR;
 use crate::kafka::records;

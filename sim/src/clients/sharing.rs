@@ -8,13 +8,6 @@ use crate::history::call::{
 use crate::history::members::{JOINS, LEAVES};
 use crate::history::register::Cell;
 
-#[derive(Default)]
-pub(super) struct ShareSession {
-    /// That of its next request.
-    epoch: i64,
-    logs: Vec<usize>,
-}
-
 impl Consumer {
     /// After an error of the whole request it can't know the epoch, and opens a new session.
     pub(crate) fn answered_in_session(&mut self, request: &ShareRequest, outcomes: &[Outcome]) {

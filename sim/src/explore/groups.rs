@@ -3,8 +3,8 @@
 use super::state::{Flow, World};
 use crate::clients::actions::Actor;
 use crate::clients::{ALL_KAFKA, KAFKA, LINE};
-use crate::history::call::{Call, LogOp, Operation, Outcome, Queue, QueueOp};
-use crate::history::members::{JOINS, PartitionId, Partitions};
+use crate::history::call::{Call, LogOp, Operation, Outcome, PartitionId, Partitions, Queue, QueueOp};
+use crate::history::members::JOINS;
 use crate::history::register::Cell;
 
 impl World {

@@ -1,10 +1,9 @@
 //! What a client asks and is told, in words that belong to no protocol.
 
-use super::members::{Heartbeat, Partitions};
 use crate::stored::image::Content;
 use plimsoll_core::format::names;
 use plimsoll_core::protocol::Level;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// Counts requests, replies and starts, and so gives their order.
@@ -526,4 +525,32 @@ pub(crate) enum Refusal {
     NoSession,
     /// The member has to join with this id, or with none.
     JoinAs(String),
+}
+
+/// The broker can assign a partition before the history knows its log.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct PartitionId {
+    pub(crate) topic_id: u128,
+    pub(crate) index: usize,
+}
+
+pub(crate) type Partitions = BTreeSet<PartitionId>;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Subscription {
+    pub(crate) topics: Vec<usize>,
+    pub(crate) by_pattern: bool,
+    pub(crate) assignor: Option<&'static str>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Heartbeat {
+    pub(crate) member: Membership,
+    pub(crate) instance: Option<&'static str>,
+    pub(crate) rebalance_ms: u64,
+    /// For both, `None` means unchanged.
+    pub(crate) subscription: Option<Subscription>,
+    pub(crate) owned: Option<Partitions>,
+    /// Its id or its epoch was never given out.
+    pub(crate) is_wrong: bool,
 }

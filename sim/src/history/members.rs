@@ -1,6 +1,6 @@
 //! The members of Kafka's consumer protocol: what they send, and what they were told.
 
-use super::call::{Membership, Moment, SESSION_MS};
+use super::call::{Membership, Moment, PartitionId, Partitions, SESSION_MS};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The epochs of a heartbeat that have a meaning of their own.
@@ -9,34 +9,6 @@ pub(crate) const LEAVES: i64 = -1;
 pub(crate) const LEAVES_FOR_A_WHILE: i64 = -2;
 /// A rebalance timeout that is shorter than the session of a group without configs.
 pub(crate) const LONG_REBALANCE_MS: u64 = 30_000;
-
-/// The broker can assign a partition before the history knows its log.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct PartitionId {
-    pub(crate) topic_id: u128,
-    pub(crate) index: usize,
-}
-
-pub(crate) type Partitions = BTreeSet<PartitionId>;
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Subscription {
-    pub(crate) topics: Vec<usize>,
-    pub(crate) by_pattern: bool,
-    pub(crate) assignor: Option<&'static str>,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Heartbeat {
-    pub(crate) member: Membership,
-    pub(crate) instance: Option<&'static str>,
-    pub(crate) rebalance_ms: u64,
-    /// For both, `None` means unchanged.
-    pub(crate) subscription: Option<Subscription>,
-    pub(crate) owned: Option<Partitions>,
-    /// Its id or its epoch was never given out.
-    pub(crate) is_wrong: bool,
-}
 
 #[derive(Clone, Default)]
 pub(crate) struct Members {

@@ -9,9 +9,11 @@ pub(crate) mod transactions;
 
 use crate::feature::{Feature, Meetings};
 use crate::stored::image::Content;
-use call::{Call, Generation, LogOp, Membership, Moment, Operation, Queue, TopicOp, TopicPartition, TransactionOp};
+use call::{
+    Call, Generation, LogOp, Membership, Moment, Operation, PartitionId, Queue, TopicOp, TopicPartition, TransactionOp,
+};
 use log::{Log, Topic, TopicPlan};
-use members::{Members, PartitionId};
+use members::Members;
 use register::{Cell, NONE};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
