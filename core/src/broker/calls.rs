@@ -151,8 +151,12 @@ impl Calls<'_> {
                 Ok(outcome)
             }
             Command::Group(name, command) => {
-                if let GroupCommand::Session(member, _) = command {
-                    sessions.consume_as(op.id.connection, member);
+                match command {
+                    GroupCommand::Session(member, _) => sessions.consume_as(op.id.connection, member),
+                    GroupCommand::ChangeRecord(_) if !catalogue.is_deleting() => {
+                        coordinator.prune_record(cx, partitions, name)
+                    }
+                    _ => {}
                 }
                 let outcome = coordinator.run(cx, partitions, op, name, command).or_else(|why| {
                     let id = partitions.named(layout::KAFKA_COMMITS).map(Partition::id).unwrap_or_default();

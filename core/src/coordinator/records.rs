@@ -71,7 +71,7 @@ impl Records {
         group: &Arc<str>,
         change: &RecordChange,
     ) -> Result<Outcome, NotPublished> {
-        let mut record = self.current(cx, partitions, group);
+        let mut record = self.get(group).clone();
         match change {
             // The ballast is for commits (P11).
             RecordChange::Configs(_) if cx.disk.is_full => {

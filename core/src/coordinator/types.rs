@@ -91,6 +91,12 @@ impl Coordinator {
         Ok(Outcome::from_result(result.unwrap_or_else(CommandResult::Refused)))
     }
 
+    /// Drops the queues of deleted topics from a group's record. No deletion may be under way, because a crash can undo
+    /// that.
+    pub(crate) fn prune_record(&mut self, cx: &Context, partitions: &Partitions, name: &Arc<str>) {
+        self.records.set(name.clone(), self.records.current(cx, partitions, name));
+    }
+
     pub(super) fn change_record(
         &mut self,
         cx: &mut Context,

@@ -209,7 +209,7 @@ mod tests {
     use crate::format::group_members::StoredGeneration;
 
     const STORED: &str = "consumers 7 4\ntopic 11 3 a%3Ab\ntopic 12 1 c\nmember 4 2 300 m%201 app h i  range a.%20\n\
-        names c %0A\ntopics 11\nassigned 11 0:2 2:4\nrevoking 12 0:2\nmember -2 0 9 n      \nnames\ntopics\n";
+        names %0A c\ntopics 11\nassigned 11 0:2 2:4\nrevoking 12 0:2\nmember -2 0 9 n      \nnames\ntopics\n";
 
     #[test]
     fn members_come_back_as_they_were_stored() {

@@ -57,6 +57,8 @@ pub(super) async fn ensure(
     subscribed_ms: Option<i64>,
 ) -> Outcome<BTreeMap<u128, Failure>> {
     let record = record_of(exchange, group).await?;
+    // Another member may just have added a queue, and a crash can still undo that.
+    group_command(exchange, group, GroupCommand::Settle).await?;
     let (mut added, mut lacking, mut failures) = (BTreeMap::new(), Vec::new(), BTreeMap::new());
     for (topic_id, topic) in topics {
         let is_known = record.queues.contains_key(topic_id);
@@ -207,13 +209,18 @@ pub(super) async fn configure(exchange: &Exchange, group: &str, topic: &Arc<str>
     }
     let mut done = 0;
     // If the topic grows meanwhile, the new partitions may have copied the old settings.
-    loop {
+    'growth: loop {
         let partitions = progress(exchange, group, topic).await?;
         if partitions.len() <= done {
             return Ok(());
         }
         for queue in partitions[done..].iter().flatten() {
-            exchange.run(configure_request(group, queue, change)?, of_queue).await?;
+            let configured = exchange.run(configure_request(group, queue, change)?, of_queue).await;
+            // The topic had one partition, whose log now has another name.
+            if partitions.len() == 1 && configured.error_code() == INVALID_TOPIC {
+                continue 'growth;
+            }
+            configured?;
         }
         done = partitions.len();
     }
