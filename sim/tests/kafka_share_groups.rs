@@ -106,6 +106,7 @@ fn p15_an_accept_and_a_reject_are_answered_after_the_force() {
         k.h.send(k.client, &a.acknowledgement(0, &[verdict; 40]));
         assert!(k.responses(k.client).is_empty());
         k.h.release();
+        k.h.run();
         assert_eq!(only_partition(&k.responses(k.client)[0]).int("error"), 0);
         k.restart();
         assert_eq!(Member::join(&mut k, "a").fetch(&mut k), []);
@@ -143,7 +144,7 @@ fn a_member_and_a_worker_get_jobs_in_the_order_in_which_they_have_waited() {
 #[test]
 fn p15_a_reset_keeps_the_cancellations_across_checkpoints_and_restarts() {
     for settings in ["", "order=key"] {
-        let mut k = with_jobs(small(), settings, 5);
+        let mut k = with_jobs(Config { journal_bytes: 512, ..small() }, settings, 5);
         k.expect("CANCEL @t g 1 3", "CANCELLED 2");
         let has_feature =
             |k: &Kafka| String::from_utf8_lossy(k.h.disk.file("plimsoll.toml").unwrap()).contains("resets");

@@ -67,7 +67,7 @@ fn promises() -> BTreeMap<u32, String> {
 #[test]
 fn every_promise_is_kept_or_not_yet() {
     let promises = promises();
-    assert_eq!(promises.keys().copied().collect::<Vec<_>>(), (1..=24).collect::<Vec<_>>());
+    assert_eq!(promises.keys().copied().collect::<Vec<_>>(), (1..=25).collect::<Vec<_>>());
     for (number, state) in promises {
         assert!(state == "kept" || state.starts_with("not yet"), "P{number}: {state}");
     }

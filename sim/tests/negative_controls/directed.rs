@@ -4,19 +4,25 @@ use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
 use plimsoll_core::planted::Planted;
+use plimsoll_sim::batch;
 use plimsoll_sim::copies::{Condition, Machine, Reach, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 use plimsoll_sim::kafka::wire;
+use plimsoll_sim::mutant::Mutant;
+use plimsoll_sim::tape::Tape;
 use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 5] = [
+pub(super) const STORIES: [(Planted, Story); 8] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
     (Planted::TakeoverUnfinished, a_takeover_finishes_the_exchange),
     (Planted::BrokenRunForgotten, a_copy_that_was_lost_is_not_current),
+    (Planted::PastOpenFileHealsNothing, a_segment_that_is_unlinked_everywhere_is_healed),
+    (Planted::PastHealForgottenAfterFullDisk, healing_goes_on_when_there_is_room),
+    (Planted::PastFailedHealUnlinksWatermark, a_start_without_room_to_heal_forces_no_replaced_file),
 ];
 
 #[test]
@@ -111,4 +117,51 @@ fn a_copy_that_was_lost_is_not_current(planted: Option<Planted>) -> bool {
     machine.directories[1].condition = Condition::Works;
     Vandal::new(&mut machine.directories[0].disk).flip("topics/default/groups/g.offset", 0, 1);
     !starts(&mut machine)
+}
+
+const CLOSED_SEGMENT: &str = "topics/t/log/00000000000000000000.log";
+
+fn with_closed_segment(planted: Option<Planted>) -> (Machine, ConnectionId) {
+    let (mut machine, client) = serving(planted, 2);
+    machine.ask(client, "CREATE @t roll-ms=30\n");
+    for offset in 0..2 {
+        assert_eq!(machine.ask(client, "PUB @t REPLICATED a\n"), format!("OK {offset} REPLICATED\n"));
+        wait(&mut machine, 2);
+    }
+    (machine, client)
+}
+
+fn has_reported(machine: &Machine, name: &str) -> bool {
+    machine.reports.iter().any(|report| report.name == name)
+}
+
+fn a_segment_that_is_unlinked_everywhere_is_healed(planted: Option<Planted>) -> bool {
+    let (mut machine, client) = with_closed_segment(planted);
+    for place in machine.places() {
+        machine.tamper(place, &|disk| Vandal::new(disk).delete(CLOSED_SEGMENT));
+    }
+    machine.ask(client, "SCRUB NOW\n");
+    wait(&mut machine, 5);
+    has_reported(&machine, "HEALED")
+}
+
+fn healing_goes_on_when_there_is_room(planted: Option<Planted>) -> bool {
+    let (mut machine, client) = with_closed_segment(planted);
+    machine.tamper(CopyId(0), &|disk| Vandal::new(disk).flip(CLOSED_SEGMENT, 10, 0x40));
+    machine.directories[0].disk.set_capacity(Some(0));
+    assert!(machine.ask(client, "CREATE @u\n").starts_with("ERR DISK_FULL"));
+    machine.ask(client, "SCRUB NOW\n");
+    wait(&mut machine, 5);
+    assert!(has_reported(&machine, "HEAL_FAILED"), "{:?}", machine.reports);
+    machine.directories[0].disk.set_capacity(None);
+    wait(&mut machine, 10);
+    has_reported(&machine, "HEALED")
+}
+
+/// The world allows a start on a full disk to halt, so the verdict does not show this bug.
+fn a_start_without_room_to_heal_forces_no_replaced_file(planted: Option<Planted>) -> bool {
+    let tape = Tape::parse(include_str!("../tapes/heal-with-room-only-for-the-watermark.tape")).unwrap();
+    let trace = format!("{:?}", batch::replay(&tape, planted.map(Mutant::Planted), true).trace.lines);
+    assert!(trace.contains("HEAL_FAILED"));
+    !trace.contains("HALTED")
 }

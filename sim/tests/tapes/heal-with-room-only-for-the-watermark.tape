@@ -1,7 +1,5 @@
 # plimsoll-sim tape 2
-# mutant planted-past-failed-heal-unlinks-watermark
-# P22 after step 109
-# waited in vain until all copies are complete; the process: None
+# P20: a start had room to heal only the watermark, and then wrote to the file that it had replaced.
 plan, directories: 3
 plan, segment bytes: 2048
 plan, journal bytes: 4096
