@@ -278,3 +278,18 @@ fn a_mistake_leaves_no_share_group_and_one_without_queues_can_be_deleted_by_its_
     k.expect("DELETE @t g\nKAFKADELETE g", "DELETED … | KAFKADELETED");
     assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);
 }
+
+#[test]
+fn p22_a_share_group_gets_its_jobs_when_others_have_filled_the_memory() {
+    let mut k = with_jobs(Config { memory_bytes: 16 << 20, ..plain() }, "", 1);
+    Member::join(&mut k, "a").leave(&mut k);
+    let names = Vec::from_iter((0..8).map(|digit| digit.to_string().repeat(30_000)));
+    let join = |number: u32| {
+        json!({"group": number.to_string(), "member": "m", "rebalance": 9000,
+            "names": names, "topics": []})
+    };
+    let mut errors = (0..70).map(|number| k.call("ConsumerGroupHeartbeat", join(number)).int("error"));
+    assert_eq!(errors.find(|error| *error != 0), Some(COORDINATOR_NOT_AVAILABLE));
+    let mut a = Member::join(&mut k, "a");
+    assert_eq!((a.fetch(&mut k), a.acknowledge(&mut k, 0, &[ACCEPT])), (vec![(0, 1)], 0));
+}

@@ -83,6 +83,8 @@ pub(crate) struct Coordinator {
     deadlines: BTreeSet<(Instant, Arc<str>)>,
     timer: Option<Instant>,
     memory: Part,
+    /// The part of that which share groups take.
+    share_members_bytes: u64,
     emptied: Emptied,
     generations: Generations,
     store: Store,
@@ -103,6 +105,7 @@ impl Coordinator {
             deadlines: BTreeSet::new(),
             timer: None,
             memory: cx.memory.part(Use::State),
+            share_members_bytes: 0,
             emptied: Emptied::new(cx),
             generations: Generations::new(cx),
             store: Store::new(cx),
@@ -404,6 +407,9 @@ impl Coordinator {
     ) -> T {
         let (group, deadline, memory) = self.groups.entry(name.clone()).or_default();
         let had_members = group.has_members();
+        if group.group_type() == GroupType::Share {
+            self.share_members_bytes -= *memory;
+        }
         let result = change(group, cx);
         cx.io.spend(group.len() as u64 * meter::PENDING);
         if let Some(before) = core::mem::replace(deadline, group.deadline()) {
@@ -411,6 +417,9 @@ impl Coordinator {
         }
         let before = core::mem::replace(memory, group.memory());
         self.memory.set(self.memory.bytes() + *memory - before);
+        if group.group_type() == GroupType::Share {
+            self.share_members_bytes += *memory;
+        }
         let (has_changed, is_emptied) = (group.take_change(), had_members && !group.has_members());
         if has_changed {
             self.generations.changed(name, group.has_members());

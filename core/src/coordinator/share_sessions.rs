@@ -110,8 +110,9 @@ impl ShareSessions {
         added: &[TopicIdPartition],
         forgotten: &[TopicIdPartition],
     ) -> Result<&Session, Refusal> {
+        let has_room = self.has_room(cx);
         if epoch == SessionCommand::FIRST_EPOCH {
-            if cx.memory.is_full(Use::State) || added.len() > PARTITIONS_MAX {
+            if !has_room || added.len() > PARTITIONS_MAX {
                 return Err(Refusal::SessionLimit);
             }
             self.open(cx, op.id.connection, &key);
@@ -124,7 +125,7 @@ impl ShareSessions {
             return Err(Refusal::OtherSessionEpoch);
         }
         let new = added.iter().filter(|partition| !session.partitions.contains(partition)).count();
-        if new > 0 && (cx.memory.is_full(Use::State) || session.partitions.len() + new > PARTITIONS_MAX) {
+        if new > 0 && (!has_room || session.partitions.len() + new > PARTITIONS_MAX) {
             return Err(Refusal::SessionLimit);
         }
         session.next_epoch = epoch.checked_add(1).unwrap_or(1);
@@ -134,6 +135,12 @@ impl ShareSessions {
         }
         session.recount();
         Ok(session)
+    }
+
+    fn has_room(&self, cx: &Context) -> bool {
+        let are_few = || ((self.sessions.len() * SESSION_BYTES) as u64) < allowance(cx);
+        let bytes = || self.sessions.values().map(|session| session.memory.bytes()).sum::<u64>();
+        !cx.memory.is_full(Use::State) || (are_few() && bytes() < allowance(cx))
     }
 
     /// A member that opens its session again keeps its jobs.
@@ -280,6 +287,12 @@ impl SessionCall<'_> {
         }
         Ok(outcome)
     }
+}
+
+/// Members, and likewise sessions, may take so many bytes even if the memory is full. It may be full of jobs that only
+/// they can finish (P22).
+pub(super) fn allowance(cx: &Context) -> u64 {
+    (cx.memory.limit(Use::State) / 32).min(1 << 20)
 }
 
 /// The folder of the work queues of a share group.

@@ -3,7 +3,7 @@
 use super::Coordinator;
 use super::members::Members;
 use super::modern::{Conditions, ModernGroup};
-use super::share_sessions::queue_of;
+use super::share_sessions::{allowance, queue_of};
 use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
@@ -71,7 +71,8 @@ impl Coordinator {
             Some(Members::Modern(group)) => heartbeat.epoch >= 0 && !group.stays_as_large(heartbeat),
             _ => heartbeat.epoch == MemberHeartbeat::JOIN,
         };
-        if may_grow {
+        let is_exempt = heartbeat.group_type == GroupType::Share && self.share_members_bytes < allowance(cx);
+        if may_grow && !is_exempt {
             cx.memory.check(Use::State)?;
         }
         let conditions = self.conditions(name, heartbeat.group_type);
