@@ -36,12 +36,20 @@ var groupTypes = map[string]func(label string) func(){
 func everyGroupType() {
 	story := name
 	for groupType, join := range groupTypes {
-		for _, state := range []string{"live", "empty"} {
+		states := []string{"live", "empty"}
+		if groupType == "share" {
+			// It has never had a topic.
+			states = append(states, "unused")
+		}
+		for _, state := range states {
 			name = fmt.Sprint(story, "-", state, "-", groupType)
 			if groupType != "share" {
 				commit("", name, "", -1, "first", 0, 7, "")
 			}
-			if leave := join(""); state == "empty" {
+			if groupType == "share" && state == "empty" {
+				resetShare("", name, "first", 0, 0)
+			}
+			if leave := join(""); state != "live" {
 				leave()
 			}
 			label := fmt.Sprint(state, " ", groupType, " group")
