@@ -14,7 +14,7 @@ use crate::protocol::Reply;
 
 impl Broker {
     /// Delivers all results and handles all notices. Call this before the next operation, completion or timer.
-    #[inline]
+    #[inline(always)]
     pub(super) fn dispatch(&mut self) {
         loop {
             if !self.cx.outbox.is_empty() {

@@ -226,6 +226,7 @@ impl Log {
     }
 
     /// Gives the next offsets to a frame for which there is room, and puts it into the open batch.
+    #[inline(always)]
     fn put(&mut self, count: u32, size: u64, encode: impl FnOnce(&mut Vec<u8>, Salt, u64)) -> u64 {
         let now = self.io.now();
         let offset = self.next();
@@ -377,7 +378,7 @@ impl Log {
 }
 
 /// The size of the frame of a publish.
-#[inline]
+#[inline(always)]
 pub(crate) fn frame_bytes(publish: &Publish) -> u64 {
     let body = match &publish.content {
         Content::Message { attributes, value } => attributes.head(publish.id).bytes() + value.len(),

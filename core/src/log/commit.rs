@@ -282,6 +282,7 @@ impl Commit {
 
     /// Adds a waiting request, in the order of offsets. Nearly all requests come in this order. Only a repeated publish
     /// waits for an earlier offset.
+    #[inline(always)]
     pub(crate) fn wait(&mut self, level: Level, waiter: Waiter) {
         let waiting = &mut self.waiting[level];
         // Offsets go up, except for a repeated publish.
