@@ -102,7 +102,8 @@ pub(super) fn needs_no_worker(history: &History, log: usize, queue: Queue, offse
     if history.transaction_of(known.entries[&offset].message).is_some_and(|number| history.may_be_aborted(number)) {
         return true;
     }
-    if known.may_be_reset(queue) && known.cancelled.contains_key(&(queue, offset)) {
+    // A repair can move a queue back too, and keeps the cancellations that it can read.
+    if (known.may_be_reset(queue) || history.has_lost_data) && known.cancelled.contains_key(&(queue, offset)) {
         return true;
     }
     // Without its config a share group begins at the end.
