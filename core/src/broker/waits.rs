@@ -32,6 +32,11 @@ impl Parked {
         self.is_for_several_logs() || self.causes.iter().all(Cause::is_for_messages)
     }
 
+    /// A CANCEL can wait for a message too, but such a reply would not say that it has failed.
+    pub(super) fn accepts_no_messages(&self) -> bool {
+        self.is_for_messages() && self.request.verb_and_topic().0 != "CANCEL"
+    }
+
     pub(super) fn is_for_several_logs(&self) -> bool {
         matches!(self.causes.last(), Some(Cause::Topics | Cause::Rotation))
     }
