@@ -320,6 +320,11 @@ impl Connection {
         Connection { stream: BufReader::new(stream) }
     }
 
+    /// The address of the broker.
+    pub fn address(&self) -> String {
+        self.stream.get_ref().peer_addr().expect("it is connected").to_string()
+    }
+
     /// Sends these bytes as they are.
     pub fn send(&mut self, bytes: impl AsRef<[u8]>) {
         self.stream.get_mut().write_all(bytes.as_ref()).expect("the broker takes bytes");

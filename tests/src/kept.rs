@@ -32,6 +32,8 @@ pub enum Setup {
     TakenOver,
     /// What `plimsoll backup` wrote into [`BACKUPS`] in two runs.
     Backup,
+    /// As [`Setup::Copies`], but the last start was killed in the middle of a staged heal.
+    Healing,
 }
 
 /// Data directories on three disks.
@@ -51,6 +53,7 @@ impl Setup {
             Setup::Store => "stores",
             Setup::TakenOver => "taken-over",
             Setup::Backup => "backups",
+            Setup::Healing => "healing",
         })
     }
 }
@@ -170,8 +173,26 @@ fn unescape(text: &str) -> Vec<u8> {
     bytes
 }
 
+/// A request of Kafka's as a line of a transcript, which [`replies`] can send. The name is only for the reader.
+pub fn kafka_question(name: &str, request: &[u8]) -> String {
+    format!("KAFKA {name} {}", escape(request))
+}
+
+/// Sends a request of Kafka's on a connection of its own, and returns the response. Both begin with their length.
+pub fn kafka_response(address: &str, request: &[u8]) -> Vec<u8> {
+    let mut connection = Connection::open(address);
+    connection.send(request);
+    let mut response = connection.bytes(4);
+    let length = u32::from_be_bytes(response[..].try_into().expect("four bytes"));
+    response.extend(connection.bytes(length as usize));
+    response
+}
+
 /// Sends requests and returns all lines of the replies, each as [`escape`] writes it.
 pub fn replies(connection: &mut Connection, requests: &str) -> Vec<String> {
+    if let Some((_, request)) = requests.strip_prefix("KAFKA ").and_then(|rest| rest.split_once(' ')) {
+        return vec![escape(&kafka_response(&connection.address(), &unescape(request)))];
+    }
     connection.send(format!("{requests}\nPING\n"));
     let lines = std::iter::from_fn(|| Some(connection.line()).filter(|line| line != "PONG"));
     lines.map(|line| escape(line.as_bytes())).collect()

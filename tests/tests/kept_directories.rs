@@ -1,6 +1,6 @@
 //! Every version must be able to open what any released version has written. `tests/data/` holds data directories,
 //! copies, object stores and backups as text, each with requests and the expected replies.
-//! `tests/tools/src/bin/keep-directories.rs` writes them when a version is released.
+//! `tests/tools/src/bin/keep-directories` writes them when a version is released.
 
 use plimsoll_tests::broker::{Broker, Connection, injecting_binary, run, serve};
 use plimsoll_tests::files;
@@ -28,10 +28,20 @@ fn what_each_released_version_has_written_is_read_as_it_was_meant() {
 
 #[test]
 fn kept_copies_go_on_together() {
-    for kept in kept(&[Setup::Copies, Setup::LeftBehind]) {
+    for kept in kept(&[Setup::Copies, Setup::LeftBehind, Setup::Healing]) {
         kept.is_whole(DISKS[0], &COPIES, ALL_COPIES);
         kept.is_whole(DISKS[0], &COPIES, ALL_COPIES);
         DISKS.iter().for_each(|data| kept.is_whole_alone(data));
+    }
+}
+
+#[test]
+fn a_kept_heal_that_was_interrupted_is_finished_without_the_copies() {
+    for kept in kept(&[Setup::Healing]) {
+        kept.lose(DISKS[1]);
+        kept.lose(DISKS[2]);
+        kept.is_whole(DISKS[0], &[], "READY");
+        kept.is_whole_alone(DISKS[0]);
     }
 }
 

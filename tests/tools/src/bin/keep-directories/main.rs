@@ -6,6 +6,9 @@
 //! its backups. They contain everything that the format has. Next to each one it writes requests, and the replies
 //! of the released program after a restart.
 
+mod kafka;
+
+use kafka::Kafka;
 use plimsoll_tests::broker::{Broker, Connection, PATIENCE, serve};
 use plimsoll_tests::files;
 use plimsoll_tests::kept::{BACKUPS, DISKS, Setup, pack, replies, store_in, unpack};
@@ -16,7 +19,7 @@ use std::time::{Duration, Instant};
 
 /// Requests whose replies are the same before and after the end of the broker. The ids of removed messages are still
 /// known (P16).
-const LASTING: [&str; 27] = [
+const LASTING: [&str; 34] = [
     "READ 0 100 META",
     "SETTINGS @orders",
     "READ @orders 0 100 META",
@@ -44,6 +47,13 @@ const LASTING: [&str; 27] = [
     "READ @invoices 0 100 META",
     "GROUPS @clicks#0",
     "GROUPS @clicks#2",
+    "READ @codecs 0 100 META",
+    "SETTINGS @table",
+    "READ @table 0 100 META",
+    "READ @ledger 0 4 META",
+    "WAITING @labels#0 print due",
+    "READ @labels.dead 0 10 META",
+    "FAILED @labels#1 print 0 10",
 ];
 /// Requests whose replies change with the end of the broker: leases end, and written messages become durable.
 const CHANGED: [&str; 4] = ["QUEUES @jobs", "PENDING @jobs laundry", "READ @telemetry 0 100 META", "TOPICS"];
@@ -62,6 +72,7 @@ fn main() {
         (Setup::Copies, "stopped"),
         (Setup::Copies, "killed"),
         (Setup::LeftBehind, "killed"),
+        (Setup::Healing, "killed"),
         (Setup::Store, "stopped"),
         (Setup::Store, "killed"),
         (Setup::TakenOver, "killed"),
@@ -84,7 +95,7 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     let (disks, copies) = match setup {
         Setup::Single => (0, vec![]),
         Setup::Backup => (1, vec![]),
-        Setup::Copies | Setup::LeftBehind => (3, vec!["--copy", DISKS[1], "--copy", DISKS[2]]),
+        Setup::Copies | Setup::LeftBehind | Setup::Healing => (3, vec!["--copy", DISKS[1], "--copy", DISKS[2]]),
         Setup::Store => (1, vec!["--copy", &store]),
         Setup::TakenOver => (2, vec!["--copy", &store]),
     };
@@ -94,11 +105,14 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     let primary = if setup == Setup::Single { "." } else { DISKS[0] };
     let data = root.join(primary);
     // The broker forces only what a request asks for.
-    let start = |data: &Path, copies: &[&str], args: &[&str]| {
+    let command = |data: &Path, copies: &[&str], args: &[&str]| {
         let always = ["--ballast-bytes", "0", "--idle-anchor", "1h", "--max-delay", "36525d"];
         let mut command = serve(binary, data, &[&always, copies, args].concat());
         command.current_dir(&root);
-        let broker = Broker::spawn(command);
+        command
+    };
+    let start = |data: &Path, copies: &[&str], args: &[&str]| {
+        let broker = Broker::spawn(command(data, copies, args));
         match copies.len() / 2 {
             0 => {}
             1 => drop(broker.wait_for_line("COPIES needed=1 complete=2")),
@@ -137,10 +151,18 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
          dedup-ms=3000000000000 pack-below-percent=25 max-deliveries=9",
     );
     write_streams(&mut client);
-    commit_as_kafka(broker.address());
+    let kafka = Kafka(broker.address());
+    write_as_kafka(&mut client, &kafka);
+    let mut lasting = Vec::from(LASTING.map(String::from));
+    lasting.extend(kafka::lasting_questions());
+    let about_members = kafka.join_groups();
+    // A takeover or a restore ends the memberships.
+    if setup == Setup::Single {
+        lasting.extend(about_members);
+    }
     write_mails(&mut client);
     write_transaction(&mut client);
-    let before = answers(&mut client, &LASTING);
+    let before = answers(&mut client, &lasting);
     if setup != Setup::Single {
         let level = if copies.is_empty() { "DURABLE" } else { "REPLICATED" };
         assert_eq!(client.ask(&format!("PUB @telemetry {level} in every copy")), format!("OK 0 {level}"));
@@ -160,9 +182,13 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     match setup {
         Setup::LeftBehind => fs::rename(&away, disk(2)).expect("a folder"),
         Setup::Backup => fs::remove_dir_all(disk(0)).expect("a folder"),
+        Setup::Healing => interrupt_heal(&root, || command(&data, &copies, &[])),
         _ => {}
     }
     let directory = pack(&root);
+    for feature in ["record-batches", "kafka-transactions", "queue-resets", "kafka-configs", "compact-max-lag-ms"] {
+        assert!(directory.contains(&format!("\"{feature}\"")), "the feature {feature} is not listed");
+    }
     for part in [".index\n", "/producers\n", "/billing.offset\n", "/queue.toml\n", "/.commit/"] {
         let is_left_out = setup == Setup::Backup && [".index\n", "/.commit/"].contains(&part);
         assert!(directory.contains(part) || is_left_out, "there is no {part}");
@@ -171,13 +197,13 @@ fn make(binary: &Path, setup: Setup, is_killed: bool) -> (String, String) {
     unpack(&directory, &opened);
     let opened = if setup == Setup::Backup { opened.join(BACKUPS).join("000002") } else { opened.join(primary) };
     let (broker, mut client) = start(&opened, &[], &[]);
-    if is_killed {
+    if is_killed && setup != Setup::Healing {
         let line = broker.wait_for_line("RECOVERY topic=invoices ");
         assert!(line.contains(" fromCommitLog=1"), "no message is only in the commit log: {line}");
     }
-    let after = answers(&mut client, &LASTING);
+    let after = answers(&mut client, &lasting);
     assert_eq!(before, after, "the released program does not keep what it was given");
-    (directory, after + &answers(&mut client, if setup == Setup::Single { &CHANGED } else { &CHANGED_IN_COPIES }))
+    (directory, after + &answers(&mut client, if setup == Setup::Single { &CHANGED[..] } else { &CHANGED_IN_COPIES }))
 }
 
 /// Messages with ids, keys and headers, a batch, two groups, and a start in the middle of a segment.
@@ -237,16 +263,46 @@ fn write_streams(client: &mut Connection) {
     wait_for(client, "READ @prices 0 10", "GAP 1 ");
 }
 
-/// Commits offset 1 of `clicks#2` for the group `stats`, with version 2 of Kafka's OffsetCommit.
-fn commit_as_kafka(address: &str) {
-    const HEAD: &[u8] = b"\0\x08\0\x02\0\0\0\0\0\0";
-    // No generation, no member, and no time to keep it.
-    const GROUP: &[u8] = b"\0\x05stats\xff\xff\xff\xff\0\0\xff\xff\xff\xff\xff\xff\xff\xff";
-    const PARTITION: &[u8] = b"\0\0\0\x01\0\x06clicks\0\0\0\x01\0\0\0\x02";
-    let request = [HEAD, GROUP, PARTITION, &1_u64.to_be_bytes(), b"\0\x04note"].concat();
-    let mut connection = Connection::open(address);
-    connection.send([&(request.len() as u32).to_be_bytes()[..], &request].concat());
-    assert_eq!(connection.bytes(8 + PARTITION.len() + 2)[8..], [PARTITION, b"\0\0"].concat());
+/// The features of the format that only Kafka's clients add, and a topic that has grown under its queue.
+fn write_as_kafka(client: &mut Connection, kafka: &Kafka<'_>) {
+    kafka.commit_offset();
+    say(client, "CREATE @codecs\nCREATE @ledger");
+    kafka.write_compressed("codecs");
+    say(client, "CREATE @table compact=yes compact-lag-ms=0 compact-max-lag-ms=1000");
+    kafka.write_compressed("table");
+    wait_for(client, "READ @table 0 100", "GAP 7 ");
+    kafka.write_configs();
+    kafka.write_transactions();
+
+    say(client, "CREATE @labels\nOPEN @labels print start max-deliveries=1");
+    say(client, "PUB @labels DURABLE failed\nPUB @labels DURABLE cancelled\nPUB @labels DURABLE ready");
+    say(client, "CANCEL @labels print 1");
+    kafka.reset_share_group();
+    say(client, "RESERVE @labels print 1 10000 default\nABORT @labels print 0 reason=before");
+    wait_for(client, "FAILED @labels print 0 10", "before");
+    say(client, "ALTER @labels partitions=2\nPUB @labels#1 DURABLE failed after the growth");
+    say(client, "RESERVE @labels#1 print 1 10000 default\nABORT @labels#1 print 0 reason=after");
+    wait_for(client, "FAILED @labels#1 print 0 10", "after");
+}
+
+/// Removes a topic from the primary, and kills the start that fetches it while the feature `staged-heal` is listed.
+fn interrupt_heal(root: &Path, start: impl Fn() -> Command) {
+    let data = root.join(DISKS[0]);
+    let is_staged = || fs::read_to_string(data.join("plimsoll.toml")).is_ok_and(|text| text.contains("staged-heal"));
+    fs::remove_dir_all(data.join("topics/orders")).expect("a folder");
+    let damaged = pack(root);
+    for _ in 0..20 {
+        let broker = Broker::launch(start(), None);
+        let deadline = Instant::now() + Duration::from_secs(5);
+        while !is_staged() && Instant::now() < deadline {}
+        drop(broker);
+        if is_staged() {
+            return;
+        }
+        fs::remove_dir_all(root).expect("a folder");
+        unpack(&damaged, root);
+    }
+    panic!("no kill has hit the heal");
 }
 
 /// A work queue with settings. Of two scheduled jobs one is cancelled, and of two failed ones one is retried.
@@ -292,9 +348,9 @@ fn tear(log: &Path) {
 }
 
 /// Sends the requests, and returns them with their replies as a transcript.
-fn answers(client: &mut Connection, questions: &[&str]) -> String {
+fn answers(client: &mut Connection, questions: &[impl AsRef<str>]) -> String {
     let mut transcript = String::new();
-    for question in questions {
+    for question in questions.iter().map(AsRef::as_ref) {
         question.lines().for_each(|line| transcript += &format!("> {line}\n"));
         let mut answered: Vec<String> = replies(client, question).iter().map(|line| lasting(question, line)).collect();
         answered.dedup_by(|a, b| a == "…" && b == "…");
@@ -309,6 +365,12 @@ fn lasting(question: &str, line: &str) -> String {
     const FIELDS: [&str; 8] = ["name", "start", "durable", "committed", "confirmed", "next", "deliveries", "state"];
     if question.starts_with("SETTINGS") {
         return if line.ends_with(" topic") { line.into() } else { "…".into() };
+    }
+    // These logs grow when the open transaction times out.
+    for start in ["TOPIC name=ledger ", "TOPIC name=__kafka_commits "] {
+        if line.starts_with(start) {
+            return format!("{start}…");
+        }
     }
     if !["TOPIC ", "GROUP ", "QUEUE ", "PENDING "].iter().any(|kind| line.starts_with(kind)) {
         return line.into();
