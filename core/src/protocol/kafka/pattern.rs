@@ -3,6 +3,8 @@
 //! The engine never backtracks. A match takes at most one step for each byte of the name and each state of the
 //! automaton, whose size is limited (P13).
 
+mod re2;
+
 use super::prelude::*;
 use alloc::format;
 use alloc::string::ToString;
@@ -31,7 +33,7 @@ impl Pattern {
         }
         let mut parser = ParserBuilder::new().unicode(false).utf8(false).nest_limit(NESTING_MAX).build();
         // The error itself takes several lines.
-        let parsed = parser.parse(&without_quotes(text)).map_err(|error| match error {
+        let parsed = parser.parse(&re2::translate(text)).map_err(|error| match error {
             Error::Parse(error) => invalid(&error.kind().to_string()),
             Error::Translate(error) => invalid(&error.kind().to_string()),
             _ => invalid("use the syntax of RE2"),
@@ -59,24 +61,6 @@ impl Pattern {
     }
 }
 
-/// Escapes the text between `\Q` and `\E`. RE2 and Java's `Pattern.quote` have that form, and the parser lacks it.
-fn without_quotes(mut rest: &str) -> String {
-    let mut out = String::new();
-    while let Some(at) = rest.find('\\') {
-        if let Some(quoted) = rest[at..].strip_prefix("\\Q") {
-            let (literal, after) = quoted.split_once("\\E").unwrap_or((quoted, ""));
-            out.push_str(&rest[..at]);
-            regex_syntax::escape_into(literal, &mut out);
-            rest = after;
-        } else {
-            let (with_escape, after) = rest.split_at(rest.ceil_char_boundary(at + 2));
-            out.push_str(with_escape);
-            rest = after;
-        }
-    }
-    out + rest
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -89,6 +73,16 @@ mod tests {
             (r"\Qa.b\E-.*", "a.b-ü", "axb-1"),
             (r"\\Q.", r"\Qx", "."),
             ("(?i)orders", "ORDERS", "xorders"),
+            (r"orders[\w-.]+", "orders-eu.1", "orders/1"),
+            ("[a-z0-9--.]+", "a-1.b", "a_b"),
+            ("[a-c&&b~~]+", "a&~", "d"),
+            ("[[a]]", "[]", "a"),
+            ("[]-a]", "_", "-"),
+            ("[^]a-]", "b", "-"),
+            ("[[:digit:]-z]+", "1-z", "a"),
+            (r"[\x61-\x{63}-e]+", "b-e", "d"),
+            (r"\<a\_\055\>", "<a_->", "a_-"),
+            ("{env}a{,2}b{01}c{1,2}", "{env}a{,2}b{01}cc", "{env}abc"),
             ("(a*)*b", "aab", &"a".repeat(249)),
         ];
         for (text, matching, other) in cases {
@@ -101,7 +95,8 @@ mod tests {
     fn a_wrong_or_large_pattern_is_refused_in_one_line() {
         assert!(Pattern::compile(&"a".repeat(PATTERN_BYTES_MAX)).is_ok());
         let nested = format!("{}{}", "(".repeat(500), ")".repeat(500));
-        for text in ["(", "a)|(b", "\\", r"(a)\1", "(?=a)", "((a{999}){999}){999}", &nested, &"a".repeat(2049)] {
+        let wrong = ["(", "a)|(b", "\\", r"(a)\1", "(?=a)", "[", "[]", "[a-", "[z-a]", r"[a-\w]", r"\x{", r"\xü"];
+        for text in wrong.into_iter().chain(["((a{999}){999}){999}", &nested, &"a".repeat(2049)]) {
             let failure = Pattern::compile(text).err().expect(text);
             assert_eq!((failure.code, failure.message.lines().count()), (INVALID_REGULAR_EXPRESSION, 1));
         }
