@@ -281,11 +281,6 @@ pub(crate) fn is_on(device: u64, fd: BorrowedFd<'_>, path: &str) -> bool {
     fs::statat(fd, path, AtFlags::EMPTY_PATH).is_ok_and(|stat| stat.st_dev == device && stat.st_nlink > 0)
 }
 
-/// Whether the kernel reports write errors at syncfs. Linux does since version 5.8.
-pub(crate) fn syncfs_reports_errors() -> bool {
-    is_linux_since(5, 8)
-}
-
 /// Whether syncfs is as good as a force of each file here. Before Linux 5.17 it hid errors of the file system's
 /// journal, and FUSE or a network file system may not pass it on.
 pub(crate) fn syncfs_replaces_forces(dir: BorrowedFd<'_>) -> bool {

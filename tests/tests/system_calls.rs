@@ -251,13 +251,28 @@ fn a_large_message_is_stored_without_fallocate_and_refused_without_space() {
     }
 }
 
+/// Leaves a directory whose next start has hundreds of files to force.
+fn kill_with_many_logs(data: &Path) {
+    let broker = Broker::start(data, &[]);
+    assert_eq!(Connection::open(broker.address()).ask("CREATE @t partitions=100"), "CREATED t");
+}
+
+#[test]
+fn p1_a_start_does_not_rely_on_syncfs_of_an_unknown_file_system() {
+    let (data, fault) = (tempdir().unwrap(), Fault::new("fstatfs,syncfs:error=EIO"));
+    kill_with_many_logs(data.path());
+    assert!(Broker::spawn(fault.serve(data.path(), None)).stop().success());
+    fault.assert_injected();
+    assert!(!fs::read_to_string(fault.trace.path()).unwrap().contains("syncfs("));
+}
+
 /// Whether a running broker calls syncfs depends on the machine (docs/linux.md), but a start with many logs does.
 #[test]
 fn p10_a_failed_syncfs_fails_the_forces_that_it_replaces() {
-    let (data, fault) = (tempdir().unwrap(), Fault::new("syncfs:error=EIO"));
-    let broker = Broker::start(data.path(), &[]);
-    assert_eq!(Connection::open(broker.address()).ask("CREATE @t partitions=100"), "CREATED t");
-    drop(broker);
+    // The usual folder for temporary files can be a tmpfs, where the broker does not call syncfs.
+    let data = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let fault = Fault::new("syncfs:error=EIO");
+    kill_with_many_logs(data.path());
     assert!(!Broker::launch(fault.serve(data.path(), None), None).wait().success());
     fault.assert_injected();
     let broker = Broker::start(data.path(), &[]);

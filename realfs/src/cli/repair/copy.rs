@@ -1,12 +1,14 @@
 //! Copies a data directory from a device that may fail. What can't be read becomes zeros.
 
+use crate::calls;
 use crate::owner::Owner;
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::repair::Marker;
 use rustix::io::Errno;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Seek, Write};
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::os::fd::AsFd;
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
 
 /// How much is read at once.
@@ -51,9 +53,19 @@ pub(super) fn copy(from: &Path, to: &Path, progress: &mut dyn FnMut(&Path, u64))
         false => fs::remove_file(&marker).map_err(failed)?,
     }
     Owner::of_path(from).and_then(|owner| finish(&root, owner)).map_err(failed)?;
-    // This forces the name of the copy, even if its parent can't be opened.
-    rustix::fs::syncfs(&root).map_err(|errno| failed(errno.into()))?;
+    force_name(to, &root).map_err(failed)?;
     Ok(unreadable)
+}
+
+/// Makes the name of a directory durable.
+fn force_name(path: &Path, dir: &File) -> io::Result<()> {
+    match File::open(path.join("..")) {
+        // A mount point is not new, and its parent may be on a file system that can't force.
+        Ok(parent) if parent.metadata()?.dev() != dir.metadata()?.dev() => Ok(()),
+        Ok(parent) => parent.sync_all(),
+        Err(_) if calls::syncfs_replaces_forces(dir.as_fd()) => Ok(calls::sync_file_system(dir.as_fd()).map(drop)?),
+        Err(error) => Err(error),
+    }
 }
 
 fn copy_dir(from: &Path, to: &Path, is_root: bool, progress: &mut dyn FnMut(&Path, u64)) -> Result<u64, String> {
@@ -105,7 +117,7 @@ fn copy_file(from: &Path, to: &Path) -> Result<u64, String> {
     copied.map_err(|error| format!("cannot copy {} to {}: {error}", from.display(), to.display()))
 }
 
-/// Each file and directory is forced by itself, because syncfs reports no write error before Linux 5.8.
+/// Each file and directory is forced by itself, because syncfs is not reliable on every kernel and file system.
 fn finish(copy: &File, owner: Owner) -> io::Result<()> {
     owner.apply(copy)?;
     copy.sync_all()

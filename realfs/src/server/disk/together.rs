@@ -28,6 +28,8 @@ const COLLECT_MAX: Duration = Duration::from_millis(20);
 /// The forces that wait for a thread, or for each other.
 pub(super) struct Together {
     pub(super) is_starting: bool,
+    /// Whether syncfs forces everything here, and reports every error. Otherwise each file is forced alone.
+    trusts_syncfs: bool,
     /// With this many jobs, the threads can't keep up. Reads don't count, because they never occupy all threads.
     jobs_max: usize,
     waiting: VecDeque<Force>,
@@ -66,8 +68,16 @@ pub(super) enum Forced {
 
 impl Together {
     pub(super) fn new(root: BorrowedFd<'_>, threads: usize) -> Together {
-        let jobs_max = if calls::syncfs_replaces_forces(root) { 2 * threads.max(1) } else { usize::MAX };
-        Together { is_starting: false, jobs_max, waiting: VecDeque::new(), since: Instant::now(), state: State::Idle }
+        let trusts_syncfs = calls::syncfs_replaces_forces(root);
+        let jobs_max = if trusts_syncfs { 2 * threads.max(1) } else { usize::MAX };
+        Together {
+            is_starting: false,
+            trusts_syncfs,
+            jobs_max,
+            waiting: VecDeque::new(),
+            since: Instant::now(),
+            state: State::Idle,
+        }
     }
 
     /// Whether [`Disk::force_together`] has to look.
@@ -119,16 +129,14 @@ impl Disk {
 
     /// Begins the forces that wait, unless more are about to join them.
     pub(super) fn force_together(&mut self) {
-        let Together { is_starting, since, .. } = self.together;
+        let Together { is_starting, trusts_syncfs, since, .. } = self.together;
         let count = self.together.waiting.len();
         if self.expects_forces() && (is_starting || since.elapsed() < COLLECT_MAX) {
             return;
         }
-        let is_worthwhile = || match is_starting {
-            true => calls::syncfs_reports_errors(),
-            false => calls::dirty_bytes().is_some_and(|bytes| bytes <= count as u64 * DIRTY_BYTES_PER_FORCE),
-        };
-        if count >= TOGETHER_MIN && is_worthwhile() {
+        let is_little_dirty =
+            || calls::dirty_bytes().is_some_and(|bytes| bytes <= count as u64 * DIRTY_BYTES_PER_FORCE);
+        if trusts_syncfs && count >= TOGETHER_MIN && (is_starting || is_little_dirty()) {
             return self.begin_syncfs();
         }
         self.together.state = State::Idle;
