@@ -124,7 +124,10 @@ fn p20_the_scrub_heals_copies_that_are_each_damaged_in_another_place() {
     fs::write(Path::new(&site.copy).join("topics/orders/topic.toml"), "x").unwrap();
     fs::remove_file(site.data.join("topics/default/watermark")).unwrap();
     fs::remove_file(site.data.join("topics/orders/log/00000000000000000031.log")).unwrap();
-    assert!(run(&["scrub", "--now", "--address", broker.address()]).status.success());
+    for expected in ["damaged files that were healed: ", "no damage found"] {
+        let scrub = run(&["scrub", "--now", "--address", broker.address()]);
+        assert!(scrub.status.success() && scrub.stdout.starts_with(expected.as_bytes()), "{scrub:?}");
+    }
     broker.wait_for_line("COPY_HEALED file=topics/orders/topic.toml ");
     site.both_have_everything(broker);
     assert!(run(&["verify", site.data.to_str().unwrap()]).status.success());

@@ -198,12 +198,22 @@ fn an_offline_export_takes_the_shortened_name_of_a_topic() {
 #[test]
 fn the_healthy_partitions_are_searched_and_listed() {
     let shell = shell();
-    shell.ok("plimsoll queue create q @t && plimsoll pub '@t#2' a --key k");
+    shell.ok("plimsoll queue create q @t && plimsoll pub '@t#2' a --key k && plimsoll consume @t --group g");
     shell.ok("plimsoll backup saved && plimsoll restore saved restored && rm -r restored/topics/t%231");
     let broker = Broker::start(&Path::new(shell.ok("pwd").trim()).join("restored"), &["--serve-healthy"]);
     let run = |command: &str| shell.ends(&format!("plimsoll {command} --address {}", broker.address()), 1, "CORRUPT");
     assert!(run("find @t --key k").starts_with("2:"));
-    assert_eq!(run("queue list @t --partitions").matches("\nt#").count(), 2);
+    for listing in [
+        "queue list @t --partitions",
+        "queue list --all --partitions",
+        "groups @t",
+        "groups --all",
+        "status @t --partitions",
+    ] {
+        assert_eq!(run(listing).matches("\nt#").count(), 2, "{listing}");
+    }
+    let scrubbed = shell.ends(&format!("plimsoll scrub --now --address {}", broker.address()), 3, "plimsoll repair");
+    assert_eq!(scrubbed, "damaged topics that are not served: 1\n");
 }
 
 #[test]

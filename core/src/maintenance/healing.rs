@@ -201,6 +201,8 @@ impl Healing {
             Some(Ended::Mending(log, file, result)) => self.mended(cx, &log, file, result),
             Some(Ended::Scrub(damaged)) => {
                 self.scrubbing = None;
+                // These files are written again from memory.
+                self.healed += damaged.len() as u64;
                 let (copies, config) = (self.copies.clone().expect("they were scrubbed"), cx.config.clone());
                 self.tasks.spawn(
                     cx,

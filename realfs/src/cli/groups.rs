@@ -4,6 +4,7 @@ mod kafka;
 
 use super::escape;
 use super::failure::{Failure, complain, exit_code};
+use super::partitions::Served;
 use super::place::Listing;
 use super::table::{Column, Table, When};
 use plimsoll_client::{Client, Error, GroupStatus, KAFKA_GROUP_PREFIX, KafkaGroup};
@@ -86,8 +87,9 @@ const COLUMNS: [Column<Row>; 7] = [
 fn list(client: &mut Client, listing: &Listing, out: &mut dyn Write) -> Result<(), Failure> {
     let topic = &listing.at.topic;
     let mut rows = Vec::new();
-    for log in if listing.all { client.topics()? } else { client.partitions(topic)? } {
-        for status in client.groups(Some(&log))? {
+    let served = Served::ask(client, (!listing.all).then_some(topic))?;
+    for log in &served.logs {
+        for status in client.groups(Some(log))? {
             rows.push(Row { log: log.clone(), status, state: None, member: None });
         }
     }
@@ -99,9 +101,11 @@ fn list(client: &mut Client, listing: &Listing, out: &mut dyn Write) -> Result<(
         }
     }
     if listing.shown.json {
-        return Ok(writeln!(out, "{}", escape::json(&rows.iter().map(object).collect::<Value>()))?);
+        writeln!(out, "{}", escape::json(&rows.iter().map(object).collect::<Value>()))?;
+    } else {
+        Table::of(&COLUMNS, &rows, listing.shown.wide).print(out)?;
     }
-    Ok(Table::of(&COLUMNS, &rows, listing.shown.wide).print(out)?)
+    Ok(served.finish()?)
 }
 
 fn add_members(rows: &mut [Row], groups: &[KafkaGroup]) {

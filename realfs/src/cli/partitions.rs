@@ -40,6 +40,38 @@ pub(crate) fn remove_damaged(client: &mut Client, logs: &mut Vec<Log>) -> Option
     first_error
 }
 
+/// The logs that a listing shows. A command shows them, and then calls [`Served::finish`].
+pub(crate) struct Served {
+    pub(crate) logs: Vec<String>,
+    /// Why the first damaged log is left out.
+    damage: Option<Error>,
+}
+
+impl Served {
+    /// The logs of one topic, or of all, without those that are set aside.
+    pub(crate) fn ask(client: &mut Client, topic: Option<&str>) -> Result<Served, Error> {
+        if let Some(topic) = topic {
+            let mut logs = logs(client, topic)?;
+            let damage = remove_damaged(client, &mut logs);
+            return Ok(Served { logs: logs.into_iter().map(|log| log.name).collect(), damage });
+        }
+        let mut served = Served { logs: Vec::new(), damage: None };
+        for log in client.topic_list()? {
+            if log.quarantined.is_none() {
+                served.logs.push(log.name);
+            } else if served.damage.is_none() {
+                served.damage = client.status(Some(&log.name)).err();
+            }
+        }
+        Ok(served)
+    }
+
+    /// Fails if the listing was not complete.
+    pub(crate) fn finish(self) -> Result<(), Error> {
+        self.damage.map_or(Ok(()), Err)
+    }
+}
+
 /// Whether an offset alone does not name a message of this topic.
 pub(crate) fn needs_positions(topic: &str, logs: &[Log]) -> bool {
     logs.len() > 1 || (layout::is_of_dead_letters(topic) && logs[0].name != topic)

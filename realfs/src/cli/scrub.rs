@@ -5,7 +5,7 @@ use super::failure::{Failure, complain, exit_code, output};
 use super::progress::{self, Unit};
 use crate::exit;
 use indicatif::HumanBytes;
-use plimsoll_client::ScrubStatus;
+use plimsoll_client::{Client, Error, ScrubStatus};
 use std::io::Write;
 use std::thread;
 use std::time::Duration;
@@ -39,7 +39,7 @@ pub(crate) struct Args {
 /// Shows the progress, or waits for the end.
 pub(crate) fn run(args: Args) -> i32 {
     match scrub(&args) {
-        Ok(status) if status.damaged_segments > 0 => {
+        Ok(true) => {
             complain("scrub", "there is damage; stop the broker and run plimsoll repair");
             exit::CORRUPT
         }
@@ -47,9 +47,11 @@ pub(crate) fn run(args: Args) -> i32 {
     }
 }
 
-fn scrub(args: &Args) -> Result<ScrubStatus, Failure> {
+/// Returns whether damage is left.
+fn scrub(args: &Args) -> Result<bool, Failure> {
     const PAUSE: Duration = Duration::from_millis(200);
     let mut client = args.connection.connect()?;
+    let healed_before = if args.now { Counters::ask(&mut client)?.healed_files } else { 0 };
     let mut status = client.scrub(args.now)?;
     if args.now {
         let bar = progress::begin("scrub", Unit::Bytes, status.total_bytes);
@@ -63,6 +65,8 @@ fn scrub(args: &Args) -> Result<ScrubStatus, Failure> {
         }
         bar.finish_and_clear();
     }
+    let Counters { healed_files, quarantined_topics } = Counters::ask(&mut client)?;
+    let healed_files = healed_files.saturating_sub(healed_before);
     let mut out = output();
     let ScrubStatus { running, checked_bytes, total_bytes, unchecked_bytes, damaged_segments, .. } = status;
     if args.json {
@@ -72,6 +76,8 @@ fn scrub(args: &Args) -> Result<ScrubStatus, Failure> {
             "total_bytes": total_bytes,
             "unchecked_bytes": unchecked_bytes,
             "damaged_segments": damaged_segments,
+            "healed_files": healed_files,
+            "quarantined_topics": quarantined_topics,
         });
         writeln!(out, "{object}")?;
     } else {
@@ -81,11 +87,42 @@ fn scrub(args: &Args) -> Result<ScrubStatus, Failure> {
         if unchecked_bytes > 0 {
             writeln!(out, "not checked since the start: {}", HumanBytes(unchecked_bytes))?;
         }
-        match damaged_segments {
-            0 => writeln!(out, "no damage found")?,
-            n => writeln!(out, "segments with damage: {n}")?,
+        let findings = [
+            ("damaged files that were healed", healed_files),
+            ("segments with damage", damaged_segments),
+            ("damaged topics that are not served", quarantined_topics),
+        ];
+        for (what, count) in findings {
+            if count > 0 {
+                writeln!(out, "{what}: {count}")?;
+            }
+        }
+        if findings.iter().all(|(_, count)| *count == 0) {
+            writeln!(out, "no damage found")?;
         }
     }
     out.flush()?;
-    Ok(status)
+    Ok(damaged_segments > 0 || quarantined_topics > 0)
+}
+
+/// The damage that [`ScrubStatus`] does not count.
+#[derive(Default)]
+struct Counters {
+    /// Since the broker is ready.
+    healed_files: u64,
+    quarantined_topics: u64,
+}
+
+impl Counters {
+    fn ask(client: &mut Client) -> Result<Counters, Error> {
+        let mut counters = Counters::default();
+        for (name, value) in client.metrics()?.into_iter().filter(|of| of.scope == "broker").flat_map(|of| of.fields) {
+            match name.as_str() {
+                "healed_files_total" => counters.healed_files = value.parse().unwrap_or(0),
+                "quarantined_topics" => counters.quarantined_topics = value.parse().unwrap_or(0),
+                _ => {}
+            }
+        }
+        Ok(counters)
+    }
 }

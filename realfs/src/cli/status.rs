@@ -3,7 +3,7 @@
 use super::connection::{Connection, topic_name};
 use super::escape;
 use super::failure::{Failure, exit_code};
-use super::partitions::{self, Owners, merge_rows};
+use super::partitions::{Owners, Served, merge_rows};
 use super::shown::Shown;
 use super::table::{Column, Table, When};
 use super::topic::retains_consumed;
@@ -50,10 +50,11 @@ pub(crate) fn run(args: Args) -> i32 {
 fn status(args: &Args) -> Result<(), Failure> {
     args.shown.print("status", &args.connection, |client, out| {
         let (mut topics, mut quarantined) = (Vec::new(), Vec::new());
-        match &args.topic {
-            Some(topic) => {
-                for log in partitions::logs(client, topic)? {
-                    topics.push(client.status(Some(&log.name))?);
+        let served = args.topic.as_deref().map(|topic| Served::ask(client, Some(topic))).transpose()?;
+        match &served {
+            Some(served) => {
+                for log in &served.logs {
+                    topics.push(client.status(Some(log))?);
                 }
             }
             None => {
@@ -84,9 +85,10 @@ fn status(args: &Args) -> Result<(), Failure> {
         if args.shown.json {
             let damaged =
                 quarantined.iter().map(|(topic, reason)| serde_json::json!({"topic": topic, "quarantined": reason}));
-            let served = topics.iter().map(|topic| json(topic, holders_of(topic), blockers_of(topic)));
-            let objects: serde_json::Value = served.chain(damaged).collect();
-            return Ok(writeln!(out, "{}", escape::json(&objects))?);
+            let healthy = topics.iter().map(|topic| json(topic, holders_of(topic), blockers_of(topic)));
+            let objects: serde_json::Value = healthy.chain(damaged).collect();
+            writeln!(out, "{}", escape::json(&objects))?;
+            return Ok(served.map_or(Ok(()), Served::finish)?);
         }
         let mut table = Table::of(&COLUMNS, &topics, args.shown.wide);
         if topics.iter().any(|topic| topic.partitions.is_some()) {
@@ -106,7 +108,7 @@ fn status(args: &Args) -> Result<(), Failure> {
                 escape::text(topic)
             )?;
         }
-        Ok(())
+        Ok(served.map_or(Ok(()), Served::finish)?)
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::super::escape;
 use super::super::failure::Failure;
-use super::super::partitions::{self, Owners, merge_rows};
+use super::super::partitions::{Owners, Served, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
 use plimsoll_client::QueueStatus;
@@ -53,22 +53,15 @@ const QUEUES: [Column<Row>; 13] = [
 pub(super) fn list(args: &Args) -> Result<(), Failure> {
     let Listing { all, shown, at } = &args.listing;
     shown.print("queue list", &at.connection, |client, out| {
-        let mut damage = None;
-        let logs = match all {
-            true => client.topics()?,
-            false => {
-                let mut logs = partitions::logs(client, &at.topic)?;
-                damage = partitions::remove_damaged(client, &mut logs);
-                logs.into_iter().map(|log| log.name).collect()
-            }
-        };
+        let served = Served::ask(client, (!all).then_some(&at.topic))?;
+        let logs = served.logs.as_slice();
         let owners = match args.partitions || shown.json || logs == [at.topic.as_str()] {
             true => Owners::default(),
             false => Owners::ask(client, logs.iter().map(String::as_str))?,
         };
         let mut rows = Vec::new();
         let mut log_counts = BTreeMap::<&str, usize>::new();
-        for log in &logs {
+        for log in logs {
             let topic = owners.topic_of(log);
             *log_counts.entry(topic).or_default() += 1;
             for queue in client.queues(Some(log))? {
@@ -86,7 +79,7 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
             }
             table.print(out)?;
         }
-        damage.map_or(Ok(()), |error| Err(Failure::Client(error)))
+        Ok(served.finish()?)
     })
 }
 
