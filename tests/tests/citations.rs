@@ -3,7 +3,7 @@
 use plimsoll_core::error::Code;
 use plimsoll_core::format::frame::Invalid;
 use plimsoll_tests::{files, workspace};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -53,34 +53,22 @@ impl Sources {
     }
 }
 
-/// Each promise, with the last column of its row.
-fn promises() -> BTreeMap<u32, String> {
-    let mut table = BTreeMap::new();
-    for row in page("promises.md").lines().filter(|line| line.starts_with("| P")) {
-        let cells: Vec<&str> = row.split('|').map(str::trim).collect();
-        let number = cells[1].strip_prefix('P').and_then(|n| n.parse().ok()).expect("a number");
-        table.insert(number, cells[3].to_string());
-    }
-    table
+/// The numbers of the promises.
+fn promises() -> Vec<u32> {
+    let page = page("promises.md");
+    let rows = page.lines().filter_map(|line| line.strip_prefix("| P")?.split_once(' '));
+    rows.map(|(number, _)| number.parse().expect("a number")).collect()
 }
 
 #[test]
-fn every_promise_is_kept_or_not_yet() {
-    let promises = promises();
-    assert_eq!(promises.keys().copied().collect::<Vec<_>>(), (1..=25).collect::<Vec<_>>());
-    for (number, state) in promises {
-        assert!(state == "kept" || state.starts_with("not yet"), "P{number}: {state}");
-    }
-}
-
-#[test]
-fn a_promise_that_is_kept_is_cited_in_code_and_tests() {
+fn every_promise_is_cited_in_code_and_tests() {
+    assert_eq!(promises(), Vec::from_iter(1..=25));
     let Sources { code, tests } = Sources::read();
     let mut missing = Vec::new();
-    for (number, _) in promises().into_iter().filter(|(_, state)| state == "kept") {
+    for number in promises() {
         for (place, text) in [("code", &code), ("tests", &tests)] {
             if !cites(text, number) {
-                missing.push(format!("P{number} is called kept and not cited in {place}"));
+                missing.push(format!("P{number} is not cited in {place}"));
             }
         }
     }

@@ -232,6 +232,29 @@ fn p4_payments_are_counted_exactly_once() {
 }
 
 #[test]
+fn p4_the_outbox_of_the_guide_publishes_each_row_once() {
+    let mut broker = Lasting::start();
+    let cluster = Cluster::start(&broker.data.path().join("postgres.log"));
+    let mut session = cluster.session();
+    let guide = fs::read_to_string(workspace().join("docs/how-to.md")).unwrap();
+    session.run(guide.lines().find(|line| line.starts_with("CREATE TABLE outbox")).unwrap());
+    let mut relay = Command::new(workspace().join("docs/examples/outbox.sh"));
+    relay.env("PATH", format!("{}:{}", binary().parent().unwrap().display(), std::env::var("PATH").unwrap()));
+    relay.env("PGHOST", cluster.socket()).env("PGUSER", "postgres").env("PLIMSOLL_ADDRESS", &broker.address);
+    let events = [r#"{"note": "a|b\n"}"#, r#"{"order": 17}"#];
+    // The second round has the rows that a crash before their deletion would leave.
+    for _ in 0..2 {
+        for (id, event) in events.iter().enumerate() {
+            session.run(&format!("INSERT INTO outbox OVERRIDING SYSTEM VALUE VALUES ({id}, '{event}')"));
+        }
+        assert!(relay.status().unwrap().success());
+        assert_eq!(session.number("SELECT count(*) FROM outbox"), 0);
+        broker.kill_and_start();
+    }
+    assert_eq!(broker.broker.as_ref().unwrap().read_all(Some("orders")), events.map(str::as_bytes));
+}
+
+#[test]
 fn the_tests_of_the_python_library_pass() {
     let output = Command::new("python3")
         .args(["-m", "unittest"])
