@@ -17,6 +17,7 @@ mod healing;
 mod indexes;
 mod kafka_transactions;
 mod kafka_txn;
+mod removals;
 mod slow_forces;
 mod staged;
 mod stalls;

@@ -193,6 +193,7 @@ fn p20_a_directory_that_was_repaired_alone_still_heals_its_copy() {
     let site = Site::new("").filled();
     for (dir, position) in [(site.data.as_path(), 200), (Path::new(&site.copy), 900)] {
         fs::remove_file(dir.join("topics/.history")).unwrap();
+        fs::remove_file(dir.join("topics/.history.spare")).unwrap();
         flip(dir, position);
     }
     assert!(site.repair(&["--in-place"]).1.contains("Lost: 1 message"));

@@ -243,7 +243,7 @@ async fn copy_files(
 async fn note_unreadable(first: &Io, copies: &SharedCopies, path: &str) {
     if let Some((dir, target)) = Target::at(path) {
         copies.borrow_mut().found_damage(dir.into(), target, None);
-    } else if path == layout::HISTORY {
+    } else if path == layout::HISTORY || path == layout::HISTORY_SPARE {
         copies.borrow().recorder().change(|_| {});
     } else if path.ends_with(layout::INDEX_SUFFIX) {
         // A reader builds it again.

@@ -199,7 +199,7 @@ pub(crate) async fn mend_root(
         let (name, is_store) = place.map(|copy| copies.borrow_mut().get_mut(copy).name_and_kind()).unzip();
         let kept = if is_store == Some(true) { None } else { Aside::new(&on).keep(path).await.unwrap_or_default() };
         match path {
-            layout::HISTORY => {
+            layout::HISTORY | layout::HISTORY_SPARE => {
                 recorder.change(|_| {});
                 recorder.save(&io).await?;
             }

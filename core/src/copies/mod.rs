@@ -264,6 +264,8 @@ pub(crate) struct Copies {
     recorder: Option<Rc<Recorder>>,
     /// A transaction was stored since the start.
     pub(crate) has_transactions: bool,
+    /// The primary was a copy until this start.
+    is_takeover: bool,
     /// A `copies.toml` is damaged. A new run writes it again.
     is_run_due: bool,
     /// What tasks have found, for the broker: the directory of a log, its file, and the copy. `None` is the primary.
@@ -302,6 +304,7 @@ impl Copies {
             locations: Locations { all, primary: choice.first },
             recorder: None,
             has_transactions: false,
+            is_takeover: choice.instead,
             is_run_due: false,
             damage: Vec::new(),
             watched: None,

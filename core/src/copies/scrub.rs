@@ -158,10 +158,12 @@ impl Scrub<'_> {
         let io = &self.io;
         let is_store = self.place.is_some_and(|copy| self.copies.borrow_mut().get_mut(copy).is_store);
         let has_membership = async |path| matches!(membership::read_file(io, path).await, Ok(Some(_)));
+        let has_history = async |path| matches!(history::read_file(io, path).await, Ok(Some(_)));
         let format = read_whole(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
         let all = [
             (layout::FORMAT, topic_file::check_data_format(&format).is_ok()),
-            (layout::HISTORY, matches!(history::read(io).await, Ok(Some(_)))),
+            (layout::HISTORY, has_history(layout::HISTORY).await),
+            (layout::HISTORY_SPARE, has_history(layout::HISTORY_SPARE).await),
             (layout::COPIES, has_membership(layout::COPIES).await),
             (layout::COPIES_SPARE, is_store || has_membership(layout::COPIES_SPARE).await),
         ];

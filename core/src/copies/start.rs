@@ -8,7 +8,7 @@
 
 use super::{SharedCopies, membership, open_sources};
 use crate::config::ConfigV2;
-use crate::effect::Halt;
+use crate::effect::{FieldValue, Halt, Report};
 use crate::format::copies_file::Membership;
 use crate::format::features::FrameFeatures;
 use crate::format::history::{History, RESTORED, Removal, UNBROKEN};
@@ -17,17 +17,19 @@ use crate::heal::aside::{Aside, report};
 use crate::heal::directory::{Healing, Mode};
 use crate::heal::records;
 use crate::io::Io;
+use crate::log::Trouble;
 use crate::log::ballast;
 use crate::log::create::new_log_id;
 use crate::log::history::{self, Recorder};
 use crate::log::sidecar::Indexes;
-use crate::log::{Trouble, files};
 use crate::recovery::data_format::{may_heal, write_format};
 use crate::recovery::inspect::{TopicFindings, inspect};
 use crate::recovery::partitions;
 use crate::recovery::start::{self as recovery, Role, Started, halt};
 use alloc::rc::Rc;
+use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// Starts a broker. `own` is what `copies.toml` says, if there is one.
 pub(crate) async fn start(
@@ -44,7 +46,9 @@ pub(crate) async fn start(
     {
         let sources = open_sources(&io, copies, &config).await;
         let begun = Healing::begin(&io, Mode::Start, own, sources, new_id()).await;
-        healing = Some(begun.map_err(|trouble| halt(trouble, "healing"))?);
+        let mut begun = begun.map_err(|trouble| halt(trouble, "healing"))?;
+        begun.is_takeover = copies.borrow().is_takeover;
+        healing = Some(begun);
     }
     let (mut unfinished, mut not_found) = (Vec::new(), Vec::new());
     let inspecting = async {
@@ -62,7 +66,12 @@ pub(crate) async fn start(
     };
     let mut started = recovery::start(io.clone(), config.clone(), indexes, inspecting).await?;
     let mut history = match healing {
-        Some(healing) => healing.history,
+        Some(healing) => {
+            for (dir, offsets) in healing.unfetched {
+                report_unfetched(&io, dir, offsets);
+            }
+            healing.history
+        }
         None if own.run == 0 && !started.has_history => return Ok((started, None)),
         None => history::read(&io).await.unwrap_or_default().unwrap_or_else(|| History::unknown(new_id())),
     };
@@ -97,6 +106,19 @@ pub(crate) async fn start(
     Ok((started, Some(recorder)))
 }
 
+/// A power loss leaves the same of messages that were only written, so they must not block the start (P8, P11).
+fn report_unfetched(io: &Io, dir: String, offsets: Range<u64>) {
+    let reason = "the disk is too full to fetch these offsets from a copy, and nothing shows that they were durable; \
+                  the broker serves without them, and a line COPY_DIFFERED will say where they are kept";
+    let fields = Vec::from([
+        ("log", FieldValue::Text(dir)),
+        ("from", FieldValue::Number(offsets.start)),
+        ("next", FieldValue::Number(offsets.end)),
+        ("reason", FieldValue::Text(reason.into())),
+    ]);
+    io.report(Report { name: "MESSAGES_LEFT_OUT", fields });
+}
+
 /// Lets open transactions survive the first start with copies (P24). In a directory with transactions, a restore or a
 /// repair would have named the history in the format. The file is written before step 1, because a crash after that
 /// step would look like a restore.
@@ -119,10 +141,10 @@ async fn keep_commit_log(io: &Io) -> Result<(), Trouble> {
     Ok(())
 }
 
-/// A full disk must not prevent the start (P11). The space kept for it is used first. If that is not enough, the old history goes:
-/// without one no copy is trusted, which is safe, and the new one is written when there is room.
+/// A full disk must not prevent the start (P11). The space kept for it is used first, and then that of the spare.
 ///
-/// An old history that is still true stays. Without it the leader epoch could go back, and transactions would abort.
+/// If others have taken that too, the start fails, unless the old history is still true. Without a history removals
+/// would be forgotten, the leader epoch could go back, and transactions would abort.
 async fn save(
     io: &Io,
     started: &mut Started,
@@ -131,10 +153,11 @@ async fn save(
     is_old_history_true: bool,
 ) -> Result<(), Trouble> {
     let has_history = started.has_history;
+    let name_feature = async || {
+        if has_history { Ok(()) } else { write_format(io, topic_file::render_format_with_history()).await }
+    };
     let write = async || {
-        if !has_history {
-            write_format(io, topic_file::render_format_with_history()).await?;
-        }
+        name_feature().await?;
         recorder.save(io).await
     };
     let mut written = write().await;
@@ -145,8 +168,9 @@ async fn save(
         written = write().await;
     }
     if matches!(written, Err(Trouble::Full(_))) && !is_old_history_true {
-        files::remove(io, layout::TOPICS, layout::HISTORY).await?;
-        written = write().await;
+        let text = recorder.get().render();
+        name_feature().await?;
+        history::write_without_spare(io, text).await?;
     }
     written.or_else(Trouble::unless_full)?;
     if let Some(own) = own {

@@ -216,6 +216,20 @@ impl History {
         self.removals.retain(|(other, _)| other != removal);
     }
 
+    /// Takes back the removal of a group whose file has stayed.
+    pub(crate) fn keep_group(&mut self, removal: Removal) {
+        self.drop_removal(&removal);
+        if let Some(log) = self.logs.get_mut(&removal.log) {
+            log.groups.extend(removal.group);
+        }
+    }
+
+    /// The newest removal, if older ones of the last epoch are forgotten.
+    pub(crate) fn last_removal_if_overflowed(&self) -> Option<&Removal> {
+        let has_overflowed = self.epoch().number > 0 && self.removals_since > self.epoch().number;
+        self.removals.last().filter(|_| has_overflowed).map(|(removal, _)| removal)
+    }
+
     /// The text of the file.
     pub(crate) fn render(&self) -> String {
         let hex = |id: &LogId| format!("{:032x}", u128::from_be_bytes(*id));

@@ -39,6 +39,8 @@ pub const COPIES: &str = "copies.toml";
 pub(crate) const COPIES_SPARE: &str = "copies.spare";
 /// The epochs of the directory, and its recorded removals. No topic can have this name.
 pub const HISTORY: &str = "topics/.history";
+/// A second file with the content of [`HISTORY`], which is written first.
+pub const HISTORY_SPARE: &str = "topics/.history.spare";
 /// The files that a staged heal renames. It is a leftover unless [`FORMAT`] names that heal.
 pub(crate) const STAGED_LIST: &str = "topics/.staged.tmp";
 /// The commit log has the files of a topic of this name, which no topic can have.
@@ -154,6 +156,16 @@ pub fn held(address: &str) -> String {
 /// The name that the operator gives that file to accept the copy.
 pub fn accepted(address: &str) -> String {
     format!("{}.accepted", held(address))
+}
+
+/// The file by which the broker says that it was started without the copy at this absolute path or URL.
+pub fn omitted(address: &str) -> String {
+    format!("{}.omitted", held(address))
+}
+
+/// The name that the operator gives the file [`omitted`] to give up the copy.
+pub fn forgotten(address: &str) -> String {
+    format!("{}.forgotten", held(address))
 }
 
 /// The file that says where another broker has taken over from the directories with this id.

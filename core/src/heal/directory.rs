@@ -14,7 +14,7 @@ use crate::effect::IoError;
 use crate::format::copies_file::Membership;
 use crate::format::features::FrameFeatures;
 use crate::format::frame::{HEADER_BYTES, LogId};
-use crate::format::history::{History, Removal};
+use crate::format::history::{Epoch, History, Removal};
 use crate::format::topic_file::{self, FileError, TopicTomlV2};
 use crate::format::watermark::SEQUENCE_UNFINISHED;
 use crate::format::{layout, names};
@@ -35,6 +35,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
+use core::ops::Range;
 
 /// A healed watermark can show that a segment is damaged too, and a healed journal that its topic is.
 const ROUNDS_MAX: usize = 4;
@@ -65,6 +66,10 @@ pub(crate) struct Healing {
     needs_default: bool,
     /// The directories of the only partitions to heal.
     pub(crate) only: Option<BTreeSet<String>>,
+    /// The directory was a copy until this start, so others can be ahead of it.
+    pub(crate) is_takeover: bool,
+    /// The offsets after the end of a log that a copy has, and that there was no room for, by the log's directory.
+    pub(crate) unfetched: BTreeMap<String, Range<u64>>,
     aside: Aside,
     pub(crate) healed: Vec<HealedFile>,
     /// A heal has failed that may have replaced a watermark first. The findings still have the old file open.
@@ -101,7 +106,7 @@ struct Round<'a> {
 }
 
 impl Healing {
-    /// Reads the history, from a copy of the same run if need be. `new_id`: random, for a directory without any.
+    /// Reads the history, and heals it if need be. `new_id`: random, for a directory without any.
     pub(crate) async fn begin(
         io: &Io,
         mode: Mode,
@@ -109,15 +114,16 @@ impl Healing {
         sources: Vec<Source>,
         new_id: LogId,
     ) -> Result<Healing, Trouble> {
-        let found = history::read(io).await.unwrap_or_default();
+        let found = history::read_file(io, layout::HISTORY).await.unwrap_or_default();
         let last_run = (own.set, own.served_run());
-        let of_source = |source: &Source| Some((source.history.clone()?, source.name.clone()));
-        let fetched = sources.iter().filter(|source| found.is_none() && source.is_of(last_run)).find_map(of_source);
+        let fetched = if found.is_none() { fetch_history(io, &sources, last_run).await } else { None };
         let (fetched, from) = fetched.unzip();
         let had_copies = own.run > 0 && (!own.alone || own.stored > 0);
         let mut healing = Healing {
             needs_default: had_copies && found.is_none() && fetched.is_none(),
             only: None,
+            is_takeover: false,
+            unfetched: BTreeMap::new(),
             io: io.clone(),
             mode,
             sources,
@@ -129,7 +135,8 @@ impl Healing {
             unhealed: BTreeMap::new(),
         };
         if let Some(from) = from {
-            healing.replace(layout::HISTORY, healing.history.render(), from).await?;
+            // A start writes the file again when its epoch begins, and has the reserve then.
+            healing.replace(layout::HISTORY, healing.history.render(), from).await.or_else(Trouble::unless_full)?;
         }
         healing.history.epoch_mut().last_run = last_run;
         if had_copies {
@@ -226,11 +233,8 @@ impl Healing {
         suspects.sort_by_key(|dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
 
         let round = Round { suspects, found, leftovers, is_inspected: findings.is_some() };
-        // If the copies have nothing to add to the commit log, they have no transaction that the primary lacks.
-        let commit_log = layout::topic(layout::COMMIT_LOG);
-        // If the force of a fetched directory's name fails, only the stage tells the next start to renew that name.
-        let may_be_missing = |dir: &String| round.found.get(dir).is_none_or(|log| log.is_unfinished());
-        let needs_stage = round.suspects.iter().flatten().any(|dir| *dir == commit_log || may_be_missing(dir));
+        // If the force of a fetched name fails, only the stage tells the next start to renew that name.
+        let needs_stage = round.suspects.iter().any(|dirs| !dirs.is_empty());
         if self.mode == Mode::Start && needs_stage {
             match self.heal_staged(config, &round).await {
                 // One file after the other needs less room, because each frees the one that it replaces (P11).
@@ -269,6 +273,7 @@ impl Healing {
 
     async fn heal_suspects(&mut self, config: &Config, round: &Round<'_>, stage: &mut Stage) -> Result<(), Trouble> {
         self.unhealed.clear();
+        self.unfetched.clear();
         for dirs in &round.suspects {
             // Whether the topic is whole, and whether it has all that its copies have.
             let (mut is_whole, mut has_all) = (true, true);
@@ -394,8 +399,7 @@ impl Healing {
             self.history.add_removal(Removal::of_log(id));
             // Recovery removes the leftover, so after another crash only the history can tell of the deletion.
             if was_listed && self.mode == Mode::Start {
-                let text = Bytes::from(self.history.render());
-                files::replace(&self.io, layout::TOPICS, layout::HISTORY, text).await.or_else(Trouble::unless_full)?;
+                history::write(&self.io, self.history.render()).await.or_else(Trouble::unless_full)?;
             }
             return Ok(false);
         }
@@ -410,7 +414,12 @@ impl Healing {
             small::slot(&self.io, dir, &id).await.is_none()
                 && records::bases(&self.io, dir).await.is_ok_and(|bases| bases.is_empty())
         };
-        let takes_stale = self.mode != Mode::Start && (!is_there || is_gone().await);
+        let is_takeover = self.is_takeover;
+        let takes_stale = match self.mode {
+            // A copy that has a log which has not arrived here was ahead, even if it did not count yet.
+            Mode::Start => is_takeover && !is_there && !self.history.logs.contains_key(&id),
+            Mode::Repair | Mode::Preview => !is_there || is_gone().await,
+        };
         let forced_end = log.map_or(0, |log| log.pending.forced_end());
         let mut consumed_end = log.and_then(|log| log.damage.as_ref()?.group.as_ref()).map_or(0, |(_, offset)| *offset);
         // Recovery stops at the first damage, which can come before it looks at the groups.
@@ -418,7 +427,19 @@ impl Healing {
             consumed_end = consumed_end.max(small::committed_max(&self.io, dir, &id).await);
         }
         let (io, history) = (&self.io, &self.history);
-        let suspect = Suspect { io, config, history, dir, id, end, forced_end, consumed_end, check_from, takes_stale };
+        let suspect = Suspect {
+            io,
+            config,
+            history,
+            dir,
+            id,
+            end,
+            forced_end,
+            consumed_end,
+            check_from,
+            takes_stale,
+            is_takeover,
+        };
         let plan = suspect.plan(&self.sources).await?;
         let (files, before) = (plan.files(dir), self.healed.len());
         let is_wanted = match self.mode {
@@ -433,12 +454,12 @@ impl Healing {
                 false
             }
         };
-        if is_wanted && takes_stale && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        if is_wanted && takes_stale && !is_takeover && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
             // A stale copy can lack records of an open transaction, which must not commit then (P24). The epoch comes
             // first, because afterwards the log looks whole.
             let mut repaired = history.clone();
             repaired.begin_repair(new_log_id(io, config, dir), io.now().wall_ms, Vec::new());
-            files::replace(io, layout::TOPICS, layout::HISTORY, Bytes::from(repaired.render())).await?;
+            history::write(io, repaired.render()).await?;
             self.outdated.insert(dir.into());
         }
         let done =
@@ -475,6 +496,9 @@ impl Healing {
             // A copy that has failed counts as one that is not there.
             Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(Unhealed::Short),
         };
+        if let Some(end) = end.filter(|end| is_full && unhealed.is_none() && *end < plan.fetched_end()) {
+            self.unfetched.insert(dir.into(), end..plan.fetched_end());
+        }
         self.unhealed.extend(unhealed.map(|unhealed| (dir.into(), unhealed)));
         let has_all = is_whole && !plan.has_failed;
         for index in plan.unconnected {
@@ -496,7 +520,8 @@ impl Healing {
             let Some(id) = small::log_id(&source.io, dir).await.filter(is_live) else { continue };
             let topic = small::topic_of_queue(&source.io, dir).await;
             let is_of_last_epoch = source.ancestor(history) == Some(history.epoch()) && source.is_current(history, &id);
-            let knows_removals = is_of_last_epoch || source.has_known_removals(history);
+            let knows_removals = (is_of_last_epoch && !source.may_lack_forgotten_removals(history))
+                || source.has_known_removals(history);
             // Within an epoch `heal_growth` fetches the number of partitions too.
             let is_of_lost_growth =
                 source.has_missed_start(history) && small::is_of_lost_growth(&self.io, &source.io, dir).await;
@@ -528,8 +553,22 @@ impl Healing {
                 return false;
             }
         }
-        was_deleted(&source.io, &first, toml.topic_id()).await
+        self.history.is_removed(&Removal::of_log(toml.topic_id()))
+            || was_deleted(&source.io, &first, toml.topic_id()).await
     }
+}
+
+/// The history for a directory whose own file is damaged, and where it comes from.
+///
+/// Crash story: a copy hung, a topic was deleted, and the broker was killed. The next start took the history of that
+/// copy, and so fetched the topic. So the spare comes first, unless a version that ignores it has started since.
+async fn fetch_history(io: &Io, sources: &[Source], last_run: (LogId, u64)) -> Option<(History, String)> {
+    let of_source = |source: &Source| Some((source.history.clone()?, source.name.clone()));
+    let of_copy = sources.iter().filter(|source| source.is_of(last_run)).find_map(of_source);
+    let Ok(Some(spare)) = history::read_file(io, layout::HISTORY_SPARE).await else { return of_copy };
+    let has_ended_earlier = |epoch: &Epoch| epoch.is(spare.epoch()) && (1..last_run.1).contains(&epoch.last_run.1);
+    let is_outdated = of_copy.as_ref().is_some_and(|(other, _)| other.epochs.iter().any(has_ended_earlier));
+    if is_outdated { of_copy } else { Some((spare, layout::HISTORY_SPARE.into())) }
 }
 
 /// Keeps the copies that still answer a read. Returns whether it has removed any.

@@ -49,8 +49,10 @@ pub(super) struct Suspect<'a> {
     pub(super) consumed_end: u64,
     /// Closed segments that end below this offset are not read.
     pub(super) check_from: u64,
-    /// A person has asked for a repair: if the whole log is missing, any copy of it is better than none.
+    /// The whole log is missing, and any copy of it is better than none: in a repair, or if it has never arrived here.
     pub(super) takes_stale: bool,
+    /// The directory was a copy until this start, so others can be ahead of it.
+    pub(super) is_takeover: bool,
 }
 
 /// What can be healed.
@@ -97,6 +99,11 @@ impl Plan<'_> {
     /// Whether the log is whole afterwards.
     pub(super) fn is_complete(&self) -> bool {
         self.hole.is_none() && !self.lacks_small && self.missing_groups.is_empty()
+    }
+
+    /// The end of the last segment that it writes, or 0.
+    pub(super) fn fetched_end(&self) -> u64 {
+        self.segments.last().map_or(0, |last| last.offsets.end)
     }
 
     pub(super) fn fetches_producers(&self) -> bool {
@@ -262,6 +269,7 @@ impl<'a> Suspect<'a> {
         let mut witnesses = current.clone();
         for source in plan.sources.iter().filter(|source| source.ancestor(history) == Some(history.epoch())) {
             if source.has_known_removals(history)
+                && !self.is_takeover
                 && !source.is_current(history, &id)
                 && small::log_id(&source.io, dir).await == Some(id)
             {
@@ -269,7 +277,9 @@ impl<'a> Suspect<'a> {
             }
         }
         for source in witnesses {
-            let is_wanted = |file: &SmallFile| file.removal(id).is_none_or(|removal| !history.is_removed(&removal));
+            let may_be_removed = source.may_lack_forgotten_removals(history);
+            let is_wanted =
+                |file: &SmallFile| file.removal(id).is_none_or(|it| !may_be_removed && !history.is_removed(&it));
             all.extend(SmallFile::list(&source.io, dir).await.unwrap_or_default().into_iter().filter(is_wanted));
         }
         all.remove(&SmallFile::Watermark);
@@ -309,9 +319,8 @@ impl<'a> Suspect<'a> {
     /// Crash story: segments came from a copy that was ahead, and had compacted them. Only its file `producers` knew the batches that
     /// were gone from them. The primary kept its older file, and stored a repeat of such a batch again (P16).
     async fn plan_newer_producers(&self, plan: &mut Plan<'a>, current: &[&'a Source], own: &[u8]) {
-        let fetched_end = plan.segments.last().map_or(0, |last| last.offsets.end);
         let below = |file: &[u8]| producers::parse(file, &self.id).map_or(0, |it| it.below);
-        let (end, mut most, mut newest) = (fetched_end.max(self.end.unwrap_or(0)), below(own), None);
+        let (end, mut most, mut newest) = (plan.fetched_end().max(self.end.unwrap_or(0)), below(own), None);
         for source in current {
             let file = SmallFile::Producers.whole(&source.io, self.dir, &self.id).await.unwrap_or_default();
             if (most + 1..=end).contains(&below(&file)) {

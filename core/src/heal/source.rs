@@ -193,6 +193,12 @@ impl Source {
         own.epochs.iter().any(|epoch| epoch.is_repair && epoch.number > common)
     }
 
+    /// Whether it may lag by more removals than the primary remembers, although it is current.
+    pub(super) fn may_lack_forgotten_removals(&self, own: &History) -> bool {
+        let Some(last) = own.last_removal_if_overflowed() else { return false };
+        !self.history.as_ref().is_some_and(|history| history.is_removed(last))
+    }
+
     /// Whether the primary has a record of every removal that this copy can have missed.
     pub(crate) fn has_known_removals(&self, own: &History) -> bool {
         self.ancestor(own).is_some_and(|epoch| epoch.number >= own.removals_since)

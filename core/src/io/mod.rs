@@ -455,7 +455,7 @@ impl Io {
 
     /// The start has found these topics.
     pub(crate) fn found_topics(&self, topics: Vec<DirEntry>) -> Vec<DirEntry> {
-        self.shared.borrow_mut().progress.topics = topics.len() as u64;
+        self.shared.borrow_mut().progress.topics = topics.iter().filter(|entry| entry.is_dir).count() as u64;
         topics
     }
 

@@ -25,6 +25,10 @@ const COPIED_BYTES_MAX: u64 = 1 << 20;
 const SLACK_BYTES: u64 = 64 << 10;
 const BLOCK_BYTES: u64 = 4096;
 
+/// A start adds a line to the history for each new log. The first logs fit into the fixed part of the reserve.
+const HISTORY_LINE_BYTES: u64 = 512;
+const HISTORY_LINES_FREE: u64 = 1024;
+
 /// The sizes of both files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Sizes {
@@ -43,9 +47,10 @@ impl Sizes {
         let copy = (copied_bytes_max(io, config) + slack).min(config.ballast_bytes);
         // Recovery may have to pad the end of each log.
         let padding = if config.pad_forces == 0 { 0 } else { 2 * u64::from(config.pad_forces).max(BLOCK_BYTES) };
+        let history = (logs as u64).saturating_sub(HISTORY_LINES_FREE) * HISTORY_LINE_BYTES;
         Sizes {
             ballast: config.ballast_bytes + in_steps(producers_bytes),
-            reserve: copy + in_steps(producers_bytes + logs as u64 * padding),
+            reserve: copy + in_steps(producers_bytes + logs as u64 * padding + history),
         }
     }
 }

@@ -1,4 +1,7 @@
 //! Keeps the file `topics/.history` up to date while the broker serves. `format/history.rs` says what is in it.
+//!
+//! A copy that lags lacks the last removals, so a directory has the file twice (P20). The spare is written first: after
+//! a crash it is never the older one, and to use it is the same as to finish the write.
 
 use crate::effect::EffectId;
 use crate::format::history::{History, Removal};
@@ -6,13 +9,37 @@ use crate::format::layout;
 use crate::io::{Io, IoResult};
 use crate::log::{Trouble, files};
 use crate::recovery::reading::read_with_retry;
+use alloc::string::String;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use core::cell::{Cell, Ref, RefCell};
 
-/// Reads the history of a directory. `None`: it has none, or a damaged one.
+/// Reads the history of a directory, or else its spare. `None`: both are missing or damaged.
 pub(crate) async fn read(io: &Io) -> IoResult<Option<History>> {
-    Ok(read_with_retry(io, layout::HISTORY).await?.and_then(|file| History::parse(&file)))
+    match read_file(io, layout::HISTORY).await {
+        Ok(Some(history)) => Ok(Some(history)),
+        main => read_file(io, layout::HISTORY_SPARE).await.unwrap_or_default().map_or(main, |spare| Ok(Some(spare))),
+    }
+}
+
+/// Reads one of the two files. `None`: it is missing or damaged.
+pub(crate) async fn read_file(io: &Io, path: &str) -> IoResult<Option<History>> {
+    Ok(read_with_retry(io, path).await?.and_then(|file| History::parse(&file)))
+}
+
+/// Replaces both files.
+pub(crate) async fn write(io: &Io, text: String) -> Result<(), Trouble> {
+    let text = Bytes::from(text);
+    files::replace(io, layout::TOPICS, layout::HISTORY_SPARE, text.clone()).await?;
+    files::replace(io, layout::TOPICS, layout::HISTORY, text).await
+}
+
+/// For a start on a full disk: one of the two files gives its space to the new text. A whole one stays meanwhile.
+pub(crate) async fn write_without_spare(io: &Io, text: String) -> Result<(), Trouble> {
+    let is_whole = matches!(read_file(io, layout::HISTORY).await, Ok(Some(_)));
+    files::remove(io, layout::TOPICS, if is_whole { layout::HISTORY_SPARE } else { layout::HISTORY }).await?;
+    files::replace(io, layout::TOPICS, layout::HISTORY, text.into()).await?;
+    files::remove(io, layout::TOPICS, layout::HISTORY_SPARE).await
 }
 
 /// The history of the primary, shared by the tasks that change it.
@@ -65,7 +92,7 @@ impl Recorder {
             }
             self.waiting.replace(Some(Vec::new()));
             let (changes, text) = (self.changes.get(), self.get().render());
-            let written = files::replace(io, layout::TOPICS, layout::HISTORY, Bytes::from(text)).await;
+            let written = write(io, text).await;
             self.waiting.take().into_iter().flatten().for_each(|parked| io.unpark(parked));
             written?;
             self.saved.set(changes);
@@ -82,7 +109,9 @@ impl Recorder {
 /// Records removals, and then carries them out (P20). After a crash in between everything is still there, and the next
 /// start drops the record.
 ///
-/// A full disk must not stop a removal (P11), so then the record is written into the space that the removal frees.
+/// A full disk must not stop the removal of a log (P11), so then the record is written into the space that it frees.
+/// A group frees too little, and leaves no name behind, so a start with copies would miss it (P8). It stays on `Full`,
+/// and the next attempt has the space of the ballast.
 pub(crate) async fn remove(
     io: &Io,
     recorder: Option<&Recorder>,
@@ -90,8 +119,15 @@ pub(crate) async fn remove(
     removing: impl Future<Output = Result<(), Trouble>>,
 ) -> Result<(), Trouble> {
     let Some(recorder) = recorder else { return removing.await };
+    let has_copies = !recorder.get().addresses.is_empty();
+    let group = removals.iter().find(|removal| has_copies && removal.group.is_some()).cloned();
     recorder.change(|history| removals.into_iter().for_each(|removal| history.add_removal(removal)));
-    recorder.save_if_room(io).await?;
+    let saved = recorder.save(io).await;
+    if let (Err(_), Some(group)) = (&saved, group) {
+        recorder.change(|history| history.keep_group(group));
+        return saved;
+    }
+    saved.or_else(Trouble::unless_full)?;
     removing.await?;
     recorder.save_if_room(io).await
 }

@@ -541,7 +541,7 @@ pub(crate) async fn inspect(io: &Io, config: &Config) -> Result<DirectoryFinding
             findings.leftovers.push(path);
         } else if entry.is_dir && layout::is_log_name(&entry.name) {
             names.push(entry.name);
-        } else if path != layout::HISTORY {
+        } else if path != layout::HISTORY && path != layout::HISTORY_SPARE {
             findings.unknown.push(path);
         }
     }

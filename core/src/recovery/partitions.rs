@@ -180,7 +180,7 @@ pub(super) async fn remove_abandoned(
     }
     // Until the history has the removals, only these names tell a start that the logs were not lost (P8).
     if let Some(history) = history
-        && let Err(trouble) = files::replace(io, layout::TOPICS, layout::HISTORY, history.render().into()).await
+        && let Err(trouble) = history::write(io, history.render()).await
     {
         return trouble.unless_full();
     }

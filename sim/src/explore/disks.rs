@@ -193,7 +193,16 @@ impl World {
                 .keys()
                 .chain(copy.keys())
                 .filter(|path| layout::is_in(path, layout::TOPICS) && !path.ends_with(layout::INDEX_SUFFIX));
-            if let Some(path) = paths.find(|path| original.get(*path) != copy.get(*path)) {
+            let is_same = |path: &String| match (original.get(path), copy.get(path)) {
+                // A reservation that fails can leave some of its zeros, and copies repeat only what has succeeded.
+                (Some(Some(own)), Some(Some(other)))
+                    if self.history.was_ever_full && path.ends_with(layout::LOG_SUFFIX) =>
+                {
+                    own.strip_prefix(&other[..]).is_some_and(|space| space.iter().all(|byte| *byte == 0))
+                }
+                (own, other) => own == other,
+            };
+            if let Some(path) = paths.find(|path| !is_same(path)) {
                 return fail("P18", format!("{path} on disk{} is not that of the primary", place.0));
             }
         }

@@ -85,7 +85,6 @@ impl World {
         let is_full = self.is_disk_full();
         if is_full && is_disturbed && self.dice.percent("the disk is still full", 40) {
             self.history.process.was_full = true;
-            self.history.may_lose_epochs();
         } else {
             self.make_room();
         }
@@ -133,9 +132,9 @@ impl World {
         if ended == Ended::Stopped || process.had_io_error || (self.history.is_damaged && was_ready) {
             return Ok(());
         }
-        // A start can't know whether an incomplete copy was ahead or stale, and leaves its logs to a repair.
-        let is_takeover = self.copies.served_from != Some(self.primary());
-        if is_takeover && self.process.refused_for.as_deref() == Some("missing-log") {
+        // After an interrupted takeover, a start can't know whether an incomplete copy was ahead or stale.
+        let is_repeated_takeover = self.copies.served_from != Some(self.primary()) && !self.process.takes_over;
+        if is_repeated_takeover && self.process.refused_for.as_deref() == Some("missing-log") {
             return self.repair();
         }
         if self.machine.halt == Some(HaltKind::Corrupt) && std::mem::take(&mut self.may_need_repair) {
@@ -178,6 +177,7 @@ impl World {
     pub(super) fn read_reports(&mut self) -> Flow {
         if let Some((choice, disk)) = self.machine.chosen.take() {
             (self.copies.primary, self.copies.needed) = (choice.first.0, choice.membership.needed);
+            self.process.takes_over = choice.instead;
             self.process.left_out = choice.copies.iter().filter(|it| it.left_out.is_some()).map(|it| it.copy).collect();
             // It must have all that was replicated even before it fetches from the others, which can fail meanwhile.
             if self.expected.is_none() && !self.history.is_damaged && self.copies.served_from != Some(choice.first) {
@@ -262,10 +262,6 @@ impl World {
         if survival.is_lossy() {
             self.clients_go_back(survival);
             self.members_must_rejoin();
-        }
-        // A start without room gives up the history.
-        if self.history.process.was_full && self.plan.has_copies() {
-            self.members_may_rejoin();
         }
         self.copies.stranded.retain(|(disk, _)| *disk != primary);
         if let Some(home) = home.filter(|home| *home != primary) {

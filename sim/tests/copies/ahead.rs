@@ -61,3 +61,24 @@ fn p18_a_copy_of_a_later_start_that_has_compacted_does_not_block_the_start() {
         }
     }
 }
+
+#[test]
+fn p18_a_takeover_fetches_a_topic_that_only_a_copy_has_which_did_not_count_yet() {
+    let mut machine = super::machine(3);
+    let client = started(&mut machine);
+    set(&mut machine, 2, Condition::Fails);
+    assert_eq!(machine.ask(client, "PUB REPLICATED a\n"), "OK 0 REPLICATED\n");
+    // The second copy is rebuilt, and the run in which it would count waits for the first.
+    set(&mut machine, 1, Condition::Hangs);
+    set(&mut machine, 2, Condition::Works);
+    for request in ["CREATE @new\n", "PUB @new DURABLE b\n", "SEEK g 1\n"] {
+        machine.ask(client, request);
+    }
+    assert!(machine.run_until(|machine| machine.directories[2].disk.read_file("topics/new/topic.toml").is_some()));
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(CopyId(0));
+    set(&mut machine, 1, Condition::Works);
+    let client = started(&mut machine);
+    assert_eq!(machine.first(), Some(CopyId(1)));
+    assert_eq!(machine.ask(client, "READ @new 0 9\n"), "MSG 0 b\nEND 1\n");
+}

@@ -53,6 +53,8 @@ fn p7_a_message_that_a_copy_knows_as_durable_is_not_cut_off() {
 fn p11_a_message_that_nobody_knows_as_durable_does_not_block_the_start_and_is_kept_aside() {
     let mut machine = started_without_room(&[0, 1]);
     assert!(machine.is_ready());
+    let line = "MESSAGES_LEFT_OUT log=topics/t from=0 next=1 ";
+    assert!(machine.reports.iter().any(|report| report.to_string().starts_with(line)), "{:?}", machine.reports);
     assert!(machine.run_until(|machine| machine.reports.iter().any(|report| report.name == "COPY_DIFFERED")));
     let kept = machine.directories[1].disk.read_file(&format!("{}/1/{SEGMENT}", layout::DAMAGED)).unwrap();
     assert!(kept.windows(5).any(|bytes| bytes == b"order"));

@@ -1,7 +1,8 @@
 //! Copies heal (P20): single cases, each at every byte or after every effect.
 
 use super::{complete, machine, set, started, started_with_store, with_store};
-use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_core::effect::{ConnectionId, CopyId, Effect};
+use plimsoll_core::format::watermark::ANCHORED_POSITION;
 
 use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
@@ -619,4 +620,35 @@ fn p20_a_takeover_replaces_a_longer_file_that_was_copied_ahead() {
     let client = started_with_store(&mut new);
     assert!(told(&new, "RECOVERY topic=t status=OK"));
     has_everything(&mut new, client);
+}
+
+/// A new watermark file must not replace the old one while that is being forced: the force would fail.
+#[test]
+fn p20_a_watermark_is_healed_while_its_clean_mark_is_being_cleared() {
+    for request in ["PURGE @t end\n".to_owned(), format!("PUB @t DURABLE {:0400}\n", 0)] {
+        let (mut machine, client) = serving();
+        super::compressed::wait_ms(&mut machine, 200_000);
+        flip(&mut machine, 1, "topics/t/watermark", ANCHORED_POSITION + 20);
+        machine.send(client, "SEEK @t g 4\n");
+        let force = |machine: &Machine| {
+            let mut pending = machine.directories[0].disk.pending();
+            pending.find(|(_, effect)| matches!(effect, Effect::Force { .. })).map(|(id, _)| (CopyId(0), id))
+        };
+        assert!(machine.run_until(|machine| force(machine).is_some()));
+        let (held, other) = (force(&machine), machine.connect());
+        for request in ["SCRUB NOW\n", &request] {
+            machine.send(other, request);
+            for _ in 0..2000 {
+                match machine.runnable().into_iter().find(|effect| Some(*effect) != held) {
+                    Some(effect) => machine.execute(effect),
+                    None => machine.wait(1_000_000),
+                }
+            }
+        }
+        assert!(told(&machine, "COPY_HEALED file=topics/t/watermark"), "{:?}", machine.reports);
+        machine.run_until(|machine| machine.runnable().is_empty());
+        assert_eq!(machine.ended, None, "{request}");
+        assert_eq!(machine.take_replies(other).unwrap().lines().count(), 2);
+        assert!(!told(&machine, "COPY_LOST"), "{:?}", machine.reports);
+    }
 }

@@ -7,7 +7,7 @@ use crate::kafka_txn_client::{COMMIT, Producer, READ_COMMITTED};
 use plimsoll_core::effect::CopyId;
 use plimsoll_core::format::{layout, restored_format};
 use plimsoll_sim::copies::{Condition, Machine, Store};
-use plimsoll_sim::disk::{Options, POSIX, Replay, SimDisk, Vandal};
+use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, SimDisk, Vandal};
 use plimsoll_sim::kafka::codes::{COORDINATOR_NOT_AVAILABLE, PRODUCER_FENCED};
 use plimsoll_sim::kafka::compression::NONE;
 use plimsoll_sim::kafka::records;
@@ -123,4 +123,30 @@ fn p24_a_restore_fences_producers_also_if_its_first_start_has_copies() {
     machine.replace_disk(CopyId(1));
     started(&mut machine);
     assert_eq!(call(&mut machine, "EndTxn", &producer.end(COMMIT)).int("error"), PRODUCER_FENCED);
+}
+
+#[test]
+fn p24_a_commit_that_only_a_copy_ahead_has_begun_is_healed_in_all_topics_or_none() {
+    for steps in (0..).step_by(4) {
+        let mut machine = machine(3);
+        let client = started(&mut machine);
+        machine.ask(client, "CREATE @t\n");
+        let producer = open_transaction(&mut machine);
+        call(&mut machine, "AddPartitionsToTxn", &producer.add_partitions(&[("t", 0)]));
+        call(&mut machine, "Produce", &producer.produce(("t", 0), NONE, &[record("k", Some("v"))]));
+        set(&mut machine, 1, Condition::Hangs);
+        let client = machine.connect();
+        machine.send_bytes(client, &request("EndTxn", &producer.end(COMMIT)));
+        (0..steps).for_each(|_| step(&mut machine));
+        let is_over = machine.runnable().is_empty() && steps > 100;
+        machine.lose_power(&mut Seeded::new(steps, 0));
+        machine.replace_disk(CopyId(0));
+        set(&mut machine, 1, Condition::Works);
+        let client = started(&mut machine);
+        let has_message = ["READ 0 9\n", "READ @t 0 9\n"].map(|read| machine.ask(client, read).starts_with("MSG"));
+        assert_eq!(has_message[0], has_message[1], "after {steps} steps");
+        if is_over {
+            return assert!(has_message[0]);
+        }
+    }
 }

@@ -18,7 +18,9 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The copies that the last broker of this directory had, and those that were named. The store comes last.
 pub(super) fn copies_of(dir: &Path, named: &[String]) -> Result<Vec<String>, String> {
-    let remembered = Healer::addresses(&fs::read(dir.join(layout::HISTORY)).unwrap_or_default());
+    let read = |file| Healer::addresses(&fs::read(dir.join(file)).unwrap_or_default());
+    let remembered = Some(read(layout::HISTORY)).filter(|all| !all.is_empty());
+    let remembered = remembered.unwrap_or_else(|| read(layout::HISTORY_SPARE));
     let real = |path: &Path| fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let mut seen = std::collections::BTreeSet::from([real(dir)]);
     let mut copies: Vec<String> =

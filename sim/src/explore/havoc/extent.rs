@@ -46,9 +46,17 @@ impl Extent {
         self.hits.get(path).cloned().unwrap_or_default()
     }
 
+    fn places_without_history(&self) -> BTreeSet<CopyId> {
+        &self.places_hit(layout::HISTORY) & &self.places_hit(layout::HISTORY_SPARE)
+    }
+
     /// Whether the broker may refuse: a record is whole nowhere, or no current copy has a small file.
     pub(super) fn is_beyond_healing(&self, primary: CopyId, places: usize) -> bool {
-        for (path, hit) in &self.hits {
+        let without_history = self.places_without_history();
+        if without_history.len() == places || (!without_history.is_empty() && self.has_stale_copy) {
+            return true;
+        }
+        for (path, hit) in self.hits.iter().filter(|(path, _)| !path.starts_with(layout::HISTORY)) {
             let is_small = !path.ends_with(layout::LOG_SUFFIX) && !path.ends_with(layout::INDEX_SUFFIX);
             if !layout::is_in(path, layout::TOPICS) || !is_small {
                 continue;
@@ -56,8 +64,7 @@ impl Extent {
             // Without its id nobody knows to which log the other small files of a copy belong.
             let dir = layout::parent(path).trim_end_matches("/groups");
             let nameless = &self.places_hit(&layout::log_toml(dir)) & &self.places_hit(&layout::watermark(dir));
-            let is_needed = hit.contains(&primary) || path == layout::HISTORY;
-            if (hit | &nameless).len() == places || (is_needed && self.has_stale_copy) {
+            if (hit | &nameless).len() == places || (hit.contains(&primary) && self.has_stale_copy) {
                 return true;
             }
         }
@@ -67,6 +74,6 @@ impl Extent {
 
     /// Whether the files are whole that say which copies are current, and what was removed.
     pub(super) fn knows_the_past(&self) -> bool {
-        !self.hits.keys().any(|path| path == layout::HISTORY || path.starts_with("copies"))
+        self.places_without_history().is_empty() && !self.hits.keys().any(|path| path.starts_with("copies"))
     }
 }

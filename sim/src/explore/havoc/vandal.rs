@@ -136,10 +136,10 @@ impl World {
             is_stale |= its_epochs < epochs || (its_run.is_some() && its_run < run);
         }
         self.extent().has_stale_copy |= is_stale;
-        // Without a ballast, a start on a full disk gives up the history.
-        if epochs.is_none() {
+        // Without a ballast, a start on a full disk gives up the spare.
+        if self.disk().read_file(layout::HISTORY_SPARE).is_none() {
             let primary = self.primary();
-            self.extent().hits.entry(layout::HISTORY.into()).or_default().insert(primary);
+            self.extent().hits.entry(layout::HISTORY_SPARE.into()).or_default().insert(primary);
         }
     }
 
@@ -193,7 +193,8 @@ fn is_only_in_page_cache(disk: &SimDisk, path: &str) -> bool {
 
 /// How many epochs the history of a directory has, and the last run that it has begun.
 fn progress_of(disk: &SimDisk) -> (Option<usize>, Option<u64>) {
-    let epochs = disk.read_file(layout::HISTORY).map(|file| String::from_utf8_lossy(&file).matches("\nepoch ").count());
+    let count = |path| disk.read_file(path).map(|file| String::from_utf8_lossy(&file).matches("\nepoch ").count());
+    let epochs = count(layout::HISTORY).max(count(layout::HISTORY_SPARE));
     let membership = disk.read_file(layout::COPIES).and_then(|file| Membership::parse(&file).ok());
     (epochs, membership.map(|it| if it.begun > 0 { it.begun } else { it.run }))
 }

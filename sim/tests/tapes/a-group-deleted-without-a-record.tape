@@ -1,0 +1,16 @@
+# plimsoll-sim tape 2
+# P8: a group was deleted on a full disk without a record, and the next start missed it
+plan, directories: 5
+action 3, incident: a group runs ahead
+action 34, request: produce in sequence
+action 156, incident: power loss
+action 157, request: publish
+action 158, request: produce in sequence
+action 163, request: consume as a member
+action 163, pause: Milliseconds(1200)
+action 181, request: consume in order
+action 181, step: delete
+action 181, pause: Effects(2)
+action 183, incident: full disk
+action 190, request: follow the leader
+action 198, incident: power loss
