@@ -158,9 +158,8 @@ fn p11_the_ballast_is_removed_when_space_is_missing_but_not_when_descriptors_are
     assert!(h.ask(c, b"CREATE @t\n").starts_with("ERR DISK_FULL "));
     assert!(h.disk.file("ballast").is_some());
     h.fail_next(|effect, _| matches!(effect, Effect::Create { .. }), IoErrorKind::NoSpace);
-    assert!(h.ask(c, b"ACK g 0\n").starts_with("ERR DISK_FULL "));
-    assert_eq!(h.disk.file("ballast"), None);
     assert_eq!(h.ask(c, b"ACK g 0\n"), "ACKED 1\n");
+    assert_eq!(h.disk.file("ballast"), None);
 }
 
 #[test]
@@ -169,11 +168,9 @@ fn p11_the_old_offset_stays_when_there_is_no_space_for_the_new_one() {
     let c = h.connect();
     h.ask(c, b"PUB DURABLE x\nPUB DURABLE y\n");
     h.ask(c, b"FETCH g 10 0\nACK g 0\n");
-    h.fail_next(
-        |effect, path| matches!(effect, Effect::Create { .. }) && path.contains("groups/"),
-        IoErrorKind::NoSpace,
-    );
+    h.disk.set_capacity(Some(h.disk.used()));
     let refused = h.ask(c, b"ACK g 1\n");
+    h.disk.set_capacity(None);
     assert!(refused.starts_with("ERR DISK_FULL ") && refused.contains("stays at 1"), "{refused}");
     assert_eq!(h.ask(c, b"ACK g 1\n"), "ACKED 2\n");
 }

@@ -139,7 +139,7 @@ fn p12_a_group_holds_retention_in_the_partitions_in_which_it_has_no_commit() {
 }
 
 #[test]
-fn p12_a_group_without_a_commit_holds_retention_while_its_members_have_partitions() {
+fn p12_a_group_without_a_commit_holds_retention_from_its_first_assignment_until_its_deletion() {
     for (kind, held_start) in [("consumer", 0), ("connect", 9)] {
         let mut k = filled(1);
         join_audit(&mut k, kind);
@@ -148,8 +148,25 @@ fn p12_a_group_without_a_commit_holds_retention_while_its_members_have_partition
         assert_eq!(holders(&mut k, "t").contains(&"kafka:audit".into()), kind == "consumer");
         // The member's session ends.
         k.h.advance_ms(9000);
+        k.restart();
+        assert_eq!(start(&mut k, 0), held_start);
+        if kind == "consumer" {
+            delete_group(&mut k, "audit");
+        }
         assert_eq!((start(&mut k, 0), holders(&mut k, "t").len()), (9, 0));
     }
+}
+
+#[test]
+fn p12_a_restore_keeps_a_group_without_a_commit_whose_topic_has_got_retain_consumed() {
+    let mut k = filled(1);
+    k.expect("ALTER @t retain-consumed=no", "ALTERED t");
+    join_audit(&mut k, "consumer");
+    k.expect("ALTER @t retain-consumed=yes", "ALTERED t");
+    k.h.advance_ms(10);
+    let mut k = k.restored();
+    commit(&mut k, "billing", 0, 12);
+    assert_eq!((start(&mut k, 0), holders(&mut k, "t")), (0, vec!["kafka:audit".into()]));
 }
 
 #[test]

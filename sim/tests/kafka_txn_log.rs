@@ -471,7 +471,11 @@ fn p24_after_any_power_loss_and_rebuild_a_transaction_commits_only_with_all_its_
         k.txn_append(&mut producer, T, &one());
         close_segments(&mut k);
         k.txn_append(&mut producer, T, &one());
-        let (disks, mut outcomes) = (power_losses(&mut k, |k| _ = k.line(removal)), Vec::new());
+        let remove = |k: &mut Kafka| {
+            k.line(removal);
+            k.h.advance_ms(2000);
+        };
+        let (disks, mut outcomes) = (power_losses(&mut k, remove), Vec::new());
         for disk in disks.into_iter().flat_map(with_and_without_producers) {
             let mut k = Kafka::on(disk, lazy());
             // The rebuilt index is stored, and the next start believes it.
@@ -479,8 +483,10 @@ fn p24_after_any_power_loss_and_rebuild_a_transaction_commits_only_with_all_its_
             k.append(T, &one());
             k.restart();
             let is_whole = k.fetch_isolated(T, 0, READ_UNCOMMITTED)["error"] == 0;
-            assert_eq!(k.txn_end(&producer, COMMIT), if is_whole { 0 } else { 90 });
-            outcomes.push(is_whole);
+            // The abort can be durable before the removal.
+            let is_open = k.line("KAFKATXNS") != "END 0";
+            assert_eq!(k.txn_end(&producer, COMMIT), if is_whole && is_open { 0 } else { 90 });
+            outcomes.push(is_whole && is_open);
         }
         assert!(outcomes.contains(&true) && outcomes.contains(&false), "{outcomes:?}");
     }

@@ -49,6 +49,7 @@ impl Broker {
             Notice::Room => {
                 dead_letters.advance(cx, catalogue, partitions);
                 self.coordinator.room_changed(cx, partitions);
+                self.coordinator.register_assigned(cx, partitions);
             }
             Notice::Durable(key) if cx.sharing.log == Some(key) => self.commit_log.durable_moved(cx, partitions),
             Notice::Durable(key) => {
@@ -58,6 +59,7 @@ impl Broker {
                 }
             }
             Notice::Aborted => maintenance.transaction_aborted(cx, partitions),
+            Notice::RecordsLost(key) => self.coordinator.records_lost(cx, partitions, key),
             Notice::Rolled => maintenance.rolled(cx, partitions),
             Notice::Confirmed(partition) => maintenance.confirmed(cx, partitions, partition),
             Notice::DeadLetter(letter) => dead_letters.add(cx, catalogue, partitions, *letter),
@@ -108,6 +110,7 @@ impl Broker {
 
     pub(super) fn topics_changed(&mut self) {
         self.coordinator.topics_changed(&mut self.cx, &mut self.partitions);
+        self.coordinator.retention_changed(&mut self.cx, &mut self.partitions);
         self.maintenance.topics_changed(&mut self.cx, &self.partitions);
         self.catalogue.arm_age(&mut self.cx, self.partitions.iter());
         self.budget.bound_caches(&self.cx, &self.partitions);
@@ -160,7 +163,11 @@ impl Broker {
             (Owner::Log(key, work), Some(result)) => {
                 self.in_partition(key.partition, |partition, cx| partition.completed(cx, key, work, id, result));
             }
-            (Owner::BallastRemoved, Some(_)) => maintenance.ballast_removed(cx, partitions),
+            (Owner::BallastRemoved, Some(_)) => {
+                (cx.disk.is_removing_ballast, cx.disk.releases) = (false, cx.disk.releases + 1);
+                maintenance.ballast_removed(cx, partitions);
+                partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
+            }
             (Owner::Follower(copy), Some(result)) => {
                 replication.as_mut().expect("it has a follower").followed(cx, partitions, copy, id, result);
             }

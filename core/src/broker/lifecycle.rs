@@ -126,9 +126,13 @@ impl Broker {
         cx.report("READY", []);
         started.quarantined.into_iter().for_each(|topic| partitions.quarantine(topic.topic, topic.damage));
         let mut queues = Vec::new();
-        for StartedLog { log, topic, role } in started.logs {
+        for StartedLog { log, topic, role, placeholders } in started.logs {
             match role {
-                Role::Topic { toml, groups } => partitions.add(Partition::new(cx, log, *toml, groups)),
+                Role::Topic { toml, groups } => {
+                    let mut partition = Partition::new(cx, log, *toml, groups);
+                    partition.add_placeholders(cx, &placeholders);
+                    partitions.add(partition);
+                }
                 Role::Journal { group, toml, state } => queues.push((topic, group, log, (*toml, *state))),
             }
         }

@@ -18,7 +18,7 @@ use crate::context::notice::Notice;
 use crate::context::sharing::Sharing;
 use crate::context::statistics::Statistics;
 use crate::context::timers::Timers;
-use crate::effect::{FieldValue, Halt, HaltKind, IoError, Report};
+use crate::effect::{FieldValue, Halt, HaltKind, IoError, IoErrorKind, Report};
 use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
 use crate::format::names;
 use crate::io::{Io, LogKey, PartitionId, Progress};
@@ -99,9 +99,22 @@ pub(crate) struct Disk {
     /// Space or file descriptors are missing. Only `maintenance/disk_full.rs` sets this and the following.
     pub(crate) is_full: bool,
     pub(crate) has_ballast: bool,
-    /// How many probes for free space have ended. Each takes all of it for a moment.
-    pub(crate) probes: u64,
+    /// How often the broker has given space back: that of the ballast, or of a probe, which takes all for a moment.
+    pub(crate) releases: u64,
     pub(crate) is_probing: bool,
+    pub(crate) is_removing_ballast: bool,
+}
+
+impl Disk {
+    /// Whether the broker is about to give space back.
+    pub(crate) fn is_releasing(&self) -> bool {
+        self.is_probing || self.is_removing_ballast
+    }
+
+    /// Whether the space of the ballast is yet to come, and helps against this error.
+    pub(crate) fn can_release(&self, error: &IoError) -> bool {
+        error.kind == IoErrorKind::NoSpace && (self.has_ballast || self.is_removing_ballast)
+    }
 }
 
 impl Context {

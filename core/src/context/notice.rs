@@ -45,6 +45,8 @@ pub(crate) enum Notice {
     Rolled,
     /// One of Kafka's transactions was aborted.
     Aborted,
+    /// This log removes records of transactions that may be open.
+    RecordsLost(LogKey),
     /// Confirmations in a work queue of this partition have become durable.
     Confirmed(PartitionId),
     /// A work queue gives up on a message.

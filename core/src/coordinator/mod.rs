@@ -180,7 +180,21 @@ impl Coordinator {
     pub(crate) fn topics_changed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         self.version += 1;
         self.store.topics_changed(cx, partitions);
+        self.register_assigned(cx, partitions);
         self.write_generations_in(cx, WRITE_SOON_MS);
+    }
+
+    /// Some topic may have other settings.
+    pub(crate) fn retention_changed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.store.retention_changed(cx, partitions);
+    }
+
+    /// There may be room for the registrations that had to wait.
+    #[inline]
+    pub(crate) fn register_assigned(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        if self.store.has_unregistered() {
+            self.store.register_assigned(cx, partitions);
+        }
     }
 
     /// A work queue may be gone. A share group with members then creates it again.

@@ -5,7 +5,8 @@
 //!
 //! 1. The topic is created by the first commit or assignment. Before that no commit was answered.
 //! 2. Before its first commit in a topic, a group is registered for that topic, in a batch of its own. So the group is
-//!    still known if a repair gives up the commit. A registration alone only holds retention back.
+//!    still known if a repair gives up the commit. A registration alone only holds retention back. In a topic
+//!    with `retain-consumed` it is registered as soon as a member gets a partition (P12).
 //! 3. All partitions of a commit are one batch: it is there as a whole, or not at all (P2).
 //! 4. When it is durable, the partitions take it, and the client gets its reply (P5). Until then nobody sees it, so
 //!    retention never goes by a commit that a crash can undo (P12).
@@ -54,6 +55,8 @@ pub(super) struct Store {
     /// commit.
     assigned: BTreeMap<Arc<str>, AssignedPartitions>,
     assigned_bytes: usize,
+    /// The groups in `assigned` that may lack a registration. Their entries there cover the memory.
+    unregistered: BTreeSet<Arc<str>>,
     /// The entries of `assigned`, as group and topic, whose topic was deleted. If it is created again before the
     /// members notice, they read it without a rebalance.
     dangling: BTreeSet<(Arc<str>, Arc<str>)>,
@@ -87,6 +90,7 @@ impl Store {
             outdated: BTreeSet::new(),
             assigned: BTreeMap::new(),
             assigned_bytes: 0,
+            unregistered: BTreeSet::new(),
             dangling: BTreeSet::new(),
             changed_topics: BTreeSet::new(),
             memory: cx.memory.part(Use::State),
@@ -496,12 +500,15 @@ impl Store {
         }
         set_held(cx, partitions, group, &before, false);
         set_held(cx, partitions, group, &topics, true);
+        self.unregistered.remove(group);
         if !topics.is_empty() {
+            self.unregistered.insert(group.clone());
             self.assigned.insert(group.clone(), topics.clone());
         }
         for topic in before.keys().chain(topics.keys()) {
             self.update_topic_groups(partitions, group, topic);
         }
+        self.register_assigned(cx, partitions);
         self.recount(cx, partitions);
     }
 
@@ -525,6 +532,32 @@ impl Store {
 
     pub(super) fn assigned_to(&self, group: &str) -> AssignedPartitions {
         self.assigned.get(group).cloned().unwrap_or_default()
+    }
+
+    /// Any topic may have got `retain-consumed`.
+    pub(super) fn retention_changed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.unregistered.extend(self.assigned.keys().cloned());
+        self.register_assigned(cx, partitions);
+    }
+
+    #[inline]
+    pub(super) fn has_unregistered(&self) -> bool {
+        !self.unregistered.is_empty()
+    }
+
+    /// Registers groups for those of their members' topics that retain what is not consumed, as far as there is room.
+    /// Otherwise a crash of the only member, or a start that lacks it, would free what the group has not read (P12).
+    pub(super) fn register_assigned(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        while let Some(group) = self.unregistered.first().cloned().filter(|_| cx.is_serving()) {
+            let mut topics = Vec::from_iter(self.assigned[&group].keys().cloned());
+            cx.io.spend(topics.len() as u64 * meter::TOPIC);
+            topics.retain(|topic| partitions.topic(topic).is_ok_and(|first| first.log().borrow().retains_consumed()));
+            let lacks_log = !topics.is_empty() && partitions.named(KAFKA_COMMITS).is_none();
+            if lacks_log || self.register(cx, partitions, &group, topics.iter().collect(), 0) != Ok(true) {
+                return;
+            }
+            self.unregistered.remove(&group);
+        }
     }
 
     /// Adds a group to those of a topic, or removes it.
@@ -578,6 +611,7 @@ impl Store {
             if partitions.topic(&topic).is_ok() {
                 set_held(cx, partitions, &group, &self.assigned[&group], true);
                 self.update_topic_groups(partitions, &group, &topic);
+                self.unregistered.insert(group);
             } else {
                 self.dangling.insert((group, topic));
             }

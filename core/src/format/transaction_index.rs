@@ -183,6 +183,12 @@ impl TransactionIndex {
         self.open.get(&transaction).map(|open| open.head)
     }
 
+    /// How many records the open transaction with this first offset has at least.
+    pub(crate) fn open_records_at(&self, first_offset: u64) -> u64 {
+        let open = self.open.values().find(|open| open.head.first_offset == first_offset);
+        open.map_or(0, |open| open.records.count_in(first_offset..self.end))
+    }
+
     /// An open transaction of this producer.
     pub(crate) fn open_of(&self, producer_id: i64) -> Option<OpenTransaction> {
         let (key, open) = self.open.range(TransactionKey { producer_id, serial: 0 }..).next()?;

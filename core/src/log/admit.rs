@@ -306,6 +306,10 @@ impl Log {
         // A message that is larger than the whole capacity never fits.
         if self.drops_oldest() && size <= capacity {
             self.drop_oldest(over);
+            // The client that has to wait could be the reader itself.
+            if self.retention.has_reprieve() && over <= capacity / 2 {
+                return None;
+            }
             // On a full disk it is unknown how long this would take, so don't let the client wait (P11).
             return Some(self.wait_or_refuse());
         }
@@ -374,6 +378,11 @@ impl Log {
         let next = self.next();
         let is_first = self.space.probed_at.replace(next) != Some(next);
         self.space.awaits_probe |= is_first && self.stores_progress();
+    }
+
+    /// Space was missing while the ballast was there. The progress of consumers waits for its removal (P11).
+    pub(super) fn met_ballast(&mut self) {
+        self.space.awaits_probe |= self.stores_progress();
     }
 }
 

@@ -10,8 +10,8 @@ use core::ops::Range;
 /// segments for each (P13).
 pub(crate) struct MessageCounts {
     start: u64,
-    /// Messages from here on wait for an open transaction, or there are none.
-    end: u64,
+    /// Readers have found no message in these offsets.
+    skipped: Range<u64>,
     hidden: OffsetTally,
     /// The closed segments that have lost messages, in order.
     packed: Vec<Packed>,
@@ -36,20 +36,24 @@ impl LogHandle {
                 packed.push(segment);
             }
         }
-        let Offset(end) = self.decided_end();
-        let tail = &log.hidden_tail;
-        let end = if tail.start < end && log.skip_hidden(tail.start) >= end { tail.start } else { end };
-        MessageCounts { start: log.start, end, hidden, packed }
+        let skipped = log.hidden_tail.start..log.skip_hidden(log.hidden_tail.start);
+        MessageCounts { start: log.start, skipped, hidden, packed }
     }
 }
 
 impl MessageCounts {
-    /// The offsets in the range, less those that are removed, hidden, or wait for a transaction. It is never too low.
+    /// The offsets in the range, less those that are removed or hidden. It is never too low.
     ///
     /// A segment knows how many messages it has lost, but not which, and only once this process has read it. So it can
     /// be too high for a segment that the range cuts, and for one that the scrub has not reached.
     pub(crate) fn between(&self, range: Range<Offset>) -> u64 {
-        let range = range.start.0.max(self.start)..range.end.0.min(self.end);
+        let (start, end) = (range.start.0.max(self.start), range.end.0);
+        // Whole segments count more exactly than their parts.
+        let around = self.count(start..end.min(self.skipped.start)) + self.count(start.max(self.skipped.end)..end);
+        around.min(self.count(start..end))
+    }
+
+    fn count(&self, range: Range<u64>) -> u64 {
         if range.is_empty() {
             return 0;
         }
@@ -107,7 +111,7 @@ mod tests {
     fn whole_segments_count_exactly_and_cut_ones_never_too_low() {
         let packed = [(10..20, 8, 0), (30..40, 10, 8), (40..50, 3, 18)];
         let packed = packed.map(|(offsets, removed, removed_before)| Packed { offsets, removed, removed_before });
-        let counts = MessageCounts { start: 5, end: 60, hidden: OffsetTally::default(), packed: packed.into() };
+        let counts = MessageCounts { start: 5, skipped: 0..0, hidden: OffsetTally::default(), packed: packed.into() };
         for (start, end, expected) in [(0, 60, 34), (10, 20, 2), (15, 20, 2), (19, 45, 16), (20, 30, 10), (50, 9, 0)] {
             assert_eq!(counts.between(Offset(start)..Offset(end)), expected, "{start}..{end}");
         }
@@ -119,7 +123,7 @@ mod tests {
         hidden.add(0, 2..5);
         hidden.add(10, 14..16);
         let packed = Vec::from([Packed { offsets: 0..10, removed: 4, removed_before: 0 }]);
-        let counts = MessageCounts { start: 0, end: 18, hidden, packed };
+        let counts = MessageCounts { start: 0, skipped: 18..20, hidden, packed };
         for (start, end, expected) in [(0, 20, 12), (0, 5, 2), (14, 16, 0), (18, 20, 0)] {
             assert_eq!(counts.between(Offset(start)..Offset(end)), expected, "{start}..{end}");
         }
@@ -130,6 +134,6 @@ mod tests {
         let mut hidden = OffsetTally::default();
         hidden.add(0, 2..5);
         let packed = Vec::from([Packed { offsets: 10..20, removed: 4, removed_before: 0 }]);
-        assert_eq!(MessageCounts { start: 0, end: 20, hidden, packed }.between(Offset(0)..Offset(20)), 13);
+        assert_eq!(MessageCounts { start: 0, skipped: 0..0, hidden, packed }.between(Offset(0)..Offset(20)), 13);
     }
 }

@@ -68,6 +68,9 @@ impl Driver {
 
     /// Starts everything that can begin now.
     pub(crate) fn pump(&mut self, cx: &mut Context) {
+        if self.log.borrow().has_transactions() {
+            self.watch_transactions(cx);
+        }
         let pumped = self.log.borrow_mut().pump(&mut cx.sharing);
         if let Some(wake_ns) = pumped.wake_ns {
             cx.timers.set(Instant(wake_ns), Timer::Pump(self.log.key()));
@@ -153,6 +156,8 @@ impl Driver {
             Err(Trouble::Full(error)) => {
                 if cx.disk.is_probing {
                     self.log.borrow_mut().met_probe();
+                } else if cx.disk.can_release(&error) && cx.is_serving() {
+                    self.log.borrow_mut().met_ballast();
                 }
                 // Whether the waiters are refused depends on what maintenance can free, so they are retried after that.
                 cx.notify(Notice::DiskFull(error, Some(self.log.key())));
@@ -221,6 +226,20 @@ impl Driver {
     }
 
     // ---- retention: `retention.rs` decides which messages are removed ----
+
+    /// Has the transactions aborted that lose records, and delays the removal for the readers that wait for them.
+    #[inline(never)]
+    fn watch_transactions(&self, cx: &mut Context) {
+        let mut log = self.log.borrow_mut();
+        log.retention.end_reprieve_if_over(cx.now());
+        let Some(first) = log.take_cut_transaction() else { return };
+        cx.notify(Notice::RecordsLost(self.log.key()));
+        if log.holds_others_back(first)
+            && let Some(end) = log.retention.begin_reprieve(first, cx.now())
+        {
+            cx.timers.set(end, Timer::Pump(self.log.key()));
+        }
+    }
 
     /// Starts the steps that are possible now to move the log start, and answers the PURGEs that are done.
     fn retain(&mut self, cx: &mut Context) {

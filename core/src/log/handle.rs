@@ -286,6 +286,7 @@ impl LogHandle {
         // The progress of consumers may use the space of the ballast.
         if log.stores_progress() {
             log.space.full = false;
+            log.space.pace.is_scarce = cx.disk.is_full;
         }
         if log.commit.write_blocked() {
             log.retry_writes();

@@ -17,7 +17,8 @@
 //! From step 1 on, the new start is written with every slot. So it never goes back, whatever fails.
 //!
 //! The policies wait at the first record of an open transaction. `PURGE` and `drop-oldest` can't wait that long, so
-//! a transaction that loses records to them can only abort (P24).
+//! a transaction that loses records to them is aborted (P24). No reader could get the messages of other producers
+//! after its first record, so `drop-oldest` gives these a short *reprieve*.
 
 use crate::event::Now;
 use crate::format::layout;
@@ -25,8 +26,12 @@ use crate::format::producers::{self, Closed};
 use crate::io::Io;
 use crate::log::{Log, Roll, Segment, SharedLog, Trouble, dedup};
 use crate::protocol::Ticket;
+use crate::units::Instant;
 use alloc::vec::Vec;
 use core::mem;
+
+/// The time for the abort, and for the readers. A publish can have to wait so long, so P22 bounds it.
+const REPRIEVE_MS: u64 = 2_000;
 
 /// How far the removal of the oldest messages is.
 #[derive(Debug, Default)]
@@ -61,6 +66,15 @@ pub(crate) struct Retention {
     pub(crate) consumed: Option<u64>,
     /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
     pub(crate) purges: Vec<(u64, Ticket)>,
+    reprieve: Option<Reprieve>,
+}
+
+/// See the module.
+#[derive(Clone, Copy, Debug)]
+struct Reprieve {
+    /// The messages from this offset on stay.
+    first: u64,
+    end: Instant,
 }
 
 /// A step that can begin.
@@ -91,7 +105,23 @@ impl Retention {
     }
 
     fn goal(&self) -> u64 {
-        self.wanted.max(self.allowed)
+        self.reprieve.map_or(self.wanted, |reprieve| self.wanted.min(reprieve.first)).max(self.allowed)
+    }
+
+    /// Returns its end. A running one is not extended, and what a client purges gets none.
+    pub(super) fn begin_reprieve(&mut self, first: u64, now: Instant) -> Option<Instant> {
+        if self.has_reprieve() || !self.purges.is_empty() || first < self.recorded {
+            return None;
+        }
+        Some(self.reprieve.insert(Reprieve { first, end: now.after_ms(REPRIEVE_MS) }).end)
+    }
+
+    pub(super) fn end_reprieve_if_over(&mut self, now: Instant) {
+        self.reprieve.take_if(|reprieve| reprieve.end <= now || !self.purges.is_empty());
+    }
+
+    pub(super) fn has_reprieve(&self) -> bool {
+        self.reprieve.is_some()
     }
 
     /// [`Step::Prepare`] has ended. If `is_stored` is false, the disk was full.

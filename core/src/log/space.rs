@@ -31,13 +31,15 @@ pub(super) struct Pace {
     is_large: bool,
     /// Such a chunk did not fit on the disk, so this segment gets no other.
     is_tight: bool,
+    /// The disk is full. Otherwise a few journals would reserve all the space of the ballast (P11).
+    pub(super) is_scarce: bool,
 }
 
 impl Log {
     /// Must be called when the log has got its active segment.
     pub(super) fn reset_pace(&mut self) {
         let (margin, needed, forces) = (self.margin_of_zeros(), self.active().end, self.commit.forces);
-        self.space.pace = Pace { margin, needed, forces, ..Pace::default() };
+        self.space.pace = Pace { margin, needed, forces, is_large: false, is_tight: false, ..self.space.pace };
     }
 
     /// Reserves the next chunk early, so that no publish has to wait for it.
@@ -82,7 +84,8 @@ impl Log {
 
     /// How far zeros are written ahead: half the size of the log, up to `--space-ahead`.
     fn zeros_ahead(&self) -> u64 {
-        (self.bytes() / 2).max(1).next_multiple_of(BLOCK_BYTES).min(self.config.space_ahead)
+        let wanted = if self.space.pace.is_scarce { 0 } else { self.bytes() / 2 };
+        wanted.max(1).next_multiple_of(BLOCK_BYTES).min(self.config.space_ahead)
     }
 
     fn margin_of_zeros(&self) -> u64 {

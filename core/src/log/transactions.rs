@@ -29,6 +29,8 @@ pub(super) struct Transactions {
     unstable: BTreeMap<u64, u64>,
     /// The first offsets of those with a marker, in the order of their markers.
     ending: VecDeque<u64>,
+    /// The transactions that begin below this offset are known to lose records.
+    cut_below: u64,
     /// What it takes of the memory.
     pub(super) memory: u64,
 }
@@ -93,6 +95,21 @@ impl Log {
     /// The same as far as the index knows.
     pub(crate) fn is_removing_records(&self, transaction: TransactionKey) -> bool {
         self.transactions.index.find_open(transaction).is_some_and(|open| self.is_removing(open.first_offset))
+    }
+
+    /// The first offset of the unstable transactions that have begun to lose records since the last call.
+    pub(super) fn take_cut_transaction(&mut self) -> Option<u64> {
+        let unreported = self.transactions.unstable.range(self.transactions.cut_below..);
+        let cut = unreported.take_while(|(first, _)| self.is_removing(**first));
+        let mut firsts = cut.filter(|(_, marker)| **marker >= self.visible()).map(|(first, _)| *first);
+        let first = firsts.next()?;
+        self.transactions.cut_below = firsts.last().unwrap_or(first) + 1;
+        Some(first)
+    }
+
+    /// Whether there may be messages after this offset that are not of the transaction which begins there.
+    pub(super) fn holds_others_back(&self, first: u64) -> bool {
+        self.transactions.index.open_records_at(first) < self.next() - first
     }
 
     pub(crate) fn memory_of_aborts(&self) -> u64 {

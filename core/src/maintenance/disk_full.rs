@@ -59,6 +59,7 @@ impl DiskFull {
         // If only file descriptors are missing, removing the ballast does not help.
         let lacks_space = error.kind == IoErrorKind::NoSpace;
         if lacks_space && mem::take(&mut cx.disk.has_ballast) {
+            cx.disk.is_removing_ballast = true;
             self.remove_ballast(cx);
         }
         if !mem::replace(&mut cx.disk.is_full, true) {
@@ -152,7 +153,7 @@ impl DiskFull {
             self.remove_ballast(cx);
         }
         if was_probe {
-            cx.disk.probes += 1;
+            cx.disk.releases += 1;
             retry_writes(cx, partitions);
             partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
         }

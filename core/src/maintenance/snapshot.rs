@@ -142,7 +142,13 @@ impl Snapshot {
                     Ended::Filling(operation, filling.await)
                 });
             }
-            Some(Ended::Filling(operation, filled)) => self.filled(cx, operation, filled),
+            Some(Ended::Filling(operation, filled)) => {
+                self.filled(cx, operation, filled);
+                // A broker that stops removes no snapshot, so nobody may wait for its space.
+                if self.frees_space && matches!(self.stage, Stage::No) {
+                    self.removed(cx, partitions, Ok(()));
+                }
+            }
             Some(Ended::Removal(result)) => self.removed(cx, partitions, result),
         }
     }

@@ -96,8 +96,10 @@ pub(super) struct Group {
     committed: Offset,
     /// What its file says. `None`: it has none.
     in_file: Option<Offset>,
-    /// It reads the whole topic, so it needs a file here, and has none yet. Meanwhile it holds retention from memory.
+    /// It has fetched, and has no file yet. Meanwhile it holds retention from memory.
     pub(super) needs_file: bool,
+    /// An empty file tells a start of the group, because the disk had no room for its offset.
+    pub(super) has_placeholder: bool,
     /// The file has to catch up with this offset.
     due: Option<Offset>,
     /// How many ACKs wait for the commit log, and the highest offset among them.
@@ -133,6 +135,11 @@ impl Group {
 
     pub(super) fn has_file(&self) -> bool {
         self.in_file.is_some()
+    }
+
+    /// Whether a FETCH has to wait for its file. On a full disk only the first does, because consuming goes on (P11).
+    pub(super) fn awaits_file(&self) -> bool {
+        !self.has_file() && !(self.needs_file && self.is_settled())
     }
 
     /// Whether only the commit log has its offset.
@@ -292,7 +299,7 @@ impl Group {
     pub(super) fn stored(&mut self) -> Replacement {
         let done = self.running.take().expect("a replacement was under way");
         self.in_file = (done.purpose != Purpose::Delete).then_some(done.offset);
-        self.needs_file = false;
+        (self.needs_file, self.has_placeholder) = (false, false);
         self.due.take_if(|due| *due <= done.offset);
         if !done.purpose.moves_back() {
             self.advance(done.offset);

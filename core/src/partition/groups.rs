@@ -5,40 +5,38 @@
 //! for ever, so it is freed when the name has not used it for a while.
 
 use super::cursor::{Group, Holder, Purpose};
+use super::group_file::Commit;
 use super::topic::{Topic, report_damage};
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::sharing::{Ack, Requester};
 use crate::context::tasks::Tasks;
 use crate::context::timers::Timer;
-use crate::effect::ConnectionId;
+use crate::effect::{ConnectionId, IoError};
 use crate::error::{Code, RequestError};
-use crate::format::history::Removal;
-use crate::format::layout;
-use crate::format::offset_file::encode_offset;
-use crate::io::{Home, Io, TaskId};
-use crate::log::history::{self, Recorder};
+use crate::io::{Home, TaskId};
+use crate::log::Trouble;
 use crate::log::read::{self, Delivered, Wanted};
-use crate::log::{SharedLog, Trouble, clean, files};
 use crate::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, ReplyAt};
 use crate::protocol::{GroupStatus, Level, Reply, Request, SeekTo};
 use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
-use alloc::rc::Rc;
 use alloc::string::String;
 use alloc::vec::Vec;
-use bytes::Bytes;
 use core::mem;
+
+/// How often a commit is tried on a full disk. It can meet a snapshot, the ballast, and a probe for free space.
+const ATTEMPTS_MAX: u32 = 4;
 
 /// All ordered groups of a partition.
 pub(super) struct Groups {
     by_name: BTreeMap<String, Group>,
     /// Those that named consumers hold, or have held until recently. While there are any, [`Timer::Holds`] is set.
     held_by_name: BTreeSet<String>,
-    /// Commits that have found no room during the probe for free space that is running.
-    after_probe: Vec<Commit>,
+    /// Commits that have found no room, and wait for space that the broker is about to free.
+    awaiting_room: Vec<Attempt>,
     /// Those whose files have to catch up with the commit log.
     due: BTreeSet<String>,
     tasks: Tasks<Ended>,
@@ -54,13 +52,12 @@ pub(super) struct Fetch {
 }
 
 /// An attempt to replace the offset file of a group.
-struct Commit {
-    group: String,
-    offset: Offset,
-    purpose: Purpose,
-    /// How many probes for free space had ended before. `None` for the second attempt, which is made if a probe had taken
-    /// the space (P11).
-    probes: Option<u64>,
+struct Attempt {
+    commit: Commit,
+    /// The first is 1.
+    number: u32,
+    /// What [`Disk::releases`](crate::context::Disk::releases) was when it began.
+    releases: u64,
 }
 
 /// The result of a task.
@@ -68,7 +65,7 @@ struct Commit {
 enum Ended {
     Fetch { op: Operation, group: String, fetch: Fetch, delivered: Delivered },
     Search { op: Operation, group: String, found: Result<Offset, RequestError> },
-    Commit(Commit, Result<(), Trouble>),
+    Commit(Attempt, Result<(), Trouble>),
 }
 
 impl Groups {
@@ -77,7 +74,7 @@ impl Groups {
         Groups {
             by_name: committed.into_iter().map(|(name, offset)| (name, Group::recovered(Offset(offset)))).collect(),
             held_by_name: BTreeSet::new(),
-            after_probe: Vec::new(),
+            awaiting_room: Vec::new(),
             due: BTreeSet::new(),
             tasks: Tasks::new(Home::Log(topic.log.key())),
         }
@@ -109,12 +106,19 @@ impl Groups {
     }
 
     /// As [`Groups::store`], but if the disk has no room, the group is kept until it has.
-    pub(super) fn store_for_topic(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+    pub(super) fn store_for_fetch(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
         self.by_name.get_mut(name).expect("the caller has found it").needs_file = true;
         self.store(cx, topic, name);
     }
 
-    /// Stores the groups for which [`Groups::store_for_topic`] has found no room.
+    /// Adds a group whose placeholder the start has found.
+    pub(super) fn add_placeholder(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+        self.add(cx, topic, name, "");
+        self.by_name.get_mut(name).expect("just added").has_placeholder = true;
+        self.store_for_fetch(cx, topic, name);
+    }
+
+    /// Stores the groups for which [`Groups::store_for_fetch`] has found no room.
     pub(super) fn store_kept(&mut self, cx: &mut Context, topic: &Topic) {
         for name in self.names_if(|group| group.needs_file) {
             self.store(cx, topic, &name);
@@ -149,13 +153,8 @@ impl Groups {
                 self.fetched(cx, topic, &op, &group, fetch, delivered)
             }
             Some(Ended::Search { op, group, found }) => self.searched(cx, topic, &op, &group, found),
-            Some(Ended::Commit(commit, Err(Trouble::Full(_))))
-                if commit.probes.is_some_and(|probes| probes != cx.disk.probes || cx.disk.is_probing) =>
-            {
-                self.after_probe.push(commit);
-                self.retry_commits(cx, topic);
-            }
-            Some(Ended::Commit(commit, result)) => self.committed(cx, topic, &commit.group, result),
+            Some(Ended::Commit(attempt, Err(Trouble::Full(error)))) => self.found_no_room(cx, topic, attempt, error),
+            Some(Ended::Commit(attempt, result)) => self.committed(cx, topic, &attempt.commit.group, result),
         }
     }
 
@@ -173,6 +172,12 @@ impl Groups {
         self.hold(cx, topic, &op.caller, name)?;
         self.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
         let limit = if topic.is_paused(name) { Offset(0) } else { topic.visible(cx)? };
+        // Otherwise a restart would forget the group, and `retain-consumed` would not wait for it (P12). Any topic can
+        // get that setting later.
+        if self.by_name[name].awaits_file() {
+            self.store_for_fetch(cx, topic, name);
+            return Ok(Outcome::wait([Cause::Group(topic.id())]));
+        }
         let (next, hint) = self.by_name[name].next_delivery().expect("just held");
         if topic.log.skip_hidden(next) >= limit {
             return Ok(Outcome::no_messages(&cx.config, cx.now(), [Cause::Visible(topic.id())], fetch.wait_ms));
@@ -523,24 +528,41 @@ impl Groups {
             cx.sharing.waiting.insert(topic.id());
         }
         if let Some((offset, purpose)) = group.begin(&cx.sharing) {
-            self.write(cx, topic, Commit { group: name.into(), offset, purpose, probes: Some(cx.disk.probes) });
+            let (is_first, has_placeholder) = (group.needs_file, group.has_placeholder);
+            self.write(cx, topic, Commit { group: name.into(), offset, purpose, is_first, has_placeholder }, 1);
         }
     }
 
-    /// Repeats the commits that have met a probe for free space, unless it is still running.
+    /// A commit is refused only if the broker has no space left to give it (P11).
+    fn found_no_room(&mut self, cx: &mut Context, topic: &mut Topic, attempt: Attempt, error: IoError) {
+        let name = &attempt.commit.group;
+        self.by_name.get_mut(name).expect("it is being stored").has_placeholder = attempt.commit.has_placeholder;
+        let may_retry = attempt.number < ATTEMPTS_MAX;
+        if may_retry && (attempt.releases != cx.disk.releases || cx.disk.is_releasing()) {
+            self.awaiting_room.push(attempt);
+            self.retry_commits(cx, topic);
+        } else if may_retry && cx.disk.can_release(&error) && cx.is_serving() {
+            self.awaiting_room.push(attempt);
+            cx.notify(Notice::DiskFull(error, None));
+        } else {
+            self.committed(cx, topic, name, Err(Trouble::Full(error)));
+        }
+    }
+
+    /// Repeats the commits that have found no room, unless space is still being freed.
     pub(super) fn retry_commits(&mut self, cx: &mut Context, topic: &Topic) {
-        if !cx.disk.is_probing {
-            for commit in mem::take(&mut self.after_probe) {
-                self.write(cx, topic, Commit { probes: None, ..commit });
+        if !cx.disk.is_releasing() {
+            for Attempt { commit, number, .. } in mem::take(&mut self.awaiting_room) {
+                self.write(cx, topic, commit, number + 1);
             }
         }
     }
 
-    fn write(&mut self, cx: &mut Context, topic: &Topic, commit: Commit) {
-        let (log, recorder) = (topic.log.shared(), cx.recorder.clone());
+    fn write(&mut self, cx: &mut Context, topic: &Topic, mut commit: Commit, number: u32) {
+        let (log, recorder, releases) = (topic.log.shared(), cx.recorder.clone(), cx.disk.releases);
         self.tasks.spawn(cx, None, |io| async move {
-            let result = write_commit(&io, &log, recorder, &commit).await;
-            Ended::Commit(commit, result)
+            let result = commit.write(&io, &log, recorder.as_deref()).await;
+            Ended::Commit(Attempt { commit, number, releases }, result)
         });
     }
 
@@ -599,21 +621,4 @@ fn release(topic: &Topic, name: &str, group: &mut Group) {
     if let Some(holder) = group.release() {
         holder.caller.usage().forget_group(topic.id(), name);
     }
-}
-
-async fn write_commit(
-    io: &Io,
-    log: &SharedLog,
-    recorder: Option<Rc<Recorder>>,
-    commit: &Commit,
-) -> Result<(), Trouble> {
-    let dir = String::from(log.borrow().dir());
-    let (groups, path) = (layout::groups(&dir), layout::group_offset(&dir, &commit.group));
-    let removal = Removal::of_group(log.borrow().id(), &commit.group);
-    clean::clear(io, log).await?;
-    files::replace(io, &groups, &path, Bytes::from(encode_offset(commit.offset.0))).await?;
-    if commit.purpose != Purpose::Delete {
-        return history::revive(io, recorder.as_deref(), &removal).await;
-    }
-    history::remove(io, recorder.as_deref(), Vec::from([removal]), files::remove(io, &groups, &path)).await
 }

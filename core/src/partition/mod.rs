@@ -9,7 +9,7 @@
 //! | `requests.rs` | the index of the operations |
 //! | `topic.rs` | what all parts share: the log, the settings, the waiters |
 //! | `publish.rs`, `reading.rs`, `settings.rs` | operations without a group |
-//! | `groups.rs`, `cursor.rs` | ordered groups |
+//! | `groups.rs`, `cursor.rs`, `group_file.rs` | ordered groups |
 //! | `queues.rs`, `queue/` | work queues |
 //! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
 //! | `removal.rs` | deletion |
@@ -24,6 +24,7 @@ mod calls;
 mod commits;
 mod committing;
 mod cursor;
+mod group_file;
 mod groups;
 mod log_set;
 mod parts;
@@ -157,7 +158,7 @@ impl Partition {
         self.logs().for_each(|log| cx.pump_soon(log.key()));
     }
 
-    /// A group that has acknowledged nothing has no file. If it is paused, it must still be seen.
+    /// An earlier release has stored no group that had acknowledged nothing. If it is paused, it must still be seen.
     pub(crate) fn add_paused_groups(&mut self, cx: &mut Context) {
         for name in self.topic.toml.paused.iter().filter(|name| !self.queues.has(name)) {
             self.groups.add(cx, &self.topic, name, "");
@@ -479,7 +480,7 @@ impl Partition {
     pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> Contents {
         let queues = with_queues.then(|| self.queues.by_name()).into_iter().flatten();
         Contents {
-            messages: self.log().message_counts().between(self.log().start()..self.log().durable()),
+            messages: self.log().message_counts().between(self.log().start()..self.log().decided_end()),
             created_ms: self.toml().created_ms,
             queues: queues.map(|queue| queue.contents(cx, &self.topic)).collect(),
             extent: Extent {

@@ -147,17 +147,14 @@ impl Partitions {
     /// `retain-consumed` would wait for it only where it has acknowledged something (P12). After a crash in between it
     /// has got no message yet, and the next FETCH goes on.
     fn store_group_in(&mut self, cx: &mut Context, set: &LogSet, group: &str) -> Option<Outcome> {
-        // On a full disk it is tried only once, because consuming makes room (P11).
-        let has_found_no_room = |group: &Group| cx.disk.is_full && group.needs_file && group.is_settled();
-        let is_to_store = |group: &Group| !group.has_file() && !has_found_no_room(group);
-        let lacks_file = |it: &&Partition| it.groups.by_name().get(group).is_some_and(is_to_store);
+        let lacks_file = |it: &&Partition| it.groups.by_name().get(group).is_some_and(Group::awaits_file);
         let lacking: Vec<_> = set.served(self).filter(lacks_file).take(FILES_AT_ONCE).map(Partition::id).collect();
         for id in &lacking {
             let partition = self.get_mut(*id).expect("it is in the set");
             if partition.topic.is_growing {
                 return Some(partition.end_of_growth());
             }
-            partition.groups.store_for_topic(cx, &partition.topic, group);
+            partition.groups.store_for_fetch(cx, &partition.topic, group);
         }
         lacking.last().map(|id| Outcome::wait([Cause::Group(*id)]))
     }

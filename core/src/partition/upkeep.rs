@@ -25,7 +25,14 @@ pub(crate) struct PackCandidate {
 impl Partition {
     // ---- a full disk ----
 
-    /// A probe for free space has ended.
+    /// Adds the ordered groups of which the start has found placeholders.
+    pub(crate) fn add_placeholders(&mut self, cx: &mut Context, groups: &[String]) {
+        for name in groups {
+            self.groups.add_placeholder(cx, &self.topic, name);
+        }
+    }
+
+    /// A probe for free space has ended, or the ballast was removed.
     pub(crate) fn probe_ended(&mut self, cx: &mut Context) {
         self.groups.retry_commits(cx, &self.topic);
         if !cx.disk.is_full && cx.is_serving() && !self.log().is_retired() {
@@ -42,6 +49,7 @@ impl Partition {
 
     /// Tries again whatever waits for space in one of its logs.
     pub(crate) fn retry_waiters(&mut self, cx: &mut Context) {
+        self.groups.retry_commits(cx, &self.topic);
         for key in self.logs().map(LogHandle::key).collect::<Vec<_>>() {
             self.progress(cx, key, Progress::ROOM);
         }
@@ -89,20 +97,16 @@ impl Partition {
 
     /// What its logs have at this moment.
     pub(crate) fn pictures(&self) -> impl Iterator<Item = Picture> {
-        let committed = self.group_files().map(|(name, committed)| (name.clone(), committed.0)).collect();
+        let groups = self.groups.by_name().iter().filter(|(_, group)| group.has_file() || group.needs_file);
+        let committed = groups.map(|(name, group)| (name.clone(), group.committed().0)).collect();
         let journals = self.queues.by_name().map(|queue| queue.log().borrow().picture(None, Vec::new()));
         let toml = self.topic.current_toml();
         [self.log().borrow().picture(Some(toml.render()), committed)].into_iter().chain(journals)
     }
 
-    fn group_files(&self) -> impl Iterator<Item = (&String, Offset)> {
-        let stored = self.groups.by_name().iter().filter(|(_, group)| group.has_file());
-        stored.map(|(name, group)| (name, group.committed()))
-    }
-
     /// The small files that one of its logs has.
     pub(crate) fn small_files(&self, log: &LogHandle) -> Vec<SmallFile> {
-        let groups = self.group_files().filter(|_| log.key().is_of_topic());
+        let groups = self.groups.by_name().iter().filter(|(_, group)| group.has_file() && log.key().is_of_topic());
         let groups = groups.map(|(name, _)| SmallFile::Group(name.clone()));
         let producers = log.borrow().has_producers_file().then_some(SmallFile::Producers);
         [SmallFile::Toml, SmallFile::Watermark].into_iter().chain(producers).chain(groups).collect()

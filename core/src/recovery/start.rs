@@ -7,6 +7,7 @@ use crate::config::ConfigV2;
 use crate::effect::{FieldValue, Halt, HaltKind, Report};
 use crate::format::features::FrameFeatures;
 use crate::format::journal::letters_producer;
+use crate::format::offset_file::parse_placeholder;
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::{self, TopicTomlV2};
 use crate::format::{layout, names};
@@ -64,6 +65,8 @@ pub(crate) struct StartedLog {
     pub(crate) log: SharedLog,
     pub(crate) topic: String,
     pub(crate) role: Role,
+    /// The ordered groups for whose offsets the disk had no room.
+    pub(crate) placeholders: Vec<String>,
 }
 
 /// What a log is used for.
@@ -257,7 +260,8 @@ async fn restore_all(
             }
             None => Role::Topic { toml: Box::new(found.toml), groups: found.groups },
         };
-        StartedLog { log, topic: found.name, role }
+        let placeholders = found.unknown.iter().filter_map(|path| parse_placeholder(path)).map(String::from).collect();
+        StartedLog { log, topic: found.name, role, placeholders }
     };
     Ok(found.into_iter().map(started).collect())
 }
@@ -299,7 +303,7 @@ async fn default_topic(io: &Io, config: &Rc<ConfigV2>, indexes: &Indexes) -> Res
     let parts = Parts::of_topic(io.owned_by(Owner::Nobody), config, indexes, &name, &toml);
     let log = create::create(io.clone(), parts, toml.render()).await?;
     let role = Role::Topic { toml: Box::new(toml), groups: Vec::new() };
-    Ok(StartedLog { log: Rc::new(RefCell::new(log)), topic: name, role })
+    Ok(StartedLog { log: Rc::new(RefCell::new(log)), topic: name, role, placeholders: Vec::new() })
 }
 
 /// Creates the first files. Each step is forced before the next one. So if there is a format, there is a topics
@@ -320,7 +324,7 @@ fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
     let text = |value: &str| FieldValue::Text(value.into());
     for topic in findings.topics.iter().flat_map(TopicFindings::with_queues) {
         io.report(topic.report());
-        for path in &topic.unknown {
+        for path in topic.unknown.iter().filter(|path| parse_placeholder(path).is_none()) {
             io.report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) });
         }
     }

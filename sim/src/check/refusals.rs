@@ -62,6 +62,10 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
         // P22 bounds how long these last.
         Refusal::Loading | Refusal::OldLeaderEpoch | Refusal::Rejoin | Refusal::JoinAs(_) => true,
         Refusal::NoSession => sent.call.share.as_ref().is_some_and(|share| share.is_wrong),
+        // A transaction needs the commit log, and can publish.
+        Refusal::DiskFull if acknowledges(operation) && !sent.call.is_transaction => {
+            process.lacked_room || (process.was_full && process.is_stopping)
+        }
         Refusal::DiskFull => process.was_full && !only_reads(operation),
         Refusal::OverMemory => config.memory_bytes > 0,
         Refusal::TooFewCopies => disks.machine.places().len() > 1,
@@ -91,6 +95,10 @@ fn has_cause(history: &mut History, disks: Disks<'_>, sent: &Sent, operation: &O
 
 fn only_reads(operation: &Operation) -> bool {
     matches!(operation, Operation::Log(_, LogOp::Read { .. } | LogOp::Fetch { .. } | LogOp::GetStart))
+}
+
+fn acknowledges(operation: &Operation) -> bool {
+    matches!(operation, Operation::Log(_, LogOp::Commit { .. } | LogOp::Queue(_, QueueOp::Confirm { .. })))
 }
 
 fn has_cause_in_log(

@@ -37,7 +37,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         begin(history, operation, moment);
         shares::sent(history, &sent, operation);
         if let Operation::Log(log, op) = operation {
-            topic_groups::sent(history, &sent, *log, op);
+            topic_groups::sent(history, *log, op);
         }
         if let Operation::Log(log, LogOp::Queue(queue, op)) = *operation {
             match op {
@@ -78,7 +78,6 @@ pub(crate) fn disconnected(history: &mut History, client: usize) {
     for log in &mut history.logs {
         log.leases.retain(|_, lease| lease.client != client);
         log.fetched.remove(&client);
-        log.topic_readers.remove(&client);
     }
 }
 
@@ -249,6 +248,9 @@ fn answered_one(
             Outcome::Refused(_) | Outcome::Delivered(_) => cells.withdraw(cell, sent.moment),
             _ => {}
         }
+    }
+    if let Outcome::Assigned(logs) = outcome {
+        topic_groups::assigned(history, sent, logs);
     }
     match (operation, outcome) {
         (Operation::Log(log, op), _) => answered_on_log(history, disks, sent, *log, op, outcome),

@@ -1,35 +1,26 @@
-//! An ordered group that reads a topic by its name belongs to all its partitions. Otherwise `retain-consumed` would
-//! remove what it has not read (P12).
+//! A group is stored before it gets a message, and one that reads a topic by its name in all partitions. Otherwise
+//! `retain-consumed` would remove what it has not read (P12).
 
 use super::durability;
 use crate::disk::SimDisk;
-use crate::history::call::{Group, LogOp, Outcome};
-use crate::history::register::{Cell, NONE};
+use crate::history::call::{Group, LogOp, Outcome, SESSION_MS};
+use crate::history::log::Retention;
+use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
+use plimsoll_core::format::layout;
 
 const COMMITTED: Cell = Cell::Committed(Group::Ordered);
 
 /// Notes where the broker may store the group from now on, although it has acknowledged nothing there.
-pub(super) fn sent(history: &mut History, sent: &Sent, log: usize, op: &LogOp) {
-    match op {
-        LogOp::Fetch { .. } if sent.call.is_for_topic => {
-            history.logs[log].was_fetched_by_topic = true;
-            may_be_stored(history, log);
-        }
-        // A fetch that was sent earlier can create the group again.
-        LogOp::DeleteGroup => may_be_stored(history, log),
-        _ => {}
-    }
+pub(super) fn sent(history: &mut History, log: usize, op: &LogOp) {
+    history.logs[log].cells.was_fetched |= matches!(op, LogOp::Fetch { .. });
 }
 
-/// A fetch by the name of the topic may be under way.
+/// A fetch by the name of the topic may be under way, and reach this new partition.
 pub(super) fn may_be_stored(history: &mut History, log: usize) {
-    let was_fetched = history.topic_of(log).logs.iter().any(|log| history.logs[*log].was_fetched_by_topic);
-    if was_fetched && !history.is_set(log, COMMITTED) {
-        let now = history.tick();
-        history.logs[log].cells.begin(COMMITTED, 0, now);
-    }
+    let was_fetched = history.topic_of(log).logs.iter().any(|log| history.logs[*log].cells.was_fetched);
+    history.logs[log].cells.was_fetched |= was_fetched;
 }
 
 pub(super) fn answered(
@@ -39,38 +30,40 @@ pub(super) fn answered(
     outcome: &Outcome,
     disk: &SimDisk,
 ) -> Check {
-    // A fetch is answered even if there is no room for the files (P11).
-    let stores_group = sent.call.is_for_topic && !history.process.was_full;
-    let readers = &mut history.logs[log].topic_readers;
-    match (op, outcome) {
-        (LogOp::Fetch { .. }, Outcome::Delivered(_)) if stores_group => _ = readers.insert(sent.client),
-        (LogOp::Commit { group: Group::Ordered, .. }, Outcome::Done { .. }) if readers.contains(&sent.client) => {
-            is_stored_everywhere(history, log, disk)?;
-        }
-        _ => {}
+    let is_fetch = matches!((op, outcome), (LogOp::Fetch { .. }, Outcome::Delivered(_)));
+    if !is_fetch || history.is_damaged || history.process.is_stopping || !history.is_live(log) {
+        return Ok(());
+    }
+    // A new partition does not get a group that was deleted in another one.
+    let may_be_deleted = |log: &usize| history.logs[*log].cells.was_written_since(COMMITTED, NONE, sent.moment);
+    if history.is_set(log, COMMITTED) || history.topic_of(log).logs.iter().any(may_be_deleted) {
+        return Ok(());
+    }
+    let value = durability::stored_value(history, log, COMMITTED, disk).expect("it is stored");
+    let names = disk.forced_names(&layout::groups(&history.logs[log].dir())).unwrap_or_default();
+    let has_placeholder = names.contains(&format!("{}.new", Group::Ordered.name()));
+    // A full disk can lack the room even for that (P11).
+    if value == NONE && !has_placeholder && !history.process.lacked_room {
+        return broken("P12", format!("a group has fetched from {}, and is not stored there", history.address(log)));
+    }
+    if value == 0 {
+        let now = history.tick();
+        history.logs[log].cells.settle(COMMITTED, 0, sent.moment, now);
     }
     Ok(())
 }
 
-fn is_stored_everywhere(history: &mut History, acknowledged: usize, disk: &SimDisk) -> Check {
-    let logs = history.topic_of(acknowledged).logs.clone();
-    if history.is_damaged || !history.is_live(acknowledged) || logs.iter().any(|log| history.logs[*log].was_moved) {
-        return Ok(());
+/// A member of a Kafka group has got these logs. Retention waits for its group from now on, with or without members.
+pub(super) fn assigned(history: &mut History, sent: &Sent, logs: &[usize]) {
+    // A member does not wait for a disk that is slow or full (P23).
+    let is_slow = history.now_ns >= sent.at_ns + SESSION_MS / 4 * 1_000_000;
+    if is_slow || history.process.was_full || history.process.is_stopping || history.process.had_io_error {
+        return;
     }
-    for log in logs {
-        if history.is_set(log, COMMITTED) {
-            continue;
+    for log in logs.iter().copied() {
+        if history.is_live(log) && history.plan_of(log).retention == Retention::Unconsumed {
+            let (first, now) = (history.topic_of(log).logs[0], history.tick());
+            history.logs[first].cells.settle(Cell::Subscribed(Group::Members), YES, sent.moment, now);
         }
-        let value = durability::stored_value(history, log, COMMITTED, disk).expect("it is stored");
-        if value == NONE {
-            let (one, other) = (history.address(acknowledged), history.address(log));
-            return broken(
-                "P12",
-                format!("a group of the whole topic has acknowledged in {one}, and {other} lacks it"),
-            );
-        }
-        let now = history.tick();
-        history.logs[log].cells.settle(COMMITTED, value, now, now);
     }
-    Ok(())
 }

@@ -274,8 +274,8 @@ pub(super) fn started(history: &mut History, disk: &SimDisk, now: Moment) -> Che
         unmarked.extend(isolation::read_outcomes(history, log, disk)?);
     }
     for number in 0..history.kafka.all.len() {
-        // One whose records were purged holds readers back too, and the platter does not show it.
-        let may_be_cut = history.may_lack_records(number);
+        // The platter does not show whether one without its records has its marker. `lost_transactions_end` asks.
+        let may_be_cut = history.may_be_cut(number, disk);
         let transaction = &mut history.kafka.all[number];
         let is_marked = !unmarked.contains(&number) && (transaction.has_all_markers || !may_be_cut);
         transaction.released = (transaction.ended.is_some() && is_marked).then_some(now);

@@ -27,10 +27,6 @@ impl World {
         if has_spare && self.plan.needed != Needed::Number(1) && self.dice.percent("a copy stays broken", 40) {
             self.break_copy(self.plan.directories - 1);
         }
-        // Nobody removes dead letters and journals, so only a higher limit makes room.
-        if std::mem::take(&mut self.machine.config.total_capacity_bytes) > 0 {
-            self.machine.reconfigure();
-        }
         for topic in 0..self.history.topics.len() {
             while let Some(call) = self.next_change_of(topic) {
                 self.eventually(|world| {
@@ -66,6 +62,7 @@ impl World {
         // The last segment is closed by its age.
         self.wait(50)?;
         self.eventually(|world| Ok(logs.iter().find_map(|log| space::not_freed(&world.history, *log, world.disk()))))?;
+        self.lift_total_capacity();
         self.recover_fully()?;
         if self.dice.percent("a group comes late", self.plan.with(Feature::KafkaGroups, 50)) {
             self.group_reads_packed_logs()?;
@@ -86,10 +83,41 @@ impl World {
             if self.now_ns() >= end_ns || !self.machine.is_running() {
                 return fail("P22", format!("after {} s {obstacle}", PROGRESS_MS / 1000));
             }
+            if self.is_calm && self.is_total_capacity_used_up() {
+                self.lift_total_capacity();
+            }
             self.wait(pause_ms.min((end_ns - self.now_ns()).div_ceil(MILLIS)))?;
             pause_ms = (3 * pause_ms).min(2000);
         }
         Ok(())
+    }
+
+    /// Whether the logs that `drop-oldest` can't shrink leave no room for a batch. Only a higher limit helps then.
+    fn is_total_capacity_used_up(&self) -> bool {
+        const BATCH_BYTES_MAX: u64 = 1500;
+        let (disk, capacity) = (self.disk(), self.machine.config.total_capacity_bytes);
+        if capacity == 0 {
+            return false;
+        }
+        let mut folders = disk.cached_names(layout::TOPICS).unwrap_or_default();
+        for log in self.history.live_logs() {
+            if self.history.plan_of(log).retention == Retention::DropOldest {
+                folders.retain(|folder| *folder != self.history.logs[log].folder());
+            }
+        }
+        let mut bytes = 0;
+        for dir in folders.iter().map(|folder| layout::log(&layout::topic(folder))) {
+            for name in disk.cached_names(&dir).unwrap_or_default() {
+                bytes += disk.read_file(&format!("{dir}/{name}")).map_or(0, |file| file.len() as u64);
+            }
+        }
+        bytes + BATCH_BYTES_MAX > capacity
+    }
+
+    fn lift_total_capacity(&mut self) {
+        if std::mem::take(&mut self.machine.config.total_capacity_bytes) > 0 {
+            self.machine.reconfigure();
+        }
     }
 
     fn logs_come_to_rest(&mut self) -> Flow {
@@ -229,7 +257,12 @@ impl World {
         self.insist(LINE, &Call::on_log(log, LogOp::Commit { group: Group::Ordered, next, member: None }))?;
         for group in [Group::Members, Group::Assigned] {
             let first = self.history.topic_of(log).logs[0];
-            if self.history.logs[first].cells.was_set(Cell::Subscribed(group)) {
+            let had_members = self.history.members.were_tried || !self.history.assignments.is_empty();
+            if self.history.logs[first].cells.was_set(Cell::Subscribed(group))
+                || (group == Group::Members
+                    && had_members
+                    && self.history.plan_of(log).retention == Retention::Unconsumed)
+            {
                 // All others are done, so only this group holds retention back.
                 self.until_quiet(None)?;
                 self.ask(KAFKA, Call::on_log(log, LogOp::GetStart))?;

@@ -160,6 +160,7 @@ impl World {
             trigger.skips -= 1;
         }
         let fault = fired.as_ref().filter(|it| it.hazard == Hazard::IoError).map(|it| self.io_error(it.kind));
+        self.note_lack_of_room();
         self.machine.execute_with(effect, fault);
         if matches!(kind, Some(EffectKind::Write | EffectKind::Rename)) {
             self.features_are_listed(effect.0)?;
@@ -170,6 +171,18 @@ impl World {
             self.crash(trigger.hazard);
         }
         Ok(true)
+    }
+
+    /// The space of the ballast is for acknowledgements, so only its end allows their refusal (P11).
+    fn note_lack_of_room(&mut self) {
+        if !self.history.process.was_full || self.process.ready.is_none() {
+            return;
+        }
+        let disk = self.disk();
+        let Some(capacity) = disk.options().capacity_bytes else { return };
+        let room = capacity.saturating_sub(disk.used_bytes() - disk.allocated_bytes(layout::BALLAST));
+        // The largest write for an acknowledgement is the watermark file of a new log.
+        self.history.process.lacked_room |= room < 8192;
     }
 
     fn show(&mut self, effect: (CopyId, EffectId), kind: Option<EffectKind>) {

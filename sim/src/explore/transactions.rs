@@ -192,6 +192,7 @@ impl World {
         if self.history.kafka.all.is_empty() {
             return Ok(());
         }
+        self.lost_transactions_end()?;
         for client in self.kafka_producers() {
             for _ in 0..self.dice.pick("last steps", &[0, 2, 4]) {
                 self.transaction_step(client)?;
@@ -211,6 +212,35 @@ impl World {
         }
         for log in self.history.live_logs() {
             self.kafka_reads_committed(log)?;
+        }
+        Ok(())
+    }
+
+    /// A transaction that has lost a record is aborted in all its logs, and holds no reader back any more.
+    fn lost_transactions_end(&mut self) -> Flow {
+        let is_removed = |batch: &usize| {
+            let batch = &self.history.batches[*batch];
+            let start = LogImage::read(&self.history.logs[batch.log].folder(), self.disk()).start;
+            self.history.is_live(batch.log) && batch.offset.is_some_and(|offset| offset < start)
+        };
+        let mut lost = Vec::from_iter(0..self.history.kafka.all.len());
+        lost.retain(|number| self.history.kafka.all[*number].released.is_none());
+        lost.retain(|number| self.history.kafka.all[*number].batches.iter().any(is_removed));
+        if lost.is_empty() {
+            return Ok(());
+        }
+        // The broker may have yet to notice that the disk has room again.
+        self.wait(2 * self.machine.config.disk_full_retry_ms + PATIENCE_MS)?;
+        let now = self.history.tick();
+        for number in &lost {
+            self.history.kafka.all[*number].released = Some(now);
+        }
+        for log in self.history.live_logs() {
+            let publish = self.plain_publish(log, Level::Durable);
+            if let Outcome::Done { value: Some(offset), .. } = self.ask(LINE, publish)? {
+                let read = LogOp::Read { from: offset as u64, max: 1000, reader: Reader::Anybody };
+                self.ask(KAFKA, Call::on_log(log, read))?;
+            }
         }
         Ok(())
     }

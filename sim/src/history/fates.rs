@@ -4,6 +4,8 @@ use super::History;
 use super::call::Moment;
 use super::log::Retention;
 use super::transactions::{Fate, Fence, Transaction};
+use crate::disk::SimDisk;
+use crate::stored::image::LogImage;
 
 impl History {
     pub(crate) fn begin_transaction(&mut self, producer: usize) -> usize {
@@ -69,18 +71,23 @@ impl History {
         let granted = self.kafka.grant_of(number).sent;
         let is_rival = |fence: &Fence| fence.name == producer.name && fence.sent != granted && fence.ended > granted;
         let age_max_ms = self.wall_max_ms + self.set_back_ms + ROUNDING_MS - transaction.began_ms;
-        // The broker looks for removed records at the commit, and at a start.
-        let was_examined = transaction.commit_sent.is_some() || transaction.began < self.process.started;
         self.kafka.fences.iter().any(is_rival)
             || age_max_ms >= producer.timeout_ms
             || granted < self.kafka.last_break
-            || (was_examined && self.may_lack_records(number))
+            || self.may_lack_records(number)
     }
 
     /// Whether records of a transaction may have been removed while it was open.
     pub(crate) fn may_lack_records(&self, number: usize) -> bool {
         let mut batches = self.kafka.all[number].batches.iter().map(|batch| &self.batches[*batch]);
         batches.any(|batch| self.may_drop(batch.log, batch.offset.unwrap_or(batch.offset_min)))
+    }
+
+    /// Whether a log on this disk starts after an offset that a record of the transaction may have.
+    pub(crate) fn may_be_cut(&self, number: usize, disk: &SimDisk) -> bool {
+        let start = |log: usize| LogImage::read(&self.logs[log].folder(), disk).start;
+        let mut batches = self.kafka.all[number].batches.iter().map(|batch| &self.batches[*batch]);
+        self.may_lack_records(number) && batches.any(|batch| batch.offset_min < start(batch.log))
     }
 
     /// Whether a purge or `drop-oldest` may have removed this offset. Only these don't wait for a transaction's end.

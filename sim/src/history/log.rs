@@ -159,10 +159,6 @@ pub(crate) struct Log {
     pub(crate) resets: BTreeMap<Moment, Queue>,
     /// Somebody has tried to move or delete the ordered group.
     pub(crate) was_moved: bool,
-    /// Somebody has tried to fetch by the name of its topic.
-    pub(crate) was_fetched_by_topic: bool,
-    /// The clients that have done so on their present connection.
-    pub(crate) topic_readers: BTreeSet<usize>,
     pub(crate) has_retries: bool,
     pub(crate) follower: Follower,
 }

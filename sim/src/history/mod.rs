@@ -90,6 +90,8 @@ pub(crate) struct SoleMember {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Circumstances {
     pub(crate) was_full: bool,
+    /// At some time the disk had too little room for an acknowledgement, even without the ballast.
+    pub(crate) lacked_room: bool,
     pub(crate) had_io_error: bool,
     pub(crate) is_stopping: bool,
     pub(crate) has_named_limit: bool,

@@ -41,7 +41,11 @@ struct Write {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Cells(BTreeMap<Cell, Vec<Write>>);
+pub(crate) struct Cells {
+    writes: BTreeMap<Cell, Vec<Write>>,
+    /// Somebody has tried to fetch. That stores the ordered group at offset 0 whenever there is none.
+    pub(crate) was_fetched: bool,
+}
 
 impl Cells {
     /// The values that a reader may see who began at this moment.
@@ -52,6 +56,9 @@ impl Cells {
             writes.filter(|write| Some(write.ended) >= newest).map(|write| write.value).collect();
         if newest.is_none() {
             values.insert(NONE);
+        }
+        if self.was_fetched && cell == Cell::Committed(Group::Ordered) && values.contains(&NONE) {
+            values.insert(0);
         }
         values
     }
@@ -94,37 +101,37 @@ impl Cells {
 
     /// The cells of a queue that were written, from this offset on.
     pub(crate) fn done_from(&self, queue: Queue, offset: u64) -> Vec<Cell> {
-        self.0.range(Cell::Done(queue, offset)..Cell::Done(queue, u64::MAX)).map(|(cell, _)| *cell).collect()
+        self.writes.range(Cell::Done(queue, offset)..Cell::Done(queue, u64::MAX)).map(|(cell, _)| *cell).collect()
     }
 
     fn writes(&self, cell: Cell) -> impl Iterator<Item = &Write> + Clone {
-        let shared = if let Cell::Done(queue, _) = cell { self.0.get(&Cell::AllDone(queue)) } else { None };
-        self.0.get(&cell).into_iter().chain(shared).flatten()
+        let shared = if let Cell::Done(queue, _) = cell { self.writes.get(&Cell::AllDone(queue)) } else { None };
+        self.writes.get(&cell).into_iter().chain(shared).flatten()
     }
 
     /// A request is under way. The moment at which it was sent names its write.
     pub(crate) fn begin(&mut self, cell: Cell, value: i64, sent: Moment) {
-        self.0.entry(cell).or_default().push(Write { value, sent, ended: Moment::MAX, certain: Moment::MAX });
+        self.writes.entry(cell).or_default().push(Write { value, sent, ended: Moment::MAX, certain: Moment::MAX });
     }
 
     pub(crate) fn withdraw(&mut self, cell: Cell, sent: Moment) {
-        self.0.entry(cell).or_default().retain(|write| write.sent != sent);
+        self.writes.entry(cell).or_default().retain(|write| write.sent != sent);
     }
 
     /// The cell had this value at some time between these moments.
     pub(crate) fn settle(&mut self, cell: Cell, value: i64, sent: Moment, ended: Moment) {
         self.withdraw(cell, sent);
-        self.0.entry(cell).or_default().push(Write { value, sent, ended, certain: ended });
+        self.writes.entry(cell).or_default().push(Write { value, sent, ended, certain: ended });
     }
 
     /// A request that is settled may have written this value first. Whoever must see its result can't see this one.
     pub(crate) fn add_intermediate(&mut self, cell: Cell, value: i64, sent: Moment) {
-        self.0.entry(cell).or_default().push(Write { value, sent, ended: sent - 1, certain: Moment::MAX });
+        self.writes.entry(cell).or_default().push(Write { value, sent, ended: sent - 1, certain: Moment::MAX });
     }
 
     /// The process has ended, so no request can take effect any more.
     pub(crate) fn end_all(&mut self, now: Moment) {
-        for write in self.0.values_mut().flatten() {
+        for write in self.writes.values_mut().flatten() {
             write.ended = write.ended.min(now);
         }
     }

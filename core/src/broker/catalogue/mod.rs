@@ -133,6 +133,10 @@ impl Catalogue {
                 self.creating.remove(&name);
                 self.makers.remove(&name);
                 if let Some(error) = not_created(cx, &LogName::topic(&name), trouble) {
+                    // The first commit of a Kafka group may use the space of the ballast (P11).
+                    if name == layout::KAFKA_COMMITS && (cx.disk.can_release(&error) || cx.disk.is_probing) {
+                        return cx.notify(Notice::Wake(Cause::Topic(name)));
+                    }
                     let refusal = RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
                     self.dead_letter_step_ended(cx, &name, Err(refusal.clone()));
                     cx.notify(Notice::RefuseWaiters(Cause::Topic(name), refusal));

@@ -113,6 +113,7 @@ impl Coordinator {
         assert!(entry.change.is_none(), "an id has one change at a time");
         if !was_open {
             entry.deadline = cx.now().after_ms(next.timeout_ms);
+            entry.has_lost_records = false;
         }
         if next.producer != entry.state.producer {
             entry.is_revoked = false;

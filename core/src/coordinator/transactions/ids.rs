@@ -47,6 +47,8 @@ pub(super) struct Entry {
     pub(super) deadline: Instant,
     /// A restore or a repair may have lost what its producer was told. It is fenced, but that is not stored yet.
     pub(super) is_revoked: bool,
+    /// Its open transaction can't commit, and its deadline was brought forward.
+    pub(super) has_lost_records: bool,
     pub(super) delays: DelayGuard,
     /// The last round of the commit log that its producer has waited for.
     pub(super) round: Option<Mark>,

@@ -2,11 +2,13 @@
 
 use super::changes::{AbortReason, ms_since};
 use super::{Storage, Transactions};
+use crate::budget::meter;
 use crate::context::Context;
 use crate::context::timers::Timer;
 use crate::coordinator::Coordinator;
 use crate::coordinator::store::CommitBatch;
 use crate::format::transactional_id::push_id;
+use crate::io::LogKey;
 use crate::partition::Partitions;
 use crate::units::Instant;
 use alloc::sync::Arc;
@@ -45,6 +47,22 @@ impl Transactions {
 }
 
 impl Coordinator {
+    /// Ends the time of the open transactions whose records this log removes. Before the ids are loaded,
+    /// `recovery.rs` finds them.
+    pub(crate) fn records_lost(&mut self, cx: &mut Context, partitions: &Partitions, key: LogKey) {
+        let (Some(log), ids) = (partitions.log(key), &mut self.transactions.ids) else { return };
+        cx.io.spend(ids.unfinished.len() as u64 * meter::REQUEST);
+        for id in ids.unfinished.clone() {
+            let state = &ids.entries[&id].state;
+            if state.is_open() && log.borrow().is_removing_records(state.transaction()) {
+                let mut entry = ids.take(&id).expect("just found");
+                (entry.has_lost_records, entry.deadline) = (true, cx.now());
+                ids.put(&id, entry);
+            }
+        }
+        self.transactions.arm(cx);
+    }
+
     pub(crate) fn transactions_timer(&mut self, cx: &mut Context, storage: &mut Storage<'_>) {
         if !cx.is_serving() {
             return;
@@ -53,8 +71,12 @@ impl Coordinator {
         self.check_markers(cx, storage.partitions);
         let due = self.transactions.ids.deadlines.iter().take_while(|(at, _)| *at <= cx.now()).take(IDS_MAX);
         for id in due.map(|(_, id)| id.clone()).collect::<Vec<_>>() {
-            let is_revoked = self.transactions.ids.entries[&id].is_revoked;
-            let reason = if is_revoked { AbortReason::LostRecords } else { AbortReason::Timeout };
+            let entry = &self.transactions.ids.entries[&id];
+            let reason = if entry.is_revoked || entry.has_lost_records {
+                AbortReason::LostRecords
+            } else {
+                AbortReason::Timeout
+            };
             if self.fence(cx, storage, &id, reason, None).is_err() {
                 self.transactions.waits_for_room = true;
                 break;

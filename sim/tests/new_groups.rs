@@ -1,0 +1,95 @@
+//! A group counts from its first FETCH on (P12), and acknowledges on a full disk (P11).
+
+use crate::common::{publish, reports, small, small_with};
+use crate::kafka_client::Kafka;
+use plimsoll_core::config::Config;
+use plimsoll_core::settings::Setting;
+use serde_json::json;
+
+const PLACEHOLDER: &str = "topics/t/groups/slow.new";
+
+/// The topic `t` has 12 messages in four segments.
+fn filled(config: Config, settings: &str) -> Kafka {
+    let mut k = Kafka::new(config);
+    k.expect(format!("CREATE @t {settings}").trim(), "CREATED t");
+    publish(&mut k.h, "t", 0, 12);
+    k
+}
+
+fn fill_disk(k: &mut Kafka) {
+    k.h.disk.set_capacity(Some(k.h.disk.used()));
+}
+
+#[track_caller]
+fn assert_slow_holds_retention(k: &mut Kafka, log: &str) {
+    k.expect(&format!("FETCH @{log} fast 99 0\nACK @{log} fast 11"), "…ACKED 12");
+    k.h.advance_ms(2000);
+    k.expect(&format!("STATUS @{log}"), "… start=0 …");
+    k.expect(&format!("DELETE @{log} slow"), "DELETED …");
+    k.restart();
+    k.expect(&format!("STATUS @{log}"), "… start=9 …");
+}
+
+#[test]
+fn p12_a_restart_keeps_a_group_that_has_only_fetched_whenever_the_setting_comes() {
+    for source in ["create", "alter", "default"] {
+        let mut k = filled(small(), if source == "create" { "retain-consumed=yes" } else { "" });
+        k.expect("FETCH @t slow 1 0", "MSG 0 …");
+        if source == "default" {
+            k.config = small_with(&[(Setting::RetainConsumed, 1)]);
+        }
+        k.restart();
+        if source == "alter" {
+            k.expect("ALTER @t retain-consumed=yes", "ALTERED t");
+        }
+        assert_slow_holds_retention(&mut k, "t");
+    }
+}
+
+#[test]
+fn p12_a_topic_that_grows_before_the_first_ack_has_the_group_everywhere() {
+    let mut k = filled(small(), "retain-consumed=yes");
+    k.expect("FETCH @t slow 1 0", "MSG 0 …");
+    k.expect("ALTER @t partitions=2", "ALTERED t");
+    publish(&mut k.h, "t%231", 0, 12);
+    k.restart();
+    assert_slow_holds_retention(&mut k, "t%230");
+    assert_slow_holds_retention(&mut k, "t%231");
+}
+
+#[test]
+fn p12_a_first_fetch_on_a_full_disk_is_served_and_survives_a_restart() {
+    for ballast_bytes in [0, 1 << 16] {
+        let mut k = filled(Config { ballast_bytes, ..small() }, "retain-consumed=yes");
+        fill_disk(&mut k);
+        k.expect("FETCH @t slow 1 0", "MSG 0 …");
+        assert_eq!(k.h.disk.file(PLACEHOLDER).is_some(), ballast_bytes == 0);
+        k.h.disk.set_capacity(None);
+        k.restart();
+        assert_eq!((k.h.disk.file(PLACEHOLDER), reports(&k.h, "UNKNOWN_FILE").len()), (None, 0));
+        assert_slow_holds_retention(&mut k, "t");
+    }
+}
+
+#[test]
+fn p11_the_acknowledgement_that_finds_the_disk_full_gets_the_space_of_the_ballast() {
+    let config = Config { ballast_bytes: 1 << 16, space_ahead: 1, ..small() };
+    for has_snapshot in [false, true] {
+        for (take, acknowledge, reply) in [
+            ("FETCH @t g 1 0\n", "ACK @t g 0\n", "ACKED 1\n"),
+            ("RESERVE @t q 1 0 9000\n", "CONFIRM @t q 0\n", "CONFIRMED 1\n"),
+        ] {
+            let mut k = filled(config.clone(), "");
+            let (consumer, backup) = (k.h.connect(), k.h.connect());
+            k.h.ask(consumer, take.as_bytes());
+            if has_snapshot {
+                assert!(k.h.ask(backup, b"SNAPSHOT\n").starts_with("SNAPSHOT"));
+            }
+            fill_disk(&mut k);
+            assert_eq!(k.h.ask(consumer, acknowledge.as_bytes()), reply);
+        }
+    }
+    let mut k = filled(config, "");
+    fill_disk(&mut k);
+    assert_eq!(k.commit(("t", 0), json!({"offset": 1})), 0);
+}
