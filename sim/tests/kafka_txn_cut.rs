@@ -86,6 +86,8 @@ fn the_lag_includes_what_waits_for_a_transaction() {
     assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);
     k.expect("PUB @t DURABLE a\nPUB @t DURABLE b\nFETCH @t own 9 0", "… | END 0");
     k.expect("GROUPS @t", "GROUP name=own … lag=3 … | GROUP name=kafka… lag=3 …");
+    k.expect("OPEN @t q start\nMETRICS", "… ready_messages=0 … held_back_messages=3 …");
     assert_eq!(k.txn_end(&producer, ABORT), 0);
+    k.expect("METRICS", "… ready_messages=2 … held_back_messages=0 …");
     k.expect("GROUPS @t", "GROUP name=own … lag=2 … | GROUP name=kafka… lag=2 …");
 }

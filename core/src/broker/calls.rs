@@ -111,8 +111,8 @@ impl Calls<'_> {
             Command::Producers(place) => {
                 Ok(Outcome::from_result(CommandResult::Producers(partitions.at(place)?.producers(cx))))
             }
-            Command::Transactions { only_open, after } => coordinator
-                .list_transactions(cx, partitions, &op.caller, *only_open, after.as_deref())
+            Command::Transactions { only_open, with_blockers, after } => coordinator
+                .list_transactions(cx, partitions, &op.caller, *only_open, *with_blockers, after.as_deref())
                 .or_else(NotDone::into_result),
             Command::TransactionIn(place, producer) => {
                 coordinator.transaction_in(cx, partitions, &op.caller, place, *producer).or_else(NotDone::into_result)

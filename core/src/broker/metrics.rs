@@ -13,6 +13,7 @@ use crate::metric::Kind::{Counter, Gauge, Histogram as Buckets};
 use crate::metric::{Decimal, Histogram, Kind, Measured, Metric, Value};
 use crate::partition::Partition;
 use crate::protocol::{GroupStatus, LEVELS, Level, QueueStatus, ScrubStatus, TopicStatus};
+use crate::units::Offset;
 use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -308,28 +309,40 @@ static GROUP: [Row<(GroupStatus, bool)>; 5] = [
     row("holds_retention", Gauge, HOLDS_RETENTION, |of| number(of.1)),
 ];
 
-static QUEUE: [Row<(QueueStatus, u64, bool)>; 15] = [
-    row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.0.confirmed)),
-    row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.0.next)),
-    row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.0.ready)),
-    row("reserved_messages", Gauge, "Messages that consumers have", |of| number(of.0.reserved)),
+struct OfQueue {
+    status: QueueStatus,
+    dead_letters: u64,
+    holds_retention: bool,
+    held_back: u64,
+}
+
+static QUEUE: [Row<OfQueue>; 16] = [
+    row("confirmed_offset", Gauge, "All messages below this offset are confirmed", |of| number(of.status.confirmed)),
+    row("next_offset", Gauge, "Offset of the first message that was never reserved", |of| number(of.status.next)),
+    row("ready_messages", Gauge, "Messages that can be reserved now", |of| number(of.status.ready)),
+    row("reserved_messages", Gauge, "Messages that consumers have", |of| number(of.status.reserved)),
     row("delayed_messages", Gauge, "Messages that were given back and can be reserved later", |of| {
-        number(of.0.delayed)
+        number(of.status.delayed)
     }),
     row("scheduled_messages", Gauge, "Messages that were published for later and are not due", |of| {
-        number(of.0.scheduled)
+        number(of.status.scheduled)
     }),
-    row("blocked_messages", Gauge, "Messages that wait for another one of their key", |of| number(of.0.blocked)),
-    row("dying_messages", Gauge, "Messages that are being moved to the dead letters", |of| number(of.0.dying)),
-    row("damaged_messages", Gauge, "Messages that can't be read and are set aside", |of| number(of.0.damaged)),
+    row("blocked_messages", Gauge, "Messages that wait for another one of their key", |of| number(of.status.blocked)),
+    row("dying_messages", Gauge, "Messages that are being moved to the dead letters", |of| number(of.status.dying)),
+    row("damaged_messages", Gauge, "Messages that can't be read and are set aside", |of| number(of.status.damaged)),
     row("dead_letters_total", Counter, "Messages that became dead letters since the queue was created", |of| {
-        number(of.1)
+        number(of.dead_letters)
     }),
-    row("waiting_consumers", Gauge, "Consumers that wait for a message", |of| number(of.0.waiting)),
-    row("paused", Gauge, "1 if the queue is paused, else 0", |of| number(of.0.paused)),
-    row("journal_bytes", Gauge, "Size of the journal", |of| number(of.0.journal_bytes)),
-    row("journal_forces_total", Counter, "Forces of the journal since the start", |of| number(of.0.journal_forces)),
-    row("holds_retention", Gauge, HOLDS_RETENTION, |of| number(of.2)),
+    row("waiting_consumers", Gauge, "Consumers that wait for a message", |of| number(of.status.waiting)),
+    row("paused", Gauge, "1 if the queue is paused, else 0", |of| number(of.status.paused)),
+    row("journal_bytes", Gauge, "Size of the journal", |of| number(of.status.journal_bytes)),
+    row("journal_forces_total", Counter, "Forces of the journal since the start", |of| {
+        number(of.status.journal_forces)
+    }),
+    row("holds_retention", Gauge, HOLDS_RETENTION, |of| number(of.holds_retention)),
+    row("held_back_messages", Gauge, "Messages that wait for the end of a Kafka transaction", |of| {
+        number(of.held_back)
+    }),
 ];
 
 /// Collects the values, up to the limit.
@@ -396,8 +409,9 @@ impl List {
         }
         for (status, dead_letters) in queues {
             let holds_retention = log.is_retention_held_at(status.confirmed);
-            let queue = (status, dead_letters, holds_retention);
-            self.add(of_queue, &[name, &unescape(&queue.0.group)], &QUEUE, &queue);
+            let held_back = partition.log().held_back(Offset(status.next));
+            let queue = OfQueue { status, dead_letters, holds_retention, held_back };
+            self.add(of_queue, &[name, &unescape(&queue.status.group)], &QUEUE, &queue);
         }
     }
 

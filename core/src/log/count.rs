@@ -25,6 +25,12 @@ struct Packed {
 }
 
 impl LogHandle {
+    /// How many messages from this offset on wait for an open transaction, with its own records.
+    pub(crate) fn held_back(&self, from: Offset) -> u64 {
+        let range = from.max(self.decided_end())..self.durable();
+        if range.is_empty() { 0 } else { self.message_counts().between(range) }
+    }
+
     pub(crate) fn message_counts(&self) -> MessageCounts {
         let (log, hidden) = (self.borrow(), self.hidden_offsets());
         let (mut packed, mut removed_before) = (Vec::new(), 0);

@@ -168,6 +168,8 @@ pub(crate) enum Command {
     /// Lists the transactional ids that the client may see, in pages and sorted by id.
     Transactions {
         only_open: bool,
+        /// Also those whose transaction has records in a topic that the client may consume.
+        with_blockers: bool,
         /// The `next` of the previous page.
         after: Option<Arc<str>>,
     },

@@ -60,7 +60,7 @@ pub(super) fn state_name(state: TransactionState) -> Option<&'static str> {
 async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Response, RequestErrorV2> {
     let (mut after, mut count) = (None, 0);
     loop {
-        let command = Command::Transactions { only_open: true, after };
+        let command = Command::Transactions { only_open: true, with_blockers: true, after };
         let CommandResult::Transactions { page, next } = run_command(client, command).await? else {
             unreachable!("they were asked for")
         };

@@ -7,6 +7,7 @@ mod sink;
 
 use super::failure::{Failure, complain, exit_code};
 use super::first_use;
+use super::held_back::HeldBack;
 use super::partitions::in_log;
 use super::place::Place;
 use super::positions::MessageName;
@@ -132,6 +133,7 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
     let (mut left, mut was_busy) = (args.count.unwrap_or(u64::MAX), false);
     let mut logs = Logs::new(&args.at.topic);
     let mut was_paused = false;
+    let mut held_back = HeldBack::new("consume", Some(&args.at.topic));
     while left > 0 {
         sink.begin()?;
         let result = logs.open(&mut client, args.group.is_some(), args.offset).and_then(|()| {
@@ -149,9 +151,15 @@ fn consume(args: &Args, mut sink: impl Sink) -> Result<(), Failure> {
                     }
                     was_paused = is_paused;
                 }
+                if idle.is_some() && args.follow {
+                    held_back.tell_if_stuck(&mut client);
+                }
                 match idle {
                     None => {}
-                    Some(idle) if !args.follow && (!logs.are_several() || idle >= args.wait()) => break,
+                    Some(idle) if !args.follow && (!logs.are_several() || idle >= args.wait()) => {
+                        held_back.tell(&mut client);
+                        break;
+                    }
                     Some(_) if logs.are_several() || args.group.is_none() => {
                         thread::sleep(POLL_PAUSE);
                         // The next request meets an error again.

@@ -4,6 +4,7 @@ mod kafka;
 
 use super::escape;
 use super::failure::{Failure, complain, exit_code};
+use super::held_back::HeldBack;
 use super::partitions::Served;
 use super::place::Listing;
 use super::table::{Column, Table, When};
@@ -105,6 +106,7 @@ fn list(client: &mut Client, listing: &Listing, out: &mut dyn Write) -> Result<(
     } else {
         Table::of(&COLUMNS, &rows, listing.shown.wide).print(out)?;
     }
+    HeldBack::tell_for_list(client, "groups", listing);
     Ok(served.finish()?)
 }
 

@@ -17,6 +17,7 @@ mod find;
 mod first_use;
 mod generate;
 mod groups;
+mod held_back;
 mod import;
 mod partitions;
 mod place;

@@ -20,7 +20,7 @@ pub(crate) struct Shown {
     pub(crate) wide: bool,
     /// Repeat it every 2 seconds, or as often as you say: --watch 5s
     #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "2s", value_parser = values::interval)]
-    watch: Option<Duration>,
+    pub(crate) watch: Option<Duration>,
 }
 
 impl Shown {

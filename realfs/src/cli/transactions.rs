@@ -107,23 +107,26 @@ fn oldest_first(client: &mut Client) -> Result<Vec<KafkaTransaction>, Error> {
 
 /// A transaction at whose first record the readers of a log wait.
 pub(super) struct Blocker {
+    pub(super) topic: String,
     pub(super) log: String,
     pub(super) id: String,
     pub(super) age_ms: u64,
+    pub(super) timeout_ms: u64,
     pub(super) first_offset: u64,
 }
 
 /// The oldest come first. What the broker refuses is left out, because `status` matters most when something is wrong.
 pub(super) fn blockers(client: &mut Client) -> Result<Vec<Blocker>, Error> {
     let (mut blockers, mut logs) = (Vec::new(), BTreeMap::new());
-    for KafkaTransaction { id, age_ms, partitions, .. } in unless_refused(oldest_first(client))? {
+    for KafkaTransaction { id, age_ms, timeout_ms, partitions, .. } in unless_refused(oldest_first(client))? {
         for place in partitions {
             let Some(first_offset) = place.first_offset else { continue };
             if !logs.contains_key(&place.topic) {
                 logs.insert(place.topic.clone(), unless_refused(client.partition_list(&place.topic))?);
             }
             if let Some(log) = logs[&place.topic].iter().find(|log| log.index == place.partition) {
-                blockers.push(Blocker { log: log.name.clone(), id: id.clone(), age_ms, first_offset });
+                let (topic, log, id) = (place.topic, log.name.clone(), id.clone());
+                blockers.push(Blocker { topic, log, id, age_ms, timeout_ms, first_offset });
             }
         }
     }

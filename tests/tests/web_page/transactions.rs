@@ -3,10 +3,12 @@
 use super::console::choose;
 use super::kafka_member::{ask, bytes, int, string};
 use super::{answer_to, fits, problems_are};
-use plimsoll_tests::broker::{Connection, PATIENCE};
+use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary};
 use plimsoll_tests::web::{Browser, broker_with_page, get, request};
 use serde_json::{Value, json};
+use std::fs::{self, File};
 use std::net::TcpStream;
+use std::process::Command;
 
 const PRODUCE: (i16, i16) = (0, 3);
 const INIT_PRODUCER_ID: (i16, i16) = (22, 0);
@@ -61,6 +63,34 @@ fn the_api_lists_and_aborts_a_transaction() {
     assert_eq!(abort(serial).trim_end(), r#"{"aborted":true}"#);
     assert_eq!(open_transactions(&page), json!([]));
     assert_eq!([shown(true), shown(false)], [["after"], ["after"]]);
+}
+
+#[test]
+fn commands_say_what_waits_for_a_transaction_also_to_a_user_who_may_only_consume() {
+    let dir = tempfile::tempdir().unwrap();
+    let [data, users, password] = ["data", "users", "password"].map(|name| dir.path().join(name));
+    let broker = Broker::start(&data, &[]);
+    begin(broker.address(), "shop");
+    assert_eq!(Connection::open(broker.address()).ask("PUB DURABLE after"), "OK 1 DURABLE");
+    broker.stop();
+    fs::write(&password, "correct horse\n").unwrap();
+    for (user, right) in [("reader", "--consume=default"), ("other", "--consume=other")] {
+        let mut add = Command::new(binary());
+        add.args(["user", "add", user, right, "--users"]).arg(&users).stdin(File::open(&password).unwrap());
+        assert!(add.output().unwrap().status.success());
+    }
+    let broker = Broker::start(&data, &["--users", users.to_str().unwrap()]);
+    for words in ["consume", "consume --group g", "queue work q --exec true --wait 10ms", "queue list", "groups"] {
+        let mut command = Command::new(binary());
+        command.args(words.split(' ')).args(["--user", "reader"]).env("PLIMSOLL_ADDRESS", broker.address());
+        let output = command.env("PLIMSOLL_PASSWORD", "correct horse").output().unwrap();
+        let errors = String::from_utf8(output.stderr).unwrap();
+        let hint = "the open transaction of shop holds back up to 2 messages of default, from offset 0 on";
+        assert!(output.status.success() && errors.matches(hint).count() == 1, "{words}: {errors}");
+    }
+    let mut other = Connection::open(broker.address());
+    other.ask("AUTH other correct horse");
+    assert_eq!(other.ask("KAFKATXNS"), "END 0");
 }
 
 #[test]

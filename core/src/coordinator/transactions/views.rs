@@ -58,6 +58,7 @@ impl Coordinator {
         partitions: &mut Partitions,
         caller: &Caller,
         only_open: bool,
+        with_blockers: bool,
         after: Option<&str>,
     ) -> Result<Outcome, NotDone> {
         // `plimsoll status` asks too, and need not wait for the groups of a broker that never had a transaction.
@@ -75,11 +76,16 @@ impl Coordinator {
         for id in rest {
             cx.io.spend(meter::TOPIC);
             items += 1;
-            if (cx.allows(caller, RightV2::Transact, &names::escape(id)) || cx.allows(caller, Right::Observe, ""))
+            let may_see =
+                cx.allows(caller, RightV2::Transact, &names::escape(id)) || cx.allows(caller, Right::Observe, "");
+            if (may_see || with_blockers)
                 && let Some(view) = self.transactions.view(cx, partitions, caller, id)
             {
                 items += view.partitions.len() + view.groups.len();
-                page.push(view);
+                let mut with_records = view.partitions.iter().filter(|(_, first_offset)| first_offset.is_some());
+                if may_see || with_records.any(|(place, _)| cx.allows(caller, Right::Consume, &place.topic)) {
+                    page.push(view);
+                }
             }
             if items >= PAGE_ITEMS {
                 next = Some(id.clone());

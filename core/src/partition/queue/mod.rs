@@ -347,7 +347,8 @@ impl Queue {
         QueueContents {
             name: self.full_name.clone(),
             letters_producer: dead_letters::producer(&self.journal),
-            undelivered: self.with_unseen(topic, backlog.ready() + backlog.blocked() + due),
+            undelivered: self.with_unseen(topic, backlog.ready() + backlog.blocked() + due)
+                + topic.log.held_back(self.share.next()),
         }
     }
 

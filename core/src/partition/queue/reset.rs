@@ -26,7 +26,11 @@ impl Queue {
         QueueProgress {
             log: topic.full_name().into(),
             start: topic.log.skip_hidden(self.share.floor().max(topic.log.start())).0,
-            lag: status.ready + status.reserved + status.delayed + status.blocked,
+            lag: status.ready
+                + status.reserved
+                + status.delayed
+                + status.blocked
+                + topic.log.held_back(self.share.next()),
             leader_epoch: leader_epoch(cx),
             has_consumers: status.reserved + status.waiting > 0,
         }

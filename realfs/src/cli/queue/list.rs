@@ -2,6 +2,7 @@
 
 use super::super::escape;
 use super::super::failure::Failure;
+use super::super::held_back::HeldBack;
 use super::super::partitions::{Owners, Served, merge_rows};
 use super::super::place::Listing;
 use super::super::table::{Column, Table, When};
@@ -79,6 +80,7 @@ pub(super) fn list(args: &Args) -> Result<(), Failure> {
             }
             table.print(out)?;
         }
+        HeldBack::tell_for_list(client, "queue list", &args.listing);
         Ok(served.finish()?)
     })
 }

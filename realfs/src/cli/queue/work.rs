@@ -7,6 +7,7 @@
 use super::super::exec::{Runner, Task};
 use super::super::failure::{Failure, complain, exit_code, messages, output};
 use super::super::first_use;
+use super::super::held_back::HeldBack;
 use super::super::partitions::in_log;
 use super::super::place::Place;
 use super::super::seek::seek_to;
@@ -127,6 +128,7 @@ struct Shared {
     scope_check: Once,
     /// So that only one job says that the queue is paused.
     pause_notice: Once,
+    held_back: Mutex<HeldBack>,
     /// A job has failed, and the others should stop.
     failed: AtomicBool,
     /// How many more messages may be processed.
@@ -172,6 +174,7 @@ pub(super) fn run(args: Args) -> i32 {
         opening: Mutex::new(()),
         scope_check: Once::new(),
         pause_notice: Once::new(),
+        held_back: Mutex::new(HeldBack::new("queue work", Some(&args.at.topic))),
         failed: AtomicBool::new(false),
         left: AtomicU64::new(args.count.unwrap_or(u64::MAX)),
         confirmed: AtomicU64::new(0),
@@ -313,7 +316,11 @@ impl<'a> Job<'a> {
                     self.shared.left.fetch_add(1, Ordering::AcqRel);
                     if self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
                         self.note_jobs_left();
+                        self.shared.held_back.lock().expect("no job panics").tell(&mut self.client);
                         break;
+                    }
+                    if let Ok(mut held_back) = self.shared.held_back.try_lock() {
+                        held_back.tell_if_stuck(&mut self.client);
                     }
                 }
             }

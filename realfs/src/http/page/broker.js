@@ -104,7 +104,7 @@ export function groupBy(all, keyOf) {
 
 /** How many jobs each tab of a work queue has. A damaged one waits for its next attempt. @param {Metrics} queue */
 export const jobs = (queue) => ({
-  ready: queue.ready_messages + queue.blocked_messages,
+  ready: queue.ready_messages + queue.blocked_messages + queue.held_back_messages,
   scheduled: queue.scheduled_messages + queue.delayed_messages + queue.damaged_messages,
   running: queue.reserved_messages + queue.dying_messages,
 });

@@ -85,7 +85,7 @@ async fn list(exchange: &mut Exchange, filter: &Filter) -> Outcome<Vec<Entry>> {
     let only_open = filter.states.len() == 1 && filter.states.contains(state_name(TransactionState::Open));
     let (mut entries, mut after) = (Vec::new(), None);
     loop {
-        let command = Command::Transactions { only_open, after };
+        let command = Command::Transactions { only_open, with_blockers: false, after };
         let CommandResult::Transactions { page, next } = coordinate(exchange, command).await? else {
             unreachable!("they were asked for")
         };

@@ -1,0 +1,80 @@
+//! Says on standard error which messages wait for an open transaction of Kafka's. Otherwise their topic looks empty.
+//! These are only hints, so errors are ignored.
+
+use super::failure::{complain, messages};
+use super::place::Listing;
+use super::transactions::{Blocker, blockers, duration_cell};
+use plimsoll_client::Client;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+/// A command that goes on waiting asks so often, and names only transactions that are so old.
+const PATIENCE: Duration = Duration::from_secs(5);
+const LINES_MAX: usize = 10;
+
+/// The hints of one command. None is repeated.
+pub(super) struct HeldBack {
+    command: &'static str,
+    /// A topic or one partition. `None`: all.
+    name: Option<String>,
+    asked: Option<Instant>,
+    /// The logs that were held back at the last look, each with the offset.
+    told: BTreeSet<(String, u64)>,
+}
+
+impl HeldBack {
+    pub(super) fn new(command: &'static str, name: Option<&str>) -> HeldBack {
+        HeldBack { command, name: name.map(String::from), asked: None, told: BTreeSet::new() }
+    }
+
+    /// A list that is repeated names only the transactions that are stuck.
+    pub(super) fn tell_for_list(client: &mut Client, command: &'static str, listing: &Listing) {
+        let age = if listing.shown.watch.is_some() { PATIENCE } else { Duration::ZERO };
+        HeldBack::new(command, (!listing.all).then_some(&listing.at.topic)).tell_if_older(client, age);
+    }
+
+    /// For a command that ends.
+    pub(super) fn tell(&mut self, client: &mut Client) {
+        self.tell_if_older(client, Duration::ZERO);
+    }
+
+    /// For a command that has found no message, and goes on waiting.
+    pub(super) fn tell_if_stuck(&mut self, client: &mut Client) {
+        if self.asked.is_none_or(|asked| asked.elapsed() >= PATIENCE) {
+            self.asked = Some(Instant::now());
+            self.tell_if_older(client, PATIENCE);
+        }
+    }
+
+    fn tell_if_older(&mut self, client: &mut Client, age: Duration) {
+        let Ok(mut all) = blockers(client) else { return };
+        all.retain(|blocker| self.name.as_ref().is_none_or(|name| [&blocker.topic, &blocker.log].contains(&name)));
+        all.sort_by_key(|blocker| blocker.first_offset);
+        let mut first_by_log = BTreeMap::new();
+        for blocker in all.iter().filter(|blocker| Duration::from_millis(blocker.age_ms) >= age) {
+            first_by_log.entry(&blocker.log).or_insert(blocker);
+        }
+        let place = |blocker: &Blocker| (blocker.log.clone(), blocker.first_offset);
+        let new = Vec::from_iter(first_by_log.values().filter(|blocker| !self.told.contains(&place(blocker))));
+        for blocker in new.iter().take(LINES_MAX) {
+            self.print(client, blocker);
+        }
+        if new.len() > LINES_MAX {
+            complain(self.command, format_args!("in all, transactions hold back {} partitions", new.len()));
+        }
+        self.told = first_by_log.into_values().map(place).collect();
+    }
+
+    fn print(&self, client: &mut Client, Blocker { log, id, age_ms, timeout_ms, first_offset, .. }: &Blocker) {
+        let count = client.status(Some(log)).map_or(0, |status| status.durable.saturating_sub(*first_offset));
+        if count == 0 {
+            return;
+        }
+        let (count, age, timeout) = (messages(count), duration_cell(*age_ms), duration_cell(*timeout_ms));
+        let hint = format!(
+            "the open transaction of {id} holds back up to {count} of {log}, from offset {first_offset} on; it began \
+             {age} ago, and times out after {timeout}; see plimsoll transactions"
+        );
+        complain(self.command, hint);
+    }
+}
