@@ -538,7 +538,7 @@ fn a_group_that_is_lost_is_a_question() {
     let dir = written(&filled(true));
     let shown = dir.path().to_str().unwrap();
     let group = dir.path().join(TOPIC).join("groups/billing.offset");
-    flip(&group, 0);
+    fs::write(&group, "").unwrap();
     let before = tree(dir.path());
     let (code, text, _) = plimsoll(&["repair", shown, "--in-place"]);
     assert!(code == 2 && text.contains("Add --group-offset start"), "{text}");

@@ -170,7 +170,7 @@ fn p6_a_repair_of_the_journal_loses_no_scheduled_message_and_none_comes_early() 
     assert!(places.len() > 30 && !places[0].0.ends_with("000000.log"), "{places:?}");
     for (path, at) in places {
         let mut disk = whole.clone();
-        disk.file_mut(&path)[at] ^= 1;
+        disk.file_mut(&path).iter_mut().skip(at).take(2).for_each(|byte| *byte ^= 1);
         run_tool(Repairer::new(in_place()), &mut disk).expect("a repair");
         let mut h = Harness::with_disk(config.clone(), disk);
         h.start();
@@ -379,30 +379,26 @@ fn p5_the_commits_of_kafka_keep_their_settings_after_a_repair() {
 }
 
 #[test]
-fn a_repair_keeps_the_settings_of_a_queue_that_it_can_read_and_names_the_others() {
+fn a_repair_keeps_the_settings_of_a_queue_that_it_can_read_and_names_them() {
     const FILE: &str = "topics/t/queues/q/queue.toml";
     let mut shop = Shop::new(plain());
     shop.expect("OPEN @t q start order=key retry-ms=700 max-deliveries=3", "OPENED 0 new");
     let garble = |word: &'static str| {
         move |file: &mut Vec<u8>| {
             let at = file.windows(word.len()).position(|bytes| bytes == word.as_bytes()).expect("the word");
-            file[at] ^= 1;
+            file[at..at + 2].fill(b'?');
         }
     };
     let note = shop.repair(FILE, garble("format")).hurts.remove(0).note;
     assert!(note.ends_with("nothing else is lost"), "{note}");
 
     let note = shop.repair(FILE, garble("max_deliveries")).hurts.remove(0).note;
-    let told = "may be wrong: retry-ms=700, order=key; settings that get their defaults: lease-ms, retry-max-ms, \
-                max-deliveries,";
+    let told = "it now has retry-ms=700, max-deliveries=0, order=key;";
     assert!(note.contains(told), "{note}");
     shop.expect("CONFIGURE @t q", "… retry-ms=700 … order=key …");
 
     let note = shop.repair(FILE, Vec::clear).hurts.remove(0).note;
-    assert!(
-        note.contains("may be wrong: none;") && note.contains("retry-ms, retry-max-ms, max-deliveries, order"),
-        "{note}"
-    );
+    assert!(note.contains("it now has max-deliveries=0;"), "{note}");
 }
 
 #[test]

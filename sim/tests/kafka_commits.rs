@@ -103,7 +103,8 @@ pub(crate) fn damaged(mut k: Kafka, topic: &str, texts: &[&str]) -> NaiveDisk {
             layout::is_in(&path, &layout::topic(topic)).then_some((path, position))
         };
         let (path, position) = disk.files().into_iter().find_map(find).expect("the text is there");
-        disk.file_mut(&path)[position] ^= 1;
+        // A repair would correct one byte.
+        disk.file_mut(&path)[position..][..2].fill(0xff);
     }
     disk
 }

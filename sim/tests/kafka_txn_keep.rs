@@ -71,14 +71,14 @@ fn rebuilt(k: Kafka) -> Kafka {
     Kafka::on(disk, config())
 }
 
-/// Flips the last bit of the frame at this offset.
+/// Damages the frame at this offset in two bytes, which its checksum can't correct.
 fn damage(disk: &mut NaiveDisk, offset: u64) {
     let is_segment = |path: &String| path.starts_with("topics/c/log/") && path.ends_with(".log");
     for (path, file) in disk.files().into_iter().filter(|(path, _)| is_segment(path)) {
         let mut position = 0;
         while let Some(size) = file[position..].first_chunk().and_then(frame::frame_size) {
             if file[position + 8..position + HEADER_BYTES] == offset.to_be_bytes() {
-                disk.file_mut(&path)[position + size - 1] ^= 1;
+                disk.file_mut(&path)[position + size - 2..][..2].fill(0xff);
                 return;
             }
             position += size;
@@ -228,7 +228,7 @@ fn with_lost_marker(outcome: bool, has_other_partition: bool, has_file: bool) ->
     let mut disk = stopped(k);
     damage(&mut disk, 3);
     if !has_file {
-        disk.file_mut(PRODUCERS)[30] ^= 1;
+        disk.file_mut(PRODUCERS).fill(0);
     }
     disk
 }
@@ -252,7 +252,11 @@ fn p24_a_repair_learns_the_outcome_from_another_partition_or_from_the_index() {
 #[test]
 fn p24_what_a_repair_cannot_decide_is_reported_and_not_committed_by_the_next_marker() {
     for outcome in [COMMIT, ABORT] {
-        let (disk, repair) = repaired(&with_lost_marker(outcome, false, false), in_place());
+        let mut disk = with_lost_marker(outcome, false, false);
+        for path in disk.files().keys().filter(|path| layout::is_in(path, "topics/__kafka_commits/log")) {
+            disk.take_away(path);
+        }
+        let (disk, repair) = repaired(&disk, in_place());
         assert_eq!(about_transactions(&repair), ["transaction-undecided"]);
         let mut k = Kafka::on(disk, config());
         k.h.advance_ms(1000);

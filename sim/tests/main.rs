@@ -68,6 +68,7 @@ mod recovery;
 mod reload;
 mod repair;
 mod repair_commit_log;
+mod repair_losses;
 mod retention;
 #[path = "../../core/tests/seeded.rs"]
 mod seeded;

@@ -199,7 +199,7 @@ fn a_damaged_journal_delivers_rather_twice_than_never() {
     // The reservation, and the confirmations of 0 and of 2. Each has 29 bytes and an operation of 13 bytes.
     for (frame, delivered) in [(0, &[1][..]), (1, &[0, 1]), (2, &[1, 2])] {
         let mut disk = whole.clone();
-        disk.file_mut(&journal)[frame * 42 + 35] ^= 1;
+        disk.file_mut(&journal)[frame * 42 + 34..][..2].fill(0xff);
         let (disk, repair) = repaired(&disk, in_place());
         assert_eq!(repair.hurts[0].queue.as_deref(), Some("work"), "{repair:?}");
         let mut h = Harness::with_disk(small(), disk);

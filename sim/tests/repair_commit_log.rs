@@ -147,7 +147,7 @@ const DAMAGES: [(&str, Damage, &str, bool); 17] = [
     ("the watermark of a topic", |disk| disk.file_mut("topics/a/watermark").fill(0), WHOLE, false),
     ("the log id of a topic", |disk| lose_log_id(disk, "topics/a"), WHOLE, false),
     ("the log id of a journal", |disk| lose_log_id(disk, "topics/a/queues/q"), WHOLE, false),
-    ("a journal", |disk| disk.file_mut(JOURNAL)[35] ^= 1, WHOLE, false),
+    ("a journal", |disk| disk.file_mut(JOURNAL)[34..36].fill(0xff), WHOLE, false),
     ("a group", |disk| disk.file_mut(GROUP).fill(b'x'), "a: 0 1 2 3 4, b: 0 1 2 3 4, g: 0 1 2 3 4, q: 2 4", false),
     ("plimsoll.toml", |disk| disk.file_mut(layout::FORMAT).clear(), WHOLE, false),
     (

@@ -6,7 +6,7 @@ use crate::format::features::FrameFeatures;
 use crate::format::frame::LogId;
 use crate::format::{layout, names};
 use crate::kafka_configs::KafkaConfigs;
-use crate::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSetting, QueueSettings};
+use crate::queue_settings::{QUEUE_SETTINGS, QueueDefinition, QueueSettings};
 use crate::settings::{Change, DefinitionV2, SETTINGS_V2, Setting, SettingV2, Settings};
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -116,20 +116,6 @@ pub(crate) struct PartitionOf {
 
 fn queue_key(row: &QueueDefinition) -> String {
     format!("queue_{}", row.name.replace('-', "_"))
-}
-
-/// The settings of a work queue whose lines can still be read in a damaged `queue.toml`. No checksum vouches for them.
-pub(crate) fn salvage_queue_settings(file: &[u8]) -> QueueSettings {
-    let text = String::from_utf8_lossy(file);
-    let mut settings = QueueSettings::default();
-    for (row, value) in QUEUE_SETTINGS.iter().zip(&mut settings.0) {
-        let prefix = format!("{} = ", queue_key(row));
-        let written = text.lines().find_map(|line| line.strip_prefix(&prefix));
-        *value = written.and_then(|written| row.parse(written.trim_matches('"')).ok());
-    }
-    // No broker writes that, and every lease would end at once.
-    settings.0[QueueSetting::LeaseMs as usize].take_if(|lease_ms| *lease_ms == 0);
-    settings
 }
 
 impl TopicToml {

@@ -54,6 +54,8 @@ pub(crate) struct Missed {
     /// Otherwise packing may have removed the tombstones, and they have deleted nothing.
     is_compacted: bool,
     markers: Markers,
+    /// The damaged offsets whose values would be unknown if the topic were compacted.
+    unless_compacted: Range<u64>,
 }
 
 impl Missed {
@@ -70,8 +72,10 @@ impl Missed {
             unknown_end: 0,
             is_compacted: false,
             markers: Markers::default(),
+            unless_compacted: 0..0,
         };
         let (mut offset, mut has_such_run, mut unreached_damage_end) = (offsets.start, false, 0);
+        let mut first_damaged = None;
         while offset < offsets.end {
             let (end, is_damaged) = match own.seek(offset).await {
                 Some(record) if record.offsets.start > offset => (record.offsets.start, true),
@@ -85,6 +89,7 @@ impl Missed {
             };
             let damage_end = end.min(closed_end);
             if is_damaged && offset < damage_end {
+                first_damaged.get_or_insert(offset);
                 let reaches = copy.bases.last() >= Some(&damage_end) || copy.seek(damage_end - 1).await.is_some();
                 if !reaches || shared_end < damage_end {
                     unreached_damage_end = damage_end;
@@ -97,6 +102,8 @@ impl Missed {
         }
         if has_such_run || missed.is_compacted {
             missed.unknown_end = missed.unknown_end.max(unreached_damage_end);
+        } else {
+            missed.unless_compacted = first_damaged.unwrap_or(0)..unreached_damage_end;
         }
         missed
     }
@@ -160,6 +167,26 @@ impl Missed {
         }
         (found.unwrap_or(Verdict::Safe), record.offsets.end)
     }
+}
+
+/// Whether the broker's default for compaction decides if values of the copy may be fetched. No file has that default.
+pub(super) async fn depends_on_default(pair: &LogPair<'_>, start: u64) -> bool {
+    let mut compacting = pair.config.clone();
+    compacting.topic_defaults.set(Setting::Compact, Some(1));
+    if pair.is_current || is_compacted(pair).await || !is_compacted(&LogPair { config: &compacting, ..*pair }).await {
+        return false;
+    }
+    let Range { start: mut offset, end } = Missed::find(pair, start..u64::MAX).await.unless_compacted;
+    let (mut copy, end) = (Records::open(pair.copy, pair.dir, pair.id).await, end.min(pair.shared_end));
+    while offset < end
+        && let Some(record) = copy.seek(offset).await.filter(|record| record.offsets.start < end)
+    {
+        if packed::has_key(&record.frame()) {
+            return true;
+        }
+        offset = record.offsets.end;
+    }
+    false
 }
 
 /// Where the closed segments of the primary end. The file `producers` is written before each compaction, so it also

@@ -28,6 +28,7 @@ use crate::recovery::inspect::{
 };
 use crate::recovery::partitions::was_deleted;
 use crate::recovery::reading::read_whole;
+use crate::recovery::repair::marker::Marker;
 use crate::recovery::tomls::read_toml;
 use crate::settings::Setting;
 use crate::topic::assembly::address;
@@ -74,7 +75,7 @@ pub(crate) struct Healing {
     pub(crate) healed: Vec<HealedFile>,
     /// A heal has failed that may have replaced a watermark first. The findings still have the old file open.
     has_stale_findings: bool,
-    /// As [`Healed::outdated`](super::tool::Healed::outdated).
+    /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
     pub(super) outdated: BTreeSet<String>,
     /// The logs that the last round has left damaged or missing, by their directories.
     pub(crate) unhealed: BTreeMap<String, Unhealed>,
@@ -461,6 +462,7 @@ impl Healing {
             repaired.begin_repair(new_log_id(io, config, dir), io.now().wall_ms, Vec::new());
             history::write(io, repaired.render()).await?;
             self.outdated.insert(dir.into());
+            Marker::write_outdated(io, &self.outdated).await?;
         }
         let done =
             if is_wanted { suspect.carry_out(&plan, stage, &mut self.aside, &mut self.healed).await } else { Ok(true) };

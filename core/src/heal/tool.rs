@@ -2,8 +2,8 @@
 
 use super::aside::HealedFile;
 use super::directory::{Healing, Mode, Unhealed};
-use super::source::Source;
-use super::stage;
+use super::source::{LogPair, Source};
+use super::{deleted, small, stage};
 use crate::config::Config;
 use crate::copies::membership;
 use crate::effect::CopyId;
@@ -16,7 +16,8 @@ use crate::log::history::Recorder;
 use crate::recovery::Tool;
 use crate::recovery::data_format::{adopt_features, may_heal};
 use crate::recovery::partitions::folders_of;
-use alloc::collections::BTreeSet;
+use crate::recovery::repair::marker::Marker;
+use crate::settings::Setting;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -35,8 +36,8 @@ pub struct Healed {
     pub unreached: Vec<String>,
     /// The copies that are not used, because nothing shows that they share the history of the directory.
     pub unrelated: Vec<String>,
-    /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
-    pub(crate) outdated: BTreeSet<String>,
+    /// What a person has to say before anything is fetched.
+    pub questions: Vec<String>,
 }
 
 /// Heals a data directory that no broker uses. Effects on the copies only read.
@@ -45,9 +46,21 @@ pub type Healer = Tool<Healed>;
 impl Healer {
     /// `copies` are their names, by [`CopyId`]. Without `in_place` nothing is changed. `entropy`: random bytes.
     pub fn new(copies: Vec<String>, topic: Option<String>, in_place: bool, entropy: [u8; 16]) -> Healer {
+        Healer::with_compaction(copies, topic, in_place, entropy, Some(false))
+    }
+
+    /// As [`Healer::new`]. `compacts`: whether the broker compacts the topics that have no such setting of their own.
+    /// `None` makes that a question if it matters.
+    pub fn with_compaction(
+        copies: Vec<String>,
+        topic: Option<String>,
+        in_place: bool,
+        entropy: [u8; 16],
+        compacts: Option<bool>,
+    ) -> Healer {
         let mode = if in_place { Mode::Repair } else { Mode::Preview };
         Tool::running(move |io| async move {
-            heal(&io, copies, topic, mode, entropy).await.map_err(|trouble| trouble.into_error().detail)
+            heal(&io, copies, topic, mode, entropy, compacts).await.map_err(|trouble| trouble.into_error().detail)
         })
     }
 
@@ -63,10 +76,15 @@ async fn heal(
     topic: Option<String>,
     mode: Mode,
     entropy: [u8; 16],
+    compacts: Option<bool>,
 ) -> Result<Healed, Trouble> {
     let mut healed = Healed::default();
+    let mut interrupted = Marker::default();
     if !may_heal(io).await {
-        return Ok(healed);
+        match Marker::read(io).await {
+            Ok(Some(marker)) if marker.is_healing() => interrupted = marker,
+            _ => return Ok(healed),
+        }
     }
     let listed = io.features();
     if mode == Mode::Repair {
@@ -85,7 +103,8 @@ async fn heal(
         }
     }
     let own = membership::read(io).await.unwrap_or_default().unwrap_or_default();
-    let mut healing = Healing::begin(io, mode, own, sources, entropy).await?;
+    let mut healing = Healing::begin(io, mode, own, sources.clone(), entropy).await?;
+    healing.outdated = interrupted.outdated();
     if mode == Mode::Repair {
         adopt_features(io, listed).await?;
     }
@@ -93,7 +112,13 @@ async fn heal(
     if let Some(topic) = topic {
         healing.only = Some(folders_of(io, &topic).await.iter().chain([&topic]).map(|it| layout::topic(it)).collect());
     }
-    let config = Config { entropy, check_before_ready_bytes: 0, ..Config::default() };
+    let mut config = Config { entropy, check_before_ready_bytes: 0, ..Config::default() };
+    config.topic_defaults.set(Setting::Compact, compacts.map(u64::from));
+    if compacts.is_none()
+        && let Some(question) = ask_about_compaction(io, &config, &healing, &sources).await
+    {
+        return Ok(Healed { questions: Vec::from([question]), files: healing.healed, ..healed });
+    }
     // What the device can't read is left to the repair.
     let findings = healing.inspect(&config).await?;
     findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(io));
@@ -109,7 +134,6 @@ async fn heal(
         }
     }
     healed.files = healing.healed;
-    healed.outdated = healing.outdated;
     if mode == Mode::Preview {
         return Ok(healed);
     }
@@ -124,4 +148,25 @@ async fn heal(
         io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
     }
     Ok(healed)
+}
+
+/// A wrong guess would either bring deleted values back, or give up whole ones (P20).
+async fn ask_about_compaction(primary: &Io, config: &Config, healing: &Healing, sources: &[Source]) -> Option<String> {
+    let (dirs, history) = (small::topic_dirs(primary).await.ok()?, &healing.history);
+    for dir in dirs.iter().filter(|dir| healing.only.as_ref().is_none_or(|only| only.contains(*dir))) {
+        let Some(id) = small::log_id(primary, dir).await else { continue };
+        let (start, _) = small::marks(primary, dir, &id).await;
+        for source in sources {
+            let (shared_end, is_current) = (source.shared_end(history, &id), source.is_current(history, &id));
+            let pair = LogPair { primary, copy: &source.io, config, dir, id, shared_end, is_current };
+            if deleted::depends_on_default(&pair, start).await {
+                return Some(format!(
+                    "Say whether the broker runs with --compact. Then {} may have values of {dir} that were deleted \
+                     since. Add --compact yes (they are given up) or --compact no (they are fetched).",
+                    source.name
+                ));
+            }
+        }
+    }
+    None
 }

@@ -9,7 +9,9 @@ use super::verify::offline::{Access, Offline};
 use super::verify::shown_name;
 use crate::{escape, exit};
 use plimsoll_core::format::{layout, names};
-use plimsoll_core::recovery::repair::{GroupOffset, Healed, Hurt, Options, Repair, Repairer};
+use plimsoll_core::recovery::repair::{
+    Decisions, GroupOffset, Healed, Hurt, Losses, Options, Repair, RepairV2, RepairerV2,
+};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -34,7 +36,7 @@ Examples:
   plimsoll repair /var/lib/plimsoll --output /mnt/new-disk/plimsoll
   plimsoll repair /var/lib/plimsoll --in-place --group-offset start
 
-Exit codes: 0 nothing is damaged, or everything is repaired; 2 usage, or --group-offset is needed; 3 something is damaged, and \
+Exit codes: 0 nothing is damaged, or everything is repaired; 2 usage, or you have to decide something; 3 something is damaged, and \
 nothing was changed; 5 not a data directory, in use, or it can't be read or written.")]
 pub(crate) struct Args {
     /// The data directory
@@ -56,6 +58,15 @@ pub(crate) struct Args {
     /// an offset
     #[arg(long, value_name = "PLACE", value_parser = group_offset)]
     group_offset: Option<GroupOffset>,
+    /// What to do with Kafka's transactions whose outcome nothing shows
+    #[arg(long, value_name = "OUTCOME", value_parser = ["commit", "abort"])]
+    undecided: Option<String>,
+    /// Commit this one of those transactions, whatever --undecided says. Can be repeated
+    #[arg(long, value_name = "PRODUCER:SERIAL", value_parser = transaction)]
+    commit: Vec<(i64, u64)>,
+    /// The broker's --compact. It is needed only if a stale copy may have deleted values
+    #[arg(long, value_name = "WHETHER", value_parser = ["no", "yes", "with-retention"])]
+    compact: Option<String>,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -69,9 +80,14 @@ fn group_offset(text: &str) -> Result<GroupOffset, String> {
     }
 }
 
+fn transaction(text: &str) -> Result<(i64, u64), String> {
+    let numbers = text.split_once(':').and_then(|(producer, serial)| producer.parse().ok().zip(serial.parse().ok()));
+    numbers.ok_or_else(|| "write the producer and the transaction as repair names them, such as 7:12".to_owned())
+}
+
 /// Repairs, or prints what is damaged.
 pub(crate) fn run(args: Args) -> i32 {
-    let (healed, repair) = match repair(&args) {
+    let (healed, RepairV2 { repair, losses, .. }) = match repair(&args) {
         Ok(both) => both,
         Err(sentence) => {
             complain("repair", sentence);
@@ -80,8 +96,8 @@ pub(crate) fn run(args: Args) -> i32 {
     };
     let mut out = output();
     let printed = match args.json {
-        true => writeln!(out, "{}", json(&args, &healed, &repair)),
-        false => print(&mut out, &args, &healed, &repair),
+        true => writeln!(out, "{}", json(&args, &healed, &repair, &losses)),
+        false => print(&mut out, &args, &healed, &repair, &losses),
     };
     match printed.and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -110,7 +126,7 @@ fn status(args: &Args, healed: &Healed, repair: &Repair) -> &'static str {
     }
 }
 
-fn repair(args: &Args) -> Result<(Healed, Repair), String> {
+fn repair(args: &Args) -> Result<(Healed, RepairV2), String> {
     let in_place = args.in_place || args.output.is_some();
     let dir = args.output.as_ref().unwrap_or(&args.dir);
     let shown = |sentence: String| format!("{}: {sentence}", dir.display());
@@ -132,10 +148,10 @@ fn repair(args: &Args) -> Result<(Healed, Repair), String> {
     let mut entropy = [0; 16];
     rustix::rand::getrandom(&mut entropy, rustix::rand::GetRandomFlags::empty())
         .map_err(|errno| format!("no random bytes: {}", io::Error::from(errno)))?;
-    let mut advice = format!("run plimsoll repair {} --in-place", escape::shell_word(&dir.to_string_lossy()));
-    if let Some(topic) = &args.topic {
-        advice.push_str(&format!(" --topic {}", escape::shell_word(topic)));
-    }
+    let advice = format!("run {} --in-place", command_for(dir, args));
+    let mut decisions = Decisions::default();
+    decisions.commits.extend(&args.commit);
+    decisions.commits_others = args.undecided.as_ref().map(|outcome| outcome == "commit");
     let options = Options {
         topic: args.topic.as_deref().map(|topic| folder_of(dir, topic)),
         group_offset: args.group_offset,
@@ -154,9 +170,11 @@ fn repair(args: &Args) -> Result<(Healed, Repair), String> {
                 complain("repair", "it is unknown where the copies of this directory are; name them with --copy")
             });
         }
-        (Healed::default(), Repairer::new(options))
+        (Healed::default(), RepairerV2::deciding(None, options, decisions))
     } else {
-        let healed = heal::heal(Offline::open(dir, access)?, copies, &options, &mut progress).map_err(shown)?;
+        let compacts = args.compact.as_ref().map(|word| word != "no");
+        let healed =
+            heal::heal(Offline::open(dir, access)?, copies, &options, compacts, &mut progress).map_err(shown)?;
         for copy in &healed.unreached {
             bar.suspend(|| complain("repair", format_args!("nothing is fetched from the copy {copy}")));
         }
@@ -164,7 +182,7 @@ fn repair(args: &Args) -> Result<(Healed, Repair), String> {
             let advice = "nothing shows that its offsets mean the same; plimsoll export --data reads its messages";
             bar.suspend(|| complain("repair", format_args!("nothing is fetched from {copy}: {advice}")));
         }
-        (healed.clone(), Repairer::after(healed, options))
+        (healed.clone(), RepairerV2::deciding(Some(healed), options, decisions))
     };
     let repaired = Offline::open(dir, access)?.run(repairer, &mut progress);
     bar.finish_and_clear();
@@ -183,7 +201,7 @@ fn print_healed(out: &mut impl Write, args: &Args, healed: &Healed) -> io::Resul
     healed.missing.iter().try_for_each(|dir| writeln!(out, "{dir}\n  is missing, and can't be fetched from a copy"))
 }
 
-fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) -> io::Result<()> {
+fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair, losses: &Losses) -> io::Result<()> {
     let status = status(args, healed, repair);
     if status == "OK" {
         return writeln!(out, "{}: nothing is damaged", args.output.as_ref().unwrap_or(&args.dir).display());
@@ -195,36 +213,14 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
             file = &hurt.file;
             writeln!(out, "{}", file.escape_debug())?;
         }
-        print_hurt(out, hurt)?;
+        print_hurt(out, hurt, losses)?;
     }
     if let Some(more) = repair.hurts.len().checked_sub(SHOWN_MAX).filter(|more| *more > 0) {
         writeln!(out, "… and {more} more damaged places; --json shows all")?;
     }
-    let (lost, durable) = lost_messages(repair);
     let is_done = status == "REPAIRED";
     writeln!(out)?;
-    match (lost, is_done) {
-        (0, _) if repair.hurts.iter().any(is_missing_partition) => {
-            writeln!(out, "The messages of a missing partition are lost. Their number is unknown.")?
-        }
-        (0, _) if repair.has_lost_records => writeln!(out, "No topic shows a lost message.")?,
-        (0, _) if !healed.missing.is_empty() => writeln!(out, "Nothing else is lost.")?,
-        (0, true) => writeln!(out, "No message is lost.")?,
-        (0, false) => writeln!(out, "No message would be lost.")?,
-        (_, true) => writeln!(out, "Lost: {}, {durable} of them DURABLE.", count(lost, "message"))?,
-        (_, false) if !healed.files.is_empty() => {
-            writeln!(out, "A repair would lose at most {}.", count(lost, "message"))?
-        }
-        (_, false) => writeln!(out, "A repair would lose {}, {durable} of them DURABLE.", count(lost, "message"))?,
-    }
-    if repair.has_lost_records {
-        print_wrapped(out, "", &lost_records(repair))?;
-    }
-    if repair.hurts.iter().any(|hurt| hurt.reason == "transaction-undecided") {
-        let sentence = "Some of Kafka's transactions have no known outcome. Their records may be aborted, even if \
-                        they were committed.";
-        print_wrapped(out, "", sentence)?;
-    }
+    print_losses(out, healed, repair, losses, is_done)?;
     for question in &repair.questions {
         print_wrapped(out, "", question)?;
     }
@@ -252,6 +248,45 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) ->
     writeln!(out, "  {command} --in-place     keeps the damaged files beside")
 }
 
+fn print_losses(
+    out: &mut impl Write,
+    healed: &Healed,
+    repair: &Repair,
+    losses: &Losses,
+    is_done: bool,
+) -> io::Result<()> {
+    let (lost, durable) = (losses.messages, losses.durable);
+    let lacks_partition = repair.hurts.iter().any(is_missing_partition);
+    match (lost, is_done) {
+        (0, _) if lacks_partition || !healed.questions.is_empty() => {}
+        (0, _) if repair.has_lost_records => writeln!(out, "No topic shows a lost message.")?,
+        (0, _) if !healed.missing.is_empty() => writeln!(out, "Nothing else is lost.")?,
+        (0, true) => writeln!(out, "No message is lost.")?,
+        (0, false) => writeln!(out, "No message would be lost.")?,
+        (_, true) => writeln!(out, "Lost: {}, {durable} of them DURABLE.", count(lost, "message"))?,
+        (_, false) if !healed.files.is_empty() => {
+            writeln!(out, "A repair would lose at most {}.", count(lost, "message"))?
+        }
+        (_, false) => writeln!(out, "A repair would lose {}, {durable} of them DURABLE.", count(lost, "message"))?,
+    }
+    if losses.is_upper_bound {
+        let sentence = "That is an upper bound: it may include messages that were removed or never committed, and \
+                        markers of transactions.";
+        print_wrapped(out, "", sentence)?;
+    }
+    if lacks_partition {
+        writeln!(out, "The messages of a missing partition are lost. Their number is unknown.")?;
+    }
+    if lost_kafka_records(repair) > 0 {
+        let records = count(lost_kafka_records(repair), "record");
+        writeln!(out, "Kafka's groups and transactions lose {records}. Check the groups' offsets.")?;
+    }
+    if repair.has_lost_records {
+        print_wrapped(out, "", &lost_records(repair))?;
+    }
+    Ok(())
+}
+
 /// The command that repairs `dir` as this report says. Without the same options it could lose more.
 fn command_for(dir: &Path, args: &Args) -> String {
     let mut command = format!("plimsoll repair {}", escape::shell_word(&dir.to_string_lossy()));
@@ -266,6 +301,15 @@ fn command_for(dir: &Path, args: &Args) -> String {
         Some(GroupOffset::End) => command.push_str(" --group-offset end"),
         Some(GroupOffset::At(offset)) => command.push_str(&format!(" --group-offset {offset}")),
         None => {}
+    }
+    if let Some(word) = &args.compact {
+        command.push_str(&format!(" --compact {word}"));
+    }
+    if let Some(outcome) = &args.undecided {
+        command.push_str(&format!(" --undecided {outcome}"));
+    }
+    for (producer, serial) in &args.commit {
+        command.push_str(&format!(" --commit {producer}:{serial}"));
     }
     command
 }
@@ -304,19 +348,20 @@ fn affected(repair: &Repair) -> BTreeSet<&str> {
         .collect()
 }
 
-fn print_hurt(out: &mut impl Write, hurt: &Hurt) -> io::Result<()> {
+fn print_hurt(out: &mut impl Write, hurt: &Hurt, losses: &Losses) -> io::Result<()> {
     let Hurt { reason, position, bytes, lost, durable, note, .. } = hurt;
     match bytes {
         0 => writeln!(out, "  {reason}")?,
         _ => writeln!(out, "  {reason} at position {position}, {}", count(*bytes, "byte"))?,
     }
     let lost_count = lost.end - lost.start;
-    let what = match (&hurt.topic, &hurt.queue) {
-        (None, _) => "record",
-        (_, Some(_)) => "operation",
-        _ => "message",
+    let (lost_count, what) = match (&hurt.topic, &hurt.queue) {
+        (_, Some(_)) => (lost_count, "operation"),
+        (Some(topic), _) if topic != layout::KAFKA_COMMITS => (losses.messages_in(topic, lost), "message"),
+        _ => (lost_count, "record"),
     };
-    if lost_count > 0 {
+    if !lost.is_empty() {
+        let durable = lost_count.min(*durable);
         writeln!(out, "    lost: {} ({}, {durable} DURABLE)", offsets(lost), count(lost_count, what))?;
     }
     print_wrapped(out, "    ", note)
@@ -349,22 +394,22 @@ fn print_wrapped(out: &mut impl Write, indent: &str, sentence: &str) -> io::Resu
     if line.is_empty() { Ok(()) } else { writeln!(out, "{indent}{line}") }
 }
 
-/// How many messages are lost, and how many of them were durable.
-fn lost_messages(repair: &Repair) -> (u64, u64) {
-    let of_topics = repair.hurts.iter().filter(|hurt| hurt.topic.is_some() && hurt.queue.is_none());
-    of_topics.fold((0, 0), |(lost, durable), hurt| (lost + hurt.lost.end - hurt.lost.start, durable + hurt.durable))
+fn lost_kafka_records(repair: &Repair) -> u64 {
+    let is_of_kafka = |hurt: &&Hurt| hurt.topic.as_deref() == Some(layout::KAFKA_COMMITS) && hurt.queue.is_none();
+    repair.hurts.iter().filter(is_of_kafka).map(|hurt| hurt.lost.end - hurt.lost.start).sum()
 }
 
-fn json(args: &Args, healed: &Healed, repair: &Repair) -> Value {
-    let (lost, durable) = lost_messages(repair);
+fn json(args: &Args, healed: &Healed, repair: &Repair, losses: &Losses) -> Value {
     json!({
         "status": status(args, healed, repair),
         "healed": healed.files.iter().map(|it| json!({ "file": it.file, "from": it.from, "kept": it.kept })).collect::<Vec<_>>(),
         "missing": healed.missing,
         "unreached": healed.unreached,
         "unrelated": healed.unrelated,
-        "lostMessages": lost,
-        "lostDurable": durable,
+        "lostMessages": losses.messages,
+        "lostDurable": losses.durable,
+        "lostIsUpperBound": losses.is_upper_bound,
+        "lostKafkaRecords": lost_kafka_records(repair),
         "lostCommitRecords": repair.has_lost_records,
         "affectedTopics": affected(repair),
         "damages": repair.hurts.iter().map(|hurt| json!({

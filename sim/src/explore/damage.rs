@@ -12,7 +12,9 @@ use crate::machine::Condition;
 use crate::stored::image::LogImage;
 use crate::stored::{Layer, StoredLog};
 use plimsoll_core::effect::CopyId;
-use plimsoll_core::format::layout;
+use plimsoll_core::format::topic_file::TopicToml;
+use plimsoll_core::format::{frame, layout, names};
+use plimsoll_core::settings::{Setting, SettingV2};
 use serde_json::json;
 
 /// A kind of file of one log.
@@ -24,6 +26,7 @@ enum Victim {
     Journal(Queue),
     SettingsOfCommits,
     SettingsOfQueue,
+    SettingsOfTopic,
 }
 
 impl World {
@@ -84,10 +87,12 @@ impl World {
         let healable =
             in_copy.filter(|_| !self.history.outdates_copies(log)).map(|copy| copy.messages).unwrap_or_default();
         let before = LogImage::read(&folder, self.disk());
+        let toml = self.disk().read_file(&layout::log_toml(&layout::topic(&folder))).unwrap_or_default();
+        let is_one_bit = self.dice.percent_aside("only one bit", 40);
         // A log has only some kinds of files.
         let Some(victim) = (0..4).find_map(|_| {
             let victim = self.draw_victim();
-            self.flip_a_bit(log, victim).map(|()| victim)
+            self.flip_bits(log, victim, is_one_bit).map(|()| victim)
         }) else {
             return Ok(());
         };
@@ -104,6 +109,8 @@ impl World {
                 known.destroyed.extend(hit.filter(|offset| !healable.contains_key(offset)));
                 self.commits_are_not_denied(log)?;
             }
+            // The checksum shows which bit it is.
+            _ if is_one_bit => {}
             Victim::KafkaCommits => {
                 for known in &mut self.history.logs {
                     known.cells.may_go_back(Cell::Committed(Group::Members), now);
@@ -112,9 +119,36 @@ impl World {
             }
             Victim::GroupOffset => known.cells.begin(Cell::Committed(Group::Ordered), before.start as i64, now),
             Victim::Journal(queue) => known.cells.begin(Cell::AllDone(queue), NONE, now),
-            Victim::SettingsOfCommits | Victim::SettingsOfQueue => {}
+            Victim::SettingsOfCommits | Victim::SettingsOfQueue | Victim::SettingsOfTopic => {}
         }
-        self.recover_from_damage(log)
+        self.recover_from_damage(log)?;
+        if victim == Victim::SettingsOfTopic && !is_one_bit {
+            self.set_retention_again(log, &toml)?;
+        }
+        Ok(())
+    }
+
+    /// The operator does what the repair says, but only after the broker's defaults have had time to remove messages.
+    fn set_retention_again(&mut self, log: usize, old_toml: &[u8]) -> Flow {
+        use Setting::{CapacityBytes, Compact, MaxDeliveries, OnFull, RetainBytes, RetainConsumed, RetainMs};
+        self.wait(3000)?;
+        if !self.history.is_live(log) {
+            return Ok(());
+        }
+        let settings = TopicToml::parse(old_toml).expect("it was whole").settings;
+        let mut request = format!("ALTER @{}", names::escape(&self.history.topic_of(log).name));
+        for setting in [RetainMs, RetainBytes, RetainConsumed, CapacityBytes, OnFull, Compact, MaxDeliveries] {
+            let row = SettingV2::from(setting).definition();
+            let value = settings.get(setting).map_or("default".into(), |value| row.show(value));
+            request += &format!(" {}={value}", row.name);
+        }
+        let connection = self.machine.connect();
+        self.eventually(|world| {
+            let reply = world.command(connection, &request)?;
+            Ok((!reply.starts_with("ALTERED")).then(|| format!("{request} is answered {reply}")))
+        })?;
+        self.machine.disconnect(connection);
+        Ok(())
     }
 
     /// No process runs. A start heals the primary, or the operator repairs it.
@@ -165,14 +199,14 @@ impl World {
     }
 
     fn draw_victim(&mut self) -> Victim {
-        let rare = [Victim::GroupOffset, Victim::SettingsOfCommits, Victim::SettingsOfQueue];
+        let rare = [Victim::GroupOffset, Victim::SettingsOfCommits, Victim::SettingsOfQueue, Victim::SettingsOfTopic];
         let usual = [Victim::Segment, Victim::Segment, Victim::Segment, Victim::KafkaCommits, Victim::KafkaCommits];
         let queues = Queue::ALL.into_iter().filter(|queue| *queue != Queue::Shared || self.history.has_share_members);
         self.dice.pick("file", &[&usual[..], &rare, &Vec::from_iter(queues.map(Victim::Journal))].concat())
     }
 
-    /// `None`: the primary has no such file.
-    fn flip_a_bit(&mut self, log: usize, victim: Victim) -> Option<()> {
+    /// Flips one bit, or two in different bytes of one frame or file. `None`: the primary has no such file.
+    fn flip_bits(&mut self, log: usize, victim: Victim, is_one_bit: bool) -> Option<()> {
         let place = self.primary();
         let (disk, known) = (self.machine.content_of(place), &self.history.logs[log]);
         let mut segment = |folder: &str| {
@@ -185,24 +219,32 @@ impl World {
             Victim::KafkaCommits => segment(layout::KAFKA_COMMITS)?,
             Victim::Journal(queue) => segment(&layout::queue(&known.folder(), &queue.escaped()))?,
             Victim::GroupOffset => layout::group_offset(&known.dir(), Group::Ordered.name()),
-
+            Victim::SettingsOfTopic => layout::log_toml(&known.dir()),
             Victim::SettingsOfCommits => layout::log_toml(&layout::topic(layout::KAFKA_COMMITS)),
             Victim::SettingsOfQueue => layout::log_toml(&layout::queue(&known.dir(), &Queue::ByKey.escaped())),
         };
+        let file = disk.read_file(&path)?;
         // A file can end in zeros.
-        let used: Vec<u64> =
-            (0..).zip(disk.read_file(&path)?).filter(|(_, byte)| *byte != 0).map(|(at, _)| at).collect();
+        let used: Vec<usize> = (0..file.len()).filter(|at| file[*at] != 0).collect();
         let position = match victim {
-            // All settings can still be read then, so a repair has to keep them.
-            Victim::SettingsOfQueue => disk.read_file(&path)?.windows(7).position(|word| word == b"created")? as u64,
+            // All settings can still be read then, so a repair has to keep those that remove nothing.
+            Victim::SettingsOfQueue | Victim::SettingsOfTopic if !is_one_bit => {
+                file.windows(7).position(|word| word == b"created")?
+            }
             _ => *used.get(used.len() * self.dice.below("percent into it", 100) / 100)?,
         };
-        self.note(format_args!("{}: {path} has a flipped bit ({position})", self.machine.name_of(place)));
+        let mut positions = vec![position];
+        if !is_one_bit {
+            positions.push(second_position(&path, &file, position));
+        }
+        self.note(format_args!("{}: {path} has flipped bits at {positions:?}", self.machine.name_of(place)));
         self.history.meetings.struck(self.history.logs[log].topic, Hazard::Damage);
         self.history.was_ever_unreadable = true;
         self.history.count("files damaged");
         // This bit turns no digit into another, so no file names a newer format afterwards.
-        self.machine.tamper(place, &|disk| Vandal::new(disk).flip(&path, position, 0x40));
+        for position in positions {
+            self.machine.tamper(place, &|disk| Vandal::new(disk).flip(&path, position as u64, 0x40));
+        }
         Some(())
     }
 
@@ -227,6 +269,21 @@ impl World {
             other => fail("P7", format!("a repair fails: {other:?}")),
         }
     }
+}
+
+/// Another byte under the same checksum.
+fn second_position(path: &str, file: &[u8], first: usize) -> usize {
+    if !path.ends_with(layout::LOG_SUFFIX) {
+        return if first + 1 < file.len() { first + 1 } else { first - 1 };
+    }
+    let mut start = 0;
+    while let Some(size) = file[start..].first_chunk().and_then(frame::frame_size)
+        && start + size <= first
+    {
+        start += size;
+    }
+    let checksum = start + size_of::<u32>();
+    checksum + usize::from(first == checksum)
 }
 
 /// Only a compressed batch can be larger.

@@ -7,6 +7,7 @@ use plimsoll_core::effect::{CopyId, Effect};
 use plimsoll_core::format::layout;
 use plimsoll_core::recovery::Tool;
 use plimsoll_core::recovery::repair::{GroupOffset, Healer, Options, Repair, Repairer};
+use plimsoll_core::settings::Setting;
 
 impl Machine {
     /// All directories, and the store.
@@ -75,9 +76,11 @@ impl Machine {
         let entropy = u128::from(self.now().monotonic_ns).to_be_bytes();
         let options = Options { in_place: true, group_offset: Some(GroupOffset::Start), entropy, ..Options::default() };
         let names = copies.iter().map(|copy| self.name_of(*copy)).collect();
+        let compacts = Some(self.config.topic_defaults.get(Setting::Compact) > Some(0));
+        let healer = Healer::with_compaction(names, None, true, entropy, compacts);
         let repairer = match copies {
             [] => Repairer::new(options),
-            _ => match self.run_tool(Healer::new(names, None, true, entropy), dir, copies, &mut effects)? {
+            _ => match self.run_tool(healer, dir, copies, &mut effects)? {
                 Ok(healed) => Repairer::after(healed, options),
                 Err(sentence) => return Some(Err(sentence)),
             },
@@ -85,7 +88,8 @@ impl Machine {
         self.run_tool(repairer, dir, copies, &mut effects)
     }
 
-    fn run_tool<T>(
+    /// Runs a tool on a directory, with these copies. `None`: it has used up its `effects`.
+    pub fn run_tool<T>(
         &mut self,
         tool: Tool<T>,
         dir: CopyId,

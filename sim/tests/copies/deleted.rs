@@ -4,6 +4,7 @@ use super::{complete, config, machine, set, started, with_store};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
+use plimsoll_core::recovery::repair::{self, Healer, Repairer};
 use plimsoll_sim::copies::{Condition, Ended, Machine, Store};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 
@@ -78,7 +79,8 @@ fn away(is_store: bool, has_tombstone: bool) -> (Machine, ConnectionId) {
 fn damage(machine: &mut Machine, is_missing: bool) {
     match is_missing {
         true => machine.remove_tree(CopyId(0), FIRST),
-        false => machine.tamper(CopyId(0), &|disk| Vandal::new(disk).flip(FIRST, 20, 1)),
+        // A repair would correct one byte of a run.
+        false => machine.tamper(CopyId(0), &|disk| (20..22).for_each(|at| Vandal::new(disk).flip(FIRST, at, 1))),
     }
 }
 
@@ -206,5 +208,28 @@ fn p20_a_directory_that_was_behind_loses_the_value_before_it_fetches_the_run_of_
         if is_over {
             return;
         }
+    }
+}
+
+#[test]
+fn p20_a_repair_asks_whether_the_broker_compacts_by_default_only_if_that_matters() {
+    let heal = |machine: &mut Machine, compacts| {
+        let healer = Healer::with_compaction(vec!["copy".into()], None, true, [1; 16], compacts);
+        machine.run_tool(healer, CopyId(0), &[CopyId(1)], &mut 1_000_000).unwrap().unwrap()
+    };
+    for compacts in [true, false] {
+        let (mut machine, client) = away(false, false);
+        assert_eq!(machine.ask(client, "ALTER @c compact=default\n"), "ALTERED c\n");
+        assert_eq!(heal(&mut machine, None).questions.len(), 0);
+        machine.kill(&mut Replay::default());
+        machine.remove_tree(CopyId(0), "topics/c/log");
+        set_copy(&mut machine, Condition::Works);
+        assert_eq!(heal(&mut machine, None).questions.len(), 1);
+        let options = repair::Options { in_place: true, ..Default::default() };
+        let repairer = Repairer::after(heal(&mut machine, Some(compacts)), options);
+        machine.run_tool(repairer, CopyId(0), &[], &mut 1_000_000).unwrap().unwrap();
+        machine.kill(&mut Replay::default());
+        let segment = machine.content_of(CopyId(0)).read_file(FIRST).unwrap();
+        assert_eq!(segment.windows(7).any(|word| word == b"deleted"), !compacts);
     }
 }

@@ -9,7 +9,7 @@ use crate::kafka_txn_keep::{letters, shown};
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId};
-use plimsoll_core::recovery::repair::Repair;
+use plimsoll_core::recovery::repair::{Healer, Repair};
 use plimsoll_sim::copies::{Condition, Ended, Machine};
 use plimsoll_sim::disk::{Options, POSIX, Replay, Seeded, Vandal};
 use plimsoll_sim::kafka::compression::LZ4;
@@ -356,7 +356,7 @@ fn p24_an_open_transaction_cannot_commit_in_a_topic_that_a_repair_took_from_a_st
 }
 
 #[test]
-fn p24_a_repair_decides_or_reports_the_transactions_of_a_topic_that_it_took_from_a_stale_copy() {
+fn p24_a_repair_decides_the_transactions_of_a_topic_that_it_took_from_a_stale_copy() {
     let (mut machine, client) = with_topic(machine(3));
     let mut producers = begin_two(&mut machine, client);
     append(&mut machine, &mut producers[0], ("default", 0), "o");
@@ -367,9 +367,14 @@ fn p24_a_repair_decides_or_reports_the_transactions_of_a_topic_that_it_took_from
     end(&mut machine, &producers[0], COMMIT);
     wait_ms(&mut machine, 40_000);
     lose(&mut machine, &["topics/c"]);
+    // The first attempt ends when the topic is fetched. No broker may abort its transactions then.
+    let healer = Healer::new(vec!["stale".into()], None, true, [1; 16]);
+    machine.run_tool(healer, PRIMARY, &[CopyId(1)], &mut 1_000_000).unwrap().unwrap();
+    machine.lose_power(&mut Seeded::new(1, 0));
+    assert!(machine.content_of(PRIMARY).read_file("repairing").is_some());
     let mut reasons: Vec<_> = repair_and_start(&mut machine).hurts.iter().map(|hurt| hurt.reason).collect();
     reasons.sort_unstable();
-    assert_eq!(reasons, ["marker-lost", "transaction-undecided"]);
+    assert_eq!(reasons, ["marker-lost", "marker-lost"]);
     assert_eq!(committed(&mut machine), "0a 1b");
 }
 

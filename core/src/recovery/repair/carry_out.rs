@@ -61,6 +61,7 @@ async fn change(originals: &Originals, plan: &Plan, marker: &mut Marker) -> Resu
             marker.created.insert(change.path.clone());
         }
     }
+    marker.created.extend(plan.new_dirs.iter().cloned());
     files::replace(io, layout::DATA, layout::REPAIRING, Bytes::from(marker.render())).await?;
     make_dirs(io, &marker.folder).await?;
     for change in &plan.changes {
@@ -125,9 +126,9 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
     let mut spare = commit_record::frames(&segment.spare).peekable();
     let mut fill = |out: &mut Writer<'_>, mut from: u64, end: u64| {
         while let Some(frame) = spare.next_if(|frame| frame.offset + frame.count <= end) {
-            if frame.offset >= from {
+            if let Some(payload) = segment.payload_of(&frame).filter(|_| frame.offset >= from) {
                 out.lost_run(segment.salt, from, frame.offset);
-                append(&mut out.bytes, segment, &frame, frame.payload);
+                append(&mut out.bytes, segment, &frame, payload);
                 from = frame.offset + frame.count;
             }
         }
@@ -147,8 +148,7 @@ async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> 
                 // Padding was needed only for an earlier force.
                 Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
                 Piece::Frame { frame, .. } => {
-                    let payload = segment.replaced.get(&frame.offset).map_or(Some(frame.payload), Option::as_deref);
-                    let Some(payload) = payload else { continue };
+                    let Some(payload) = segment.payload_of(&frame) else { continue };
                     fill(&mut out, expected, frame.offset);
                     append(&mut out.bytes, segment, &frame, payload);
                     expected = frame.offset + frame.count;

@@ -190,9 +190,6 @@ impl CommitLog {
         if self.found.is_empty() && self.has_lost_its_start() {
             plan.repair.hurts.clear();
             plan.hurt_file(&log.name, &log.dir, MISSING_LOG, "an empty commit log takes its place".into());
-        } else if plan.repair.hurts.is_empty() && self.found.is_empty() {
-            let path = layout::segment(&log.dir, log.start());
-            plan.hurt_file(&log.name, &path, "missing-segment", String::new());
         }
     }
 

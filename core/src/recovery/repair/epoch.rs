@@ -39,8 +39,11 @@ pub(super) async fn begin(io: &Io, plan: &Plan, entropy: LogId, is_healed: bool)
     let findings = inspect(io, &config).await.map_err(Trouble::Halt)?;
     let is_changed = |log: &&TopicFindings| plan.changes.iter().any(|it| layout::is_in(&it.path, &log.dir()));
     let changed = findings.topics.iter().flat_map(TopicFindings::with_queues).filter(is_changed);
-    // A repaired journal begins with a checkpoint that no copy has.
-    let logs = changed.map(|log| (log.toml.log_id, log.dir(), if log.group.is_some() { log.start } else { log.end }));
+    let logs = changed.map(|log| {
+        // A repaired journal begins with a checkpoint that no copy has.
+        let shared_end = if log.group.is_some() { log.start } else { log.end };
+        (log.toml.log_id, log.dir(), plan.appended_from.get(&log.dir()).copied().unwrap_or(shared_end))
+    });
     history.epoch_mut().last_run = (own.set, own.served_run());
     history.begin_repair(new_id(), io.now().wall_ms, logs.collect());
     findings.topics.into_iter().for_each(|topic| topic.close(io));

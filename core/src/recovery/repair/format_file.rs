@@ -1,5 +1,6 @@
 //! Reads `plimsoll.toml`, which may be damaged, and plans its repair.
 
+use super::correction;
 use super::originals::Originals;
 use super::plan::{Content, Hurt, Plan};
 use crate::effect::IoError;
@@ -25,14 +26,16 @@ pub(super) struct Format {
 
 pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
     let (text, is_hurt) = originals.read(layout::FORMAT).await?.unwrap_or_default();
-    let features = FrameFeatures::listed_in(&text);
+    // Not every feature shows in the frames.
+    let corrected = correction::toml(&text).unwrap_or_else(|| text.clone());
+    let features = FrameFeatures::listed_in(&corrected);
     originals.io.add_features(features);
     let (has_history, names_commit_log) = match topic_file::check_data_format(&text) {
         Ok(()) => (topic_file::has_history(&text), topic_file::names_commit_log(&text)),
         Err(_) => {
             let topics = originals.list(layout::TOPICS).await?;
             let has_history = topics.iter().any(|entry| layout::topic(&entry.name) == layout::HISTORY);
-            (has_history, has_history || topic_file::names_commit_log(&text))
+            (has_history, has_history || topic_file::names_commit_log(&corrected))
         }
     };
     let directory = DataDirectory {

@@ -5,12 +5,13 @@
 //! records, that is the id. Otherwise the segments are written again for a new log id.
 
 use super::originals::{Originals, READ_BYTES};
+use super::settings;
 use crate::effect::IoError;
 use crate::format::frame::{self, Decoded, HEADER_BYTES, LogId, Salt};
 use crate::format::history::Removal;
 use crate::format::layout::{self, LogName};
 use crate::format::producers;
-use crate::format::topic_file::{FileError, TopicTomlV2, salvage_queue_settings};
+use crate::format::topic_file::{FileError, TopicTomlV2};
 use crate::format::watermark::{Slot, Watermark};
 use crate::log::history;
 use crate::recovery::redo::{Pending, Redo};
@@ -103,17 +104,18 @@ pub(super) async fn identify(
     let text = text.map(|(text, _)| text).unwrap_or_default();
     let (toml, mut toml_damage) = match TopicTomlV2::parse(&text) {
         Ok(toml) => (Some(toml), is_hurt.then(|| String::from("a part of it can't be read"))),
-        Err(error @ FileError::UnknownFormat(_)) => {
+        // Only a file with features has its format under the checksum.
+        Err(error @ FileError::UnknownFormat(_)) if settings::corrected_with_features(&text).is_none() => {
             return Err(Obstacle::Newer(format!(
                 "{path}: {error}; if no newer version has written here, the number is damaged: write \"format = 1\" in that line"
             )));
         }
         Err(FileError::Damaged(_)) if text.is_empty() => (None, Some("the file is missing or empty".to_string())),
-        Err(FileError::Damaged(reason)) => (below_checksum(&text), Some(reason)),
+        Err(error) => (settings::corrected(&text), Some(error.to_string())),
     };
     let (watermark, mut watermark_is_hurt) = originals.read(&layout::watermark(&dir)).await?.unwrap_or_default();
     let raw = Watermark::read(&watermark);
-    let producers = originals.read(&layout::producers(&dir)).await?.and_then(|(file, _)| producers::log_id(&file));
+    let producers = originals.producers(&dir).await?.and_then(|(file, _)| producers::log_id(&file));
     let slots = [raw.running, raw.anchored];
     let ids =
         toml.iter().map(|toml| toml.log_id).chain(slots.iter().flatten().map(|slot| slot.log_id)).chain(producers);
@@ -173,9 +175,8 @@ pub(super) async fn identify(
     let anew = TopicTomlV2 { log_id: id, created_ms: originals.io.now().wall_ms, ..TopicTomlV2::default() };
     let toml = match toml {
         Some(toml) if is_toml_whole => TopicTomlV2 { log_id: id, ..toml },
-        // A line that can be read is probably right, and the default is then certainly wrong: it gives up the order.
-        None if name.queue.is_some() => TopicTomlV2 { queue: salvage_queue_settings(&text), ..anew },
-        _ => anew,
+        Some(_) => settings::salvaged(&name, &[], anew),
+        None => settings::salvaged(&name, &text, anew),
     };
     let ours = |slot: &Slot| slot.log_id == id && slot.start <= slot.durable;
     let slots = Watermark { running: raw.running.filter(ours), anchored: raw.anchored.filter(ours) };
@@ -215,15 +216,6 @@ async fn id_in_commit_log(
     let history = history::read(&originals.io).await.unwrap_or_default().filter(|_| !has_salt).unwrap_or_default();
     let is_listed = |id: &LogId| history.logs.get(id).is_some_and(|log| log.dir == dir);
     Ok(redo.logs().find(|id| is_listed(id) && !history.is_removed(&Removal::of_log(*id))))
-}
-
-/// Reads a damaged `topic.toml` whose checksum is still correct: then only the lines above the checksum are damaged.
-fn below_checksum(text: &[u8]) -> Option<TopicTomlV2> {
-    let lines = core::str::from_utf8(text).ok()?;
-    let at = lines.find("crc32c = ")?;
-    // A file with features has its format at the end.
-    let parse = |head: &str| TopicTomlV2::parse(format!("{head}{}", &lines[at..]).as_bytes()).ok();
-    parse("format = 1\n").or_else(|| parse(""))
 }
 
 /// Whether a segment has a valid frame of the log with this id, or all segments are empty.

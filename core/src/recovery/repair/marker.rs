@@ -22,17 +22,23 @@
 use crate::effect::IoError;
 use crate::format::layout;
 use crate::io::Io;
+use crate::log::{Trouble, files};
 use crate::recovery::reading::read_whole;
 use alloc::collections::BTreeSet;
 use alloc::format;
 use alloc::string::String;
+
+/// The directory of a log that was taken from a stale copy is listed in [`Marker::created`] with this ending. No file
+/// has that name, so earlier releases ignore it.
+const OUTDATED: &str = ":outdated";
 
 /// The content of the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Marker {
     /// What a person has to do.
     pub advice: String,
-    /// The folder in which the repair keeps the damaged files. Empty: the directory is a copy that is not complete.
+    /// The folder in which the repair keeps the damaged files. Empty: the directory is a copy that is not complete,
+    /// or the repair is still fetching from copies.
     pub folder: String,
     /// The only topic that is repaired. Empty: all of them.
     pub topic: String,
@@ -71,9 +77,27 @@ impl Marker {
     }
 
     /// Reads the file of a data directory. `None` if there is none. If it is damaged, the advice says what to do.
-    pub(in crate::recovery) async fn read(io: &Io) -> Result<Option<Marker>, IoError> {
+    pub(crate) async fn read(io: &Io) -> Result<Option<Marker>, IoError> {
         let text = read_whole(io, layout::REPAIRING).await?;
         Ok(text.map(|text| Marker::parse(&text).unwrap_or_else(Marker::damaged)))
+    }
+
+    /// Keeps brokers away until a repair has decided the transactions of these logs, which come from stale copies. They
+    /// look whole, so a start would abort committed records whose markers the copy has missed (P24).
+    pub(crate) async fn write_outdated(io: &Io, dirs: &BTreeSet<String>) -> Result<(), Trouble> {
+        let created = dirs.iter().map(|dir| format!("{dir}{OUTDATED}")).collect();
+        let marker = Marker { advice: "repeat plimsoll repair with --in-place".into(), created, ..Marker::default() };
+        files::replace(io, layout::DATA, layout::REPAIRING, marker.render().into()).await
+    }
+
+    /// The directories that [`Marker::write_outdated`] has listed.
+    pub(crate) fn outdated(&self) -> BTreeSet<String> {
+        self.created.iter().filter_map(|path| path.strip_suffix(OUTDATED)).map(String::from).collect()
+    }
+
+    /// Whether the repair has only fetched from copies so far.
+    pub(crate) fn is_healing(&self) -> bool {
+        self.folder.is_empty() && !self.outdated().is_empty()
     }
 
     fn damaged() -> Marker {

@@ -2,31 +2,45 @@
 //!
 //! A start never repairs, because a repair decides that messages are lost. A person has to decide that.
 //!
+//! A repair uses all evidence that is left. What is unknown removes nothing until the operator decides. Its count of
+//! losses is what a reader misses after the next start.
+//!
 //! - `survey.rs` looks at every file and makes a plan. `identify.rs` finds the log id and the segments, `segments.rs`
 //!   finds the damage in them.
 //! - `commit_log.rs` reads the commit log first: a topic is judged with what that has. `format_file.rs` is for `plimsoll.toml`.
-//! - `transactions.rs` decides about the records of Kafka's transactions whose markers are lost.
+//! - `transactions.rs` decides about the records of Kafka's transactions whose markers are lost, with
+//!   `outcomes.rs`. `kafka_commits.rs` reads and completes what the coordinator has stored.
+//! - `correction.rs` finds one wrong byte by its checksum. `settings.rs` salvages settings, and `partitions.rs` gives a
+//!   partition what `siblings.rs` finds in the others. `losses.rs` counts what readers miss.
 //! - `carry_out.rs` keeps the damaged files and writes them again.
 //! - `originals.rs` reads the files as they were before, also if an earlier run was interrupted.
 
 mod carry_out;
 mod commit_log;
+mod correction;
 mod epoch;
 mod format_file;
 mod identify;
-mod marker;
+mod kafka_commits;
+mod losses;
+pub(crate) mod marker;
 mod originals;
+mod outcomes;
 mod partitions;
 mod plan;
 mod segments;
+mod settings;
+mod siblings;
 mod survey;
 mod transactions;
 
 pub use crate::heal::aside::HealedFile;
 pub use crate::heal::tool::{Healed, Healer};
 pub use commit_log::{RecordReader, Records};
+pub use losses::Losses;
 pub use marker::Marker;
-pub use plan::{Hurt, Repair};
+pub use outcomes::Decisions;
+pub use plan::{Hurt, Repair, RepairV2};
 pub use survey::GroupOffset;
 
 use crate::format::layout;
@@ -66,22 +80,40 @@ pub struct Options {
 pub type Repairer = Tool<Repair>;
 
 impl Repairer {
-    /// Creates a repairer. It begins with the event `Start`.
+    /// Creates a repairer. It begins with the event `Start`. It takes no [`Decisions`], and aborts the transactions
+    /// whose outcome is unknown.
     pub fn new(options: Options) -> Repairer {
-        Tool::running(|io| repair(io, options, None))
+        Tool::running(|io| repair_aborting(io, options, None))
     }
 
     /// As [`Repairer::new`], after a [`Healer`] has run with the same options.
     pub fn after(healed: Healed, options: Options) -> Repairer {
-        Tool::running(|io| repair(io, options, Some(healed)))
+        Tool::running(|io| repair_aborting(io, options, Some(healed)))
     }
 }
 
-async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repair, String> {
+/// A [`Repairer`] that takes the operator's decisions, and counts the messages that readers miss.
+pub type RepairerV2 = Tool<RepairV2>;
+
+impl RepairerV2 {
+    /// Creates a repairer. `healed`: the result of a [`Healer`] that has run with the same options.
+    pub fn deciding(healed: Option<Healed>, options: Options, decisions: Decisions) -> RepairerV2 {
+        Tool::running(|io| repair(io, options, healed, decisions))
+    }
+}
+
+async fn repair_aborting(io: Io, options: Options, healed: Option<Healed>) -> Result<Repair, String> {
+    let decisions = Decisions { commits_others: Some(false), ..Decisions::default() };
+    Ok(repair(io, options, healed, decisions).await?.repair)
+}
+
+async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Decisions) -> Result<RepairV2, String> {
     let told = |error: crate::effect::IoError| error.to_string();
     let is_healed = healed.as_ref().is_some_and(|healed| healed.unreached.is_empty());
     let missing = healed.as_ref().map(|healed| healed.missing.clone()).unwrap_or_default();
-    let outdated = healed.as_ref().map(|healed| healed.outdated.clone()).unwrap_or_default();
+    if let Some(questions) = healed.as_ref().map(|healed| healed.questions.clone()).filter(|all| !all.is_empty()) {
+        return Ok(RepairV2 { repair: Repair { questions, ..Repair::default() }, ..RepairV2::default() });
+    }
     // A preview has not changed the files, so what it would heal still looks damaged.
     let preview = healed.filter(|_| !options.in_place).unwrap_or_default();
     let would_be_whole = |path: &str| {
@@ -91,7 +123,9 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
     if options.in_place {
         stage::finish(&io).await.map_err(|trouble| told(trouble.into_error()))?;
     }
-    let marker = Marker::read(&io).await.map_err(told)?;
+    let mut marker = Marker::read(&io).await.map_err(told)?;
+    let outdated = marker.as_ref().filter(|marker| !marker.is_finished).map(Marker::outdated).unwrap_or_default();
+    let healing = marker.take_if(|marker| marker.is_healing());
     if let Some(marker) = &marker
         && !marker.is_finished
         && (marker.folder.is_empty() || marker.topic != options.topic.clone().unwrap_or_default())
@@ -122,6 +156,10 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         && !missing.contains(&layout::topic(topic))
     {
         return Err(format!("there is no topic {topic}"));
+    }
+    let is_left_out = |dir: &String| scope.iter().all(|folder| !layout::is_in(dir, &layout::topic(folder)));
+    if options.topic.is_some() && outdated.iter().any(is_left_out) {
+        return Err("an earlier repair of other topics is not finished; repeat it without --topic".into());
     }
     let format = format_file::read(&originals).await.map_err(told)?;
     if !would_be_whole(layout::FORMAT) {
@@ -156,6 +194,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         redo,
         nameless: Vec::new(),
         surveyed: BTreeMap::new(),
+        salvaged_queues: BTreeMap::new(),
         transactions,
     };
     let is_in_scope =
@@ -179,21 +218,22 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         survey.commit_log();
     }
     let mut plan = survey.plan;
-    survey.transactions.plan(&originals, &mut plan).await.map_err(told)?;
-    plan.repair.was_interrupted = unfinished.is_some() || finished.is_some();
+    survey.transactions.plan(&originals, &mut plan, &mut survey.redo, &decisions).await.map_err(told)?;
+    plan.repair.was_interrupted =
+        unfinished.is_some() || finished.is_some() || (healing.is_some() && !options.in_place);
     if !options.in_place || !plan.repair.questions.is_empty() {
-        return Ok(plan.repair);
+        return Ok(plan.into_result());
     }
     let unread = names.map(|entry| &entry.name).filter(|folder| !is_in_scope(folder));
     format_file::add_features(&io, &mut plan, unread).await;
-    if unfinished.is_some() || !plan.changes.is_empty() {
+    if unfinished.is_some() || healing.is_some() || !plan.changes.is_empty() {
         let marker = match unfinished {
             Some(marker) => marker,
             None => Marker {
                 advice: options.advice,
                 folder: next_folder(&io).await.map_err(told)?,
                 topic: options.topic.unwrap_or_default(),
-                ..Marker::default()
+                ..healing.unwrap_or_default()
             },
         };
         plan.repair.kept_in = Some(marker.folder.clone());
@@ -204,5 +244,5 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>) -> Result<Repa
         plan.repair.kept_in = Some(marker.folder.clone());
         carry_out::finish(&io, marker).await.map_err(carry_out::explain)?;
     }
-    Ok(plan.repair)
+    Ok(plan.into_result())
 }

@@ -9,6 +9,7 @@
 //! So every run of a repair reads the same bytes: if a file was kept, it reads the kept one, and it ignores the files
 //! that an earlier run has created. Then every run decides the same.
 
+use super::correction;
 use crate::effect::{DirEntry, IoError};
 use crate::format::layout;
 use crate::io::Io;
@@ -28,13 +29,17 @@ pub(super) struct Originals {
     pub(super) io: Io,
     /// The folder with the files that an earlier run has kept.
     pub(super) kept_in: Option<String>,
-    /// The files that an earlier run may have created.
+    /// The files and directories that an earlier run may have created.
     pub(super) created: BTreeSet<String>,
 }
 
 impl Originals {
     /// The entries of a directory. Nothing if there is none.
     pub(super) async fn list(&self, dir: &str) -> Result<Vec<DirEntry>, IoError> {
+        let mut ancestors = dir.match_indices('/').map(|(at, _)| &dir[..at]).chain([dir]);
+        if ancestors.any(|ancestor| self.created.contains(ancestor)) {
+            return Ok(Vec::new());
+        }
         let mut entries = list_or_nothing(&self.io, dir).await?;
         entries.retain(|entry| !self.created.contains(&format!("{dir}/{}", entry.name)));
         if let Some(folder) = &self.kept_in {
@@ -75,6 +80,12 @@ impl Originals {
             all.extend_from_slice(&bytes);
         }
         Ok(Some((all, file.is_hurt)))
+    }
+
+    /// As [`Originals::read`] for the `producers` file of the log in `dir`, which is corrected if possible.
+    pub(super) async fn producers(&self, dir: &str) -> Result<Option<(Vec<u8>, bool)>, IoError> {
+        let Some((file, is_hurt)) = self.read(&layout::producers(dir)).await? else { return Ok(None) };
+        Ok(Some(correction::producers(&file).map_or((file, is_hurt), |corrected| (corrected, true))))
     }
 }
 

@@ -1,7 +1,8 @@
 //! What a repair has found, and what it changes.
 
 use super::identify::{FoundLog, Source};
-use crate::format::frame::Salt;
+use super::losses::Losses;
+use crate::format::frame::{Frame, Salt};
 use crate::format::layout::{self, LogName};
 use crate::format::transaction::TransactionKey;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -48,11 +49,26 @@ pub struct Repair {
     pub has_lost_records: bool,
 }
 
+/// A [`Repair`] with what it costs readers.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct RepairV2 {
+    /// What is damaged.
+    pub repair: Repair,
+    /// The messages that are lost.
+    pub losses: Losses,
+}
+
 /// Everything that has to be changed, in this order.
 #[derive(Default)]
 pub(super) struct Plan {
     pub(super) repair: Repair,
+    pub(super) losses: Losses,
     pub(super) changes: Vec<Change>,
+    /// The directories of the logs that it creates.
+    pub(super) new_dirs: Vec<String>,
+    /// Where the messages begin that it appends to a log, by the directory.
+    pub(super) appended_from: BTreeMap<String, u64>,
     /// The files that are forced first. After a kill their ends may be only in the page cache.
     pub(super) relied_on: Vec<String>,
     /// The watermarks that are forced first. If one went back, a repeated repair would make another plan.
@@ -72,6 +88,23 @@ impl Plan {
 
     pub(super) fn write(&mut self, path: String, bytes: Vec<u8>) {
         self.changes.push(Change { path, content: Content::Small(bytes) });
+    }
+
+    /// Writes a file in the place of what was planned for it.
+    pub(super) fn write_instead(&mut self, path: String, bytes: Vec<u8>) {
+        self.changes.retain(|change| change.path != path);
+        self.write(path, bytes);
+    }
+
+    /// Replaces what was said about a small file.
+    pub(super) fn set_note(&mut self, file: &str, note: String) {
+        if let Some(hurt) = self.repair.hurts.iter_mut().find(|hurt| hurt.file == file) {
+            hurt.note = note;
+        }
+    }
+
+    pub(super) fn into_result(self) -> RepairV2 {
+        RepairV2 { repair: self.repair, losses: self.losses }
     }
 
     pub(super) fn remove(&mut self, path: String) {
@@ -118,10 +151,17 @@ pub(super) struct NewSegment {
     pub(super) source: Option<Source>,
     /// The base offset of the next segment that was found.
     pub(super) next_base: Option<u64>,
-    /// The frames that the commit log has for these offsets.
+    /// The frames that the commit log has for these offsets, and the corrected ones.
     pub(super) spare: Vec<u8>,
     /// The frames of the source that get another payload, by offset. `None`: the frame is given up.
     pub(super) replaced: BTreeMap<u64, Option<Vec<u8>>>,
     /// The committed transactions whose markers are lost. Their records are settled.
     pub(super) committed: BTreeSet<TransactionKey>,
+}
+
+impl NewSegment {
+    /// `None`: the frame is given up.
+    pub(super) fn payload_of<'a>(&'a self, frame: &Frame<'a>) -> Option<&'a [u8]> {
+        self.replaced.get(&frame.offset).map_or(Some(frame.payload), Option::as_deref)
+    }
 }

@@ -3,6 +3,7 @@
 //! | what is found | what the repair does |
 //! |---|---|
 //! | damage in a closed segment | writes the segment again: lost runs take the place of what is missing |
+//! | one wrong byte in a frame without a client's message | writes the segment again, with the corrected frame |
 //! | a segment is missing | creates it, with one lost run |
 //! | a segment has the name of another one | writes both again under the right names |
 //! | durable messages are damaged in the last segment, or missing behind it | the same, and then creates a new, empty last segment |
@@ -12,12 +13,15 @@
 //! A frame that the commit log has is not lost: it takes its place in the new segment. So every offset stays, and the log
 //! never ends below an offset that a client was told.
 
+use super::correction::{self, BIT_ERROR_BYTES_MAX, CORRECTED, CORRECTED_NOTE};
 use super::identify::FoundLog;
-use super::originals::{Originals, READ_BYTES};
+use super::losses::DamagedBatch;
+use super::originals::{Original, Originals, READ_BYTES};
 use super::plan::{Change, Content, Hurt, NewSegment, Plan};
 use crate::effect::IoError;
+use crate::format::commit_record::{self, Entry};
 use crate::format::features::FrameFeatures;
-use crate::format::frame::{self, Frame, Invalid, Salt};
+use crate::format::frame::{self, Frame, HEADER_BYTES, Invalid, Kind, Salt};
 use crate::format::layout::{self, LogName};
 use crate::format::packed::{self, RemovedRun};
 use crate::recovery::salvage::{Piece, Salvage};
@@ -42,6 +46,9 @@ pub(super) struct Found {
     /// The offset at its first damaged place, or its end.
     pub(super) whole_to: u64,
     gaps: Vec<Gap>,
+    /// The frames that were corrected. They are no gaps.
+    corrected: Vec<u8>,
+    pub(super) damaged_batches: Vec<DamagedBatch>,
     /// Everything below this offset is known to have been durable.
     evidence: u64,
     /// Where its last run ends that may stand for a tombstone.
@@ -58,6 +65,43 @@ impl Found {
     pub(super) fn cut_tail(&mut self) {
         self.end = self.whole_to;
         self.gaps.clear();
+    }
+
+    fn note(&mut self, frame: &Frame<'_>) {
+        self.end = frame.offset + frame.count;
+        if RemovedRun::of(frame).is_some_and(|run| run.may_hide_tombstone) {
+            self.tombstones_end = self.end;
+        }
+        self.evidence = self.evidence.max(frame.evidence().unwrap_or(0));
+    }
+
+    /// Corrects the frames at the beginning of a gap, and adds what is left of it.
+    async fn add_gap(&mut self, log: &FoundLog, file: &mut Original, mut gap: Gap, visit: &mut dyn FnMut(&Frame<'_>)) {
+        let salt = log.segments[&self.base].salt;
+        let bytes = file.read(gap.position, gap.bytes.min(BIT_ERROR_BYTES_MAX as u64)).await;
+        let (mut rest, limit) = (&bytes[..], gap.next.or(self.next_base).unwrap_or(u64::MAX));
+        while let Some(corrected) = correction::frame(rest, salt, gap.from) {
+            let frame = frame::decoded_before(&corrected).expect("it is valid");
+            let offsets = frame.offset..frame.offset + frame.count;
+            if offsets.is_empty() || offsets.end > limit {
+                break;
+            }
+            if has_client_messages(&log.name, &frame) {
+                self.damaged_batches.push(DamagedBatch { offsets, transaction: frame.transaction() });
+                break;
+            }
+            visit(&frame);
+            self.note(&frame);
+            self.corrected.extend_from_slice(&corrected);
+            rest = &rest[corrected.len()..];
+            let size = corrected.len() as u64;
+            gap = Gap { position: gap.position + size, bytes: gap.bytes - size, from: offsets.end, ..gap };
+            let is_unused_space = gap.next.is_none() && rest.iter().take(HEADER_BYTES).all(|byte| *byte == 0);
+            if gap.from == limit || is_unused_space {
+                return;
+            }
+        }
+        self.gaps.push(gap);
     }
 }
 
@@ -88,6 +132,46 @@ pub(super) async fn read(
     Ok(all)
 }
 
+/// As [`read`] for the frames below `end`. It also shows those that only the commit log has, each in its place.
+pub(super) async fn replay(
+    originals: &Originals,
+    log: &FoundLog,
+    end: u64,
+    visit: &mut dyn FnMut(&Frame<'_>),
+) -> Result<Vec<Found>, IoError> {
+    let (mut spare, mut next) = (log.pending.frames().peekable(), log.start());
+    let mut merge = |frame: &Frame<'_>| {
+        if frame.offset >= end {
+            return;
+        }
+        while let Some(missed) = spare.next_if(|missed| missed.offset < frame.offset) {
+            if missed.offset >= next {
+                visit(&missed);
+            }
+        }
+        visit(frame);
+        next = next.max(frame.offset + frame.count);
+    };
+    let found = read(originals, log, &mut merge).await?;
+    for frame in spare.filter(|frame| frame.offset >= next) {
+        visit(&frame);
+    }
+    Ok(found)
+}
+
+fn has_client_messages(log: &LogName, frame: &Frame<'_>) -> bool {
+    let has_messages =
+        |frame: &Frame<'_>| matches!(frame.kind, Kind::Message | Kind::Batch) && frame.marker().is_none();
+    if log.topic != layout::COMMIT_LOG {
+        return has_messages(frame) && log.topic != layout::KAFKA_COMMITS;
+    }
+    let Some(entries) = commit_record::parse(frame) else { return has_messages(frame) };
+    entries.iter().any(|entry| match entry {
+        Entry::Frames { bytes, .. } => commit_record::frames(bytes).any(|frame| has_messages(&frame)),
+        Entry::Ack { .. } => false,
+    })
+}
+
 async fn read_one(
     originals: &Originals,
     log: &FoundLog,
@@ -108,18 +192,15 @@ async fn read_one(
             Piece::Frame { frame, .. } => {
                 visit(&frame);
                 io.add_features(FrameFeatures::of(&frame));
-                found.end = frame.offset + frame.count;
-                if RemovedRun::of(&frame).is_some_and(|run| run.may_hide_tombstone) {
-                    found.tombstones_end = found.end;
-                }
-                found.evidence = found.evidence.max(frame.evidence().unwrap_or(0));
+                found.note(&frame);
             }
             Piece::Unreadable(part) if is_behind(part.begin.offset) => break,
             Piece::Unreadable(part) => {
                 let position = part.begin.position;
                 let bytes = part.next.map_or(found.length, |next| next.position) - position;
                 let next = part.next.map(|next| next.offset);
-                found.gaps.push(Gap { position, bytes, invalid: part.invalid, from: part.begin.offset, next });
+                let gap = Gap { position, bytes, invalid: part.invalid, from: part.begin.offset, next };
+                found.add_gap(log, &mut file, gap, visit).await;
             }
             Piece::NeedBytes { position } => salvage.push(&file.read(position, READ_BYTES).await),
             Piece::End(_) => break,
@@ -130,6 +211,8 @@ async fn read_one(
         found.hurt = Some("topic-unreadable");
     } else if source.path != layout::segment(&log.dir, base) {
         found.hurt = Some("misplaced-segment");
+    } else if !found.corrected.is_empty() {
+        found.hurt = Some(CORRECTED);
     } else if file.is_hurt {
         found.hurt = Some("unreadable-sector");
     }
@@ -199,9 +282,11 @@ pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64)
         };
         segments.add_missing(expected..known, reason);
         (expected, needs_new_last) = (known, true);
+    } else if found.is_empty() {
+        segments.hurt(layout::segment(&log.dir, start), "missing-segment", 0..0, start..start);
     }
     if needs_new_last {
-        segments.write(expected..expected, None, None);
+        segments.write(expected..expected, None);
     }
     expected
 }
@@ -233,13 +318,13 @@ impl Segments<'_> {
         {
             self.hurt(path.clone(), reason, 0..0, end..end);
         }
-        self.write(segment.base..end, Some(segment.base), segment.next_base);
+        self.write(segment.base..end, Some(segment));
     }
 
     /// A new segment takes the place of one that is missing.
     fn add_missing(&mut self, lost: Range<u64>, reason: &'static str) {
         self.hurt(layout::segment(&self.log.dir, lost.start), reason, 0..0, lost.clone());
-        self.write(lost, None, None);
+        self.write(lost, None);
     }
 
     /// Notes a damaged place: once for each part of `offsets` that the commit log does not have.
@@ -253,6 +338,7 @@ impl Segments<'_> {
             parts.push(from..offsets.end);
         }
         let mut note = match saved {
+            0 if reason == CORRECTED => CORRECTED_NOTE.into(),
             0 => String::new(),
             _ if saved == offsets.end - offsets.start => "the commit log has what was there; nothing is lost".into(),
             _ => format!("the commit log has {saved} more, which stay"),
@@ -270,13 +356,19 @@ impl Segments<'_> {
         }
     }
 
-    fn write(&mut self, offsets: Range<u64>, source: Option<u64>, next_base: Option<u64>) {
+    fn write(&mut self, offsets: Range<u64>, found: Option<&Found>) {
         let salt = Salt::new(&self.log.toml.log_id, offsets.start);
         let path = layout::segment(&self.log.dir, offsets.start);
-        let source = source.map(|base| self.log.segments[&base].clone());
+        let source = found.map(|found| self.log.segments[&found.base].clone());
+        let next_base = found.and_then(|found| found.next_base);
+        let mut all = Vec::from_iter(spare(self.log, offsets.clone(), self.tombstones_end));
+        all.extend(found.into_iter().flat_map(|found| commit_record::frames(&found.corrected)));
+        // A corrected run goes before the messages that it has replaced.
+        all.sort_by_key(|frame| (frame.offset, frame.kind != Kind::RemovedRun));
         let mut frames = Vec::new();
-        spare(self.log, offsets.clone(), self.tombstones_end)
-            .for_each(|frame| frame::seal(&mut frames, salt, frame.offset, frame.payload));
+        for frame in all {
+            frame::seal(&mut frames, salt, frame.offset, frame.payload);
+        }
         let segment = NewSegment {
             salt,
             offsets,

@@ -2,10 +2,13 @@
 
 use super::Options;
 use super::commit_log::CommitLog;
+use super::correction::{self, CORRECTED, CORRECTED_NOTE};
 use super::identify::{FoundLog, Obstacle, identify};
+use super::kafka_commits::KafkaCommits;
 use super::originals::Originals;
-use super::plan::Plan;
+use super::plan::{Hurt, Plan};
 use super::segments::{self, Found};
+use super::settings;
 use super::transactions::{Tracker, Transactions};
 use crate::config::Config;
 use crate::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
@@ -17,7 +20,6 @@ use crate::format::topic_file::TopicTomlV2;
 use crate::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
 use crate::io::Io;
 use crate::log::create::new_log_id;
-use crate::queue_settings::QUEUE_SETTINGS;
 use crate::recovery::inspect::PRODUCERS_UNREADABLE;
 use crate::recovery::redo::Redo;
 use alloc::collections::BTreeMap;
@@ -48,6 +50,8 @@ pub(super) struct Survey<'a> {
     pub(super) nameless: Vec<LogName>,
     /// By their folders.
     pub(super) surveyed: BTreeMap<String, Surveyed>,
+    /// The new `queue.toml` of each work queue that has lost its settings, by the folders of its topic and its own.
+    pub(super) salvaged_queues: BTreeMap<String, BTreeMap<String, TopicTomlV2>>,
     pub(super) transactions: Transactions,
 }
 
@@ -89,10 +93,12 @@ impl Survey<'_> {
         let acknowledged = self.groups(&log, end.max(log.pending.end), written).await?;
         let known = segments::needed(&log, &found, delivered.max(acknowledged));
         let known = known.max(self.transactions.needed(&tracker, end));
-        let changes_before = self.plan.changes.len();
+        let (changes_before, hurts_before) = (self.plan.changes.len(), self.plan.repair.hurts.len());
         let end = segments::plan(&mut self.plan, &log, &found, known);
         let is_changed = self.plan.changes.len() > changes_before;
-        self.transactions.add(tracker, &found, end);
+        let mut lost = self.plan.repair.hurts[hurts_before..].to_vec();
+        lost.retain(|hurt| !hurt.lost.is_empty());
+        self.transactions.add(tracker, &found, end, &lost);
         self.plan.remove_misplaced(&log);
         if is_changed {
             self.plan.rely_on(&log);
@@ -104,7 +110,11 @@ impl Survey<'_> {
         let is_used = end.max(log.pending.end) > 0;
         self.surveyed
             .insert(topic.clone(), Surveyed { toml: log.toml.clone(), is_toml_whole: log.is_toml_whole, is_used });
-        self.producers(&log).await
+        self.producers(&log, &lost).await?;
+        if log.name.topic == layout::KAFKA_COMMITS {
+            self.transactions.kafka_commits = Some(KafkaCommits { log, end, is_writable: true });
+        }
+        Ok(())
     }
 
     /// Plans the repair of the commit log. It comes last, because a topic can change it, and is told first.
@@ -149,29 +159,22 @@ impl Survey<'_> {
             let applied = operation.and_then(|operation| state.apply(operation, frame.stamped_ms()));
             is_readable &= applied.is_some() || frame.kind == Kind::Padding;
         };
-        // The commit log has operations that are damaged in the journal, and those behind its end.
-        let (mut spare, mut replayed) = (log.pending.frames().peekable(), log.start());
-        let mut replay = |frame: &Frame<'_>| {
-            while let Some(missed) = spare.next_if(|missed| missed.offset < frame.offset) {
-                if missed.offset >= replayed {
-                    apply(&missed);
-                }
-            }
-            apply(frame);
-            replayed = replayed.max(frame.offset + frame.count);
-        };
-        let found = segments::read(self.originals, &log, &mut replay).await?;
-        spare.filter(|frame| frame.offset >= replayed).for_each(|frame| apply(&frame));
+        let found = segments::replay(self.originals, &log, u64::MAX, &mut apply).await?;
         let known = segments::needed(&log, &found, 0);
         let mut of_segments = Plan::default();
         let end = segments::plan(&mut of_segments, &log, &found, known);
         if is_readable && of_segments.changes.is_empty() {
             self.watermark(&log, log.start(), forced(&found, known));
+        } else if is_readable && of_segments.repair.hurts.iter().all(|hurt| hurt.reason == CORRECTED) {
+            self.plan.rely_on(&log);
+            self.plan.repair.hurts.extend(of_segments.repair.hurts);
+            self.plan.changes.extend(of_segments.changes);
+            self.watermark(&log, log.start(), forced(&found, known));
         } else {
             self.plan.watermarks.push(layout::watermark(&log.dir));
             let mut hurts = of_segments.repair.hurts;
             for hurt in hurts.iter_mut().filter(|hurt| hurt.note.is_empty() || !hurt.lost.is_empty()) {
-                hurt.note = "messages whose confirmation was in there are delivered again".into();
+                hurt.note = "messages whose confirmation or cancellation was in there are delivered again".into();
             }
             if !is_readable && hurts.is_empty() {
                 let note = "a valid frame that is no operation; it is left out".into();
@@ -181,6 +184,10 @@ impl Survey<'_> {
             // would count as published already, and would be lost.
             let lost: u64 = hurts.iter().map(|hurt| hurt.lost.end - hurt.lost.start).sum();
             state.replayed.sequence = state.replayed.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
+            // The last delivery may have been confirmed. If it counted as failed, a sound job could become a dead letter.
+            for kept in state.replayed.pending.values_mut().filter(|kept| lost > 0 && kept.dying.is_none()) {
+                kept.deliveries = kept.deliveries.saturating_sub(1);
+            }
             self.plan.repair.hurts.extend(hurts);
             // Behind all records, so that the next start does not replay one of them over the checkpoint.
             let end = end.max(log.pending.end);
@@ -192,6 +199,9 @@ impl Survey<'_> {
             }
         }
         self.toml(&log);
+        if let Some(queue) = log.name.queue.filter(|_| !log.is_toml_whole) {
+            self.salvaged_queues.entry(log.name.topic).or_default().insert(queue, log.toml);
+        }
         Ok(state.reached())
     }
 
@@ -225,7 +235,12 @@ impl Survey<'_> {
             let Some(group) = layout::parse_group_offset(&entry.name) else { continue };
             let path = layout::group_offset(&log.dir, group);
             let (text, is_hurt) = self.originals.read(&path).await?.unwrap_or_default();
-            let in_file = parse_offset(&text);
+            let is_damaged = parse_offset(&text).is_none();
+            let in_file = parse_offset(&text).or_else(|| correction::offset(&text));
+            if let Some(offset) = in_file.filter(|_| is_damaged) {
+                self.plan.hurt_file(&log.name, &path, "group-unreadable", CORRECTED_NOTE.into());
+                self.plan.write(path.clone(), encode_offset(offset).into());
+            }
             let recorded = self.recorded(log, group, in_file);
             let committed = match (in_file, self.options.group_offset) {
                 (None, Some(_)) => None,
@@ -238,7 +253,7 @@ impl Survey<'_> {
             }
             match (committed, self.options.group_offset) {
                 (Some(offset), _) if offset <= end => {
-                    if is_hurt && in_file.is_some() {
+                    if is_hurt && !is_damaged {
                         self.plan.hurt_file(&log.name, &path, "unreadable-sector", String::new());
                         self.plan.write(path, encode_offset(offset).into());
                     }
@@ -261,7 +276,7 @@ impl Survey<'_> {
                     });
                     let note = match offset.filter(|offset| (log.start()..=end).contains(offset)) {
                         Some(offset) => {
-                            self.plan.write(path.clone(), encode_offset(offset).into());
+                            self.plan.write_instead(path.clone(), encode_offset(offset).into());
                             if let Some(commit_log) = self.commit_log.as_mut().filter(|_| recorded > Some(offset)) {
                                 commit_log.withdraw(log.toml.log_id, group);
                             }
@@ -325,57 +340,47 @@ impl Survey<'_> {
             return;
         }
         let reason = log.toml_damage.clone().unwrap_or_else(|| "its log id is lost".into());
-        let note = format!("{reason}; {}", lost_with_toml(log));
+        let result =
+            if log.is_toml_whole { "nothing else is lost".into() } else { settings::advice(&log.name, &log.toml) };
+        let note = format!("{reason}; {result}");
         let path = layout::log_toml(&log.dir);
         self.plan.hurt_file(&log.name, &path, "topic-unreadable", note);
         self.plan.write(path, log.toml.render().into());
     }
 
-    async fn producers(&mut self, log: &FoundLog) -> Result<(), Obstacle> {
+    /// `lost`: the places at which the log loses messages.
+    async fn producers(&mut self, log: &FoundLog, lost: &[Hurt]) -> Result<(), Obstacle> {
         let path = layout::producers(&log.dir);
-        let Some((file, is_hurt)) = self.originals.read(&path).await? else { return Ok(()) };
+        let Some((file, is_hurt)) = self.originals.producers(&log.dir).await? else { return Ok(()) };
         let id = producers::log_id(&file).filter(|id| *id == log.toml.log_id || log.is_new_id);
-        let known = id.and_then(|id| producers::parse(&file, &id));
-        if known.is_some() && !is_hurt && !log.is_new_id {
-            return Ok(());
-        }
-        let note = match known {
-            Some(_) => String::new(),
-            None => "publishes whose messages are still in the log are known from there; if an older one is repeated, \
+        let parsed = id.and_then(|id| producers::parse_with_transactions(&file, &id));
+        let is_damaged = parsed.is_none() || is_hurt || log.is_new_id;
+        if is_damaged {
+            let note = match parsed {
+                Some(_) => "it is written again, nothing is lost",
+                None => {
+                    "publishes whose messages are still in the log are known from there; if an older one is repeated, \
                      its message is stored again"
-                .into(),
-        };
-        self.plan.hurt_file(&log.name, &path, PRODUCERS_UNREADABLE, note);
-        let rebuilt = id.and_then(|_| producers::without_transactions(&file, &log.toml.log_id));
-        let file = rebuilt.unwrap_or_else(|| producers::encode(&known.unwrap_or_default(), &log.toml.log_id));
-        self.plan.write(path, file);
+                }
+            };
+            self.plan.hurt_file(&log.name, &path, PRODUCERS_UNREADABLE, note.into());
+        }
+        let (mut known, transactions) = parsed.unwrap_or_default();
+        let count = known.publishes.len();
+        // Whoever publishes a lost message again must not be told that it is a duplicate.
+        known.publishes.retain(|(_, first)| {
+            let after = lost.partition_point(|hurt| hurt.lost.end <= first.offset);
+            first.offset < log.start() || lost.get(after).is_none_or(|hurt| hurt.lost.start > first.offset)
+        });
+        if transactions.end() > 0 {
+            // Then the next start reads all segments, and finds the transactions anew.
+            known.closed.clear();
+        }
+        if is_damaged || known.publishes.len() < count {
+            self.plan.write(path, producers::encode(&known, &log.toml.log_id));
+        }
         Ok(())
     }
-}
-
-/// What a log loses when its `topic.toml` or `queue.toml` is written again.
-fn lost_with_toml(log: &FoundLog) -> String {
-    if log.is_toml_whole {
-        return "nothing else is lost".into();
-    }
-    if log.name.queue.is_none() {
-        let own = log.name.topic == layout::KAFKA_COMMITS || layout::is_of_dead_letters(&log.name.topic);
-        let which = if own { " that lose no message" } else { ", and one partition" };
-        return format!("the topic gets the default settings of the broker{which}; paused groups go on");
-    }
-    let kept: Vec<String> =
-        log.toml.queue.iter().map(|(row, value)| format!("{}={}", row.name, row.show(value))).collect();
-    let mut reset = Vec::new();
-    for row in QUEUE_SETTINGS.iter().filter(|row| log.toml.queue.iter().all(|(kept, _)| kept.name != row.name)) {
-        reset.push(row.name);
-    }
-    let list = |words: String| if words.is_empty() { "none".into() } else { words };
-    format!(
-        "settings of the work queue that could be read, and may be wrong: {}; settings that get their defaults: {}; \
-         set them with plimsoll queue alter; if the queue began at a later offset, it may deliver earlier messages",
-        list(kept.join(", ")),
-        list(reset.join(", "))
-    )
 }
 
 /// Up to where a log that is not changed was forced. Closed segments were.

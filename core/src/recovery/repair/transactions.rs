@@ -2,19 +2,22 @@
 //!
 //! A repaired log gets a `producers` file without transactions, so the next start reads them from the frames. It ends
 //! each one that has records and no marker: with a commit if that is the last one that the coordinator knows of its
-//! producer, and otherwise with an abort. So a repair has to act only on other evidence of a commit:
+//! producer, and otherwise with an abort. So a repair has to act only on a commit:
 //!
-//! | the old `producers` file, the commit log or a marker in any partition says | the repair |
+//! | `outcomes.rs` finds it | the repair |
 //! |---|---|
 //! | committed | [settles](crate::log::pack) the records, so that they need no marker |
-//! | aborted | leaves them to the start |
-//! | nothing | leaves them to the start, and reports them |
+//! | aborted or open | leaves them to the start |
+//! | undecided | changes nothing, and asks the operator |
 
 use super::commit_log::CommitLog;
 use super::identify::{FoundLog, Obstacle, identify};
+use super::kafka_commits::{KafkaCommits, NewPartitions, Replay};
+use super::losses::Evidence;
 use super::originals::Originals;
-use super::plan::{Change, Content, NewSegment, Plan};
-use super::segments::{self, Found};
+use super::outcomes::{Decisions, Outcomes};
+use super::plan::{Change, Content, Hurt, NewSegment, Plan};
+use super::segments::Found;
 use crate::effect::IoError;
 use crate::format::features::FrameFeatures;
 use crate::format::frame::{Frame, Kind, LogId, Salt};
@@ -24,6 +27,7 @@ use crate::format::producers;
 use crate::format::transaction::{Fate, TransactionKey};
 use crate::format::transaction_index::TransactionIndex;
 use crate::recovery::redo::Redo;
+use crate::settings::Setting;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::format;
 use alloc::string::String;
@@ -34,13 +38,18 @@ const MARKER_LOST: &str = "marker-lost";
 const UNDECIDED: &str = "transaction-undecided";
 
 /// What the survey has found in all logs.
+#[derive(Default)]
 pub(super) struct Transactions {
     logs: Vec<SurveyedLog>,
-    /// Whether each of these was committed.
-    outcomes: BTreeMap<TransactionKey, bool>,
+    outcomes: Outcomes,
+    /// For each of the clients' logs that loses offsets.
+    losses: Vec<Evidence>,
+    /// `None`: it was not surveyed.
+    pub(super) kafka_commits: Option<KafkaCommits>,
+    pub(super) new_partitions: NewPartitions,
     /// The commit log has lost records, which can have had the last markers of any log.
     has_lost_records: bool,
-    /// As [`Healed::outdated`](super::Healed::outdated).
+    /// The directories of the logs that were taken whole from a stale copy.
     outdated: BTreeSet<String>,
 }
 
@@ -61,6 +70,8 @@ struct SurveyedLog {
 struct Unmarked {
     /// From the first to the last. Other records can be between them.
     offsets: Range<u64>,
+    /// How many there are from the log start on.
+    count: u64,
     /// Whether the `producers` file has it as committed. `None`: that knows no outcome.
     stored: Option<bool>,
 }
@@ -72,6 +83,7 @@ pub(super) struct Tracker<'a> {
     /// The frames of the commit log that it has not come to.
     spare: VecDeque<Frame<'a>>,
     next: u64,
+    has_runs: bool,
     /// These two are as in [`SurveyedLog`].
     unmarked: BTreeMap<TransactionKey, Unmarked>,
     lost_end: u64,
@@ -82,7 +94,7 @@ impl<'a> Tracker<'a> {
         let is_format_lost = plan.changes.iter().any(|change| change.path == layout::FORMAT);
         let mut stored = None;
         if is_format_lost || originals.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
-            let (file, _) = originals.read(&layout::producers(&log.dir)).await?.unwrap_or_default();
+            let (file, _) = originals.producers(&log.dir).await?.unwrap_or_default();
             let id = producers::log_id(&file).filter(|id| *id == log.toml.log_id || log.is_new_id);
             stored = id.and_then(|id| producers::parse_with_transactions(&file, &id)).map(|(_, index)| index);
         }
@@ -91,7 +103,7 @@ impl<'a> Tracker<'a> {
         if stored.is_stored() {
             originals.io.add_features(FrameFeatures::KAFKA_TRANSACTIONS);
         }
-        Ok(Tracker { log, stored, spare, next: log.start(), unmarked: BTreeMap::new(), lost_end: 0 })
+        Ok(Tracker { log, stored, spare, next: log.start(), has_runs: false, unmarked: BTreeMap::new(), lost_end: 0 })
     }
 
     /// Takes the next valid frame of the segments.
@@ -124,42 +136,62 @@ impl<'a> Tracker<'a> {
             self.lost_end = frame.offset;
         }
         self.next = self.next.max(end);
+        self.has_runs |= matches!(frame.kind, Kind::LostRun | Kind::RemovedRun);
         let Some(transaction) = frame.transaction().filter(|_| end > self.log.start()) else { return };
         if frame.marker().is_some() {
             self.unmarked.remove(&transaction);
         } else {
-            let records = self.unmarked.entry(transaction).or_insert(Unmarked { offsets: frame.offset..end, stored });
+            let records =
+                self.unmarked.entry(transaction).or_insert(Unmarked { offsets: frame.offset..end, count: 0, stored });
             records.offsets.end = end;
+            records.count += end - frame.offset.max(self.log.start());
+        }
+    }
+
+    fn evidence(&self, found: &[Found], lost: &[Hurt]) -> Evidence {
+        let unmarked = self.unmarked.iter().filter(|(_, records)| records.stored.is_none());
+        let is_on = |setting: Setting| self.log.toml.settings.get(setting) > Some(0);
+        Evidence {
+            folder: self.log.name.topic.clone(),
+            start: self.log.start(),
+            lost: lost.iter().map(|hurt| (hurt.lost.clone(), hurt.durable)).collect(),
+            batches: found.iter().flat_map(|segment| &segment.damaged_batches).cloned().collect(),
+            index: self.stored.clone(),
+            unmarked: unmarked.map(|(transaction, records)| (*transaction, records.offsets.end)).collect(),
+            may_have_runs: self.has_runs || is_on(Setting::Compact) || is_on(Setting::RetainConsumed),
         }
     }
 }
 
 impl Transactions {
     pub(super) fn new(commit_log: Option<&CommitLog>, redo: &Redo, outdated: BTreeSet<String>) -> Transactions {
-        let mut outcomes = BTreeMap::new();
-        for pending in redo.logs().filter_map(|log| redo.get(&log)) {
-            for marker in pending.frames().filter_map(|frame| frame.marker()) {
-                outcomes.insert(marker.transaction, marker.commits);
-            }
-        }
-        let has_lost_records = commit_log.is_some_and(|log| log.plan().repair.has_lost_records);
-        Transactions { logs: Vec::new(), outcomes, has_lost_records, outdated }
+        let has_lost_records = commit_log.is_some_and(|log| log.plan().repair.has_lost_records)
+            || outdated.contains(&layout::topic(layout::COMMIT_LOG));
+        Transactions { outcomes: Outcomes::of_commit_log(redo), has_lost_records, outdated, ..Transactions::default() }
     }
 
     /// The offset up to which a log's own files must reach, because records can be settled only there. `end`: where
     /// they end otherwise.
     pub(super) fn needed(&self, tracker: &Tracker<'_>, end: u64) -> u64 {
         let reaches_further = tracker.unmarked.values().any(|records| records.offsets.end > end);
-        if self.has_lost_records && reaches_further { tracker.log.pending.end } else { 0 }
+        if reaches_further && self.may_be_short(tracker.log) { tracker.log.pending.end } else { 0 }
+    }
+
+    /// Whether a log may have lost its last frames without a trace.
+    fn may_be_short(&self, log: &FoundLog) -> bool {
+        self.has_lost_records || log.slots.current().is_none() || self.outdated.contains(&log.dir)
     }
 
     /// Adds a log whose segments were read. `end`: where its own files end after the repair.
-    pub(super) fn add(&mut self, tracker: Tracker<'_>, found: &[Found], end: u64) {
+    pub(super) fn add(&mut self, tracker: Tracker<'_>, found: &[Found], end: u64, lost: &[Hurt]) {
+        if !lost.is_empty() && tracker.log.name.topic != layout::KAFKA_COMMITS {
+            self.losses.push(tracker.evidence(found, lost));
+        }
         let Tracker { log, stored, next, unmarked, mut lost_end, .. } = tracker;
         if stored.end() == 0 && unmarked.is_empty() {
             return;
         }
-        if next < end || log.slots.current().is_none() || self.outdated.contains(&log.dir) {
+        if next < end || self.may_be_short(log) {
             lost_end = u64::MAX;
         }
         let mut segments = Vec::new();
@@ -180,26 +212,40 @@ impl Transactions {
         self.logs.push(SurveyedLog { name: log.name.clone(), id: log.toml.log_id, unmarked, lost_end, end, segments });
     }
 
-    /// Completes a plan that has everything else.
-    pub(super) async fn plan(mut self, originals: &Originals, plan: &mut Plan) -> Result<(), IoError> {
-        let has_lost_records =
-            plan.repair.has_lost_records || self.outdated.contains(&layout::topic(layout::COMMIT_LOG));
-        self.logs.retain(|log| has_lost_records || log.is_changed(plan) || self.outdated.contains(&log.name.dir()));
-        let mut wanted = BTreeSet::new();
-        for SurveyedLog { unmarked, lost_end, .. } in &mut self.logs {
-            // The others are simply open.
-            unmarked.retain(|_, it| has_lost_records || it.stored.is_some() || it.offsets.end < *lost_end);
-            for (transaction, records) in unmarked.iter() {
-                wanted.insert(*transaction);
-                self.outcomes.extend(records.stored.map(|commits| (*transaction, commits)));
-            }
+    /// Completes a plan that has everything else, and counts its losses. `redo` is for the logs that were left out.
+    pub(super) async fn plan(
+        mut self,
+        originals: &Originals,
+        plan: &mut Plan,
+        redo: &mut Redo,
+        decisions: &Decisions,
+    ) -> Result<(), IoError> {
+        self.has_lost_records |= plan.repair.has_lost_records;
+        let unmarked = self.keep_doubtful(plan);
+        let mut wanted = unmarked.clone();
+        wanted.extend(self.losses.iter().flat_map(|log| &log.batches).filter_map(|batch| batch.transaction));
+        let mut replay = self.ask_coordinator(originals, plan, redo, &wanted).await?;
+        wanted.extend(replay.interrupted.keys());
+        // A start that had lost a commit has stored an abort, so only a commit is as good as a marker.
+        wanted.retain(|transaction| replay.outcomes.get(transaction) != Some(&true));
+        self.outcomes.search(originals, wanted).await?;
+        for (transaction, commits) in &replay.outcomes {
+            self.outcomes.ended.entry(*transaction).or_insert(*commits);
         }
-        wanted.retain(|transaction| !self.outcomes.contains_key(transaction));
-        if !wanted.is_empty() {
-            self.search(originals, wanted).await?;
+        self.outcomes.open.extend(replay.open());
+        let undecided = self.ask_operator(plan, unmarked, &replay, decisions);
+        let outcomes = &self.outcomes;
+        if let Some(kafka_commits) = &self.kafka_commits {
+            replay.outcomes.extend(&outcomes.ended);
+            let left_open = outcomes.open.iter().filter(|it| outcomes.is_open(it)).copied().collect();
+            kafka_commits.plan(plan, replay, &left_open, originals.io.now().wall_ms);
+        }
+        let has_transactions = originals.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
+        for log in self.losses {
+            plan.losses.add(log, has_transactions, &outcomes.ended, |transaction| outcomes.is_open(transaction));
         }
         for mut log in self.logs {
-            log.plan(plan, &self.outcomes);
+            log.plan(plan, outcomes, &undecided);
             let path = layout::producers(&log.name.dir());
             if log.is_changed(plan) && plan.changes.iter().all(|change| change.path != path) {
                 let (file, _) = originals.read(&path).await?.unwrap_or_default();
@@ -211,29 +257,88 @@ impl Transactions {
         Ok(())
     }
 
-    /// Reads the topics once more, also those that are not repaired, until it has a marker of each transaction. To
-    /// remember all markers the first time would take memory that grows with the topics.
-    async fn search(&mut self, originals: &Originals, mut wanted: BTreeSet<TransactionKey>) -> Result<(), IoError> {
-        for entry in originals.list(layout::TOPICS).await? {
-            if wanted.is_empty() || !entry.is_dir || !layout::is_topic_name(&entry.name) {
+    /// Keeps only the records whose marker may be lost, and returns their transactions. The others are simply open.
+    fn keep_doubtful(&mut self, plan: &Plan) -> BTreeSet<TransactionKey> {
+        let mut doubtful = BTreeSet::new();
+        for log in &mut self.logs {
+            let is_affected = log.is_changed(plan) || self.outdated.contains(&log.name.dir());
+            for (transaction, records) in core::mem::take(&mut log.unmarked) {
+                let may_lack_marker = records.stored.is_some() || records.offsets.end < log.lost_end;
+                if self.has_lost_records || (is_affected && may_lack_marker) {
+                    self.outcomes.ended.extend(records.stored.map(|commits| (transaction, commits)));
+                    doubtful.insert(transaction);
+                    log.unmarked.insert(transaction, records);
+                } else if !may_lack_marker {
+                    self.outcomes.open.insert(transaction);
+                }
+            }
+        }
+        doubtful
+    }
+
+    /// Reads `__kafka_commits` if it may know something that is wanted, or may need something.
+    async fn ask_coordinator(
+        &mut self,
+        originals: &Originals,
+        plan: &mut Plan,
+        redo: &mut Redo,
+        wanted: &BTreeSet<TransactionKey>,
+    ) -> Result<Replay, IoError> {
+        let name = LogName::topic(layout::KAFKA_COMMITS);
+        let (dir, is_needed) = (name.dir(), !wanted.is_empty() || !self.new_partitions.is_empty());
+        if is_needed && self.kafka_commits.is_none() && !originals.list(&dir).await?.is_empty() {
+            match identify(originals, name, LogId::default(), redo).await {
+                Ok(log) => self.kafka_commits = Some(KafkaCommits::unrepaired(originals, log).await?),
+                Err(Obstacle::Newer(_)) => {}
+                Err(Obstacle::Io(error)) => return Err(error),
+            }
+        }
+        let Some(kafka_commits) = &self.kafka_commits else { return Ok(Replay::default()) };
+        let may_be_short = self.may_be_short(&kafka_commits.log);
+        if !is_needed && !may_be_short && !plan.changes.iter().any(|change| layout::is_in(&change.path, &dir)) {
+            return Ok(Replay::default());
+        }
+        // Records are settled for a commit that may be only in the page cache.
+        plan.rely_on(&kafka_commits.log);
+        kafka_commits.replay(originals, wanted.clone(), self.new_partitions.clone(), may_be_short).await
+    }
+
+    /// Applies the decisions to the transactions whose outcome matters and is unknown, and returns these.
+    fn ask_operator(
+        &mut self,
+        plan: &mut Plan,
+        mut undecided: BTreeSet<TransactionKey>,
+        replay: &Replay,
+        decisions: &Decisions,
+    ) -> BTreeSet<TransactionKey> {
+        undecided.retain(|transaction| !self.outcomes.is_known(transaction));
+        let is_writable = self.kafka_commits.as_ref().is_some_and(|log| log.is_writable);
+        for (transaction, interrupted) in replay.interrupted.iter().filter(|_| is_writable) {
+            if self.outcomes.is_known(transaction) || undecided.contains(transaction) {
                 continue;
             }
-            let name = LogName::topic(&entry.name);
-            let log = match identify(originals, name, LogId::default(), &mut Redo::default()).await {
-                Ok(log) => log,
-                Err(Obstacle::Newer(_)) => continue,
-                Err(Obstacle::Io(error)) => return Err(error),
-            };
-            let mut visit = |frame: &Frame<'_>| {
-                if let Some(marker) = frame.marker()
-                    && wanted.remove(&marker.transaction)
-                {
-                    self.outcomes.insert(marker.transaction, marker.commits);
-                }
-            };
-            segments::read(originals, &log, &mut visit).await?;
+            if self.outcomes.with_records.contains(transaction) {
+                self.outcomes.open.insert(*transaction);
+            } else if interrupted.state.parts.offsets().next().is_some() {
+                let (name, TransactionKey { producer_id, serial }) =
+                    (LogName::topic(layout::KAFKA_COMMITS), transaction);
+                let note = format!(
+                    "transaction {serial} of producer {producer_id}, with the transactional id {:?}, has offsets of \
+                     groups, and nothing shows its outcome",
+                    interrupted.id
+                );
+                plan.hurt_file(&name, &layout::log(&name.dir()), UNDECIDED, note);
+                undecided.insert(*transaction);
+            }
         }
-        Ok(())
+        for transaction in &undecided {
+            match decisions.about(*transaction) {
+                Ok(true) => _ = self.outcomes.ended.insert(*transaction, true),
+                Ok(false) => {}
+                Err(question) => plan.repair.questions.push(question),
+            }
+        }
+        undecided
     }
 }
 
@@ -245,22 +350,26 @@ impl SurveyedLog {
         plan.changes.iter().any(|change| layout::is_in(&change.path, &segments) || small.contains(&change.path))
     }
 
-    fn plan(&mut self, plan: &mut Plan, outcomes: &BTreeMap<TransactionKey, bool>) {
+    fn plan(&mut self, plan: &mut Plan, outcomes: &Outcomes, undecided: &BTreeSet<TransactionKey>) {
         let dir = self.name.dir();
         let mut committed = BTreeMap::new();
-        for (transaction, Unmarked { offsets, stored }) in &self.unmarked {
-            let (reason, result) = match stored.or(outcomes.get(transaction).copied()) {
+        for (transaction, Unmarked { offsets, count, stored }) in &self.unmarked {
+            let (reason, result) = match stored.or(outcomes.ended.get(transaction).copied()) {
                 // Only the log's own files are written again.
                 Some(true) if offsets.end <= self.end => {
                     committed.insert(*transaction, offsets);
-                    (MARKER_LOST, "it was committed, and stays so")
+                    if undecided.contains(transaction) {
+                        (UNDECIDED, "nothing shows its outcome, and you have chosen to commit it")
+                    } else {
+                        (MARKER_LOST, "it was committed, and stays so")
+                    }
                 }
                 Some(false) => (MARKER_LOST, "it was aborted, and stays so"),
-                _ => (
-                    UNDECIDED,
-                    "the next start aborts it here, unless it is the last known commit of its transactional id; \
-                     plimsoll dump shows its records",
-                ),
+                None if outcomes.is_open(transaction) => continue,
+                _ => {
+                    plan.losses.add_undecided(*count);
+                    (UNDECIDED, "nothing shows its outcome; an abort costs its records, which plimsoll dump shows")
+                }
             };
             let (TransactionKey { producer_id, serial }, first, last) = (*transaction, offsets.start, offsets.end - 1);
             let note = format!(

@@ -45,10 +45,11 @@ pub(super) fn heal(
     directory: Offline,
     names: Vec<String>,
     options: &Options,
+    compacts: Option<bool>,
     progress: &mut dyn FnMut(&str, usize),
 ) -> Result<Healed, String> {
     let mut copies: Vec<Copy> = names.iter().map(|name| Copy::open(name).unwrap_or_else(Copy::Unreached)).collect();
-    let healer = Healer::new(names, options.topic.clone(), options.in_place, options.entropy);
+    let healer = Healer::with_compaction(names, options.topic.clone(), options.in_place, options.entropy, compacts);
     directory.run_with_copies(healer, progress, &mut |copy, id, effect| copies[copy.0 as usize].perform(id, effect))
 }
 

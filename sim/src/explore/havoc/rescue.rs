@@ -9,7 +9,6 @@ use crate::stored::Layer;
 use crate::stored::image::LogImage;
 use plimsoll_core::effect::CopyId;
 use plimsoll_core::format::names::escape;
-use plimsoll_core::settings::Settings;
 
 impl World {
     pub(super) fn the_operator_saves_the_rest(&mut self) -> Flow {
@@ -29,10 +28,6 @@ impl World {
         let whole = self.whole_records(false);
         let copies = if self.dice.percent("repairs without copies", 25) { Vec::new() } else { self.other_places() };
         self.repair_with(&copies);
-        // The repair warns that a topic which has lost its settings gets these.
-        if self.extent().hits.keys().any(|path| path.ends_with("/topic.toml")) {
-            self.machine.config.topic_defaults = Settings::NONE;
-        }
         self.restart_as_it_is()?;
         let is_complete = self.run_until(20_000, World::are_copies_complete)?;
         self.nothing_was_destroyed()?;
