@@ -1,14 +1,14 @@
-//! The decoders of compressed batches that the program supplies to the core: libzstd.
+//! What the program supplies to the core for compressed batches: the decoder and the encoder of libzstd.
 
-use plimsoll_core::format::compression::{Decoders, ZstdDecoder};
+use plimsoll_core::format::compression::{Decoders, Encoder, ZstdDecoder, ZstdEncoder};
 use std::cell::RefCell;
-use zstd_safe::DCtx;
+use zstd_safe::{CCtx, CParameter, DCtx, InBuffer, OutBuffer};
 
 /// Before 1.6.0, libzstd accepts blocks that unpack to more than the format allows.
 const STRICT_VERSION: u32 = 10_600;
 
 pub(crate) fn fastest() -> Decoders {
-    let own = Decoders::default();
+    let own = Decoders::default().with_zstd_encoder(&Libzstd);
     // A packager can link the system's library in place of the bundled one.
     if zstd_safe::version_number() >= STRICT_VERSION { own.with_zstd(&Libzstd) } else { own }
 }
@@ -27,6 +27,54 @@ impl ZstdDecoder for Libzstd {
     }
 }
 
+impl ZstdEncoder for Libzstd {
+    fn begin(&self, level: i32, bytes: usize) -> Option<Box<dyn Encoder>> {
+        // These bound the memory at any level (P13).
+        let window_log = bytes.next_power_of_two().ilog2().clamp(10, 23);
+        let table_log = window_log.min(18);
+        let mut context = CCtx::try_create()?;
+        for parameter in [
+            CParameter::CompressionLevel(level),
+            CParameter::WindowLog(window_log),
+            CParameter::HashLog(table_log),
+            CParameter::ChainLog(table_log),
+        ] {
+            context.set_parameter(parameter).ok()?;
+        }
+        Some(Box::new(FrameEncoder { context, out: Vec::new() }))
+    }
+}
+
+struct FrameEncoder {
+    context: CCtx<'static>,
+    out: Vec<u8>,
+}
+
+impl Encoder for FrameEncoder {
+    fn write(&mut self, input: &[u8]) -> Option<()> {
+        let mut input = InBuffer::around(input);
+        while input.pos() < input.src.len() {
+            self.context.compress_stream(&mut room_after(&mut self.out), &mut input).ok()?;
+        }
+        Some(())
+    }
+
+    fn finish(mut self: Box<Self>) -> Option<Vec<u8>> {
+        while self.context.end_stream(&mut room_after(&mut self.out)).ok()? > 0 {}
+        Some(self.out)
+    }
+
+    fn memory(&self) -> usize {
+        self.context.sizeof() + self.out.capacity()
+    }
+}
+
+fn room_after(out: &mut Vec<u8>) -> OutBuffer<'_, Vec<u8>> {
+    out.reserve(16 << 10);
+    let end = out.len();
+    OutBuffer::around_pos(out, end)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -34,13 +82,12 @@ mod tests {
     use proptest::collection::vec;
     use proptest::prelude::*;
     use proptest::sample::{Index, select};
-    use zstd_safe::{CCtx, CParameter};
 
     const BYTES_MAX: usize = 8 << 20;
 
     /// Unpacks with and without libzstd, and requires the same result.
     fn by_both(frame: &[u8]) -> Result<Decompressed, DecompressError> {
-        assert_ne!(fastest(), Decoders::default());
+        assert_ne!(fastest(), Decoders::default().with_zstd_encoder(&Libzstd));
         let [own, fast] = [Decoders::default(), fastest()].map(|it| it.decompress(Compression::Zstd, frame, BYTES_MAX));
         assert!(own == fast, "{}", hex::encode(frame));
         fast
@@ -118,6 +165,31 @@ mod tests {
                     assert_eq!(by_both(&frame).unwrap().is_portable, bytes == max, "{earlier:?} {bytes}");
                 }
             }
+        }
+    }
+
+    #[test]
+    fn a_match_beyond_the_window_is_not_portable() {
+        const WINDOW_BYTES: u16 = 1024;
+        for offset in [WINDOW_BYTES, WINDOW_BYTES + 1] {
+            // A run that fills the window, and a block with five literals and one match.
+            let mut frame = vec![0x28, 0xb5, 0x2f, 0xfd, 0, 0, 2, 0x20, 0, b'a'];
+            frame.extend([9 << 3 | 2 << 1 | 1, 0, 0, 5 << 3 | 1, b'b', 1, 0x54, 5, 10, 0]);
+            frame.extend((offset + 3).to_le_bytes());
+            assert_eq!(by_both(&frame).unwrap().is_portable, offset == WINDOW_BYTES);
+        }
+    }
+
+    #[test]
+    fn what_the_encoder_writes_is_portable() {
+        let text = String::from_iter((0..30_000_u64).map(|number| format!("order {} ", number * number % 9973)));
+        for (level, expected_bytes) in [(3, 1), (3, text.len()), (15, 5000), (3, 16 << 20)] {
+            let mut encoder = Libzstd.begin(level, expected_bytes).unwrap();
+            for step in text.as_bytes().chunks(8000) {
+                encoder.write(step).unwrap();
+            }
+            assert!(encoder.memory() < 12 << 20);
+            assert!(by_both(&encoder.finish().unwrap()).is_ok_and(|it| it.is_portable && it.bytes == text.as_bytes()));
         }
     }
 

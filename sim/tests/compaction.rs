@@ -1,5 +1,7 @@
 //! Compaction by key: what may go, when, and what that means for queues, backups and copies (P2, P6, P16, P20).
 
+mod gaps;
+
 use crate::common::{HUNDRED, small};
 use crate::kafka_client::{Kafka, record};
 use plimsoll_core::config::Config;

@@ -276,9 +276,9 @@ fn readraw_ends_before_a_compressed_batch() {
         reply.split(' ').nth(2).unwrap().parse::<usize>().unwrap()
     };
     let first_frame = frame::frame_size(k.h.disk.file(&segment(0)).unwrap().first_chunk().unwrap()).unwrap();
-    // A segment without one is still not read to its end.
+    // Of a segment without one, only the first and the last frames are read.
     reads(&mut k);
-    assert!(raw(&mut k, "60 99999 ALL") > 0 && reads(&mut k) == 1);
+    assert!(raw(&mut k, "60 99999 ALL") > 0 && reads(&mut k) <= 3);
     // As it was written, unread after a start, and read by a start.
     for check_before_ready_bytes in [1, 1 << 30, 1] {
         for all in ["", " ALL"] {

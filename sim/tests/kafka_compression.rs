@@ -51,19 +51,14 @@ fn unhex(text: &str) -> Vec<u8> {
     (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
 }
 
-/// The checksums are 0, so the broker stores the records of gzip and LZ4 plain.
 pub(crate) fn pack(compression: i16, plain: &[u8]) -> Vec<u8> {
     match compression {
-        GZIP => {
-            [&b"\x1f\x8b\x08\0\0\0\0\0\0\0"[..], &miniz_oxide::deflate::compress_to_vec(plain, 6), &[0; 8]].concat()
-        }
         SNAPPY => {
             let mut packed = snappy_length(plain.len());
             plain.chunks(256).for_each(|it| packed.extend([&[60 << 2, (it.len() - 1) as u8], it].concat()));
             packed
         }
-        LZ4 => lz4_frame(4, plain.chunks(64 << 10).map(lz4_block)),
-        _ => ruzstd::encoding::compress_to_vec(plain, ruzstd::encoding::CompressionLevel::Fastest),
+        _ => plimsoll_sim::kafka::compression::compress(compression, plain),
     }
 }
 
@@ -78,9 +73,9 @@ fn lz4_block(plain: &[u8]) -> Vec<u8> {
     block[..length].to_vec()
 }
 
-fn lz4_frame(size_code: u8, blocks: impl Iterator<Item = Vec<u8>>) -> Vec<u8> {
+fn lz4_frame(blocks: impl Iterator<Item = Vec<u8>>) -> Vec<u8> {
     let blocks = blocks.flat_map(|block| [&(block.len() as u32).to_le_bytes()[..], &block].concat());
-    [0x04, 0x22, 0x4d, 0x18, 0x60, size_code << 4, 0].into_iter().chain(blocks).chain([0; 4]).collect()
+    [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82].into_iter().chain(blocks).chain([0; 4]).collect()
 }
 
 fn batch(compression: i16, packed: &[u8]) -> Vec<u8> {
@@ -107,18 +102,12 @@ fn what_the_usual_libraries_pack_is_unpacked_and_no_part_of_it() {
 fn bytes_that_the_decoder_of_a_consumer_could_refuse_are_stored_plain() {
     let mut k = furnished();
     for (vector, right, wrong, what) in [
-        (0, "8cb6b4e4", "8cb6b4e5", "the checksum"),
-        (0, "89020000", "88020000", "the size"),
         (0, "1f8b0808", "1f8b0888", "a reserved flag"),
+        (0, "08080000000002ff6e616d6500", "080a0000000002ff6e616d65000894", "a checksum of the header"),
         (3, "590000000001", "590000000002", "the version"),
-        (4, "604082", "604083", "the checksum of the header"),
         (4, "604082", "4040c0", "linked blocks"),
         (4, "604082", "60408200000080", "an empty block"),
         (4, "604082", "6040820000000004224d18604082", "two frames"),
-        (5, "a663a08e", "a663a08f", "the checksum of a block"),
-        (5, "7ae26d50", "7ae26d51", "the checksum"),
-        (6, "ee2b1924", "ee2b1925", "the checksum"),
-        (6, "648901", "648a01", "the size"),
         (7, "fd0088", "fd0888", "a reserved flag"),
         (7, "fd0088", "fd0090", "a window of 256 MiB"),
         (7, "fd0088", "fd008801000028b52ffd0088", "two frames"),
@@ -127,6 +116,34 @@ fn bytes_that_the_decoder_of_a_consumer_could_refuse_are_stored_plain() {
         let offset = k.produce(T, &batch(compression, &unhex(&text.replace(right, wrong)))).expect(what);
         assert_eq!(records::codecs(&fetched(&mut k, offset)), [0], "{vector}: {what}");
     }
+}
+
+#[test]
+fn a_wrong_checksum_or_size_of_the_codec_and_bytes_after_its_end_are_refused() {
+    let mut k = furnished();
+    for (vector, right, wrong, what) in [
+        (0, "8cb6b4e4", "8cb6b4e5", "the checksum"),
+        (0, "89020000", "88020000", "the size"),
+        (4, "604082", "604083", "the checksum of the header"),
+        (5, "a663a08e", "a663a08f", "the checksum of a block"),
+        (5, "7ae26d50", "7ae26d51", "the checksum"),
+        (6, "ee2b1924", "ee2b1925", "the checksum"),
+        (6, "648901", "648a01", "the size"),
+        (0, "08080000000002ff6e616d6500", "080a0000000002ff6e616d65000000", "the checksum of the header"),
+        (1, "82e82259", "82e82258", "the checksum of the second member"),
+        (4, "604082", "7c408902000000000000b800000000055dcc0204224d18604082", "the size of an empty frame"),
+    ] {
+        let (compression, text) = VECTORS[vector];
+        let result = k.produce(T, &batch(compression, &unhex(&text.replace(right, wrong))));
+        assert_eq!(result, Err(CORRUPT_MESSAGE), "{vector}: {what}");
+    }
+    for (compression, text) in VECTORS {
+        for rest in ["00", "0000000000000000000000", "ffffffffffffffffffffff"] {
+            let result = k.produce(T, &batch(compression, &unhex(&format!("{text}{rest}"))));
+            assert_eq!(result, Err(CORRUPT_MESSAGE), "{text} {rest}");
+        }
+    }
+    assert!(k.offsets(T).is_empty());
 }
 
 #[test]
@@ -177,7 +194,7 @@ fn bombs() -> Vec<(i16, Vec<u8>)> {
     vec![
         (GZIP, pack(GZIP, &vec![0; 1 << 20]).repeat(32)),
         (SNAPPY, [&b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01"[..], &snappy].concat()),
-        (LZ4, lz4_frame(4, std::iter::repeat_n(lz4_block(&vec![0; 64 << 10]), 512))),
+        (LZ4, lz4_frame(std::iter::repeat_n(lz4_block(&vec![0; 64 << 10]), 512))),
         (ZSTD, zstd(7 << 3)),
         (ZSTD, zstd(12 << 3)),
         (ZSTD, zstd(17 << 3)),

@@ -276,6 +276,7 @@ impl Comparison<'_> {
 /// Whether the primary's record is this frame of the copy, or what a rewrite has made of it.
 fn supersedes(ours: &Record, frame: &Frame<'_>) -> bool {
     ours.kind == Kind::RemovedRun
+        || (ours.has_gaps() && ours.frame().time_ms() == frame.time_ms())
         || ours.payload == frame.payload
         || packed::settled_payload(frame).is_some_and(|settled| settled == ours.payload)
         || packed::settled_payload(&ours.frame()).is_some_and(|settled| settled == frame.payload)
@@ -295,13 +296,17 @@ async fn can_heal(pair: &LogPair<'_>, checks: &mut HealChecks, frame: &Frame<'_>
     if let Fetch::Refused = outcomes.judge(pair, None, frame).await {
         return false;
     }
+    let record = Record::new(frame, Vec::new());
+    // Healing may have taken the messages of a batch, and refused its gaps.
+    if record.has_gaps() && record.rows(pair.primary, lost.clone()).await.is_none_or(|mut rows| rows.next().is_none()) {
+        return false;
+    }
     if !packed::has_key(frame) {
         return true;
     }
     if missed.is_none() {
         *missed = Some(Missed::find(pair, lost.start..u64::MAX).await);
     }
-    let record = Record::new(frame, Vec::new());
     let (verdict, end) = missed.as_ref().expect("it was just set").judge(&record, lost.start).await;
     verdict != Verdict::Unknown || end < lost.end.min(frame.offset + frame.count)
 }

@@ -1,6 +1,7 @@
 //! The head of a [record batch](super::record_batch): all that is known of it without unpacking it.
 
 use super::compression::Compression;
+use super::gaps::Gaps;
 use super::job;
 use super::kafka_record::Record;
 use alloc::vec::Vec;
@@ -54,19 +55,23 @@ pub(crate) mod flag {
     pub(crate) const HAS_JOB_HEADER: u16 = 0x20;
     /// The header that hides a message from all but one work queue.
     pub(crate) const HAS_QUEUE_HEADER: u16 = 0x40;
+    /// Compaction has removed some records. Never together with [`TRANSACTIONAL`].
+    pub(crate) const GAPS: u16 = 0x80;
     /// The records or the marker of a transaction.
     pub(crate) const TRANSACTIONAL: u16 = 0x100;
     /// Only together with [`TRANSACTIONAL`].
     pub(crate) const MARKER: u16 = 0x200;
+    /// Only together with [`GAPS`]. The codec is zstd though the producer's was not, so consumers may lack it.
+    pub(crate) const FOREIGN_CODEC: u16 = 0x800;
     /// A reader refuses any other.
-    pub(super) const KNOWN: u16 = 0x37f;
+    pub(super) const KNOWN: u16 = 0xbff;
 }
 
 /// What is known of a batch without unpacking it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct BatchHead {
-    /// How many records it has. Their offsets have no gaps.
+    /// How many records it has. After compaction that can be fewer than its frame has offsets.
     pub count: u32,
     /// The codec of the records.
     pub compression: Compression,
@@ -91,6 +96,10 @@ pub struct BatchHead {
     pub(super) serial: u64,
     /// With [`flag::MARKER`]: where the transaction begins in this log.
     pub(super) first_offset: u64,
+    /// With [`flag::GAPS`].
+    pub(super) gaps: Gaps,
+    /// How many of those offsets come after the last record.
+    pub(crate) trailing_gap: u32,
 }
 
 impl BatchHead {
@@ -112,6 +121,8 @@ impl BatchHead {
             wire_checksum: 0,
             serial: 0,
             first_offset: 0,
+            gaps: Gaps::default(),
+            trailing_gap: 0,
         }
     }
 
@@ -162,6 +173,9 @@ impl BatchHead {
     /// Its size in a frame.
     #[inline]
     pub(super) fn encoded_bytes(&self) -> usize {
+        if self.has(flag::GAPS) {
+            return HEAD_BYTES + Gaps::BYTES + size_of::<u32>();
+        }
         HEAD_BYTES + 8 * usize::from(self.has(flag::TRANSACTIONAL)) + 8 * usize::from(self.has(flag::MARKER))
     }
 
@@ -186,7 +200,7 @@ impl BatchHead {
         attributes |= if self.has(flag::TRANSACTIONAL) { wire::TRANSACTIONAL } else { 0 };
         attributes |= if self.has(flag::MARKER) { wire::CONTROL } else { 0 };
         out.put_u16(attributes);
-        out.put_u32(self.count - 1);
+        out.put_u32(self.count + self.gaps.offsets - self.trailing_gap - 1);
         out.put_i64(if has_append_time { stamped_ms } else { self.base_ms });
         out.put_i64(if has_append_time { stamped_ms } else { self.max_ms });
         out.put_i64(self.producer_id);
@@ -215,6 +229,10 @@ impl BatchHead {
         if self.has(flag::MARKER) {
             out.put_u64(self.first_offset);
         }
+        if self.has(flag::GAPS) {
+            self.gaps.encode(out);
+            out.put_u32(self.trailing_gap);
+        }
     }
 
     /// Reads the head from a frame's bytes after the prefix. `None` if a reader must refuse it.
@@ -242,9 +260,15 @@ impl BatchHead {
             wire_checksum: fields.get_u32(),
             serial: 0,
             first_offset: 0,
+            gaps: Gaps::default(),
+            trailing_gap: 0,
         };
         if head.has(flag::TRANSACTIONAL | flag::MARKER) {
             head.parse_transaction(&mut records)?;
+        } else if head.has(flag::GAPS | flag::FOREIGN_CODEC) {
+            let is_valid = |gaps: &Gaps| head.has(flag::GAPS) && gaps.offsets < RECORDS_MAX;
+            head.gaps = Gaps::take(&mut records).filter(is_valid)?;
+            head.trailing_gap = records.try_get_u32().ok().filter(|offsets| *offsets <= head.gaps.offsets)?;
         }
         let is_valid = !head.has(!flag::KNOWN)
             && (1..=head.unpacked_bytes / RECORD_BYTES_MIN as u32).contains(&count)
@@ -258,7 +282,7 @@ impl BatchHead {
     /// Takes the fields of a transaction off the front of the records.
     fn parse_transaction(&mut self, rest: &mut &[u8]) -> Option<()> {
         self.serial = rest.try_get_u64().ok()?;
-        let mut is_valid = self.producer_id >= 0;
+        let mut is_valid = self.producer_id >= 0 && !self.has(flag::GAPS | flag::FOREIGN_CODEC);
         if self.has(flag::MARKER) {
             self.first_offset = rest.try_get_u64().ok()?;
             is_valid &= self.flags == flag::TRANSACTIONAL | flag::MARKER

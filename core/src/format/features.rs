@@ -11,10 +11,11 @@ use super::frame::{Frame, KindV2};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct FrameFeatures(u8);
 
-const NAMES: [(FrameFeatures, &str); 3] = [
+const NAMES: [(FrameFeatures, &str); 4] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
+    (FrameFeatures::BATCH_GAPS, "batch-gaps"),
 ];
 
 impl FrameFeatures {
@@ -25,13 +26,17 @@ impl FrameFeatures {
     pub(crate) const KAFKA_TRANSACTIONS: FrameFeatures = FrameFeatures(2 | FrameFeatures::RECORD_BATCHES.0);
     /// A work queue was reset to before a cancelled job. No single frame shows that.
     pub(crate) const QUEUE_RESETS: FrameFeatures = FrameFeatures(4);
+    /// Batches from which compaction has removed messages.
+    pub(crate) const BATCH_GAPS: FrameFeatures = FrameFeatures(8);
 
     /// What a directory with this frame must list.
     pub(crate) fn of(frame: &Frame<'_>) -> FrameFeatures {
         match frame.kind_v2() {
             KindV2::V1(_) => FrameFeatures::NONE,
             KindV2::RecordBatch if frame.is_transactional() => FrameFeatures::KAFKA_TRANSACTIONS,
-            KindV2::RecordBatch => FrameFeatures::RECORD_BATCHES,
+            KindV2::RecordBatch if frame.gaps().is_none() => FrameFeatures::RECORD_BATCHES,
+            KindV2::RecordBatch => FrameFeatures::RECORD_BATCHES.union(FrameFeatures::BATCH_GAPS),
+            KindV2::BatchWithGaps => FrameFeatures::BATCH_GAPS,
         }
     }
 

@@ -6,6 +6,7 @@
 //! smuggled frame). A segment that was copied from another log is recognised too.
 
 use crate::format::batch_head::BatchHead;
+use crate::format::gaps::Gaps;
 use crate::format::kind::HAS_PRODUCER;
 pub use crate::format::kind::{Kind, KindV2, PREFIX_BYTES};
 use crate::format::message::{self, Message};
@@ -108,7 +109,7 @@ impl fmt::Display for Invalid {
 pub struct Frame<'a> {
     /// The offset of its first message.
     pub offset: u64,
-    /// How many offsets it takes.
+    /// How many offsets it takes, with those of its [gaps](Frame::removed_offsets).
     pub count: u64,
     /// `offset` minus the durable watermark at the time when the frame was built.
     pub lag: u32,
@@ -133,34 +134,50 @@ impl<'a> Frame<'a> {
     pub fn messages(&self) -> Option<impl Iterator<Item = (u64, Message<'a>)> + use<'a>> {
         let timestamp_ms = self.time_ms()?;
         let (one, batch) = match self.kind_v2() {
-            KindV2::V1(Kind::Message) => (Some(Message::parse(self.payload)?), None),
-            KindV2::V1(Kind::Batch) => (None, Some(message::batched(&self.payload[PREFIX_BYTES..], timestamp_ms)?)),
-            _ => return None,
+            KindV2::V1(Kind::Message) => (Some((self.offset, Message::parse(self.payload)?)), None),
+            _ => (None, Some(message::batched(self.plain_batch()?, timestamp_ms, self.offset)?)),
         };
-        Some((self.offset..).zip(one.into_iter().chain(batch.into_iter().flatten())))
+        Some(one.into_iter().chain(batch.into_iter().flatten()))
     }
 
     /// Calls `visit` with each of its messages and their offsets, until that returns false, and returns whether it never did. `None`: as
     /// for [`Frame::messages`]. That iterator costs more than a small message.
     #[inline]
     pub fn visit_messages(&self, mut visit: impl FnMut(u64, Message<'a>) -> bool) -> Option<bool> {
-        if self.kind_v2() != KindV2::V1(Kind::Batch) {
+        if self.kind != Kind::Batch {
             return Some(visit(self.offset, Message::parse(self.payload)?));
         }
-        message::visit_batched(&self.payload[PREFIX_BYTES..], self.stamped_ms(), self.offset, visit)
+        message::visit_batched(self.plain_batch()?, self.stamped_ms(), self.offset, visit)
     }
 
-    /// Appends a frame with some of the messages of this batch: those from `first` on that are in `piece`.
-    pub(crate) fn encode_piece(&self, out: &mut Vec<u8>, salt: Salt, first: u64, piece: &message::Batch) {
-        if self.lag == LAG_SATURATED {
-            // That marks settled records of a transaction (`packed.rs`), so the piece keeps it.
-            let mut payload = self.payload[..PREFIX_BYTES].to_vec();
-            payload[4] = piece.kind_byte();
-            piece.encode(&mut payload);
-            return seal(out, salt, first, &payload);
+    /// The number of messages and the entries of a batch that is not compressed.
+    #[inline]
+    pub(crate) fn plain_batch(&self) -> Option<&'a [u8]> {
+        match self.kind_v2() {
+            KindV2::V1(Kind::Batch) => self.payload.get(PREFIX_BYTES..),
+            KindV2::BatchWithGaps => self.payload.get(PREFIX_BYTES + Gaps::BYTES..),
+            _ => None,
         }
-        let durable = self.evidence().unwrap_or(0);
-        encode(out, salt, first, durable, piece.kind_byte(), self.stamped_ms(), |out| piece.encode(out));
+    }
+
+    /// `None` unless it is a batch from which compaction has removed messages.
+    pub(crate) fn gaps(&self) -> Option<Gaps> {
+        let mut value = self.payload.get(PREFIX_BYTES..)?;
+        match self.kind_v2() {
+            KindV2::V1(_) => None,
+            KindV2::RecordBatch => Some(BatchHead::parse(value)?.gaps).filter(|gaps| gaps.offsets > 0),
+            KindV2::BatchWithGaps => Gaps::take(&mut value),
+        }
+    }
+
+    /// How many of its offsets have lost their messages: all of a run, and the gaps of a compacted batch.
+    #[inline]
+    pub fn removed_offsets(&self) -> u64 {
+        match self.kind {
+            Kind::LostRun | Kind::RemovedRun => self.count,
+            Kind::Batch => self.gaps().map_or(0, |gaps| gaps.offsets.into()),
+            _ => 0,
+        }
     }
 
     /// The producer and the sequence that identify the publish: one message, or a whole batch.
@@ -260,7 +277,15 @@ pub fn decode(bytes: &[u8], salt: Salt) -> Decoded<'_> {
 /// contradiction later. Of a compressed batch it checks only the head.
 pub fn interpret(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
     let frame = outline(offset, payload)?;
-    (frame.kind_v2() != KindV2::V1(Kind::Batch) || message::is_batch(&payload[PREFIX_BYTES..])).then_some(frame)
+    if frame.kind != Kind::Batch {
+        return Some(frame);
+    }
+    let value = &payload[PREFIX_BYTES..];
+    match payload[4] {
+        KindV2::RECORD_BATCH => Some(frame),
+        KindV2::BATCH_WITH_GAPS => message::check_batch_with_gaps(value).map(|()| frame),
+        _ => message::is_batch(value).then_some(frame),
+    }
 }
 
 /// Does the same as [`interpret`], but does not check the messages of a batch.
@@ -279,8 +304,7 @@ pub(crate) fn outline(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
         KindV2::V1(Kind::Batch) if kind_byte != Kind::Batch as u8 => return None,
         KindV2::V1(Kind::Batch) => u64::from(u32::from_be_bytes(*value.first_chunk()?)),
         KindV2::V1(Kind::Padding) => 0,
-        KindV2::RecordBatch if kind_byte != KindV2::RECORD_BATCH => return None,
-        KindV2::RecordBatch => u64::from(BatchHead::parse(value)?.count),
+        KindV2::RecordBatch | KindV2::BatchWithGaps => count_of_added_kind(kind_byte, value)?,
     };
     let kind = kind.to_v1();
     // Refuse a count of 0, and offsets that are too large for a u64.
@@ -288,6 +312,17 @@ pub(crate) fn outline(offset: u64, payload: &[u8]) -> Option<Frame<'_>> {
         return None;
     }
     Some(Frame { offset, count, lag, kind, payload })
+}
+
+/// How many offsets such a frame takes. Its kind byte must have no flags.
+#[inline(never)]
+fn count_of_added_kind(kind_byte: u8, mut value: &[u8]) -> Option<u64> {
+    let (gaps, messages) = match kind_byte {
+        KindV2::RECORD_BATCH => BatchHead::parse(value).map(|head| (head.gaps, head.count))?,
+        KindV2::BATCH_WITH_GAPS => (Gaps::take(&mut value)?, u32::from_be_bytes(*value.first_chunk()?)),
+        _ => return None,
+    };
+    messages.checked_add(gaps.offsets).map(u64::from)
 }
 
 /// Appends a frame to `out`. The function `body` appends everything after the 13-byte prefix.
@@ -442,6 +477,11 @@ mod tests {
             (5, &[0], Some(0)),
             (6, b"x", None),
             (7, b"x", None),
+            // Three offsets in gaps. Then an entry with more than these, an unknown flag, and no message.
+            (7, &[0, 0, 0, 3, 1, 0, 0, 0, 1, 0, 0, 0, 0, 2, 0, 0, 0, 2, 0, b'a'], Some(4)),
+            (7, &[0, 0, 0, 3, 1, 0, 0, 0, 1, 0, 0, 0, 0, 4, 0, 0, 0, 2, 0, b'a'], None),
+            (7, &[0, 0, 0, 3, 2, 0, 0, 0, 1, 0, 0, 0, 2, 0, b'a'], None),
+            (7, &[0, 0, 0, 3, 0, 0, 0, 0, 0], None),
             (15, b"x", None),
         ] {
             assert_eq!(count(0, kind_byte, value), expected, "kind byte {kind_byte:#x}, value {value:?}");

@@ -54,17 +54,22 @@ pub enum KindV2 {
     V1(Kind),
     /// Kafka's records, compressed as their producer sent them: see [`record_batch`](super::record_batch).
     RecordBatch,
+    /// A plain batch from which compaction has removed some messages.
+    BatchWithGaps,
 }
 
 impl KindV2 {
     /// The kind byte of [`KindV2::RecordBatch`].
     pub(crate) const RECORD_BATCH: u8 = 6;
+    /// The kind byte of [`KindV2::BatchWithGaps`].
+    pub(crate) const BATCH_WITH_GAPS: u8 = 7;
 
     /// Reads the kind from a kind byte. `None` if it is unknown: then a reader must refuse the frame.
     #[inline]
     pub(crate) fn from_byte(byte: u8) -> Option<KindV2> {
         match byte & 0x0f {
             KindV2::RECORD_BATCH => Some(KindV2::RecordBatch),
+            KindV2::BATCH_WITH_GAPS => Some(KindV2::BatchWithGaps),
             number => Kind::from_byte(number).map(KindV2::V1),
         }
     }
@@ -75,7 +80,7 @@ impl KindV2 {
     pub(crate) fn to_v1(self) -> Kind {
         match self {
             KindV2::V1(kind) => kind,
-            KindV2::RecordBatch => Kind::Batch,
+            KindV2::RecordBatch | KindV2::BatchWithGaps => Kind::Batch,
         }
     }
 }

@@ -2,11 +2,14 @@
 //! frame.
 
 use crate::format::batch_head::{self, BatchHead, flag};
+use crate::format::gaps::{self, Gaps};
 use crate::format::job::{self, Due};
 use crate::format::kafka_record::Record;
 use crate::format::kind::{HAS_FIELDS, HAS_HEADERS, HAS_KEY, HAS_PRODUCER, Kind, KindV2, PREFIX_BYTES};
 pub use crate::format::nulls::Nulls;
+use crate::format::varint::varint;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// The tag of the field with the producer's own time, an i64.
 const SENT: u8 = 1;
@@ -352,6 +355,11 @@ impl Batch {
         self.push_with_nulls(&head, &message.nulls(), message.value.len(), |out| out.extend_from_slice(message.value));
     }
 
+    /// Leaves out so many offsets before the next message. Only a frame with gaps can hold the batch then.
+    pub(super) fn push_gap(&mut self, offsets: u64) {
+        gaps::put_entry(&mut self.bytes, offsets);
+    }
+
     pub(crate) fn has_empty_value(&self) -> bool {
         match self.head() {
             Some(head) => head.has(flag::HAS_EMPTY_VALUE),
@@ -397,12 +405,16 @@ pub(crate) fn put_record(out: &mut Vec<u8>, record: &Record<'_>, producer: Optio
     out[begin..begin + 4].copy_from_slice(&length.to_be_bytes());
 }
 
-/// Iterates over the messages of a batch. `value` is the content of its frame after the prefix. `None` if it is too
-/// short for the number of messages.
-pub(crate) fn batched(value: &[u8], timestamp_ms: i64) -> Option<impl Iterator<Item = Message<'_>>> {
-    let mut rest = Cursor(value);
+/// Iterates over the messages of a batch and their offsets. `value` is the content of its frame from the number of
+/// messages on. `None` if it is too short for that.
+pub(crate) fn batched(value: &[u8], timestamp_ms: i64, first: u64) -> Option<impl Iterator<Item = (u64, Message<'_>)>> {
+    let (mut rest, mut next) = (Cursor(value), first);
     let count = rest.u32()?;
-    Some((0..count).map_while(move |_| rest.batched(timestamp_ms)))
+    Some((0..count).map_while(move |_| {
+        let offset = next.checked_add(gaps::take_entry(&mut rest.0)?)?;
+        next = offset.checked_add(1)?;
+        Some((offset, rest.batched(timestamp_ms)?))
+    }))
 }
 
 /// Calls `visit` with each message of [`batched`] and its offset, until that returns false. Returns whether it never did.
@@ -413,32 +425,51 @@ pub(crate) fn visit_batched<'a>(
     first: u64,
     mut visit: impl FnMut(u64, Message<'a>) -> bool,
 ) -> Option<bool> {
-    let mut rest = Cursor(value);
-    for offset in (first..).take(rest.u32()? as usize) {
-        let Some(message) = rest.batched(timestamp_ms) else { break };
+    let (mut rest, mut offset) = (Cursor(value), first);
+    rest.u32()?;
+    while !rest.0.is_empty() {
+        let Some(message) = rest.batched(timestamp_ms) else {
+            // That has taken the size 0 of a gap. So a batch without gaps pays nothing for them.
+            offset = offset.checked_add(varint(&mut rest.0)?)?;
+            continue;
+        };
         if !visit(offset, message) {
             return Some(false);
         }
+        offset += 1;
     }
     Some(true)
 }
 
-/// Cuts the messages of a correct batch into chunks of at most `bytes_max` bytes, or of one message. Yields the number
-/// and the bytes of each chunk's messages. `value`: as for [`batched`].
-pub(crate) fn chunks(value: &[u8], bytes_max: usize) -> impl Iterator<Item = (u32, &[u8])> {
-    let mut rest = &value[size_of::<u32>()..];
+/// Cuts the messages of a correct batch into chunks without gaps, of at most `bytes_max` bytes or of one message.
+/// Yields the offsets and the bytes of each chunk's messages. `value`: as for [`batched`].
+pub(crate) fn chunks(value: &[u8], first: u64, bytes_max: usize) -> impl Iterator<Item = (Range<u64>, &[u8])> {
+    let (mut rest, mut next) = (&value[size_of::<u32>()..], first);
     core::iter::from_fn(move || {
-        let (mut count, mut bytes) = (0, 0);
-        while let Some(length) = Cursor(&rest[bytes..]).u32() {
+        next += gaps::take_entry(&mut rest)?;
+        let (first, mut bytes) = (next, 0);
+        while let Some(length @ 1..) = Cursor(&rest[bytes..]).u32() {
             let end = bytes + size_of::<u32>() + length as usize;
-            if count > 0 && end > bytes_max {
+            if bytes > 0 && end > bytes_max {
                 break;
             }
-            (count, bytes) = (count + 1, end);
+            (next, bytes) = (next + 1, end);
         }
         let messages = rest.split_off(..bytes)?;
-        (count > 0).then_some((count, messages))
+        (bytes > 0).then_some((first..next, messages))
     })
+}
+
+/// As [`is_batch`], for one with gaps. A gap after its last message has no entry.
+#[cold]
+pub(crate) fn check_batch_with_gaps(value: &[u8]) -> Option<()> {
+    let mut rest = Cursor(value);
+    let mut gap_offsets = u64::from(Gaps::take(&mut rest.0)?.offsets);
+    for _ in 0..rest.u32().filter(|count| *count > 0)? {
+        gap_offsets = gap_offsets.checked_sub(gaps::take_entry(&mut rest.0)?)?;
+        rest.batched(0)?;
+    }
+    rest.0.is_empty().then_some(())
 }
 
 /// Whether `value` is a correct batch: it has as many messages as it says, and nothing after them.
@@ -574,7 +605,7 @@ mod tests {
             batch.push_with_nulls(&head, &nulls, 0, |_| {});
             assert_eq!(batch.single(), (expected[0], &expected[1..]));
             batch.encode(&mut bytes);
-            let message = batched(&bytes, 0).expect("a batch").next().expect("a message");
+            let message = batched(&bytes, 0, 0).expect("a batch").next().expect("a message").1;
             assert!(is_batch(&bytes) && message.value.is_empty() && !message.has_all_values());
             assert_eq!((message.nulls(), message.headers().count()), (nulls, head.headers.len()));
         }
@@ -614,7 +645,7 @@ mod tests {
             batch.encode(&mut bytes);
             prop_assert_eq!(bytes.len(), batch.size());
             prop_assert!(is_batch(&bytes));
-            let back: Vec<_> = batched(&bytes, time).expect("a batch").collect();
+            let back: Vec<_> = batched(&bytes, time, 0).expect("a batch").map(|(_, message)| message).collect();
             prop_assert_eq!((back.len(), back[0].producer, back[0].timestamp_ms), (messages.len(), producer, time));
             prop_assert!(back.iter().map(|m| (m.key, m.value)).eq(messages.iter().map(|(key, value)| (key.as_deref(), &value[..]))));
         }

@@ -13,6 +13,7 @@ pub(crate) mod consumer_group;
 pub mod copies_file;
 pub(crate) mod features;
 pub mod frame;
+pub(crate) mod gaps;
 pub(crate) mod group_commit;
 pub(crate) mod group_members;
 pub(crate) mod group_record;

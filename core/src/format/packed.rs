@@ -134,6 +134,14 @@ pub(crate) fn needs_marker(frame: &Frame<'_>) -> bool {
     frame.is_transactional() && frame.marker().is_none()
 }
 
+/// Whether it is a run or has a gap that may stand for the last tombstone of a key.
+pub(crate) fn may_hide_tombstone(frame: &Frame<'_>) -> bool {
+    match RemovedRun::of(frame) {
+        Some(run) => run.may_hide_tombstone,
+        None => frame.gaps().is_some_and(|gaps| gaps.may_hide_tombstone),
+    }
+}
+
 /// Whether compaction can concern a message of this frame.
 pub(crate) fn has_key(frame: &Frame<'_>) -> bool {
     match frame.record_batch() {

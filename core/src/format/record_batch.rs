@@ -11,7 +11,7 @@ pub(crate) use super::batch_head::{
 use super::compression::{self, Decoders, STEP_BYTES, Source};
 use super::frame::{Frame, Kind, KindV2, LENGTH_MAX, PAYLOAD_BYTES_CEILING, PREFIX_BYTES};
 use super::kafka_record::Record;
-use super::message;
+use super::{gaps, message};
 use crate::budget::meter;
 use alloc::vec::Vec;
 use bytes::BufMut;
@@ -71,27 +71,48 @@ impl RecordBatch<'_> {
         let records = self.decompress(decoders, pause).await?;
         let end = out.len() + self.head.plain_bytes as usize;
         out.reserve_exact(self.head.plain_bytes as usize);
+        if self.head.has(flag::GAPS) {
+            self.head.gaps.encode(out);
+        }
         out.put_u32(self.head.count);
-        let (mut rest, mut count) = (&records[..], 0);
-        while !rest.is_empty() && out.len() < end {
+        let mut at = Position { rest: &records, offset_delta: 0, in_gaps: 0 };
+        while !at.rest.is_empty() && out.len() < end {
             let before = out.len();
-            (rest, count) = self.convert_step(rest, count, out)?;
+            at = self.convert_step(at, out)?;
             pause(meter::bytes(out.len() - before), records.capacity() + out.capacity()).await;
         }
-        (rest.is_empty() && count == self.head.count && out.len() == end).then_some(())
+        let has_all = at.offset_delta - at.in_gaps == self.head.count
+            && at.in_gaps + self.head.trailing_gap == self.head.gaps.offsets;
+        (at.rest.is_empty() && has_all && out.len() == end).then_some(())
     }
 
-    /// Appends messages for the records from `index` on. Returns the other records, and the index of their first.
-    fn convert_step<'r>(&self, mut rest: &'r [u8], mut index: u32, out: &mut Vec<u8>) -> Option<(&'r [u8], u32)> {
+    /// Appends messages for the next records.
+    fn convert_step<'r>(&self, at: Position<'r>, out: &mut Vec<u8>) -> Option<Position<'r>> {
+        let Position { mut rest, mut offset_delta, mut in_gaps } = at;
         let step_end = out.len() + STEP_BYTES;
-        let mut producer = self.head.id().filter(|_| index == 0);
+        let mut producer = self.head.id().filter(|_| offset_delta == 0);
         while !rest.is_empty() && out.len() < step_end {
-            let record = Record::take(&mut rest).filter(|record| record.offset_delta == i64::from(index))?;
+            let record = Record::take(&mut rest)?;
+            if record.offset_delta != i64::from(offset_delta) {
+                let gap = u32::try_from(record.offset_delta).ok()?.checked_sub(offset_delta)?;
+                in_gaps = in_gaps.checked_add(gap).filter(|in_gaps| *in_gaps <= self.head.gaps.offsets)?;
+                offset_delta += gap;
+                gaps::put_entry(out, gap.into());
+            }
             message::put_record(out, &record, producer.take(), self.head.sent_ms(&record));
-            index += 1;
+            offset_delta += 1;
         }
-        Some((rest, index))
+        Some(Position { rest, offset_delta, in_gaps })
     }
+}
+
+/// How far the records of a batch are converted.
+struct Position<'a> {
+    rest: &'a [u8],
+    /// That of the next record, unless a gap comes first.
+    offset_delta: u32,
+    /// How many of the earlier offsets have no record.
+    in_gaps: u32,
 }
 
 impl<'a> Frame<'a> {
@@ -145,7 +166,7 @@ impl<'a> Frame<'a> {
         let batch = self.record_batch()?;
         buffer.clear();
         buffer.extend_from_slice(&self.payload[..PREFIX_BYTES]);
-        buffer[4] = Kind::Batch as u8;
+        buffer[4] = if batch.head.has(flag::GAPS) { KindV2::BATCH_WITH_GAPS } else { Kind::Batch as u8 };
         // The decoders' state stays out of the tasks that read only plain frames.
         alloc::boxed::Box::pin(batch.unpack(buffer, decoders, pause)).await?;
         Some(Frame { payload: buffer, ..*self })

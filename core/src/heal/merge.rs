@@ -5,6 +5,8 @@
 //! run becomes a *leader*, and the log is merged again from its start: what the leader has removed before that run goes
 //! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used.
 //!
+//! The gaps in a batch count as runs. Where they can't be used, its messages are fetched row by row.
+//!
 //! A run that may stand for a transaction's marker makes a leader too, because the primary may still have records that
 //! depend on it. They are settled as the leader has them. `outcomes.rs` judges such records when they are fetched.
 
@@ -19,10 +21,10 @@ use crate::effect::{IoError, IoErrorKind};
 use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Kind, LogId, Salt};
 use crate::format::history::History;
-use crate::format::message::Batch;
+use crate::format::layout;
 use crate::format::packed::{self, RemovedRun};
+use crate::format::piece::Piece;
 use crate::format::transaction_index::TransactionIndex;
-use crate::format::{layout, piece};
 use crate::io::Io;
 use crate::io::opened::Opened;
 use crate::log::Trouble;
@@ -250,7 +252,8 @@ impl<'a> Merger<'a> {
                     merged.sources.insert(self.donors[donor].name.clone());
                     if let Some(out) = &mut out {
                         out.mark_hole(offset - merged.end);
-                        out.push_removed(offset..end).await?;
+                        let replaced = self.donors[donor].records.current().filter(|record| record.has_gaps());
+                        out.push_removed(offset..end, replaced.is_some_and(Record::may_hide_tombstone)).await?;
                     }
                     (offset, merged.end) = (end, end);
                     continue;
@@ -267,7 +270,7 @@ impl<'a> Merger<'a> {
             if donor.is_none() && offset < self.removed_below {
                 let removed = offset..end.min(self.removed_below);
                 if let Some(out) = &mut out {
-                    out.push_removed(removed.clone()).await?;
+                    out.push_removed(removed.clone(), false).await?;
                 }
                 (offset, merged.end) = (removed.end, removed.end);
                 continue;
@@ -299,7 +302,7 @@ impl<'a> Merger<'a> {
     async fn find(&mut self, offsets: Range<u64>) -> (Found, u64) {
         let (mut lost, mut split, mut end) = (None, None, offsets.end);
         for at in 0..self.donors.len() {
-            let Donor { name, records, shared_end, is_ancestor, .. } = &mut self.donors[at];
+            let Donor { records, shared_end, is_ancestor, .. } = &mut self.donors[at];
             if offsets.start >= *shared_end {
                 continue;
             }
@@ -311,9 +314,21 @@ impl<'a> Merger<'a> {
             end = end.min(if first > offsets.start { first } else { behind.min(*shared_end) });
             // Recovery can't judge a last segment that has a run.
             let may_be_run = first <= offsets.start && (at == 0 || (*is_ancestor && offsets.end < u64::MAX));
+            let has_gaps = record.has_gaps();
             if is_whole || is_split {
+                let mut usable_end = behind;
+                if has_gaps && !(may_be_run && self.may_remove(at, offsets.start..behind).await) {
+                    let record = self.donors[at].records.current().expect("it was just found");
+                    let row = record.rows(self.io, offsets.start..behind).await.and_then(|mut rows| rows.next());
+                    let row = row.unwrap_or(behind..behind);
+                    if row.start > offsets.start {
+                        end = end.min(row.start);
+                        continue;
+                    }
+                    (usable_end, end) = (row.end, end.min(row.end));
+                }
                 match self.judge(at, offsets.start).await {
-                    (Verdict::Safe, to) if is_whole => return (Found::Record(at), to),
+                    (Verdict::Safe, to) if is_whole => return (Found::Record(at), to.min(usable_end)),
                     (Verdict::Safe, to) => (split, end) = (split.or(Some(at)), end.min(to)),
                     (Verdict::Deleted, to) => return (Found::Removed(at), end.min(to)),
                     (Verdict::Unknown, to) => (self.has_refused, end) = (true, end.min(to)),
@@ -321,21 +336,29 @@ impl<'a> Merger<'a> {
             } else if may_be_run && kind == Kind::LostRun {
                 // A repair has given these messages up, but another copy may have them.
                 lost = lost.or(Some(at));
-            } else if may_be_run && kind == Kind::RemovedRun {
-                let hides_tombstone = record.may_hide_tombstone();
-                if at == 0 || !(hides_tombstone || record.may_hide_marker()) {
-                    return (Found::Record(at), end);
-                }
-                let leads = |lead: &Lead| offsets.start < if hides_tombstone { lead.end } else { lead.markers_end };
-                let is_leader = self.leaders.as_ref().is_none_or(|leaders| leaders.get(name).is_some_and(leads));
-                if is_leader && self.may_lead(at).await {
-                    self.needed_leaders.insert(self.donors[at].name.clone(), Lead { end, markers_end: end });
-                    return (Found::Record(at), end);
-                }
-                self.has_refused = true;
+            } else if may_be_run && kind == Kind::RemovedRun && self.may_remove(at, offsets.start..end).await {
+                return (Found::Record(at), end);
             }
         }
         (split.or(lost).map_or(Found::Nothing, Found::Record), end)
+    }
+
+    /// Whether the run or the gaps that a donor has just found can be used for these offsets. That may make it a leader.
+    async fn may_remove(&mut self, at: usize, Range { start, end }: Range<u64>) -> bool {
+        let Donor { name, records, .. } = &self.donors[at];
+        let record = records.current().expect("it was just found");
+        let hides_tombstone = record.may_hide_tombstone();
+        if at == 0 || !(hides_tombstone || record.may_hide_marker()) {
+            return true;
+        }
+        let leads = |lead: &Lead| start < if hides_tombstone { lead.end } else { lead.markers_end };
+        let is_leader = self.leaders.as_ref().is_none_or(|leaders| leaders.get(name).is_some_and(leads));
+        if is_leader && self.may_lead(at).await {
+            self.needed_leaders.insert(self.donors[at].name.clone(), Lead { end, markers_end: end });
+            return true;
+        }
+        self.has_refused = true;
+        false
     }
 
     /// A copy can't lead if it may have settled records that the primary has aborted, or let them replace others (P24).
@@ -414,6 +437,31 @@ impl<'a> Merger<'a> {
             self.has_dropped_own |= chosen == 0;
             return (removed.0, offsets.end.min(removed.1));
         }
+        self.follow_gaps(chosen, offsets).await
+    }
+
+    /// Prefers the batch of a leader that has gaps where the chosen one has messages. Each may have removed what the
+    /// other still has, so the result holds only up to there.
+    async fn follow_gaps(&mut self, mut chosen: usize, mut offsets: Range<u64>) -> (Found, u64) {
+        for (at, donor) in self.donors.iter().enumerate().filter(|(_, donor)| donor.is_ancestor) {
+            let lead = self.leaders.as_mut().and_then(|leaders| leaders.get_mut(&donor.name));
+            let Some(lead) = lead.filter(|lead| at != chosen && offsets.start < lead.end) else { continue };
+            let newer = donor.records.current().filter(|it| it.has_gaps() && it.offsets.contains(&offsets.start));
+            let Some(newer) = newer else { continue };
+            let record = self.donors[chosen].records.current().expect("it was just found");
+            offsets.end = offsets.end.min(newer.offsets.end);
+            let chosen_end = record.first_removed_in(self.io, newer, offsets.clone()).await;
+            let newer_end = newer.first_removed_in(self.io, record, offsets.clone()).await;
+            let Some((chosen_end, newer_end)) = chosen_end.zip(newer_end) else {
+                lead.end_at(offsets.start, false);
+                continue;
+            };
+            if newer_end > chosen_end {
+                self.has_dropped_own |= chosen == 0;
+                chosen = at;
+            }
+            offsets.end = chosen_end.max(newer_end);
+        }
         (Found::Record(chosen), offsets.end)
     }
 }
@@ -432,21 +480,23 @@ fn has_key(record: &Record) -> bool {
     packed::has_key(&record.frame())
 }
 
-/// These messages of a batch.
-async fn piece_of(io: &Io, record: &Record, offsets: Range<u64>) -> Result<Batch, Trouble> {
+/// The payload of a frame for these offsets of a batch.
+async fn piece_of(io: &Io, record: &Record, offsets: Range<u64>) -> Result<Vec<u8>, Trouble> {
     let Some(messages) = record.unpacked(io).await.and_then(|plain| plain.messages()) else {
         // As on a full disk, this heal fails and the broker continues.
         let detail = format!("the batch at offset {} can't be unpacked", record.offsets.start);
         return Err(Trouble::Full(IoError { kind: IoErrorKind::Other, detail }));
     };
-    let mut piece = Batch::default();
+    let mut piece = Piece::new(offsets.start, record.may_hide_tombstone());
     for (offset, message) in messages.take_while(|(offset, _)| *offset < offsets.end) {
         if offset >= offsets.start {
-            piece.push_stored(&message);
+            piece.push(offset, &message);
         }
     }
-    let Some(batch) = record.frame().record_batch() else { return Ok(piece) };
-    Ok(piece::compress(piece, &batch.head, &async |work, _| io.work(work).await).await)
+    if piece.is_empty() {
+        return Ok(RemovedRun::of_messages(offsets, record.may_hide_tombstone()).payload(io.now().wall_ms));
+    }
+    Ok(piece.payload(&record.frame(), offsets.end, io.decoders(), &async |work, _| io.work(work).await).await)
 }
 
 /// Writes a new segment under a temporary name.
@@ -456,7 +506,7 @@ pub(crate) struct Writer {
     pending: Vec<u8>,
     pub(crate) length: u64,
     pub(crate) index: Index,
-    /// How many offsets its runs stand for.
+    /// How many offsets its runs and gaps stand for.
     pub(crate) removed: u64,
 }
 
@@ -481,20 +531,20 @@ impl Writer {
             let count = offsets.end - offsets.start;
             let payload = [&record.payload[..frame::PREFIX_BYTES], &count.to_be_bytes()].concat();
             frame::seal(&mut self.pending, self.salt, offsets.start, &payload);
-            self.removed += count;
         } else if record.offsets != offsets {
             let piece = piece_of(&self.file.io, record, offsets.clone()).await?;
-            record.frame().encode_piece(&mut self.pending, self.salt, offsets.start, &piece);
+            frame::seal(&mut self.pending, self.salt, offsets.start, &piece);
         } else {
             frame::seal(&mut self.pending, self.salt, offsets.start, &record.payload);
         }
         let frame = frame::decoded_before(&self.pending[at..]).expect("it was just sealed");
+        self.removed += frame.removed_offsets();
         self.index.note_frame(self.length + at as u64, &frame);
         if (self.pending.len() as u64) < self.file.io.scaled(WRITE_BYTES) { Ok(()) } else { self.flush().await }
     }
 
-    async fn push_removed(&mut self, offsets: Range<u64>) -> Result<(), Trouble> {
-        let run = RemovedRun::of_messages(offsets.clone(), false);
+    async fn push_removed(&mut self, offsets: Range<u64>, may_hide_tombstone: bool) -> Result<(), Trouble> {
+        let run = RemovedRun::of_messages(offsets.clone(), may_hide_tombstone);
         let payload = run.payload(self.file.io.now().wall_ms);
         let frame = frame::outline(offsets.start, &payload).expect("the run is not empty");
         self.push(&Record::new(&frame, Vec::new()), offsets).await

@@ -5,8 +5,8 @@
 
 use crate::effect::FileId;
 use crate::format::frame::{self, Frame, Kind, LogId, Salt};
-use crate::format::layout;
-use crate::format::packed::RemovedRun;
+use crate::format::packed::{self, RemovedRun};
+use crate::format::{layout, message};
 use crate::io::opened::Opened;
 use crate::io::{Io, IoResult};
 use crate::recovery::reading::list_or_nothing;
@@ -57,9 +57,35 @@ impl Record {
         Some(Frame { payload: self.plain_payload.get_or_init(|| buffer), ..frame })
     }
 
-    /// As [`RemovedRun::may_hide_tombstone`].
+    /// The ranges within these offsets in which a batch has messages. `None`: it is no batch, or does not unpack.
+    pub(crate) async fn rows(&self, io: &Io, within: Range<u64>) -> Option<impl Iterator<Item = Range<u64>>> {
+        let chunks = message::chunks(self.unpacked(io).await?.plain_batch()?, self.offsets.start, usize::MAX);
+        let rows = chunks.map(move |(row, _)| row.start.max(within.start)..row.end.min(within.end));
+        Some(rows.filter(|row| !row.is_empty()))
+    }
+
+    /// The first of these offsets at which this batch has a message, and the other one a gap. If there is none, their
+    /// end. `None`: as for [`Record::rows`].
+    pub(super) async fn first_removed_in(&self, io: &Io, other: &Record, offsets: Range<u64>) -> Option<u64> {
+        let mut other_rows = other.rows(io, offsets.clone()).await?.peekable();
+        for row in self.rows(io, offsets.clone()).await? {
+            while other_rows.next_if(|other| other.end <= row.start).is_some() {}
+            let other_end = other_rows.peek().filter(|other| other.start <= row.start).map_or(row.start, |it| it.end);
+            if other_end < row.end {
+                return Some(other_end);
+            }
+        }
+        Some(offsets.end)
+    }
+
+    /// Whether it is a batch from which compaction has removed messages.
+    pub(crate) fn has_gaps(&self) -> bool {
+        self.frame().gaps().is_some()
+    }
+
+    /// As [`packed::may_hide_tombstone`].
     pub(crate) fn may_hide_tombstone(&self) -> bool {
-        RemovedRun::of(&self.frame()).is_some_and(|run| run.may_hide_tombstone)
+        packed::may_hide_tombstone(&self.frame())
     }
 
     /// As [`RemovedRun::may_hide_marker`].

@@ -139,7 +139,7 @@ impl Source {
         self.is_far_ahead || (layout::is_queue(dir) && is_topic_unconnected())
     }
 
-    /// Whether a run stands for any of these offsets.
+    /// Whether a run or a batch with gaps stands for any of these offsets.
     async fn has_run(&self, dir: &str, id: LogId, mut offsets: Range<u64>) -> bool {
         if offsets.is_empty() {
             return false;
@@ -148,7 +148,7 @@ impl Source {
         while !offsets.is_empty()
             && let Some(record) = records.seek(offsets.start).await
         {
-            if record.is_run() && record.offsets.start < offsets.end {
+            if (record.is_run() || record.has_gaps()) && record.offsets.start < offsets.end {
                 return true;
             }
             offsets.start = record.offsets.end;

@@ -7,7 +7,7 @@ use super::index::{Index, Places};
 use super::walk::{self, READ_BYTES_MAX, Walked};
 use super::{Checked, Log, SharedLog};
 use crate::effect::FileId;
-use crate::format::frame::{Kind, Salt};
+use crate::format::frame::Salt;
 use crate::io::Io;
 use alloc::rc::Rc;
 use alloc::string::{String, ToString};
@@ -136,9 +136,7 @@ impl Check {
             if frame.offset != *expected {
                 return false;
             }
-            if let Kind::RemovedRun | Kind::LostRun = frame.kind {
-                *removed += frame.count;
-            }
+            *removed += frame.removed_offsets();
             index.note_frame(position, &frame);
             *expected += frame.count;
             true

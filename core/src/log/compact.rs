@@ -11,6 +11,8 @@
 //!   tombstone was removed, and the power failed before the older segment was rewritten. The deleted value was back.
 //! - The pass that has removed the older values gives the tombstone a [`Stamp`] in its segment. Its age counts from
 //!   then, also across restarts.
+//! - A replaced value stays if the log would grow without it, because retention by size could then remove live keys.
+//!   But it [must go](Keys::must_remove) if its key has a tombstone, which would otherwise go first.
 //! - Messages without a key stay. So do those that work queues act on: a retry is older than its offset says, and a scheduled message
 //!   must not go silently (P6).
 
@@ -24,7 +26,7 @@ use crate::format::message::Message;
 use crate::format::packed::{Stamp, has_key};
 use crate::io::Io;
 use crate::protocol::Item;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::cell::{Cell, RefCell};
 use core::ops::Range;
@@ -53,6 +55,11 @@ pub(crate) struct Keys {
     log: LogId,
     /// The last offset of each key that the pass has read.
     latest: BTreeMap<KeyHash, u64>,
+    /// The keys for which it has read a tombstone.
+    deleted: BTreeSet<KeyHash>,
+    has_max_lag: bool,
+    /// A replaced value has stayed, so that the log does not grow.
+    pub(crate) has_skipped: Cell<bool>,
     /// The pass concerns the messages below this offset.
     pub(crate) end: u64,
     /// Otherwise the pass only settles transactions, and all messages stay.
@@ -83,6 +90,9 @@ impl Keys {
         Keys {
             log: log.id(),
             latest: BTreeMap::new(),
+            deleted: BTreeSet::new(),
+            has_max_lag: log.has_max_lag(),
+            has_skipped: Cell::new(false),
             end: 0,
             compacts: true,
             expired_ms,
@@ -97,18 +107,30 @@ impl Keys {
         Keys { end, compacts: false, ..Keys::new(log, i64::MIN, Part::default(), Part::default()) }
     }
 
-    /// Reads the keys of these messages, but no more than `max` different ones.
+    /// Reads the keys of these messages, but no more than `max` different ones. A deleted key counts twice.
     pub(crate) async fn read(&mut self, reader: &Reader, offsets: Range<u64>, max: u64) -> Result<(), RequestError> {
         let first_left = reader.find(offsets.clone(), |offset, message| {
-            if self.latest.len() as u64 >= max {
+            if self.entries() >= max {
                 return true;
             }
-            self.latest.extend(key_hash(&self.log, message).map(|key| (key, offset)));
-            self.memory.set(self.latest.len() as u64 * KEY_BYTES);
+            let key = key_hash(&self.log, message);
+            self.latest.extend(key.map(|key| (key, offset)));
+            self.deleted.extend(key.filter(|_| message.is_null()));
+            self.memory.set(self.entries() * KEY_BYTES);
             false
         });
         self.end = first_left.await?.unwrap_or(offsets.end);
         Ok(())
+    }
+
+    fn entries(&self) -> u64 {
+        (self.latest.len() + self.deleted.len()) as u64
+    }
+
+    /// Whether a message that may go has to, even if the log grows by that.
+    pub(super) fn must_remove(&self, message: &Message<'_>) -> bool {
+        let is_deleted = || key_hash(&self.log, message).is_some_and(|key| self.deleted.contains(&key));
+        self.has_max_lag || message.is_null() || (!self.deleted.is_empty() && is_deleted())
     }
 
     /// `stamp`: the last one before the message in its segment.

@@ -97,7 +97,7 @@ impl Index {
         if frame.kind != Kind::Padding {
             self.note(frame.offset, position, frame.time_ms().unwrap_or(i64::MIN));
         }
-        if frame.kind == Kind::Batch && frame.kind_v2() == KindV2::RecordBatch {
+        if frame.kind == Kind::Batch && frame.kind_v2() != KindV2::V1(Kind::Batch) {
             self.note_compressed();
         }
     }
@@ -106,7 +106,7 @@ impl Index {
         self.may_have_compressed = true;
     }
 
-    /// If the segment has no compressed batch, READRAW can send it unread.
+    /// If the segment has no compressed batch and none with gaps, READRAW can send it unread.
     pub(super) fn may_have_compressed(&self) -> bool {
         self.may_have_compressed
     }

@@ -22,6 +22,7 @@ pub(crate) mod name;
 mod output;
 
 use crate::effect::{FileId, IoError, IoErrorKind};
+use crate::format::features::FrameFeatures;
 use crate::format::frame::Salt;
 use crate::format::layout;
 use crate::format::scan::{Scan, Step};
@@ -67,10 +68,17 @@ pub(crate) struct PackState {
 pub(crate) enum Keep {
     /// Those with these offsets, which ascend, and all others of their batches.
     Offsets(Vec<u64>),
-    /// Those that compaction leaves. Batches are split for that.
+    /// Those that compaction leaves. Batches get gaps for that, or are split.
     Latest(Rc<Keys>),
     /// All of them, and those of the following segments below this offset. See [`merge`].
     All { end: u64 },
+}
+
+impl Keep {
+    /// For [`Segment::kept`].
+    fn live(&self) -> u64 {
+        if let Keep::Offsets(live) = self { live.len() as u64 } else { u64::MAX }
+    }
 }
 
 /// A file that has replaced that of a segment.
@@ -80,7 +88,7 @@ pub(crate) struct NewFile {
     /// Where its frames end.
     end: u64,
     index: Index,
-    /// How many offsets its runs stand for.
+    /// How many offsets its runs and gaps stand for.
     removed: u64,
 }
 
@@ -91,6 +99,10 @@ pub(crate) enum Packed {
     Done { new: NewFile, live: u64 },
     /// The log uses the merged file. These are the old ones.
     Merged(Vec<FileId>),
+    /// The old file stays, because the new one would be larger.
+    Skipped { live: u64 },
+    /// The old file stays, because the directory does not list [`FrameFeatures::BATCH_GAPS`] yet.
+    NeedsFeature,
     /// It was cancelled, or the segment is gone.
     GivenUp,
     /// The old file is unchanged, and the new one is removed.
@@ -156,6 +168,20 @@ impl Log {
     pub(crate) fn packing_ended(&mut self, has_failed: bool) {
         self.packing.segment = None;
         self.packing.failed += u64::from(has_failed);
+    }
+
+    /// See [`Packed::Skipped`]. The segment is packed again only when half of these `live` messages are confirmed.
+    pub(crate) fn packing_skipped(&mut self, base: u64, live: u64) {
+        if let Some(segment) = self.segments.iter_mut().find(|segment| segment.base == base) {
+            segment.kept = Some(live);
+        }
+    }
+
+    /// As [`Log::packed_below`], with the segments that were skipped. A merge can make those worth packing.
+    pub(crate) fn packing_tried_below(&self) -> u64 {
+        let mut closed = self.segments.iter().zip(self.segments.iter().skip(1));
+        let last = closed.rfind(|(segment, _)| segment.removed > 0 || segment.kept.is_some());
+        last.map_or(0, |(_, after)| after.base)
     }
 
     /// The end of the last segment that is packed or being packed. Some publishes below this offset may be known only
@@ -230,7 +256,7 @@ async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64
         Err(error) => Err(error),
     };
     let new = match written {
-        Ok(Some(new)) if is_wanted() && !log.borrow().packing.cancelled => new,
+        Ok(Ok(new)) if is_wanted() && !log.borrow().packing.cancelled => new,
         given_up => {
             // Nothing relies on the new file yet. So even a failed force of it is no reason to halt.
             io.close(file);
@@ -240,7 +266,8 @@ async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64
             return match (io.remove(&tmp).await, given_up) {
                 (Err(error), _) => Packed::Halt(error),
                 (Ok(()), Err(error)) => Packed::Failed(error),
-                (Ok(()), Ok(_)) => Packed::GivenUp,
+                (Ok(()), Ok(Err(unchanged))) => unchanged,
+                (Ok(()), Ok(Ok(_))) => Packed::GivenUp,
             };
         }
     };
@@ -248,29 +275,28 @@ async fn rewrite(io: &Io, log: &SharedLog, Range { start: base, end }: Range<u64
     let index_path = layout::index(&log.borrow().dir, base);
     let _ = io.remove(&index_path).await;
     match name::replace(io, &path).await {
-        Ok(()) => {
-            let live = if let Keep::Offsets(live) = keep { live.len() as u64 } else { u64::MAX };
-            Packed::Done { new, live }
-        }
+        Ok(()) => Packed::Done { new, live: keep.live() },
         Err(error) => Packed::Halt(error),
     }
 }
 
-/// Writes and forces the new file. `None`: it was cancelled, or the segment is gone.
+/// Writes and forces the new file. The inner error says why the old one stays though nothing has failed.
 async fn write(
     io: &Io,
     log: &SharedLog,
     offsets: Range<u64>,
     keep: &Keep,
     file: FileId,
-) -> Result<Option<NewFile>, IoError> {
+) -> Result<Result<NewFile, Packed>, IoError> {
     let (salt, index) = (Salt::new(&log.borrow().id, offsets.start), log.borrow().indexes.new_index());
     let mut out = Output::new(salt, index, io.now().wall_ms);
     let (mut base, mut written, mut forced) = (offsets.start, 0, 0);
     while base < offsets.end {
         let (old, length, salt, end) = {
             let log = log.borrow();
-            let Ok(at) = log.segments.binary_search_by_key(&base, |segment| segment.base) else { return Ok(None) };
+            let Ok(at) = log.segments.binary_search_by_key(&base, |segment| segment.base) else {
+                return Ok(Err(Packed::GivenUp));
+            };
             let segment = &log.segments[at];
             (segment.file, segment.end, segment.salt, log.segments[at + 1].base)
         };
@@ -281,11 +307,14 @@ async fn write(
                     let fate = log.borrow().fate(&frame);
                     // A change of the setting `visible` can take an outcome back. Its marker must not go then.
                     if fate == Fate::Open && !matches!(keep, Keep::All { .. }) {
-                        return Ok(None);
+                        return Ok(Err(Packed::GivenUp));
                     }
                     let taken = out.take(io, &frame, fate, keep, base..end).await;
                     taken.ok_or_else(|| damaged(position, base, DOES_NOT_UNPACK))?;
-                    // The compressed frames of one read can take long, and become much larger (P13).
+                    if out.has_new_gaps && !io.enabled_features().contains(FrameFeatures::BATCH_GAPS) {
+                        return Ok(Err(Packed::NeedsFeature));
+                    }
+                    // The compressed frames of one read can take long (P13).
                     let is_full = out.bytes.len() as u64 >= io.scaled(READ_BYTES);
                     if frame.record_batch().is_none() || !(is_full || log.borrow().packing.cancelled) {
                         continue;
@@ -302,7 +331,7 @@ async fn write(
                 }
             };
             if log.borrow().packing.cancelled {
-                return Ok(None);
+                return Ok(Err(Packed::GivenUp));
             }
             written = flush(io, file, &mut out, written).await?;
             if written - forced >= io.scaled(FORCE_BYTES) {
@@ -328,13 +357,19 @@ async fn write(
         }
         // While the next segment is there, a start must find the end of a frame where that begins.
         out.end_run();
+        if out.position > length && !out.is_required && !matches!(keep, Keep::All { .. }) {
+            if let Keep::Latest(keys) = keep {
+                keys.has_skipped.set(true);
+            }
+            return Ok(Err(Packed::Skipped { live: keep.live() }));
+        }
         base = end;
     }
     flush(io, file, &mut out, written).await?;
     let Output { position, mut index, removed, .. } = out;
     io.force(file).await?;
     index.close();
-    Ok(Some(NewFile { file, end: position, index, removed }))
+    Ok(Ok(NewFile { file, end: position, index, removed }))
 }
 
 async fn flush(io: &Io, file: FileId, out: &mut Output, written: u64) -> Result<u64, IoError> {

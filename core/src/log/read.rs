@@ -269,6 +269,12 @@ pub(crate) async fn last(io: Io, log: SharedLog, mut offsets: Range<u64>, bytes_
     last
 }
 
+/// Whether it is a batch that is compressed or has gaps. Replies are built from frames that are neither.
+#[inline]
+fn needs_unpacking(frame: &Frame<'_>) -> bool {
+    !matches!(frame.kind_v2(), KindV2::V1(_))
+}
+
 fn file_of(log: &SharedLog, offset: u64) -> Option<FileId> {
     log.borrow().segment_of(offset).map(|segment| segment.file)
 }
@@ -328,7 +334,7 @@ async fn behind_damage(io: &Io, log: &SharedLog, place: SegmentPosition, expecte
 /// Finds whole frames of a closed segment, from the frame that contains `offset` on. `None`: the segment is active.
 ///
 /// They end before the first frame that the client can't decode, and are `None` if that is the first one. No client
-/// decodes a compressed batch or a transaction, and only one that `decodes_all` an empty or null value.
+/// decodes a compressed batch, gaps or a transaction, and only one that `decodes_all` an empty or null value.
 pub(crate) async fn raw(
     io: Io,
     log: SharedLog,
@@ -379,45 +385,44 @@ async fn raw_if_unchanged(
     };
     let target = position.saturating_add(bytes_max);
     let takes_any_frame = decodes_all && !may_have_compressed(io, log, offset);
-    let end = if target >= place.end && takes_any_frame {
-        place.end
-    } else {
-        let mut from = SegmentPosition { position, ..place };
-        if takes_any_frame {
-            let boundary = sidecar::begin(io, log, place.origin.base, |places| places.boundary_before(target)).await;
-            from.position = boundary.position.max(position);
+    let mut from = SegmentPosition { position, ..place };
+    if takes_any_frame {
+        let boundary = sidecar::begin(io, log, place.origin.base, |places| places.boundary_before(target)).await;
+        from.position = boundary.position.max(position);
+    }
+    let mut end = from.position;
+    let walked = walk::from(io, log, from, &mut |at, frame| {
+        if needs_unpacking(&frame) || frame.is_run_without_messages() {
+            return false;
         }
-        let mut end = from.position;
-        walk::from(io, log, from, &mut |at, frame| {
-            if frame.kind_v2() == KindV2::RecordBatch || frame.is_run_without_messages() {
-                return false;
-            }
-            if !decodes_all && frame.visit_messages(|_, message| message.has_all_values()) == Some(false) {
-                return false;
-            }
-            let behind = at + frame.size() as u64;
-            // Take at least one frame, even if it is too large.
-            if behind <= target || end == position {
-                end = behind;
-            }
-            behind < target
-        })
-        .await
-        .map_err(damaged)?;
-        if !place.is_there(log) {
-            return Ok(None);
+        if !decodes_all && frame.visit_messages(|_, message| message.has_all_values()) == Some(false) {
+            return false;
         }
-        end
-    };
+        let behind = at + frame.size() as u64;
+        // Take at least one frame, even if it is too large.
+        if behind <= target || end == position {
+            end = behind;
+        }
+        behind < target
+    })
+    .await;
+    // The reply ends before damage. That may be only in the padding at the end of the segment, which nobody needs.
+    if end == position {
+        walked.map_err(damaged)?;
+    }
+    if !place.is_there(log) {
+        return Ok(None);
+    }
     let range = FileRange { file: place.file, position, length: end - position };
     Ok(Some((end > position).then_some(Raw { first, range, salt: place.salt })))
 }
 
-/// Whether the segment with this offset may have a compressed batch.
+/// Whether the segment with this offset may have a batch that [needs unpacking](needs_unpacking).
 fn may_have_compressed(io: &Io, log: &SharedLog, offset: u64) -> bool {
     // The index of a rewritten segment was not built from its frames alone.
     let may_have = |it: &super::Segment| it.index.may_have_compressed() || it.removed > 0 || it.heals > 0;
-    io.features().contains(FrameFeatures::RECORD_BATCHES) && log.borrow().segment_of(offset).is_none_or(may_have)
+    let features = [FrameFeatures::RECORD_BATCHES, FrameFeatures::BATCH_GAPS];
+    features.iter().any(|it| io.features().contains(*it)) && log.borrow().segment_of(offset).is_none_or(may_have)
 }
 
 /// The first offset below `limit` whose message was accepted at or after `time_ms`, or `limit` if there is none.
@@ -580,7 +585,7 @@ impl Sink<'_> {
             return !self.is_full();
         }
         if frame.kind == Kind::Batch {
-            if frame.kind_v2() == KindV2::RecordBatch {
+            if needs_unpacking(frame) {
                 self.end_run(bytes, run);
                 return self.take_compressed(chunk, position, frame);
             }
@@ -716,7 +721,7 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
                 *walked = frame.offset + frame.count;
                 return true;
             }
-            is_compressed = frame.kind_v2() == KindV2::RecordBatch;
+            is_compressed = needs_unpacking(&frame);
             let mut messages = frame.messages().into_iter().flatten();
             let stored = messages.find(|(at, _)| *at == offset).map(|(_, message)| Stored::of(&message));
             // A run stands for messages that are gone.
@@ -746,7 +751,7 @@ pub(crate) async fn message(io: Io, log: SharedLog, offset: u64) -> Result<Optio
     }
 }
 
-/// [`message`] for one in a compressed batch.
+/// [`message`] for one in a batch that [needs unpacking](needs_unpacking).
 async fn compressed_message(io: Io, log: SharedLog, offset: u64) -> Result<Option<Stored>, RequestError> {
     let wanted = Wanted { next: offset, limit: offset + 1, messages_max: 1, bytes_max: 0, hint: None };
     let delivered = deliver(io, log, wanted).await;

@@ -25,7 +25,7 @@ const BYTES_MAX: u64 = 16 << 20;
 const WINDOW_BYTES: u64 = 384;
 const PIECE_BYTES: u64 = 128;
 
-/// Some messages of a compressed batch, as a plain frame.
+/// Some messages of a compressed batch, as plain frames without gaps. Offsets that no frame has are gaps.
 pub(super) struct Piece {
     pub(super) offsets: Range<u64>,
     pub(super) frame: Bytes,

@@ -56,6 +56,8 @@ struct Progress {
     not_before: Instant,
     /// Then a pass goes first: it may free the space that the merge has lacked.
     has_merge_failed: bool,
+    /// Replaced values have stayed below `clean`. They must go if the topic gets a `compact-max-lag-ms`.
+    has_skipped: bool,
 }
 
 struct Pass {
@@ -85,6 +87,16 @@ impl Compaction {
         }
     }
 
+    /// Passes that have failed need not wait any longer.
+    pub(super) fn retry_now(&mut self, cx: &mut Context) {
+        for progress in self.topics.values_mut() {
+            (progress.not_before, progress.tombstones_not_before) = (cx.now(), cx.now());
+        }
+        if cx.is_serving() {
+            cx.timers.advance(&mut self.timer, cx.now().after_ms(1), Timer::Compact);
+        }
+    }
+
     /// Begins a pass if one is due, or returns the offsets of segments to merge. Call [`Compaction::rewritten`] after
     /// that merge. `is_packing`: a segment is being rewritten.
     pub(super) fn timer_fired<'a>(
@@ -108,7 +120,8 @@ impl Compaction {
         for partition in behind.into_iter().chain(before) {
             let Some((lag_ms, tombstone_ms)) = partition.compaction() else { continue };
             let (progress, log) = (self.topics.entry(partition.id()).or_default(), partition.log());
-            if log.borrow_mut().take_compaction_restart() {
+            let must_catch_up = log.borrow().has_max_lag() && core::mem::take(&mut progress.has_skipped);
+            if log.borrow_mut().take_compaction_restart() || must_catch_up {
                 progress.clean = 0;
             }
             let (end, is_worthwhile) = log.borrow().to_compact(progress.clean, lag_ms);
@@ -228,6 +241,7 @@ impl Compaction {
                 let progress = self.topics.entry(self.last).or_default();
                 if keys.compacts {
                     (progress.clean, progress.oldest_stamp_ms) = (keys.end, keys.oldest_stamp_ms.get());
+                    progress.has_skipped |= keys.has_skipped.get();
                 }
                 if let Some(log) = partitions.get(self.last).map(Partition::log)
                     && log.borrow().has_transactions()

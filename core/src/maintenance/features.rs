@@ -68,6 +68,13 @@ impl FeatureUpgrade {
         Ok(Outcome::wait([Cause::Features]))
     }
 
+    /// For work that tries again by itself. It may free space, so a full disk does not prevent the attempt.
+    pub(super) fn try_to_enable(&mut self, cx: &mut Context, wanted: FrameFeatures) {
+        if self.tasks.is_empty() && cx.is_serving() && !cx.io.enabled_features().contains(wanted) {
+            self.begin(cx, wanted);
+        }
+    }
+
     fn begin(&mut self, cx: &mut Context, features: FrameFeatures) {
         cx.io.add_features(features);
         self.pending = features;

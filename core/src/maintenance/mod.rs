@@ -79,10 +79,17 @@ impl Maintenance {
         self.disk.resume(cx, partitions, task);
         self.scrub.resume(cx, &mut self.healing, task, activity);
         self.healing.resume(cx, task);
+        let had_gaps = cx.io.enabled_features().contains(FrameFeatures::BATCH_GAPS);
         self.features.resume(cx, task);
+        if !had_gaps && cx.io.enabled_features().contains(FrameFeatures::BATCH_GAPS) {
+            self.packing.gaps_enabled(cx);
+        }
         let needed_files = self.snapshot.needs_files();
         self.snapshot.resume(cx, partitions, task);
         let has_packed = self.packing.resume(cx, partitions, task);
+        if self.packing.take_need_for_gaps() {
+            self.features.try_to_enable(cx, FrameFeatures::BATCH_GAPS);
+        }
         if (has_packed || needed_files) && !self.snapshot.needs_files() {
             self.packing.choose(cx, partitions);
         }

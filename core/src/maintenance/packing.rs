@@ -35,6 +35,8 @@ pub(super) struct Packing {
     /// At most one.
     tasks: Tasks<(PartitionId, Offset, Packed)>,
     is_timer_set: bool,
+    /// See [`Packed::NeedsFeature`].
+    needs_feature: bool,
     compaction: Compaction,
 }
 
@@ -45,6 +47,7 @@ impl Packing {
             chosen: None,
             tasks: Tasks::new(Home::Maintenance),
             is_timer_set: false,
+            needs_feature: false,
             compaction: Compaction::new(),
         }
     }
@@ -150,7 +153,8 @@ impl Packing {
             }
         }
         let Some((id, base, packed)) = self.tasks.resume(task) else { return self.compaction.has_candidate() };
-        let is_done = matches!(packed, Packed::Done { .. } | Packed::Merged(_));
+        let is_done = matches!(packed, Packed::Done { .. } | Packed::Merged(_) | Packed::Skipped { .. });
+        self.needs_feature = matches!(packed, Packed::NeedsFeature);
         if let Some(partition) = partitions.get(id) {
             self.ended(cx, partition, base, packed);
         }
@@ -170,12 +174,16 @@ impl Packing {
                 old.iter().for_each(|old| cx.indexes.forget(*old));
                 cx.notify(Notice::CloseFiles(old));
             }
+            Packed::Skipped { live } => {
+                self.due.entry(id).or_default();
+                log.packing_skipped(base.0, live);
+            }
             Packed::Merged(old) => {
                 self.due.entry(id).or_default();
                 cx.notify(Notice::CloseFiles(old));
             }
             Packed::GivenUp if log.is_packing_cancelled() => _ = self.due.entry(id).or_default(),
-            Packed::GivenUp => {}
+            Packed::GivenUp | Packed::NeedsFeature => {}
             // This includes a full disk. It does not stop producers, because the space of the new file was freed again.
             Packed::Failed(error) => {
                 self.due.insert(id, cx.now().after_ms(RETRY_MS));
@@ -184,6 +192,16 @@ impl Packing {
             Packed::Halt(error) => cx.halt("packing a segment", &error),
         }
         cx.pump_soon(partition.log().key());
+    }
+
+    /// Whether a pass has just ended because it may leave no gaps in batches yet.
+    pub(super) fn take_need_for_gaps(&mut self) -> bool {
+        mem::take(&mut self.needs_feature)
+    }
+
+    /// From now on it may.
+    pub(super) fn gaps_enabled(&mut self, cx: &mut Context) {
+        self.compaction.retry_now(cx);
     }
 
     /// A stop does not wait for a pack. The logs cancel the one that runs.
@@ -195,7 +213,7 @@ impl Packing {
 /// Compaction chooses the merges of its topics itself.
 fn packed_to_merge(partition: &Partition) -> Option<Range<u64>> {
     let log = partition.log().borrow();
-    if partition.compaction().is_some() { None } else { log.worth_merging(0..log.packed_below()) }
+    if partition.compaction().is_some() { None } else { log.worth_merging(0..log.packing_tried_below()) }
 }
 
 fn report_failure(cx: &Context, partition: &Partition, base: Offset, reason: String) {

@@ -851,6 +851,10 @@ async fn read_segments_of(
                 // Somebody may have brought the folder from another directory.
                 io.add_features(FrameFeatures::of(frame));
                 topic.transactions.note(base, frame);
+                if let Some(gaps) = frame.gaps() {
+                    topic.transactions.note_run(frame.offset + frame.count);
+                    removed += u64::from(gaps.offsets);
+                }
             }
             let is_read = match is_commit_log {
                 // A checkpoint has freed the records below the start. A SEEK may have followed.

@@ -478,6 +478,9 @@ fn frame_fields(frame: &Frame<'_>) -> Vec<(&'static str, Value)> {
             fields.push(("compression", batch.head.compression.name().into()));
             fields.push(("unpackedBytes", batch.head.unpacked_bytes.into()));
         }
+        if frame.kind == Kind::Batch && frame.removed_offsets() > 0 {
+            fields.push(("removed", frame.removed_offsets().into()));
+        }
         if !matches!(frame.kind, Kind::Padding | Kind::Batch) {
             fields.push(("value", preview(value)));
         }

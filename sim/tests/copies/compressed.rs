@@ -133,6 +133,10 @@ fn listed(machine: &Machine, place: CopyId) -> [bool; 2] {
     [layout::FORMAT, layout::COPIES].map(|path| has_feature(&disk.read_file(path).unwrap_or_default()))
 }
 
+fn lists_gaps(machine: &Machine, place: CopyId) -> bool {
+    String::from_utf8_lossy(&machine.content_of(place).read_file(layout::FORMAT).unwrap()).contains("\"batch-gaps\"")
+}
+
 fn restarted(machine: &mut Machine) -> ConnectionId {
     if machine.store.is_some() { started_with_store(machine) } else { started(machine) }
 }
@@ -303,8 +307,8 @@ fn a_batch_that_loses_one_record_stays_small_and_its_other_records_stay_the_same
         expected.remove(500);
         assert_eq!(k.read(C, 0), expected);
         let file = k.h.disk.file_mut(FIRST);
-        assert!(file.len() < bytes_before * 3 / 2, "{} bytes, and {bytes_before} before", file.len());
-        assert_eq!(compressed_frames(file).len(), 2);
+        assert!(file.len() < bytes_before, "{} bytes, and {bytes_before} before", file.len());
+        assert_eq!(compressed_frames(file).len(), 1);
         k.expect("READ @c 500 1", "GAP 500 501 | MSG 501 {\"order\": 501,…");
         assert_eq!(k.produce(C, &first), Ok(0), "P16");
     }
@@ -325,7 +329,9 @@ fn p6_a_power_loss_at_every_step_of_compaction_loses_no_value_and_brings_none_ba
         let end_ns = machine.now().monotonic_ns + 5_000_000_000;
         (0..effects).for_each(|_| step(&mut machine));
         let is_over = machine.now().monotonic_ns > end_ns;
+        let has_gaps = codecs(&machine.content_of(PRIMARY)).contains(&Compression::Gzip);
         machine.lose_power(&mut Seeded::new(effects, 0));
+        assert!(!has_gaps || lists_gaps(&machine, PRIMARY), "{effects}");
         started(&mut machine);
         let after = left(&mut machine);
         assert!(COMPACTED.split(' ').all(|live| after.contains(live)), "{effects}: {after}");
@@ -333,7 +339,7 @@ fn p6_a_power_loss_at_every_step_of_compaction_loses_no_value_and_brings_none_ba
         wait_ms(&mut machine, 10_000);
         assert_eq!(left(&mut machine), COMPACTED, "{effects}");
         let (gzip, lz4) = (Compression::Gzip, Compression::Lz4);
-        assert_eq!(codecs(&machine.content_of(PRIMARY)), [gzip, gzip, lz4, gzip], "a whole batch keeps its bytes");
+        assert_eq!(codecs(&machine.content_of(PRIMARY)), [gzip, lz4, gzip], "a whole batch keeps its bytes");
         if is_over {
             return assert_eq!(after, COMPACTED);
         }
@@ -420,7 +426,7 @@ fn p7_frames_after_a_damaged_batch_of_very_many_records_are_evidence_and_survive
 fn p7_a_batch_that_does_not_unpack_stops_compaction_until_a_repair_gives_it_up() {
     let mut k = Kafka::new(small());
     k.expect("CREATE @c", "CREATED c");
-    assert_eq!([batch("ab"), batch("cc")].map(|batch| k.produce(C, &batch)), [Ok(0), Ok(2)]);
+    assert_eq!(["ab", "c", "c"].map(|keys| k.produce(C, &batch(keys))), [Ok(0), Ok(2), Ok(3)]);
     k.append(C, &letters("z"));
     let salt = crate::common::salt(&k.h.disk, "c", 0);
     let (file, mut broken) = (k.h.disk.file_mut(FIRST), Vec::new());
@@ -443,7 +449,7 @@ fn p7_a_batch_that_does_not_unpack_stops_compaction_until_a_repair_gives_it_up()
 
 /// The copy is away with the whole batch and the tombstone of `b`. The primary has removed both, and is damaged where
 /// the batch was.
-fn split_and_damaged() -> (Machine, ConnectionId) {
+fn compacted_and_damaged() -> (Machine, ConnectionId) {
     let (mut machine, client) = with_topic(machine(2));
     for keys in ["abcd", "Be"] {
         append(&mut machine, &batch(keys));
@@ -453,12 +459,7 @@ fn split_and_damaged() -> (Machine, ConnectionId) {
     set(&mut machine, 1, Condition::Fails);
     assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
     wait_ms(&mut machine, 10_000);
-    let [_, (second, _)] = compressed_frames(&machine.content_of(PRIMARY).read_file(FIRST).unwrap())[..] else {
-        panic!("the batch has two pieces");
-    };
-    // The run, and the piece after it.
-    flip(&mut machine, FIRST, second - 1);
-    flip(&mut machine, FIRST, second + 100);
+    flip(&mut machine, FIRST, 100);
     set(&mut machine, 1, Condition::Works);
     (machine, client)
 }
@@ -471,7 +472,7 @@ fn assert_healed(machine: &mut Machine) {
 
 #[test]
 fn p20_a_start_heals_a_piece_without_the_deleted_value_through_power_losses() {
-    let (mut machine, _) = split_and_damaged();
+    let (mut machine, _) = compacted_and_damaged();
     machine.kill(&mut Replay::default());
     machine.remove_tree(PRIMARY, layout::FORMAT);
     let disks = Vec::from_iter(machine.directories.iter().map(|it| it.disk.clone()));
@@ -493,15 +494,59 @@ fn p20_a_start_heals_a_piece_without_the_deleted_value_through_power_losses() {
 
 #[test]
 fn p20_the_scrub_and_a_repair_heal_a_piece_without_the_deleted_value() {
-    let (mut machine, client) = split_and_damaged();
+    let (mut machine, client) = compacted_and_damaged();
     machine.ask(client, "SCRUB NOW\n");
     wait_ms(&mut machine, 100_000);
     assert_healed(&mut machine);
 
-    let (mut machine, _) = split_and_damaged();
+    let (mut machine, _) = compacted_and_damaged();
     machine.kill(&mut Replay::default());
     assert_eq!(machine.repair(PRIMARY, &[CopyId(1)], u64::MAX).unwrap().unwrap().hurts, []);
     machine.lose_power(&mut Replay::default());
     started(&mut machine);
     assert_healed(&mut machine);
+}
+
+#[test]
+fn p20_a_batch_with_gaps_is_healed_as_it_was() {
+    for by_scrub in [false, true] {
+        let (mut machine, client) = with_topic(machine(2));
+        append(&mut machine, &batch("abcBdce"));
+        close_segment(&mut machine, client);
+        assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
+        wait_ms(&mut machine, 10_000);
+        assert!(lists_gaps(&machine, CopyId(1)));
+        let before = machine.content_of(PRIMARY).read_file(FIRST);
+        flip(&mut machine, FIRST, 100);
+        if by_scrub {
+            machine.ask(client, "SCRUB NOW\n");
+            wait_ms(&mut machine, 100_000);
+        } else {
+            machine.kill(&mut Replay::default());
+            started(&mut machine);
+        }
+        assert_eq!(left(&mut machine), "0a 4d 5c 6e");
+        assert_eq!(machine.content_of(PRIMARY).read_file(FIRST), before);
+    }
+}
+
+#[test]
+fn p20_a_directory_that_was_behind_loses_the_value_before_it_fetches_the_gap_of_its_tombstone() {
+    let config = Config { copy_timeout_ms: 1 << 30, ..config() };
+    let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
+    assert_eq!(machine.ask(client, "ALTER @c compact=yes tombstone-ms=0\n"), "ALTERED c\n");
+    for keys in ["aabcd", "eBfDg"] {
+        append(&mut machine, &batch(keys));
+        close_segment(&mut machine, client);
+        wait_ms(&mut machine, 10_000);
+        set(&mut machine, 1, Condition::Hangs);
+    }
+    assert_eq!(left(&mut machine), "1a 3c 7e 9f 11g");
+    let before = machine.content_of(PRIMARY).read_file(FIRST);
+    machine.kill(&mut Replay::default());
+    machine.replace_disk(PRIMARY);
+    set(&mut machine, 1, Condition::Works);
+    started(&mut machine);
+    assert_eq!((machine.first(), &left(&mut machine)[..]), (Some(CopyId(1)), "1a 3c 7e 9f 11g"));
+    assert_eq!(machine.content_of(CopyId(1)).read_file(FIRST), before);
 }

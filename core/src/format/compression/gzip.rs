@@ -1,4 +1,4 @@
-//! gzip (RFC 1952). Portable input is one member with the right checksum and size: librdkafka reads no second one.
+//! gzip (RFC 1952). Portable input is one member: librdkafka reads no second one.
 
 use super::{Output, STEP_BYTES, little, take};
 use alloc::boxed::Box;
@@ -21,12 +21,12 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
     while !input.is_empty() {
         out.is_portable &= take_header(&mut input)?;
         let mut state = Box::<DecompressorOxide>::default();
-        let mut checksum = crc32fast::Hasher::new();
+        let (begin, mut checksum) = (end, crc32fast::Hasher::new());
         loop {
             out.grow_to(end + STEP_BYTES);
             let piece = &input[..input.len().min(INPUT_BYTES)];
             let (status, read, written) = inflate::decompress(&mut state, piece, &mut out.bytes, end, OPTIONS);
-            if out.is_portable {
+            if !out.is_stored {
                 checksum.update(&out.bytes[end..end + written]);
             }
             (input, end) = (&input[read..], end + written);
@@ -40,7 +40,8 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
             }
         }
         let trailer = (little(&mut input, 4)?, little(&mut input, 4)?);
-        out.is_portable &= trailer == (checksum.finalize() as usize, end) && input.is_empty();
+        out.verify(|| trailer == (checksum.finalize() as usize, end - begin))?;
+        out.is_portable &= input.is_empty();
     }
     out.bytes.truncate(end);
     Some(())
@@ -48,6 +49,7 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
 
 /// Returns whether the header is portable.
 fn take_header(input: &mut &[u8]) -> Option<bool> {
+    let whole = *input;
     let [0x1f, 0x8b, 8, flags, ..] = *take(input, 10)? else { return None };
     let mut is_portable = flags & (0xe0 | HAS_HEADER_CHECKSUM) == 0;
     if flags & HAS_EXTRA != 0 {
@@ -62,7 +64,10 @@ fn take_header(input: &mut &[u8]) -> Option<bool> {
         }
     }
     if flags & HAS_HEADER_CHECKSUM != 0 {
-        take(input, 2)?;
+        let checksum = crc32fast::hash(&whole[..whole.len() - input.len()]) as u16;
+        if little(input, 2)? != usize::from(checksum) {
+            return None;
+        }
     }
     Some(is_portable)
 }

@@ -1,7 +1,6 @@
 //! LZ4's frame format.
 //!
-//! Portable input is one frame with the right checksums and size, whose blocks are independent and not empty. Java's
-//! client reads no other.
+//! Portable input is one frame whose blocks are independent and not empty. Java's client reads no other.
 
 use super::lz4_block::{Block, Progress};
 use super::{Output, STEP_BYTES, little, take};
@@ -36,21 +35,23 @@ pub(super) async fn decompress(mut input: &[u8], out: &mut Output<'_, impl Async
             };
             let content = &out.bytes[end..end + written];
             out.is_portable &= written > 0;
-            if out.is_portable && header.flags & HAS_CONTENT_CHECKSUM != 0 {
+            if !out.is_stored && header.flags & HAS_CONTENT_CHECKSUM != 0 {
                 content_checksum.write(content);
             }
             if header.flags & HAS_BLOCK_CHECKSUMS != 0 {
                 let checksum = little(&mut input, 4)?;
-                out.is_portable = out.is_portable && checksum == XxHash32::oneshot(0, block) as usize;
+                out.verify(|| checksum == XxHash32::oneshot(0, block) as usize)?;
             }
             end += written;
             out.check(end)?;
             out.worked(written / 4, 0).await;
         }
         if header.flags & HAS_CONTENT_CHECKSUM != 0 {
-            out.is_portable &= little(&mut input, 4)? == content_checksum.finish_32() as usize;
+            let checksum = little(&mut input, 4)?;
+            out.verify(|| checksum == content_checksum.finish_32() as usize)?;
         }
-        out.is_portable &= input.is_empty() && header.content_bytes.is_none_or(|bytes| bytes == end);
+        out.verify(|| header.content_bytes.is_none_or(|bytes| bytes == end - begin))?;
+        out.is_portable &= input.is_empty();
         out.worked(0, 0).await;
     }
     out.bytes.truncate(end);
@@ -100,9 +101,11 @@ impl Header {
         }
         let content_bytes = if flags & HAS_CONTENT_SIZE == 0 { None } else { Some(little(input, 8)?) };
         let checksum = (XxHash32::oneshot(0, &whole[4..whole.len() - input.len()]) >> 8) as u8;
-        let is_portable = take(input, 1)? == [checksum]
-            && flags & (RESERVED | HAS_INDEPENDENT_BLOCKS) == HAS_INDEPENDENT_BLOCKS
-            && sizes == size_code << 4;
+        if take(input, 1)? != [checksum] {
+            return None;
+        }
+        let is_portable =
+            flags & (RESERVED | HAS_INDEPENDENT_BLOCKS) == HAS_INDEPENDENT_BLOCKS && sizes == size_code << 4;
         Some(Header { flags, block_bytes_max: 1 << (8 + 2 * size_code), content_bytes, is_portable })
     }
 }

@@ -1,15 +1,21 @@
 //! The four codecs of Kafka's batches. Each unpacks in steps, between which other clients have their turns, and stops
 //! at a limit (P13).
 //!
-//! The decoders accept more than those of Kafka's consumers do, such as a wrong checksum of the codec's own. So they
-//! also say whether the input is *portable*. Only then may it be stored and sent as it is.
+//! A wrong checksum or size of the codec's own is malformed. But the decoders accept more forms than those of Kafka's
+//! consumers do, so they also say whether the input is *portable*. Only then may it be stored and sent as it is.
 
+mod encoder;
+mod fse;
 mod gzip;
 mod huffman;
 mod lz4;
 mod lz4_block;
+mod sequences;
 mod snappy;
 mod zstd;
+
+pub use encoder::{Encoder, ZstdEncoder};
+pub(super) use encoder::{GzipEncoder, NoEncoder};
 
 use alloc::vec::Vec;
 use core::fmt;
@@ -67,12 +73,19 @@ pub trait ZstdDecoder: Sync + RefUnwindSafe + fmt::Debug {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Decoders {
     zstd: Option<&'static dyn ZstdDecoder>,
+    pub(super) zstd_encoder: Option<&'static dyn ZstdEncoder>,
 }
 
 impl Decoders {
     /// Tries this decoder first for zstd.
     pub fn with_zstd(mut self, zstd: &'static dyn ZstdDecoder) -> Decoders {
         self.zstd = Some(zstd);
+        self
+    }
+
+    /// Lets compaction compress with zstd. The core has only an encoder of gzip.
+    pub fn with_zstd_encoder(mut self, encoder: &'static dyn ZstdEncoder) -> Decoders {
+        self.zstd_encoder = Some(encoder);
         self
     }
 
@@ -126,10 +139,10 @@ impl Decoders {
 
 impl PartialEq for Decoders {
     fn eq(&self, other: &Decoders) -> bool {
-        match (self.zstd, other.zstd) {
-            (Some(own), Some(other)) => core::ptr::addr_eq(own, other),
-            (own, other) => own.is_none() && other.is_none(),
+        fn address<T: ?Sized>(supplied: Option<&T>) -> Option<*const ()> {
+            supplied.map(|supplied| core::ptr::from_ref(supplied).cast())
         }
+        address(self.zstd) == address(other.zstd) && address(self.zstd_encoder) == address(other.zstd_encoder)
     }
 }
 
@@ -161,7 +174,7 @@ pub struct Decompressed {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DecompressError {
-    /// They are not in the format of their codec.
+    /// They are not in the format of their codec, or state a wrong checksum or size.
     #[error("the compressed bytes are malformed")]
     Malformed,
     /// They unpack to more than the limit.
@@ -213,6 +226,11 @@ impl<P: AsyncFn(u64, usize)> Output<'_, P> {
             let doubled = (2 * self.bytes.capacity()).min(self.bytes_max.saturating_add(1));
             self.bytes.reserve_exact(length.max(doubled) - self.bytes.len());
         }
+    }
+
+    /// Checks a checksum or a size that the input states. Those of stored bytes were checked before they were stored.
+    fn verify(&self, is_right: impl FnOnce() -> bool) -> Option<()> {
+        (self.is_stored || is_right()).then_some(())
     }
 
     fn check(&mut self, bytes: usize) -> Option<()> {

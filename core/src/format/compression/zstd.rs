@@ -1,9 +1,10 @@
-//! zstd (RFC 8878). Portable input is one frame with the right checksum and size, whose literals are exact.
+//! zstd (RFC 8878). Portable input is one frame whose literals are exact, and whose matches stay within its window.
 //!
 //! The core's own decoder, ruzstd, decides what is accepted. A backend's [`ZstdDecoder`] is a shortcut for frames on
 //! which the two can't differ: those that pass [`survey`], and whose content fits into their window.
 
 use super::huffman::CodeLengths;
+use super::sequences::Matches;
 use super::{Output, STEP_BYTES, ZstdDecoder, little, take};
 use alloc::boxed::Box;
 use core::hash::Hasher;
@@ -25,13 +26,16 @@ const ONE_STEP_BYTES: usize = 2 << 20;
 const ONE_STEP_BLOCKS: usize = 256;
 /// The tables of a block take as long as unpacking so many bytes.
 const TABLE_BYTES: usize = 2 << 10;
+/// So does the check of one sequence.
+const SEQUENCE_BYTES: usize = 4;
 
 pub(super) async fn decompress(
     mut input: &[u8],
     backend: Option<&dyn ZstdDecoder>,
     out: &mut Output<'_, impl AsyncFn(u64, usize)>,
 ) -> Option<()> {
-    let outline = survey(input, out).await;
+    let whole = input;
+    let outline = survey(input, None, out).await;
     out.is_portable &= outline.is_some();
     let mut refused_room = None;
     if let Some((backend, outline)) = backend.zip(outline)
@@ -39,7 +43,7 @@ pub(super) async fn decompress(
     {
         out.bytes.reserve_exact(room);
         if backend.decompress(input, &mut out.bytes) && out.bytes.len() <= room {
-            out.is_portable &= outline.header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len());
+            out.verify(|| outline.header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len()))?;
             out.unpaused_bytes += out.bytes.len() / 2;
             return Some(());
         }
@@ -52,6 +56,13 @@ pub(super) async fn decompress(
     }
     // If the backend had enough room it has found a flaw, and consumers may use the same library.
     out.is_portable &= refused_room.is_none_or(|room| out.bytes.len() > room);
+    // ruzstd follows a match up to a block beyond the window, where a consumer's decoder may have other bytes.
+    if let Some(Outline { header, .. }) = outline
+        && out.is_portable
+        && out.bytes.len() > header.window_bytes
+    {
+        out.is_portable = survey(whole, Some(&mut Matches::new(header.window_bytes)), out).await.is_some();
+    }
     Some(())
 }
 
@@ -70,7 +81,7 @@ async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u
     let mut decoder = Box::new(FrameDecoder::new());
     decoder.init(header_bytes).ok()?;
     out.check(out.bytes.len().saturating_add(header.content_bytes.unwrap_or(0)))?;
-    let mut checksum = XxHash64::with_seed(0);
+    let (begin, mut checksum) = (out.bytes.len(), XxHash64::with_seed(0));
     let blocks = *input;
     let mut block_sizes = BlockSizes { header: header_bytes, bytes_max: block_bytes_max, last_end: None };
     while !decoder.is_finished() {
@@ -91,16 +102,15 @@ async fn decompress_frame(input: &mut &[u8], out: &mut Output<'_, impl AsyncFn(u
             let from = out.bytes.len();
             out.grow_to(end.min(from + STEP_BYTES));
             decoder.read_exact(&mut out.bytes[from..]).ok()?;
-            if out.is_portable && header.flags & HAS_CHECKSUM != 0 {
+            if !out.is_stored && header.flags & HAS_CHECKSUM != 0 {
                 checksum.write(&out.bytes[from..]);
             }
             out.worked((out.bytes.len() - from) / 4, decoder_bytes).await;
         }
         out.worked(STEP_BYTES / 4, decoder_bytes).await;
     }
-    out.is_portable &= header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len())
-        && decoder.get_checksum_from_data().is_none_or(|stated| stated == checksum.finish() as u32);
-    Some(())
+    out.verify(|| header.content_bytes.is_none_or(|bytes| bytes == out.bytes.len() - begin))?;
+    out.verify(|| decoder.get_checksum_from_data().is_none_or(|stated| stated == checksum.finish() as u32))
 }
 
 /// ruzstd accepts a block whose last literals make it too large. Consumers refuse it, so it is not portable.
@@ -189,7 +199,12 @@ impl Outline {
 }
 
 /// Walks over the blocks without unpacking them. `None`: the input is not one portable frame.
-async fn survey(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>) -> Option<Outline> {
+/// With `matches` it checks those, and otherwise the literals.
+async fn survey(
+    mut input: &[u8],
+    mut matches: Option<&mut Matches>,
+    out: &mut Output<'_, impl AsyncFn(u64, usize)>,
+) -> Option<Outline> {
     const RAW: usize = 0;
     const RUN: usize = 1;
     const COMPRESSED: usize = 2;
@@ -210,7 +225,11 @@ async fn survey(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>
         let block = take(&mut input, if kind == RUN { 1 } else { size })?;
         if kind == COMPRESSED && !out.is_stored {
             out.unpaused_bytes += TABLE_BYTES + 2 * size;
-            check_block(block, block_bytes_max, &mut code)?;
+            let block = Block::split(block)?;
+            match &mut matches {
+                Some(matches) => out.unpaused_bytes += SEQUENCE_BYTES * matches.check(block.sequences)?,
+                None => block.check(block_bytes_max, &mut code)?,
+            }
         }
         out.worked(0, 0).await;
     }
@@ -218,36 +237,53 @@ async fn survey(mut input: &[u8], out: &mut Output<'_, impl AsyncFn(u64, usize)>
     (input.len() == trailer_bytes).then_some(Outline { header, blocks })
 }
 
-/// Checks the literals of a compressed block, and the header of its sequences. `code`: the last Huffman code.
-fn check_block(mut block: &[u8], bytes_max: usize, code: &mut Option<CodeLengths>) -> Option<()> {
+/// The two sections of a compressed block.
+struct Block<'a> {
+    literals_kind: u8,
+    has_four_streams: bool,
+    literal_count: usize,
+    literals: &'a [u8],
+    sequences: &'a [u8],
+}
+
+impl<'a> Block<'a> {
     const RUN: u8 = 1;
     const NEW_CODE: u8 = 2;
-    let first = *block.first()?;
-    let (kind, size_format) = (first & 3, usize::from(first >> 2 & 3));
-    let literals;
-    if kind < NEW_CODE {
-        let (header_bytes, shift) = [(1, 3), (2, 4), (1, 3), (3, 4)][size_format];
-        literals = little(&mut block, header_bytes)? >> shift;
-        take(&mut block, if kind == RUN { 1 } else { literals })?;
-    } else {
-        let (header_bytes, size_bits) = [(3, 10), (3, 10), (4, 14), (5, 18)][size_format];
-        let sizes = little(&mut block, header_bytes)? >> 4;
-        literals = sizes & ((1 << size_bits) - 1);
-        let mut streams = take(&mut block, sizes >> size_bits)?;
-        if kind == NEW_CODE {
-            *code = Some(CodeLengths::take(&mut streams)?);
-        }
-        match size_format {
-            0 => code.as_ref()?.check_one_stream(streams, literals)?,
-            _ => code.as_ref()?.check_four_streams(streams, literals)?,
-        }
+
+    fn split(mut block: &'a [u8]) -> Option<Block<'a>> {
+        let first = *block.first()?;
+        let (literals_kind, size_format) = (first & 3, usize::from(first >> 2 & 3));
+        let (literal_count, bytes) = if literals_kind < Block::NEW_CODE {
+            let (header_bytes, shift) = [(1, 3), (2, 4), (1, 3), (3, 4)][size_format];
+            let count = little(&mut block, header_bytes)? >> shift;
+            (count, if literals_kind == Block::RUN { 1 } else { count })
+        } else {
+            let (header_bytes, size_bits) = [(3, 10), (3, 10), (4, 14), (5, 18)][size_format];
+            let sizes = little(&mut block, header_bytes)? >> 4;
+            (sizes & ((1 << size_bits) - 1), sizes >> size_bits)
+        };
+        let (literals, sequences) = block.split_at_checked(bytes)?;
+        Some(Block { literals_kind, has_four_streams: size_format > 0, literal_count, literals, sequences })
     }
-    // The number of sequences, and their modes, of which two bits are reserved.
-    let is_header_exact = match *block {
-        [0] => true,
-        [128, 0, ..] => false,
-        [1..=127, modes, ..] | [128..=254, _, modes, ..] | [255, _, _, modes, ..] => modes & 3 == 0,
-        _ => false,
-    };
-    (is_header_exact && literals <= bytes_max).then_some(())
+
+    /// Checks the literals, and the header of the sequences. `code`: the last Huffman code.
+    fn check(mut self, bytes_max: usize, code: &mut Option<CodeLengths>) -> Option<()> {
+        if self.literals_kind == Block::NEW_CODE {
+            *code = Some(CodeLengths::take(&mut self.literals)?);
+        }
+        if self.literals_kind >= Block::NEW_CODE {
+            match self.has_four_streams {
+                false => code.as_ref()?.check_one_stream(self.literals, self.literal_count)?,
+                true => code.as_ref()?.check_four_streams(self.literals, self.literal_count)?,
+            }
+        }
+        // The number of sequences, and their modes, of which two bits are reserved.
+        let is_header_exact = match *self.sequences {
+            [0] => true,
+            [128, 0, ..] => false,
+            [1..=127, modes, ..] | [128..=254, _, modes, ..] | [255, _, _, modes, ..] => modes & 3 == 0,
+            _ => false,
+        };
+        (is_header_exact && self.literal_count <= bytes_max).then_some(())
+    }
 }

@@ -1,15 +1,23 @@
 //! Builds the frames of a rewritten segment from those of the old one.
 
 use super::{Keep, within};
-use crate::format::frame::{self, Frame, Kind, Salt};
+use crate::format::frame::{self, Frame, Kind, KindV2, OVERHEAD_BYTES, Salt};
 use crate::format::message::Batch;
-use crate::format::packed::{RemovedRun, Stamp, has_key, has_tombstone, settled_payload};
-use crate::format::{piece, transaction};
+use crate::format::packed::{
+    RUN_BYTES, RemovedRun, Stamp, has_key, has_tombstone, may_hide_tombstone, settled_payload,
+};
+use crate::format::piece::Piece;
+use crate::format::transaction;
 use crate::io::Io;
 use crate::log::compact::{Fate, Keys, MESSAGE_WORK};
 use crate::log::index::Index;
 use alloc::vec::Vec;
 use core::ops::Range;
+
+/// A plain batch is split around at most so many runs.
+const SPLIT_RUNS_MAX: u64 = 4;
+/// A batch may grow by what earlier frames have saved, and by so much that later ones may save.
+const GROWTH_BYTES_MAX: u64 = 256;
 
 /// The new file.
 pub(super) struct Output {
@@ -17,9 +25,15 @@ pub(super) struct Output {
     pub(super) bytes: Vec<u8>,
     /// Where the next frame begins.
     pub(super) position: u64,
+    /// The size of the old frames, with the one that is being taken.
+    taken_bytes: u64,
     pub(super) index: Index,
-    /// How many offsets its runs stand for.
+    /// How many offsets its runs and gaps stand for.
     pub(super) removed: u64,
+    /// Compaction has left gaps in a batch, which needs a feature of the format.
+    pub(super) has_new_gaps: bool,
+    /// It must replace the old file even if it is larger.
+    pub(super) is_required: bool,
     /// Consecutive offsets that are removed, and have no run yet.
     run: Option<RemovedRun>,
     /// The markers and aborted records after them. They get a run of their own: a consumer that stands there has
@@ -37,8 +51,11 @@ impl Output {
         Output {
             bytes: Vec::new(),
             position: 0,
+            taken_bytes: 0,
             index,
             removed: 0,
+            has_new_gaps: false,
+            is_required: false,
             run: None,
             hidden_run: None,
             stamp_read: None,
@@ -57,6 +74,7 @@ impl Output {
         keep: &Keep,
         segment: Range<u64>,
     ) -> Option<()> {
+        self.taken_bytes += frame.size() as u64;
         if !frame.is_transactional() {
             return self.take_committed(io, frame, keep, segment.end).await;
         }
@@ -66,6 +84,8 @@ impl Output {
             Keep::Latest(keys) => frame.offset < keys.end,
             Keep::All { .. } => false,
         };
+        // After a pass the log forgets these transactions.
+        self.is_required |= may_settle && matches!(keep, Keep::Latest(_));
         match fate {
             transaction::Fate::Committed if may_settle => {
                 let payload = settled_payload(frame)?;
@@ -91,56 +111,76 @@ impl Output {
                 self.compact(io, frame, keys, segment_end).await?;
             }
             (Kind::Message | Kind::Batch, Keep::Offsets(live)) if within(live, offsets.clone()).is_empty() => {
-                self.remove(RemovedRun::of_messages(offsets, has_tombstone(frame)));
+                self.remove(RemovedRun::of_messages(offsets, has_tombstone(frame) || may_hide_tombstone(frame)));
             }
             _ => self.copy(frame, self.stamp_read),
         }
         Some(())
     }
 
-    /// Makes a frame of each row of messages that stay. If all stay, the frame keeps its bytes.
+    /// Removes the messages that may go. If all stay, the frame keeps its bytes.
     async fn compact(&mut self, io: &Io, frame: &Frame<'_>, keys: &Keys, segment_end: u64) -> Option<()> {
         let mut buffer = Vec::new();
         let plain = keys.unpack(io, frame, &mut buffer).await?;
-        // The size of a read bounds the work on plain frames, but not that on compressed ones (P13).
-        let is_compressed = frame.record_batch().is_some();
-        let read = self.stamp_read;
-        let (mut stamp, mut is_whole) = (read, true);
-        for (offset, message) in plain.messages()? {
-            if is_compressed {
-                io.work(MESSAGE_WORK).await;
-            }
-            match keys.fate(offset, &message, read) {
-                Fate::Stays => {}
-                Fate::NeedsStamp => {
-                    let new = Stamp { since_ms: self.wall_ms, end: keys.end.min(segment_end) };
-                    keys.note(new);
-                    stamp = Some(new);
-                }
-                Fate::Replaced | Fate::Expired => is_whole = false,
-            }
+        let changes = Changes::find(io, frame, &plain, keys, self.stamp_read).await?;
+        let (mut stamp, end) = (self.stamp_read, frame.offset + frame.count);
+        if changes.needs_stamp {
+            let new = Stamp { since_ms: self.wall_ms, end: keys.end.min(segment_end) };
+            keys.note(new);
+            stamp = Some(new);
         }
-        if is_whole {
+        self.is_required |= changes.is_required || changes.needs_stamp;
+        if changes.runs == 0 {
             self.copy(frame, stamp);
             return Some(());
         }
-        let pause = async |work, bytes: usize| keys.pause(io, work, plain.payload.len() + bytes).await;
-        let (mut piece, mut first, mut has_tombstone) = (Batch::default(), frame.offset, false);
+        if changes.pieces == 0 {
+            self.remove(RemovedRun::of_messages(frame.offset..end, changes.may_hide_tombstone));
+            return Some(());
+        }
+        if frame.kind_v2() == KindV2::V1(Kind::Batch) && changes.is_split_cheap() {
+            return self.split(frame, keys, stamp);
+        }
+        let mut piece = Piece::new(frame.offset, changes.may_hide_tombstone);
         for (offset, message) in plain.messages()? {
-            if is_compressed {
-                io.work(MESSAGE_WORK).await;
+            io.work(MESSAGE_WORK).await;
+            if let Fate::Stays | Fate::NeedsStamp = keys.fate(offset, &message, self.stamp_read) {
+                piece.push(offset, &message);
             }
-            let fate = keys.fate(offset, &message, read);
+        }
+        drop(buffer);
+        let payload =
+            piece.payload(frame, end, io.decoders(), &async |work, bytes| keys.pause(io, work, bytes).await).await;
+        let compacted = frame::outline(frame.offset, &payload)?;
+        let room = (self.taken_bytes + GROWTH_BYTES_MAX).saturating_sub(self.position).max(frame.size() as u64);
+        if compacted.size() as u64 > room && !changes.is_required {
+            keys.has_skipped.set(true);
+            self.copy(frame, stamp);
+        } else {
+            self.has_new_gaps = true;
+            self.copy(&compacted, stamp);
+        }
+        Some(())
+    }
+
+    /// Makes a frame of each row of messages that stay in a plain batch.
+    fn split(&mut self, frame: &Frame<'_>, keys: &Keys, stamp: Option<Stamp>) -> Option<()> {
+        let (mut piece, mut first) = (Piece::new(frame.offset, false), frame.offset);
+        for (offset, message) in frame.messages()? {
+            let fate = keys.fate(offset, &message, self.stamp_read);
             if let Fate::Stays | Fate::NeedsStamp = fate {
-                piece.push_stored(&message);
-                has_tombstone |= message.is_null();
+                piece.push(offset, &message);
                 continue;
             }
-            self.push_piece(frame, first, piece, stamp.filter(|_| has_tombstone), &pause).await;
+            if !piece.is_empty() {
+                self.copy(&frame::outline(first, &piece.plain_payload(frame, offset))?, stamp);
+            }
             self.remove(RemovedRun::of_messages(offset..offset + 1, fate == Fate::Expired));
-            (piece, first, has_tombstone) = (Batch::default(), offset + 1, false);
+            (piece, first) = (Piece::new(offset + 1, false), offset + 1);
         }
-        self.push_piece(frame, first, piece, stamp.filter(|_| has_tombstone), &pause).await;
+        if !piece.is_empty() {
+            self.copy(&frame::outline(first, &piece.plain_payload(frame, frame.offset + frame.count))?, stamp);
+        }
         Some(())
     }
 
@@ -148,26 +188,8 @@ impl Output {
     fn copy(&mut self, frame: &Frame<'_>, stamp: Option<Stamp>) {
         self.begin_frame(frame.offset, stamp.filter(|_| has_tombstone(frame)));
         self.index.note_frame(self.position, frame);
-        self.removed += if frame.kind == Kind::LostRun { frame.count } else { 0 };
+        self.removed += frame.removed_offsets();
         self.append(|bytes, salt| frame::seal(bytes, salt, frame.offset, frame.payload));
-    }
-
-    async fn push_piece(
-        &mut self,
-        frame: &Frame<'_>,
-        first: u64,
-        mut piece: Batch,
-        stamp: Option<Stamp>,
-        pause: &impl AsyncFn(u64, usize),
-    ) {
-        if let Some(batch) = frame.record_batch() {
-            piece = piece::compress(piece, &batch.head, pause).await;
-        }
-        if piece.count() > 0 {
-            self.begin_frame(first, stamp);
-            self.index.note(first, self.position, frame.stamped_ms());
-            self.append(|bytes, salt| frame.encode_piece(bytes, salt, first, &piece));
-        }
     }
 
     /// Appends what must come before a frame with this offset.
@@ -206,6 +228,54 @@ impl Output {
         let before = self.bytes.len();
         encode(&mut self.bytes, self.salt);
         self.position += (self.bytes.len() - before) as u64;
+    }
+}
+
+/// What a pass would change in one frame.
+#[derive(Default)]
+struct Changes {
+    /// How many rows of messages go, and how many stay.
+    runs: u64,
+    pieces: u64,
+    /// At least so many bytes go, if the frame is plain.
+    removed_bytes: u64,
+    /// See [`Keys::must_remove`].
+    is_required: bool,
+    needs_stamp: bool,
+    /// The last tombstone of a key goes, or may have gone from this frame before.
+    may_hide_tombstone: bool,
+}
+
+impl Changes {
+    /// `plain`: the unpacked `frame`. `stamp`: the last one before it.
+    async fn find(io: &Io, frame: &Frame<'_>, plain: &Frame<'_>, keys: &Keys, stamp: Option<Stamp>) -> Option<Changes> {
+        let mut changes = Changes { may_hide_tombstone: may_hide_tombstone(frame), ..Changes::default() };
+        let mut last_goes = None;
+        for (offset, message) in plain.messages()? {
+            // The size of a read bounds the work on plain frames, but not that on compressed ones (P13).
+            if frame.kind_v2() == KindV2::RecordBatch {
+                io.work(MESSAGE_WORK).await;
+            }
+            let fate = keys.fate(offset, &message, stamp);
+            let goes = matches!(fate, Fate::Replaced | Fate::Expired);
+            let begins_row = last_goes.replace(goes) != Some(goes);
+            if goes {
+                changes.runs += u64::from(begins_row);
+                changes.removed_bytes += (Batch::MESSAGE_BYTES + message.bytes()) as u64;
+                changes.is_required = changes.is_required || keys.must_remove(&message);
+                changes.may_hide_tombstone |= fate == Fate::Expired;
+            } else {
+                changes.pieces += u64::from(begins_row);
+                changes.needs_stamp |= fate == Fate::NeedsStamp;
+            }
+        }
+        Some(changes)
+    }
+
+    /// Whether a few frames without gaps are no larger than the batch. READRAW and earlier versions can read those.
+    fn is_split_cheap(&self) -> bool {
+        let added_bytes = self.runs * RUN_BYTES + (self.pieces - 1) * (OVERHEAD_BYTES + size_of::<u32>()) as u64;
+        self.runs <= SPLIT_RUNS_MAX && added_bytes <= self.removed_bytes
     }
 }
 

@@ -1,10 +1,11 @@
 //! How a reader takes a compressed batch: as it is stored, from the [cache](crate::log::unpacked), or by unpacking it.
+//! A plain batch with gaps goes through the cache too.
 
 use super::{Chunk, Hint, Sink, file_of};
 use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::effect::FileId;
-use crate::format::frame::{self, Frame, HEADER_BYTES, Kind, KindV2, OVERHEAD_BYTES, PREFIX_BYTES, Salt};
+use crate::format::frame::{self, Frame, HEADER_BYTES, Kind, KindV2, OVERHEAD_BYTES, Salt};
 use crate::format::message;
 use crate::format::record_batch::{RecordBatch, flag, wire};
 use crate::io::Io;
@@ -29,25 +30,30 @@ impl Sink<'_> {
         let (end_position, end_offset) = (position + frame.size() as u64, frame.offset + frame.count);
         let location = BatchLocation { file: chunk.file, origin: chunk.origin, position, end_position, end_offset };
         self.set_hint(&location);
-        let batch = frame.record_batch().expect("the walk has decoded it");
-        if batch.head.has(flag::TRANSACTIONAL)
-            && let Some(goes_on) = self.filter(chunk, position, frame, &batch)
+        let batch = frame.record_batch();
+        if let Some(batch) = &batch
+            && batch.head.has(flag::TRANSACTIONAL)
+            && let Some(goes_on) = self.filter(chunk, position, frame, batch)
         {
             return goes_on;
         }
-        if !self.may_pass(frame, &batch) {
+        let Some(batch) = batch.as_ref().filter(|batch| self.may_pass(frame, batch)) else {
             self.to_unpack = Some(location);
             return false;
-        }
+        };
         let bytes = (wire::HEAD_BYTES + batch.records.len()) as u64;
         if self.delivered.count > 0 && bytes > self.bytes_left() {
             self.full = true;
             return false;
         }
-        self.delivered.messages.push_compressed(chunk.frame_at(&location), self.delivered.next..end_offset);
+        let records_end = end_offset - u64::from(batch.head.trailing_gap);
+        self.delivered.messages.push_compressed(chunk.frame_at(&location), self.delivered.next..records_end);
         self.delivered.bytes += bytes;
-        self.delivered.count += end_offset - self.delivered.next;
-        self.delivered.next = end_offset;
+        self.delivered.count += records_end - self.delivered.next;
+        self.delivered.next = records_end;
+        if records_end < end_offset {
+            self.gap(end_offset);
+        }
         self.set_hint(&location);
         self.full |= self.bytes_left() == 0;
         !self.is_full()
@@ -61,6 +67,8 @@ impl Sink<'_> {
             && frame.offset + frame.count <= self.wanted.limit
             && frame.count <= self.messages_left()
             && (frame.offset == self.delivered.next || self.delivered.messages.is_empty())
+            && self.delivered.next + u64::from(batch.head.trailing_gap) < frame.offset + frame.count
+            && !batch.head.has(flag::FOREIGN_CODEC)
     }
 
     /// Whether the reply ends before the incomplete frame in `rest`, which has `size` bytes. That saves reading a batch
@@ -121,8 +129,8 @@ impl Sink<'_> {
     /// `needs_permit`: a task that waits must not hold what it has read (P13).
     async fn take_unpacked(&mut self, io: &Io, bytes: &[u8], location: BatchLocation) {
         let frame = frame::decoded_before(bytes).expect("the walk has decoded it");
-        let head = frame.record_batch().expect("the walk has decoded it").head;
-        let largest_form = bytes.len().max(head.plain_bytes.max(head.unpacked_bytes) as usize);
+        let unpacked_bytes = frame.record_batch().map_or(0, |it| it.head.plain_bytes.max(it.head.unpacked_bytes));
+        let largest_form = bytes.len().max(unpacked_bytes as usize);
         let is_large = largest_form as u64 > io.scaled(SMALL_BATCH_BYTES);
         let cache = self.log.borrow().unpacked.clone();
         let _permit = match self.permit.take() {
@@ -154,7 +162,7 @@ impl Sink<'_> {
             pieces.push_back(piece);
         }
         // Other readers take from the cache without asking for the outcome (P24).
-        if head.has(flag::TRANSACTIONAL) && self.options.isolation == Isolation::Uncommitted {
+        if frame.is_transactional() && self.options.isolation == Isolation::Uncommitted {
             return;
         }
         cache.fit_into(io, &self.log.borrow().weight.memory);
@@ -162,11 +170,22 @@ impl Sink<'_> {
     }
 
     fn take_piece(&mut self, io: &Io, piece: &Piece, location: &BatchLocation) {
-        let (first, bytes_before) = (self.delivered.next, self.delivered.bytes);
-        let frame = frame::decoded_before(&piece.frame).expect("this process has built it");
-        frame.visit_messages(|offset, message| self.take_message(offset, &message));
-        if self.delivered.next > first {
-            self.delivered.messages.push_frames(piece.frame.clone(), first..self.delivered.next);
+        let (bytes_before, mut position) = (self.delivered.bytes, 0);
+        while position < piece.frame.len() && !self.is_full() {
+            let frame = frame::decoded_before(&piece.frame[position..]).expect("this process has built it");
+            let bytes = position..position + frame.size();
+            position = bytes.end;
+            if self.delivered.next < frame.offset {
+                self.gap(frame.offset);
+            }
+            let first = self.delivered.next;
+            frame.visit_messages(|offset, message| self.take_message(offset, &message));
+            if self.delivered.next > first {
+                self.delivered.messages.push_frames(piece.frame.slice(bytes), first..self.delivered.next);
+            }
+        }
+        if self.delivered.next < piece.offsets.end && !self.is_full() {
+            self.gap(piece.offsets.end);
         }
         assert!(self.delivered.next == piece.offsets.end || self.is_full(), "a piece has all its messages");
         self.set_hint(location);
@@ -187,17 +206,23 @@ impl Chunk<'_> {
     }
 }
 
-/// Cuts a plain batch into pieces.
+/// Cuts a plain batch into pieces that cover all its offsets.
 fn cut(plain: Frame<'_>, bytes_max: usize) -> impl Iterator<Item = Piece> {
+    let mut chunks = message::chunks(plain.plain_batch().expect("it is unpacked"), plain.offset, bytes_max).peekable();
     let mut next = plain.offset;
-    message::chunks(&plain.payload[PREFIX_BYTES..], bytes_max).map(move |(count, messages)| {
-        let offsets = next..next + u64::from(count);
+    core::iter::from_fn(move || {
+        let mut bytes = Vec::with_capacity(OVERHEAD_BYTES + size_of::<u32>() + chunks.peek()?.1.len());
+        while let Some((offsets, messages)) =
+            chunks.next_if(|(_, messages)| bytes.is_empty() || bytes.len() + messages.len() <= bytes_max)
+        {
+            frame::encode(&mut bytes, Salt(0), offsets.start, 0, Kind::Batch as u8, plain.stamped_ms(), |out| {
+                out.put_u32((offsets.end - offsets.start) as u32);
+                out.extend_from_slice(messages);
+            });
+        }
+        bytes.shrink_to_fit();
+        let offsets = next..chunks.peek().map_or(plain.offset + plain.count, |(offsets, _)| offsets.start);
         next = offsets.end;
-        let mut bytes = Vec::with_capacity(OVERHEAD_BYTES + size_of::<u32>() + messages.len());
-        frame::encode(&mut bytes, Salt(0), offsets.start, 0, Kind::Batch as u8, plain.stamped_ms(), |out| {
-            out.put_u32(count);
-            out.extend_from_slice(messages);
-        });
-        Piece { offsets, frame: bytes.into() }
+        Some(Piece { offsets, frame: bytes.into() })
     })
 }

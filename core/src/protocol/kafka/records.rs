@@ -40,10 +40,17 @@ pub(super) struct Encoded {
 }
 
 /// Appends batches with the first of these messages, as many as fit. The slice was read `from` this offset. If it has
-/// only removed or aborted records, one batch leads the client across them.
+/// only removed or aborted records, one batch leads the client across them. `version`: that of the Fetch.
 ///
 /// They all have the current leader epoch. A client names that after a takeover, and is told up to where the log is still the same.
-pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, isolation: Isolation, room: Room) -> Encoded {
+pub(super) fn encode(
+    out: &mut Vec<u8>,
+    slice: &Slice,
+    from: u64,
+    isolation: Isolation,
+    room: Room,
+    version: i16,
+) -> Encoded {
     /// Clients check a whole batch before they deliver its first record.
     const BATCH_BYTES: usize = 256 << 10;
     let &Slice { ref messages, leader_epoch, uses_append_time, .. } = slice;
@@ -70,7 +77,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, isolation: Iso
                 if !is_cut {
                     out.extend_from_slice(&batch.wire_head(leader_epoch));
                     out.extend_from_slice(batch.records);
-                    count += offsets.end - offsets.start;
+                    count += (offsets.end - offsets.start).min(batch.head.count.into());
                 }
             }
             StoredItem::Plain(Item::Message { offset, message, .. }) => {
@@ -101,7 +108,7 @@ pub(super) fn encode(out: &mut Vec<u8>, slice: &Slice, from: u64, isolation: Iso
         last.finish(out, leader_epoch);
     }
     if out.len() == begin && !is_cut && slice.next > from {
-        put_skip(out, slice, from);
+        put_skip(out, slice, from, version);
         if !room.is_first && out.len() - begin > room.bytes {
             out.truncate(begin);
         }
@@ -115,7 +122,7 @@ pub(super) fn encode_acquired(messages: Messages, source: &Acquired) -> Vec<u8> 
     let &Acquired { leader_epoch, uses_append_time, .. } = source;
     let slice = Slice { messages, leader_epoch, uses_append_time, ..Slice::default() };
     let mut out = Vec::new();
-    encode(&mut out, &slice, 0, Isolation::Committed, Room { bytes: usize::MAX, is_first: true });
+    encode(&mut out, &slice, 0, Isolation::Committed, Room { bytes: usize::MAX, is_first: true }, i16::MAX);
     out.shrink_to_fit();
     out
 }
@@ -124,11 +131,21 @@ pub(super) fn encode_acquired(messages: Messages, source: &Acquired) -> Vec<u8> 
 ///
 /// Across aborted records and removed markers it is an abort marker of no producer. After a response with only an
 /// empty batch, KafkaJS stays where it is, and kafka-go goes back to the offset 1.
+///
+/// kafka-go would show that marker as a message, which a topic without transactions must not cause. So across a gap it
+/// gets a batch whose marker is before its offset: it skips that, and continues at the end of the batch.
 #[cold]
-fn put_skip(out: &mut Vec<u8>, slice: &Slice, from: u64) {
+fn put_skip(out: &mut Vec<u8>, slice: &Slice, from: u64, version: i16) {
+    const KAFKA_GO_VERSION_MAX: i16 = 10;
     let in_gaps: u64 = slice.messages.gaps().map(|gap| gap.end - gap.start).sum();
+    let is_gap = in_gaps >= slice.next - from;
+    let begins_earlier = is_gap && version <= KAFKA_GO_VERSION_MAX && from > 0;
     let mut batch = Building::begin(out, slice.next - 1, -1);
-    if in_gaps < slice.next - from {
+    if begins_earlier {
+        batch.base = from - 1;
+        batch.last = batch.last.min(batch.base + i32::MAX as u64);
+    }
+    if begins_earlier || !is_gap {
         out.extend_from_slice(&marker_record(false));
         (batch.count, batch.attributes) = (1, TRANSACTIONAL | CONTROL);
     }

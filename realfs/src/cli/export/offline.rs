@@ -378,7 +378,10 @@ impl Walk<'_> {
         let mut buffer = Vec::new();
         match (frame.unpack(&mut buffer, crate::decoders::fastest()).and_then(|plain| plain.messages()), frame.kind) {
             (Some(messages), _) => {
-                for (offset, message) in messages.filter(|(offset, _)| *offset >= self.next) {
+                let (first, mut next) = (self.next, frame.offset);
+                for (offset, message) in messages.filter(|(offset, _)| *offset >= first) {
+                    self.gap(next, offset)?;
+                    next = offset + 1;
                     match self.range.wants(offset, message.timestamp_ms) {
                         Break(()) => return Ok(Break(())),
                         Continue(false) => {}
@@ -386,17 +389,22 @@ impl Walk<'_> {
                         Continue(true) => (self.found)(Found::Message { offset, message })?,
                     }
                 }
+                self.gap(next, end)?;
             }
-            (None, Kind::LostRun | Kind::RemovedRun) => {
-                if let Some((first, next)) = self.range.clip(frame.offset.max(self.next), end.max(self.next)) {
-                    (self.found)(Found::Gap { first, next })?;
-                }
-            }
+            (None, Kind::LostRun | Kind::RemovedRun) => self.gap(frame.offset, end)?,
             (None, Kind::Padding) => {}
             (None, _) => self.tell_lost(end, place)?,
         }
         self.next = self.next.max(end);
         Ok(Continue(()))
+    }
+
+    /// Tells of the removed messages from `first` up to `next`, if any of them are wanted.
+    fn gap(&mut self, first: u64, next: u64) -> Result<(), Failure> {
+        match self.range.clip(first.max(self.next), next.max(self.next)) {
+            Some((first, next)) if first < next => (self.found)(Found::Gap { first, next }),
+            _ => Ok(()),
+        }
     }
 
     /// Whether this walk needs neither the messages of a frame nor its gap.

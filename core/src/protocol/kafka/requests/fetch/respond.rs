@@ -146,8 +146,8 @@ impl Draft<'_> {
     fn write_slice(&mut self, exchange: &mut Exchange, entry: &Entry, slot: Slot, slice: &Slice, room: Room) -> usize {
         let bytes_read = slice.messages.stored_bytes().min(slice.reply_bytes_max as usize);
         let Position { offset, isolation, .. } = entry.position;
-        let encoded = Cell::new(Encoded::default());
-        let append = |out: &mut Vec<u8>| encoded.set(records::encode(out, slice, offset, isolation, room));
+        let (encoded, version) = (Cell::new(Encoded::default()), exchange.version);
+        let append = |out: &mut Vec<u8>| encoded.set(records::encode(out, slice, offset, isolation, room, version));
         let records = InPlace { expected: bytes_read.min(room.bytes), append: &append };
         self.write_or_omit(exchange, entry, slot, records, &|| encoded.get().bytes > 0);
         let Encoded { bytes, records, reaches_end } = encoded.get();
