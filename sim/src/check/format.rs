@@ -5,7 +5,7 @@ use crate::disk::SimDisk;
 use crate::promise::{Check, broken};
 use crate::stored::image::text;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::format::frame::Frame;
+use plimsoll_core::format::frame::{Frame, Kind};
 use plimsoll_core::format::layout;
 
 /// `name`: what the disk is called in the error. `durable`: the layer that would outlast a crash.
@@ -17,6 +17,11 @@ pub(crate) fn features_are_listed(name: &str, disk: &SimDisk, durable: Layer) ->
 /// The same for a run without transactions. It need not read the logs once they may have compressed batches.
 pub(crate) fn batches_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
     is_listed(name, disk, durable, "\"record-batches\"", |frame| frame.record_batch().is_some())
+}
+
+/// The same for batches with gaps. Only the rename of a segment brings them.
+pub(crate) fn gaps_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
+    is_listed(name, disk, durable, "\"batch-gaps\"", |frame| frame.kind == Kind::Batch && frame.removed_offsets() > 0)
 }
 
 pub(super) fn lists(disk: &SimDisk, durable: Layer, feature: &str) -> bool {
@@ -31,7 +36,7 @@ fn is_listed(name: &str, disk: &SimDisk, durable: Layer, feature: &str, needs_it
     }
     for folder in disk.cached_names(layout::TOPICS).unwrap_or_default() {
         if StoredLog::new(Layer::Cache, &folder).has_frame(disk, needs_it) {
-            return broken("P1", format!("{name} has a record batch of {folder}, and does not list {feature}"));
+            return broken("P1", format!("{name} has a batch of {folder}, and does not list {feature}"));
         }
     }
     Ok(())

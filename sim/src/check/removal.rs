@@ -3,19 +3,18 @@
 //! Retention is judged by what consumers have got, and not by what the broker believes them to have committed.
 
 use super::{isolation, ownership, queues};
+use crate::clients::records_of;
 use crate::disk::SimDisk;
 use crate::feature::Feature;
 use crate::history::call::{Group, Moment, Queue};
-use crate::history::log::{CAPACITY_BYTES, Entry, RETAIN_BYTES, RETAIN_MS, Retention};
+use crate::history::log::{CAPACITY_BYTES, Entry, RETAIN_BYTES, RETAIN_MS, RecordRule, Retention};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Message, SoleMember};
 use crate::promise::{Check, broken};
 use std::ops::Range;
 
-/// No message takes more bytes in a segment beside its value.
+/// No message takes more bytes in a segment beside its value, and no compressed batch beside what was sent.
 const OVERHEAD_BYTES_MAX: u64 = 120;
-/// The same in a compressed batch, which has a longer head and its codec's framing.
-const COMPRESSED_OVERHEAD_BYTES_MAX: u64 = 200;
 /// What a transaction adds to a batch, with its marker and the room that is kept for that.
 const TRANSACTION_BYTES_MAX: u64 = 350;
 
@@ -184,19 +183,31 @@ fn waiting_consumer(history: &History, log: usize, offset: u64, entry: Entry, di
     None
 }
 
-/// The messages from this offset on, with those that wait for room, have at most so many bytes.
+/// The messages from this offset on, with those that wait for room, have at most so many bytes. Compaction and
+/// packing are no reason for more.
 fn bytes_max(history: &History, log: usize, from: u64) -> u64 {
     let known = &history.logs[log];
     if known.has_retries || history.has_lost_data {
         return u64::MAX;
     }
-    let batches = known.batches.iter().map(|batch| &history.batches[*batch]);
-    let later = batches.filter(|batch| batch.offset.is_none_or(|first| first + batch.messages.len() as u64 > from));
+    let may_be_plain = history.plan_of(log).record_rule == Some(RecordRule::Uncompressed) || history.was_ever_full;
     let mut bytes = known.transactional.len() as u64 * (TRANSACTION_BYTES_MAX + 4 * history.padding_bytes);
-    for batch in later {
-        let overhead = if batch.is_compressed() { COMPRESSED_OVERHEAD_BYTES_MAX } else { OVERHEAD_BYTES_MAX };
-        for message in &history.messages[batch.messages.clone()] {
-            bytes += message.content.value.len() as u64 + overhead + history.padding_bytes;
+    for number in &known.batches {
+        let batch = &history.batches[*number];
+        if batch.offset.is_some_and(|first| first + batch.messages.len() as u64 <= from) {
+            continue;
+        }
+        let overhead = OVERHEAD_BYTES_MAX + history.padding_bytes;
+        let messages = &history.messages[batch.messages.clone()];
+        let plain: u64 = messages.iter().map(|message| message.content.value.len() as u64 + overhead).sum();
+        bytes += match batch.is_compressed().then(|| records_of(*number, history).len() as u64 + overhead) {
+            Some(compressed) if may_be_plain => compressed.max(plain),
+            Some(compressed) => compressed,
+            None => plain,
+        };
+        // No limit is higher, and compressing takes time.
+        if bytes >= CAPACITY_BYTES.max(RETAIN_BYTES) {
+            return u64::MAX;
         }
     }
     bytes

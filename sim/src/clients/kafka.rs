@@ -180,7 +180,8 @@ fn partition(log: usize, op: &LogOp, history: &History) -> Value {
     }
 }
 
-fn records_of(batch: usize, history: &History) -> Vec<u8> {
+/// The bytes of a batch, as its producer sends them.
+pub(crate) fn records_of(batch: usize, history: &History) -> Vec<u8> {
     let batch = &history.batches[batch];
     let mut all = Vec::new();
     for number in batch.messages.clone() {

@@ -20,7 +20,7 @@ mod transacting;
 mod transactor;
 mod whole_topic;
 
-pub(crate) use kafka::producer_of;
+pub(crate) use kafka::{producer_of, records_of};
 pub(crate) use producing::draw_codec;
 pub(crate) use transacting::LONG_TIMEOUT_MS;
 

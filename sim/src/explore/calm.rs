@@ -237,7 +237,7 @@ impl World {
         self.until_quiet(None)?;
         let next = self.read_to_end(log)?;
         if self.history.plan_of(log).packs {
-            return Ok(());
+            return self.kafka_groups_finish(log, next);
         }
         self.lag_is_at_most(log, next - LogImage::read(&self.history.logs[log].folder(), self.disk()).start)?;
         let mut last = None;
@@ -255,6 +255,10 @@ impl World {
             self.lag_is_at_most(log, 0)?;
         }
         self.insist(LINE, &Call::on_log(log, LogOp::Commit { group: Group::Ordered, next, member: None }))?;
+        self.kafka_groups_finish(log, next)
+    }
+
+    fn kafka_groups_finish(&mut self, log: usize, next: u64) -> Flow {
         for group in [Group::Members, Group::Assigned] {
             let first = self.history.topic_of(log).logs[0];
             let had_members = self.history.members.were_tried || !self.history.assignments.is_empty();

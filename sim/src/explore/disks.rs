@@ -209,6 +209,14 @@ impl World {
         Ok(())
     }
 
+    /// See [`format::gaps_are_listed`].
+    pub(super) fn gaps_are_listed(&self, place: CopyId) -> Flow {
+        if place != self.machine.store_id() && !self.history.is_damaged {
+            format::gaps_are_listed(&self.machine.name_of(place), self.machine.disk(place), Layer::Platter)?;
+        }
+        Ok(())
+    }
+
     /// See `check/format.rs`.
     pub(super) fn features_are_listed(&self, place: CopyId) -> Flow {
         let has_transactions = !self.history.kafka.all.is_empty();

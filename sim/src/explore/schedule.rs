@@ -161,7 +161,12 @@ impl World {
         }
         let fault = fired.as_ref().filter(|it| it.hazard == Hazard::IoError).map(|it| self.io_error(it.kind));
         self.note_lack_of_room();
+        let renames_segment =
+            kind == Some(EffectKind::Rename) && paths::segment(&self.machine.path_of(effect)).is_some();
         self.machine.execute_with(effect, fault);
+        if renames_segment {
+            self.gaps_are_listed(effect.0)?;
+        }
         if matches!(kind, Some(EffectKind::Write | EffectKind::Rename)) {
             self.features_are_listed(effect.0)?;
         }
