@@ -31,6 +31,7 @@ mod kept_directories;
 mod like_redis;
 mod main_job;
 mod memory;
+mod missing_copies;
 mod monitoring;
 mod orders_data;
 mod ownership;

@@ -48,6 +48,8 @@ pub(super) struct Lifecycle {
     pub(super) membership: Membership,
     /// The path of the directory that was chosen among copies.
     pub(super) primary: String,
+    /// The name by which the history knows that directory, if it has no copies now.
+    pub(super) address: String,
     begun: Instant,
     start_timer: Option<Instant>,
     start_result: StartResult,
@@ -82,8 +84,9 @@ impl Broker {
         let (config, indexes, membership) = (cx.config.clone(), cx.indexes.clone(), lifecycle.membership);
         let copies = self.replication.as_ref().map(Replication::copies);
         let primary = core::mem::take(&mut lifecycle.primary);
+        let address = core::mem::take(&mut lifecycle.address);
         let recover = async move |io: Io| -> Recovery {
-            let (started, recorder) = start(io.clone(), config, indexes, membership, copies).await?;
+            let (started, recorder) = start(io.clone(), config, indexes, membership, address, copies).await?;
             let mut origin = Origin::default();
             if membership.run > 0 {
                 (origin.set, origin.primary) = (membership.set, primary);
@@ -149,6 +152,7 @@ impl Broker {
         cx.notify(Notice::TopicsChanged);
         let copies = replication.as_ref().map(Replication::copies);
         maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
+        maintenance.watch_omitted_copies(cx, started.omitted_copies);
         if let Some(replication) = replication {
             replication.started(cx, partitions, maintenance.reserve_bytes(cx));
         }

@@ -222,13 +222,16 @@ static TRANSACTION: [Row<u64>; 1] = [row(
     |age_ms| Value::Number(Decimal::ms(*age_ms)),
 )];
 
-static COPY: [Row<CopyStatus>; 3] = [
+static COPY: [Row<CopyStatus>; 4] = [
     row("complete", Gauge, "1 if the copy has everything and REPLICATED waits for it, else 0", |of| {
         number(of.is_complete)
     }),
     row("behind_bytes", Gauge, "Memory that holds what the copy has not carried out yet", |of| number(of.behind_bytes)),
     row("behind_seconds", Gauge, "How long ago the oldest of that was carried out in the primary directory", |of| {
         Value::Number(Decimal::ns(of.behind_ns))
+    }),
+    row("left_out", Gauge, "1 if the broker was started without the copy, or can't use its directory, else 0", |of| {
+        number(of.is_left_out)
     }),
 ];
 

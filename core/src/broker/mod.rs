@@ -26,7 +26,7 @@ use crate::context::Context;
 use crate::context::tasks::Tasks;
 use crate::coordinator::Coordinator;
 use crate::copies::{Choice, Location};
-use crate::effect::{ConnectionId, Effect, Effects, Outcome};
+use crate::effect::{ConnectionId, CopyId, Effect, Effects, Outcome};
 use crate::event::{Event, EventV2, Now};
 use crate::format::compression::Decoders;
 use crate::io::Home;
@@ -126,14 +126,25 @@ impl Broker {
         self.cx.io.go_on_from(choice.last);
         self.lifecycle.membership = choice.membership;
         self.lifecycle.primary = choice.name.clone();
+        self.lifecycle.address = choice.name.clone();
         self.replication = Replication::new(&mut self.cx, choice);
     }
 
-    /// Says where all directories and the store are, by [`CopyId`](crate::effect::CopyId). Call this after
+    /// Says where all directories and the store are, by [`CopyId`]. Call this after
     /// [`Broker::serve_from`].
     pub fn locate_copies(&mut self, locations: Vec<Location>) {
         if let Some(replication) = &mut self.replication {
             replication.locate(locations);
+        } else if let Some(only) = locations.into_iter().next() {
+            self.lifecycle.address = only.address;
+        }
+    }
+
+    /// Says that the path of a copy no longer leads to the directory that it had. From now on its effects go to the one
+    /// that was `found`, or fail for this reason. Call this only after `READY`, and pass an [`Event::Wake`] next.
+    pub fn replace_copy(&mut self, copy: CopyId, found: Result<Location, String>) {
+        if let Some(replication) = self.replication.as_mut().filter(|_| !self.cx.has_ended()) {
+            replication.replace(&mut self.cx, copy, found);
         }
     }
 

@@ -301,7 +301,12 @@ impl Broker {
             oldest_transaction: self.coordinator.oldest_transaction(&self.cx),
             healed: self.maintenance.healed(),
             start: self.lifecycle.start_result(),
-            copies: self.replication.iter().flat_map(|replication| replication.status(&self.cx)).collect(),
+            copies: self
+                .replication
+                .iter()
+                .flat_map(|replication| replication.status(&self.cx))
+                .chain(self.maintenance.omitted_copies())
+                .collect(),
         };
         Content::Metrics(List::new(&broker), self.maintenance.scrub_status(&self.cx))
     }

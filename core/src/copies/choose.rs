@@ -122,7 +122,12 @@ pub type Chooser = Tool<Choice>;
 impl Chooser {
     /// Creates a chooser. It begins with the event `Start`.
     pub fn new(given: Given) -> Chooser {
-        Tool::running(|io| choose(io, given))
+        Tool::running(|io| choose(io, given, false))
+    }
+
+    /// As [`Chooser::new`], but it refuses to begin without any data, as it would if no disk is mounted.
+    pub fn requiring_data(given: Given) -> Chooser {
+        Tool::running(|io| choose(io, given, true))
     }
 }
 
@@ -151,10 +156,10 @@ enum Refused {
     Unclear(String),
 }
 
-async fn choose(io: Io, mut given: Given) -> Result<Choice, String> {
+async fn choose(io: Io, mut given: Given, requires_data: bool) -> Result<Choice, String> {
     // Each round leaves out a directory that has failed.
     loop {
-        match try_to_choose(&io, &given).await {
+        match try_to_choose(&io, &given, requires_data).await {
             Ok(choice) => return Ok(choice),
             Err(Refused::Failed(copy, reason)) if given.directories.len() > 1 => {
                 given.directories[copy.0 as usize].unusable = Some(reason);
@@ -219,10 +224,17 @@ async fn ask_store(io: &Io, given: &Given, found: &mut Vec<Found>) -> Result<Opt
     }
 }
 
-async fn try_to_choose(io: &Io, given: &Given) -> Result<Choice, Refused> {
+async fn try_to_choose(io: &Io, given: &Given, requires_data: bool) -> Result<Choice, Refused> {
     let mut found = look_at_all(io, given).await?;
     let in_store = ask_store(io, given, &mut found).await?;
     let chosen = pick(&found, given).map_err(Refused::Unclear)?;
+    if requires_data && chosen.data().is_none() {
+        let names: Vec<&str> = given.directories.iter().map(|directory| &directory.name[..]).collect();
+        return Err(Refused::Unclear(format!(
+            "there is no data in {}; mount the disks; or, to begin anew, start once with --require-data=off",
+            names.join(" or ")
+        )));
+    }
     let before = chosen.data().unwrap_or_default();
     let store_id = CopyId(given.directories.len() as u32);
     if let Some(store) = &given.store {
@@ -271,6 +283,24 @@ async fn try_to_choose(io: &Io, given: &Given) -> Result<Choice, Refused> {
         instead: !is_last && given.directories.len() > 1,
         last: io.last_numbers(),
     })
+}
+
+/// What a directory says that has got the path of a copy while the broker serves. An error is a sentence: a start would
+/// not write over it either.
+pub(super) async fn look_at_replacement(
+    io: &Io,
+    copy: CopyId,
+    name: &str,
+    own: Membership,
+) -> Result<Membership, String> {
+    let there = match look(io, copy, name).await {
+        Ok(there) => there.unwrap_or_default(),
+        Err(Refused::Failed(_, sentence) | Refused::Unclear(sentence)) => return Err(sentence),
+    };
+    if there.has_messages() && (there.set != own.set || there.run > own.run) {
+        return Err("it holds other or newer data than the primary; mount the right disk, or remove its files".into());
+    }
+    if there.first && !there.clean { Err(is_ahead_of_others()) } else { Ok(there) }
 }
 
 fn is_ahead_of_others() -> String {

@@ -58,9 +58,8 @@ impl Locations {
         &self.all[id.0 as usize]
     }
 
-    /// Notes what is seen at this start.
+    /// Notes which directories are on different file systems.
     pub(super) fn record(&self, history: &mut History) {
-        history.addresses = self.all.iter().map(|location| location.address.clone()).collect();
         for one in &self.all {
             let apart = self.all.iter().chain(&one.ancestors).filter(|other| one.is_with(other) == Some(false));
             history.apart.extend(apart.map(|other| one.pair(other)));
@@ -75,10 +74,7 @@ impl Locations {
             |other: &Location| own.is_with(other) == Some(true) && history.apart.contains(&own.pair(other));
         let others = (0..).map(CopyId).zip(&self.all).filter(|(at, _)| yields_to(*at)).map(|(_, other)| other);
         let other = others.chain(&own.ancestors).find(|other| has_joined(other))?;
-        Some(format!(
-            "it was on another file system than {} and is on the same now; mount its disk and restart the broker",
-            other.address
-        ))
+        Some(format!("it was on another file system than {} and is on the same now; mount its disk", other.address))
     }
 
     /// The operator wants this directory where it is now.
@@ -116,7 +112,7 @@ impl Locations {
 }
 
 /// One word for a shell.
-fn quoted(text: &str) -> String {
+pub(super) fn quoted(text: &str) -> String {
     match text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/._-:".contains(&byte)) {
         true => text.into(),
         false => format!("'{}'", text.replace('\'', r"'\''")),

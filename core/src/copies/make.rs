@@ -8,6 +8,7 @@
 //!
 //! The old files go only when the new ones are complete and forced (crash story: *the copy that was emptied first*).
 
+use super::choose::look_at_replacement;
 use super::membership::{self, MembershipError};
 use super::supersede::{Comparison, Objection};
 use super::transfer::{
@@ -74,6 +75,14 @@ async fn admit(first: &Io, copies: &SharedCopies, id: CopyId) -> IoResult<()> {
         copies.borrow_mut().get_mut(id).pause_ns = HELD_NS;
         locations.hold(first, id, objection).await
     };
+    if copies.borrow_mut().get_mut(id).is_replaced {
+        copies.borrow_mut().get_mut(id).pause_ns = HELD_NS;
+        let there = look_at_replacement(first, id, &name, own).await;
+        let there = there.map_err(|detail| IoError { kind: IoErrorKind::Other, detail })?;
+        let mut copies = copies.borrow_mut();
+        let copy = copies.get_mut(id);
+        (copy.membership, copy.is_replaced) = (there, false);
+    }
     if !is_store {
         let has_data = |id| copies.borrow_mut().get_mut(id).membership.has_messages();
         let objection = locations.objection(&recorder.get(), id, has_data);
@@ -130,7 +139,7 @@ async fn prepare(to: &Io, copies: &SharedCopies, id: CopyId) -> Result<(), Troub
         }
         (copies.get_mut(id).is_claimed, copies.is_heartbeat_due) = (true, true);
     }
-    for leftover in [layout::TOPICS_NEW, layout::SNAPSHOT] {
+    for leftover in [layout::TOPICS_NEW, layout::SNAPSHOT, layout::HELD] {
         files::remove_tree(to, leftover).await.map_err(Trouble::Halt)?;
     }
     match to.remove(layout::BALLAST).await {

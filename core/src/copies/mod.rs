@@ -11,6 +11,7 @@
 //! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
 //! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
 //! - `standby.rs` decides when to take over.
+//! - `omitted.rs` remembers the copies that a start was not given.
 //! - `run.rs` begins a new run when the copies that are answered for change.
 //!
 //! `maintenance/replication.rs` connects this with the rest of the broker.
@@ -23,6 +24,7 @@ mod make;
 pub(crate) mod membership;
 pub(crate) mod mend;
 mod names;
+pub(crate) mod omitted;
 mod run;
 pub(crate) mod scrub;
 mod standby;
@@ -89,7 +91,7 @@ pub(crate) type SharedCopies = Rc<RefCell<Copies>>;
 /// The state of one copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum State {
-    /// It can't be used before the next start.
+    /// It can't be used before the next start, or before another directory has its path.
     Unusable,
     /// It was lost, or was never made. It is made from this time on.
     Lost { again_ns: u64 },
@@ -125,6 +127,8 @@ pub(crate) struct Copy {
     is_claimed: bool,
     /// It is a store that is being made, and what is written to some segments shows in its old topics too (see `make.rs`).
     shares_segments: bool,
+    /// Another directory has got its path, and it is not known yet what is in it.
+    is_replaced: bool,
     /// It waits until the primary is healed.
     awaits_heal: bool,
     /// Files in which the scrub has found damage. A store compares by the hashes of what was written, and would not see it.
@@ -155,7 +159,9 @@ impl Copy {
 }
 
 /// How far a copy is, for people who watch.
+#[derive(Default)]
 pub(crate) struct CopyStatus {
+    pub(crate) is_left_out: bool,
     pub(crate) is_complete: bool,
     pub(crate) behind_bytes: u64,
     pub(crate) behind_ns: u64,
@@ -292,6 +298,7 @@ impl Copies {
                 lost_because: String::new(),
                 is_claimed: false,
                 shares_segments: false,
+                is_replaced: false,
                 awaits_heal: false,
                 damaged: BTreeSet::new(),
             };
@@ -629,6 +636,20 @@ impl Copies {
         task
     }
 
+    /// The path of a copy that is lost leads to another directory now, or to none that can be used.
+    pub(crate) fn replace(&mut self, id: CopyId, location: Option<Location>) {
+        let copy = self.get_mut(id);
+        // The old disk may never answer.
+        copy.in_flight = InFlight::default();
+        (copy.state, copy.membership, copy.is_replaced) = (State::Unusable, Membership::default(), true);
+        self.locations.all[id.0 as usize].file_system = None;
+        if let Some(location) = location {
+            self.locations.all[id.0 as usize] = location;
+            self.recorder().change(|history| self.locations.record(history));
+            self.retry_now(id);
+        }
+    }
+
     /// Sets whether this copy needs all names in the first directory to stay as they are.
     fn hold_names(&mut self, id: CopyId, on: bool) {
         self.get_mut(id).holds_names = on;
@@ -682,6 +703,7 @@ impl Copies {
     /// How far each copy is, by its path.
     pub(crate) fn status(&self, now_ns: u64) -> Vec<(String, CopyStatus)> {
         let of = |copy: &Copy| CopyStatus {
+            is_left_out: copy.state == State::Unusable,
             is_complete: copy.state == State::Member,
             behind_bytes: copy.follower.as_ref().map_or(0, Follower::waiting_bytes),
             behind_ns: now_ns - copy.follower.as_ref().and_then(Follower::oldest_ns).unwrap_or(now_ns),

@@ -6,12 +6,13 @@
 //! 2. `topics/.history` has the new epoch. Nothing was served in it, so the next start only adds another one.
 //! 3. `copies.toml` says that this run is served. Until then the copies of the last run counted as current.
 
-use super::{SharedCopies, membership, open_sources};
+use super::location::{Location, Locations};
+use super::{SharedCopies, membership, omitted, open_sources};
 use crate::config::ConfigV2;
-use crate::effect::{FieldValue, Halt, Report};
+use crate::effect::{CopyId, FieldValue, Halt, Report};
 use crate::format::copies_file::Membership;
 use crate::format::features::FrameFeatures;
-use crate::format::history::{History, RESTORED, Removal, UNBROKEN};
+use crate::format::history::{History, RESTORED, Removal, UNBROKEN, WITHOUT_COPIES};
 use crate::format::{layout, topic_file};
 use crate::heal::aside::{Aside, report};
 use crate::heal::directory::{Healing, Mode};
@@ -31,12 +32,13 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-/// Starts a broker. `own` is what `copies.toml` says, if there is one.
+/// Starts a broker. `own` is what `copies.toml` says, if there is one. `address`: where the directory is.
 pub(crate) async fn start(
     io: Io,
     config: Rc<ConfigV2>,
     indexes: Indexes,
     own: Membership,
+    address: String,
     copies: Option<SharedCopies>,
 ) -> Result<(Started, Option<Rc<Recorder>>), Halt> {
     let new_id = || new_log_id(&io, &config, layout::HISTORY);
@@ -89,7 +91,14 @@ pub(crate) async fn start(
     let missed = own.run.saturating_sub(own.served_run() + 1);
     // Without copies, only the first epoch after a restore gives offsets to other messages.
     let is_old_history_true = copies.is_none() && own.run == 0 && history.epoch().broken_run != RESTORED;
+    if own.run > 0 {
+        started.omitted_copies = update_addresses(&io, &mut history, own, address, copies.as_ref()).await;
+    }
     history.begin_epoch(missed, new_id(), io.now().wall_ms, logs.collect());
+    if copies.is_none() && !started.omitted_copies.is_empty() {
+        // An open transaction may have more records in those copies, so it must not commit (P24).
+        history.epoch_mut().broken_run = WITHOUT_COPIES;
+    }
     for found in &started.logs {
         if let Role::Topic { groups, toml } = &found.role {
             history.set_groups(toml.log_id, groups.iter().map(|(group, _)| group.clone()).collect());
@@ -103,7 +112,35 @@ pub(crate) async fn start(
     let is_outdated = served != own || (own.run > 0 && in_copies_file != io.features());
     let saved = save(&io, &mut started, &recorder, is_outdated.then_some(served), is_old_history_true).await;
     saved.map_err(|trouble| halt(trouble, "beginning an epoch"))?;
+    if own.run > 0 {
+        omitted::remove_outdated_files(&io, &started.omitted_copies).await;
+    }
     Ok((started, Some(recorder)))
+}
+
+/// Notes where the copies are. Reports and returns those that this start omits.
+async fn update_addresses(
+    io: &Io,
+    history: &mut History,
+    own: Membership,
+    address: String,
+    copies: Option<&SharedCopies>,
+) -> Vec<String> {
+    let mut locations = Locations { all: Vec::from([Location::new(address, None)]), primary: CopyId(0) };
+    let mut with_data = Vec::new();
+    if let Some(copies) = copies.map(|copies| copies.borrow()) {
+        locations = copies.locations.clone();
+        let complete = copies.iter().filter(|(_, copy)| copy.membership.set == own.set && copy.membership.run > 0);
+        with_data.extend(complete.map(|(id, _)| locations.of(id).address.clone()));
+    }
+    let primary = &locations.of(locations.primary).address;
+    with_data.push(primary.clone());
+    let omitted = omitted::find(io, history, own.set, &locations, &with_data).await;
+    for address in &omitted {
+        omitted::report(io, address, primary);
+    }
+    history.addresses = locations.all.iter().map(|location| &location.address).chain(&omitted).cloned().collect();
+    omitted
 }
 
 /// A power loss leaves the same of messages that were only written, so they must not block the start (P8, P11).

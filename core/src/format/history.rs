@@ -26,6 +26,8 @@ const ORIGIN_S: i64 = 1_767_225_600;
 pub(crate) const RESTORED: u64 = u64::MAX;
 /// The `broken_run` of epoch 0 if the directory was neither restored nor repaired before its history began.
 pub(crate) const UNBROKEN: u64 = u64::MAX - 1;
+/// The `broken_run` of an epoch that was served without any of the directory's copies, which may have been newer.
+pub(crate) const WITHOUT_COPIES: u64 = u64::MAX - 2;
 
 /// The time from one start or repair to the next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -88,7 +90,7 @@ pub(crate) struct History {
     removals: Vec<(Removal, u64)>,
     /// All removals from this epoch on are listed.
     pub(crate) removals_since: u64,
-    /// The absolute paths of all directories, and the URL of the store, at the last start with copies.
+    /// The absolute paths of all directories, and the URL of the store, including copies that the last start has omitted.
     pub(crate) addresses: Vec<String>,
     /// The stores that have held this data, by [`layout::address_key`].
     pub(crate) stores: BTreeSet<u64>,
@@ -110,11 +112,18 @@ impl History {
         self.epochs.last_mut().expect("a history has an epoch")
     }
 
-    /// The last epoch at which a restore or a repair may have lost messages, or before which nothing is known.
+    /// The last epoch at which a restore, a repair or the first start without copies may have lost messages, or before
+    /// which nothing is known.
     pub(crate) fn last_break(&self) -> Option<Epoch> {
         let is_unknown = |epoch: &Epoch| epoch.number == 0 && epoch.broken_run != UNBROKEN;
-        let is_break = |epoch: &&Epoch| is_unknown(epoch) || epoch.is_repair || epoch.broken_run == RESTORED;
-        self.epochs.iter().rfind(is_break).copied()
+        for (index, epoch) in self.epochs.iter().enumerate().rev() {
+            let has_left_copies =
+                epoch.broken_run == WITHOUT_COPIES && index > 0 && self.epochs[index - 1].broken_run != WITHOUT_COPIES;
+            if is_unknown(epoch) || epoch.is_repair || epoch.broken_run == RESTORED || has_left_copies {
+                return Some(*epoch);
+            }
+        }
+        None
     }
 
     /// Begins the epoch of a repair. `logs`: those that it has changed, as for [`History::begin_epoch`].
@@ -214,14 +223,6 @@ impl History {
     /// What was removed exists again.
     pub(crate) fn drop_removal(&mut self, removal: &Removal) {
         self.removals.retain(|(other, _)| other != removal);
-    }
-
-    /// Takes back the removal of a group whose file has stayed.
-    pub(crate) fn keep_group(&mut self, removal: Removal) {
-        self.drop_removal(&removal);
-        if let Some(log) = self.logs.get_mut(&removal.log) {
-            log.groups.extend(removal.group);
-        }
     }
 
     /// The newest removal, if older ones of the last epoch are forgotten.

@@ -168,6 +168,11 @@ pub fn forgotten(address: &str) -> String {
     format!("{}.forgotten", held(address))
 }
 
+/// Whether this path is [`omitted`] or [`forgotten`] of some address.
+pub(crate) fn is_of_omitted_copy(path: &str) -> bool {
+    path.ends_with(".omitted") || path.ends_with(".forgotten")
+}
+
 /// The file that says where another broker has taken over from the directories with this id.
 pub fn taken(set: &[u8; 16]) -> String {
     format!("{TAKEN}/{:032x}", u128::from_be_bytes(*set))

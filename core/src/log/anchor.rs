@@ -49,6 +49,13 @@ pub(crate) async fn anchor(io: &Io, log: &SharedLog, first: SlotRole) -> Result<
 
 async fn write_both(io: &Io, log: &SharedLog, first: SlotRole) -> Result<(), Trouble> {
     if log.borrow().mending.renews_watermark {
+        // Another task may be forcing the old file. That fails if the file loses its name meanwhile.
+        while log.borrow().clean == CleanMark::Clearing {
+            let parked = io.park();
+            log.borrow_mut().mending.awaiting_watermark.push(parked);
+            // This is no effect, and can't fail.
+            let _ = io.wait(parked).await;
+        }
         renew_watermark(io, log).await?;
         log.borrow_mut().mending.renews_watermark = false;
     }

@@ -110,8 +110,6 @@ impl Recorder {
 /// start drops the record.
 ///
 /// A full disk must not stop the removal of a log (P11), so then the record is written into the space that it frees.
-/// A group frees too little, and leaves no name behind, so a start with copies would miss it (P8). It stays on `Full`,
-/// and the next attempt has the space of the ballast.
 pub(crate) async fn remove(
     io: &Io,
     recorder: Option<&Recorder>,
@@ -119,15 +117,8 @@ pub(crate) async fn remove(
     removing: impl Future<Output = Result<(), Trouble>>,
 ) -> Result<(), Trouble> {
     let Some(recorder) = recorder else { return removing.await };
-    let has_copies = !recorder.get().addresses.is_empty();
-    let group = removals.iter().find(|removal| has_copies && removal.group.is_some()).cloned();
     recorder.change(|history| removals.into_iter().for_each(|removal| history.add_removal(removal)));
-    let saved = recorder.save(io).await;
-    if let (Err(_), Some(group)) = (&saved, group) {
-        recorder.change(|history| history.keep_group(group));
-        return saved;
-    }
-    saved.or_else(Trouble::unless_full)?;
+    recorder.save_if_room(io).await?;
     removing.await?;
     recorder.save_if_room(io).await
 }

@@ -7,13 +7,14 @@ mod compaction;
 mod disk_full;
 mod features;
 mod healing;
+mod omitted_copies;
 mod packing;
 pub(crate) mod replication;
 mod scrub;
 mod snapshot;
 
 use crate::context::Context;
-use crate::copies::SharedCopies;
+use crate::copies::{CopyStatus, SharedCopies};
 use crate::effect::{ConnectionId, IoError, IoErrorKind};
 use crate::error::RequestError;
 use crate::format::features::FrameFeatures;
@@ -22,9 +23,12 @@ use crate::operation::{HandlerResult, Operation};
 use crate::partition::Partitions;
 use crate::protocol::ScrubStatus;
 use crate::units::Instant;
+use alloc::string::String;
+use alloc::vec::Vec;
 use disk_full::DiskFull;
 use features::FeatureUpgrade;
 use healing::Healing;
+use omitted_copies::OmittedCopies;
 use packing::Packing;
 use scrub::Scrub;
 use snapshot::Snapshot;
@@ -40,6 +44,7 @@ pub(crate) struct Maintenance {
     scrub: Scrub,
     healing: Healing,
     features: FeatureUpgrade,
+    omitted_copies: OmittedCopies,
 }
 
 impl Maintenance {
@@ -51,6 +56,7 @@ impl Maintenance {
             scrub: Scrub::new(),
             healing: Healing::new(),
             features: FeatureUpgrade::new(),
+            omitted_copies: OmittedCopies::new(),
         }
     }
 
@@ -84,6 +90,7 @@ impl Maintenance {
         if !had_gaps && cx.io.enabled_features().contains(FrameFeatures::BATCH_GAPS) {
             self.packing.gaps_enabled(cx);
         }
+        self.omitted_copies.resume(cx, task);
         let needed_files = self.snapshot.needs_files();
         self.snapshot.resume(cx, partitions, task);
         let has_packed = self.packing.resume(cx, partitions, task);
@@ -113,6 +120,7 @@ impl Maintenance {
     /// The broker stops, and waits for nothing that can be done later.
     pub(crate) fn stop(&mut self) {
         self.packing.stop();
+        self.omitted_copies.stop();
         self.snapshot.give_up();
         self.healing.stop_scrubbing_copies();
     }
@@ -120,6 +128,16 @@ impl Maintenance {
     /// Answers when frames with these features may be stored.
     pub(crate) fn enable_features(&mut self, cx: &mut Context, features: FrameFeatures) -> HandlerResult {
         self.features.enable(cx, features)
+    }
+
+    // ---- the copies that the broker was started without ----
+
+    pub(crate) fn watch_omitted_copies(&mut self, cx: &mut Context, addresses: Vec<String>) {
+        self.omitted_copies.watch(cx, addresses);
+    }
+
+    pub(crate) fn omitted_copies(&self) -> impl Iterator<Item = (String, CopyStatus)> {
+        self.omitted_copies.status()
     }
 
     // ---- a full disk ----

@@ -347,7 +347,7 @@ impl Replication {
 
     /// A copy can't be used any more.
     pub(crate) fn lose(&mut self, cx: &mut Context, id: CopyId, reason: &str) {
-        if matches!(self.copies.borrow_mut().get_mut(id).state, State::Lost { .. }) {
+        if matches!(self.copies.borrow_mut().get_mut(id).state, State::Lost { .. } | State::Unusable) {
             return;
         }
         self.give_up(cx, id);
@@ -356,6 +356,16 @@ impl Replication {
         if copies.get_mut(id).is_news(reason) {
             report_copy(cx, "COPY_LOST", &copies.get_mut(id).name, reason);
         }
+    }
+
+    /// See [`Broker::replace_copy`](crate::broker::Broker::replace_copy).
+    pub(crate) fn replace(&mut self, cx: &mut Context, id: CopyId, found: Result<Location, String>) {
+        self.give_up(cx, id);
+        if let Err(reason) = &found {
+            report_copy(cx, "COPY_LOST", &self.copies.borrow_mut().get_mut(id).name, reason);
+        }
+        self.copies.borrow_mut().replace(id, found.ok());
+        self.save_history(cx);
     }
 
     fn give_up(&mut self, cx: &Context, id: CopyId) {

@@ -51,6 +51,8 @@ pub(crate) struct Started {
     pub(crate) has_damaged: bool,
     /// How many logs had a torn tail.
     pub(crate) torn_tails: u64,
+    /// The addresses of the copies that the directory has had, and that this start was not given.
+    pub(crate) omitted_copies: Vec<String>,
 }
 
 /// A topic that is not served (`--serve-healthy`).
@@ -146,7 +148,18 @@ pub(crate) async fn start(
     }
     let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
     let has_damaged = found.is_some_and(|found| found.has_damaged);
-    Ok(Started { logs, topics, quarantined, kept, ballast, reserve_bytes, has_history, has_damaged, torn_tails })
+    Ok(Started {
+        logs,
+        topics,
+        quarantined,
+        kept,
+        ballast,
+        reserve_bytes,
+        has_history,
+        has_damaged,
+        torn_tails,
+        omitted_copies: Vec::new(),
+    })
 }
 
 /// Lets each work queue go on behind the sequences that its dead letters and their retries have (P6).

@@ -1,4 +1,4 @@
-//! `plimsoll copy accept`: lets the broker build a copy in a place that is not what it was.
+//! `plimsoll copy`: the operator's decisions about a copy that is not what it was, or that is left out.
 
 use super::backup::{cannot, force_dir};
 use super::failure::{Failure, exit_code, output};
@@ -20,7 +20,17 @@ Examples:
 
 Exit codes: 0 accepted, 2 usage, 5 the broker does not refuse this copy, or its directory can't be changed.";
 
-/// Accept a copy whose disk or store has changed
+const FORGET_HELP: &str = "\
+A broker that is started without one of its copies may lack messages that were answered REPLICATED. It says so in a \
+line COPY_LEFT_OUT, which ends with this command, in plimsoll status and on its page. This ends those warnings, and \
+changes nothing in the copy.
+
+Examples:
+  plimsoll copy forget /mnt/disk2/shop --data /mnt/disk1/shop
+
+Exit codes: 0 forgotten, 2 usage, 5 no broker was started without this copy, or its directory can't be changed.";
+
+/// Accept a copy whose disk or store has changed, or give one up
 #[derive(clap::Args, Debug)]
 #[command(after_help = HELP)]
 pub(crate) struct Args {
@@ -30,13 +40,16 @@ pub(crate) struct Args {
 
 #[derive(clap::Subcommand, Debug)]
 enum Command {
-    Accept(AcceptArgs),
+    /// Let the broker build a new copy in a place that it refuses
+    #[command(after_help = HELP)]
+    Accept(CopyArgs),
+    /// Give up a copy that the broker was started without
+    #[command(after_help = FORGET_HELP)]
+    Forget(CopyArgs),
 }
 
-/// Let the broker build a new copy in a place that it refuses
 #[derive(clap::Args, Debug)]
-#[command(after_help = HELP)]
-struct AcceptArgs {
+struct CopyArgs {
     /// The directory or the store, as in --copy
     #[arg(value_name = "COPY")]
     copy: PathBuf,
@@ -46,17 +59,15 @@ struct AcceptArgs {
 }
 
 /// Runs the command.
-pub(crate) fn run(Args { command: Command::Accept(args) }: Args) -> i32 {
-    exit_code("copy accept", accept(&address_of(&args.copy), &args.data))
+pub(crate) fn run(args: Args) -> i32 {
+    match args.command {
+        Command::Accept(args) => exit_code("copy accept", accept(&address_of(&args.copy), &args.data)),
+        Command::Forget(args) => exit_code("copy forget", forget(&address_of(&args.copy), &args.data)),
+    }
 }
 
-/// A rename keeps the owner, so this works with sudo too.
 fn accept(address: &str, data: &Path) -> Result<(), Failure> {
-    let (held, accepted) = (data.join(layout::held(address)), data.join(layout::accepted(address)));
-    if held.try_exists().map_err(cannot("read", data))? {
-        fs::rename(&held, &accepted).map_err(cannot("rename", &held))?;
-        force_dir(held.parent().unwrap_or(data))?;
-    } else if !accepted.exists() {
+    if !rename(data, &layout::held(address), &layout::accepted(address))? {
         return Err(Failure::Directory(format!(
             "no broker of {} refuses the copy {address}; take the command from the end of its line COPY_LOST",
             data.display()
@@ -65,4 +76,28 @@ fn accept(address: &str, data: &Path) -> Result<(), Failure> {
     let mut out = output();
     writeln!(out, "accepted {address}; the broker prints COPIES when the new copy is complete")?;
     Ok(out.flush()?)
+}
+
+fn forget(address: &str, data: &Path) -> Result<(), Failure> {
+    if !rename(data, &layout::omitted(address), &layout::forgotten(address))? {
+        return Err(Failure::Directory(format!(
+            "no broker of {} misses the copy {address}; start without it, and take the command from the end of the \
+             line COPY_LEFT_OUT",
+            data.display()
+        )));
+    }
+    let mut out = output();
+    writeln!(out, "gave up {address}")?;
+    Ok(out.flush()?)
+}
+
+/// Returns whether the file has its new name. A rename keeps the owner, so this works with sudo too.
+fn rename(data: &Path, from: &str, to: &str) -> Result<bool, Failure> {
+    let (from, to) = (data.join(from), data.join(to));
+    if !from.try_exists().map_err(cannot("read", data))? {
+        return Ok(to.exists());
+    }
+    fs::rename(&from, &to).map_err(cannot("rename", &from))?;
+    force_dir(from.parent().unwrap_or(data))?;
+    Ok(true)
 }

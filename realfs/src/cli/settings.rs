@@ -71,7 +71,7 @@ fn defaults() -> ProcessOptions {
 }
 
 /// What the broker does not know: paths, addresses, threads.
-fn of_process() -> [Setting; 18] {
+fn of_process() -> [Setting; 19] {
     [
         text(
             "data",
@@ -108,6 +108,14 @@ fn of_process() -> [Setting; 18] {
                 },
             )
         },
+        number(
+            "require-data",
+            "Refuse to start if no directory has data, as when no disk is mounted. Turn it on after the first start, \
+             above all with copies",
+            (Unit::Words(&["off", "on"]), 0..=1),
+            |options| options.require_data.into(),
+            |options, number| options.require_data = number == 1,
+        ),
         text(
             "from",
             "URL",

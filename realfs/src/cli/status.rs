@@ -82,7 +82,11 @@ fn status(args: &Args) -> Result<(), Failure> {
         let topics = merge_rows(topics, |log| log.topic.clone(), add);
         let holders_of = |topic: &TopicStatus| holders.get(&topic.topic).map_or(&[][..], Vec::as_slice);
         let blockers_of = |topic: &TopicStatus| blockers.get(&topic.topic).map_or(&[][..], Vec::as_slice);
+        let left_out = if args.topic.is_none() { left_out_copies(client)? } else { Vec::new() };
         if args.shown.json {
+            for line in &left_out {
+                eprintln!("plimsoll status: {line}");
+            }
             let damaged =
                 quarantined.iter().map(|(topic, reason)| serde_json::json!({"topic": topic, "quarantined": reason}));
             let healthy = topics.iter().map(|topic| json(topic, holders_of(topic), blockers_of(topic)));
@@ -101,6 +105,9 @@ fn status(args: &Args) -> Result<(), Failure> {
             table.column("open transaction", topics.iter().map(|topic| blockers_cell(blockers_of(topic))));
         }
         table.print(out)?;
+        for line in &left_out {
+            writeln!(out, "{line}")?;
+        }
         for (topic, reason) in &quarantined {
             writeln!(
                 out,
@@ -110,6 +117,20 @@ fn status(args: &Args) -> Result<(), Failure> {
         }
         Ok(served.map_or(Ok(()), Served::finish)?)
     })
+}
+
+/// A line for each copy that the broker does not use. They are among the metrics, which not every user may see.
+fn left_out_copies(client: &mut Client) -> Result<Vec<String>, Error> {
+    let all = match client.metrics() {
+        Err(Error::Broker(_)) => Vec::new(),
+        all => all?,
+    };
+    let mut lines = Vec::new();
+    for copy in all.iter().filter(|of| of.scope == "copy" && value(of, "left_out") == Some("1")) {
+        let name = escape::text(value(copy, "directory").unwrap_or_default());
+        lines.push(format!("the copy {name} is left out; the last line COPY_LEFT_OUT or COPY_LOST says what to do"));
+    }
+    Ok(lines)
 }
 
 /// Adds a partition to the row of its topic.

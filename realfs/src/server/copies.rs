@@ -5,6 +5,7 @@
 
 use super::Disk;
 use super::clock::now;
+use super::copy_watch::{self, Found};
 use super::directory::{Directory, Unopened, named_twice};
 use super::disk::Completion;
 use super::options::ProcessOptions;
@@ -50,9 +51,12 @@ impl Directories {
     /// Writes into all lock files which process has the lock.
     pub(super) fn sign(&mut self, address: &str) {
         self.first.sign(address);
-        for (copy, directory) in &mut self.copies.locked {
+        self.copies.signature = address.into();
+        for (copy, (_, found)) in &self.copies.unwatched {
             // A directory that was given up has a disk that hangs, and a write to it would hold up the start for good.
-            if self.copies.threads.contains_key(copy) {
+            if let Ok(directory) = found
+                && self.copies.threads.contains_key(copy)
+            {
                 directory.sign(address);
             }
         }
@@ -113,13 +117,17 @@ pub(super) fn open(options: &ProcessOptions, last_sign: Option<LastSign>) -> Res
     if let Some(store) = &store {
         copies.open_store(&store.name, CopyId(paths.len() as u32), first_read).map_err(Refused::Unusable)?;
     }
-    let choice = copies.choose(given, options.log).map_err(Refused::Unsafe)?;
+    let directories = given.directories.clone();
+    let choice = copies.choose(given, options).map_err(Refused::Unsafe)?;
     let places = paths.iter().map(PathBuf::as_path).chain(store.iter().map(|store| Path::new(&store.name)));
     let locate = |(copy, place)| locate(place, opened.get(&copy).and_then(Directory::device));
     let locations = (0..).map(CopyId).zip(places).map(locate).collect();
     copies.give_up(choice.first);
     let first = opened.remove(&choice.first).expect("only a directory that is open can be chosen");
-    copies.locked = opened;
+    for (copy, given) in (0..).map(CopyId).zip(directories).filter(|(copy, _)| *copy != choice.first) {
+        let found = opened.remove(&copy).map(Arc::new).ok_or(given.unusable.unwrap_or_default());
+        copies.unwatched.insert(copy, (paths[copy.0 as usize].clone(), found));
+    }
     Ok(Directories { first, path: paths[choice.first.0 as usize].clone(), choice, locations, copies })
 }
 
@@ -220,7 +228,49 @@ enum Work {
     Effect(EffectId, Effect),
     /// The disk has a result.
     Look,
+    /// Another directory has the path. The thread ends when its effects have. Until then it keeps the old one locked,
+    /// so that no late write can meet a new copy in it.
+    Retire(Arc<Directory>),
     End,
+}
+
+/// A directory that has got the path of a copy, and its thread.
+struct Replacement {
+    directory: Arc<Directory>,
+    thread: Sender<Work>,
+    location: Location,
+}
+
+/// Starts the threads of directories.
+#[derive(Clone)]
+struct Spawner {
+    disk_threads: usize,
+    /// How many descriptors the files of one directory may have.
+    descriptors: usize,
+    tell: Sender<Completion>,
+    /// Wakes up the event loop, when there is one.
+    waker: Arc<OnceLock<Arc<Waker>>>,
+}
+
+impl Spawner {
+    fn spawn(&self, copy: CopyId, path: &Path, directory: &Directory) -> io::Result<Sender<Work>> {
+        let (work, todo) = channel();
+        let look = work.clone();
+        let disk =
+            Disk::new(directory.root.try_clone()?, path.into(), self.disk_threads, self.descriptors, move || {
+                // The thread has ended if nobody takes this.
+                let _ = look.send(Work::Look);
+            })?;
+        let Spawner { tell, waker, .. } = self.clone();
+        thread::Builder::new().name(format!("copy-{}", copy.0)).spawn(move || carry_out(disk, &todo, &tell, &waker))?;
+        Ok(work)
+    }
+
+    fn replacement(&self, copy: CopyId, path: &Path, directory: Arc<Directory>) -> Result<Replacement, String> {
+        let thread = self.spawn(copy, path, &directory);
+        let thread = thread.map_err(|error| format!("cannot start threads for it: {error}"))?;
+        Ok(Replacement { location: locate(path, directory.device()), directory, thread })
+    }
 }
 
 /// The threads for the directories from which the broker does not serve.
@@ -230,16 +280,22 @@ pub(super) struct Copies {
     store: Option<(CopyId, Store)>,
     /// Effects for the store. They are passed on together, because each time wakes its thread.
     to_store: Vec<(EffectId, Effect)>,
-    tell: Sender<Completion>,
+    spawner: Spawner,
     done: Receiver<Completion>,
     /// Completions for the broker.
     completed: VecDeque<Completion>,
-    /// Wakes up the event loop, when there is one.
-    waker: Arc<OnceLock<Arc<Waker>>>,
     /// How many descriptors the files of all copies may have.
     pub(super) descriptors: u64,
     /// Keeps the directories locked.
-    locked: BTreeMap<CopyId, Directory>,
+    locked: BTreeMap<CopyId, Arc<Directory>>,
+    /// The paths and what the start has found there, until [`Copies::watch`].
+    unwatched: BTreeMap<CopyId, (PathBuf, Found)>,
+    /// What the watching threads have found. `None`: there are none.
+    replacements: Option<Receiver<(CopyId, Result<Replacement, String>)>>,
+    /// The watching threads end when this is dropped.
+    owner: Arc<()>,
+    /// The broker's address, for lock files.
+    signature: String,
 }
 
 impl Copies {
@@ -250,39 +306,31 @@ impl Copies {
         has_store: bool,
     ) -> io::Result<Copies> {
         let (tell, done) = channel();
-        let waker: Arc<OnceLock<Arc<Waker>>> = Arc::default();
         let descriptors = if paths.len() == 1 && !has_store { 0 } else { descriptors::raise_limit() / 4 };
         let each = (descriptors as usize / paths.len()).max(16);
+        let spawner = Spawner { disk_threads, descriptors: each, tell, waker: Arc::default() };
         let mut threads = BTreeMap::new();
         for (copy, directory) in opened {
-            let (work, todo) = channel();
-            let look = work.clone();
-            let shown: Arc<Path> = Arc::from(paths[copy.0 as usize].as_path());
-            let disk = Disk::new(directory.root.try_clone()?, shown, disk_threads, each, move || {
-                // The thread has ended if nobody takes this.
-                let _ = look.send(Work::Look);
-            })?;
-            let (tell, waker) = (tell.clone(), waker.clone());
-            thread::Builder::new()
-                .name(format!("copy-{}", copy.0))
-                .spawn(move || carry_out(disk, &todo, &tell, &waker))?;
-            threads.insert(*copy, work);
+            threads.insert(*copy, spawner.spawn(*copy, &paths[copy.0 as usize], directory)?);
         }
         Ok(Copies {
             threads,
             store: None,
             to_store: Vec::new(),
-            tell,
+            spawner,
             done,
             completed: VecDeque::new(),
-            waker,
             descriptors,
             locked: BTreeMap::new(),
+            unwatched: BTreeMap::new(),
+            replacements: None,
+            owner: Arc::default(),
+            signature: String::new(),
         })
     }
 
     fn open_store(&mut self, address: &str, copy: CopyId, first_read: Option<FirstRead>) -> Result<(), String> {
-        let (tell, waker) = (self.tell.clone(), self.waker.clone());
+        let Spawner { tell, waker, .. } = self.spawner.clone();
         let store = Store::open_since(address, first_read, move |completed| {
             // The broker has ended if nobody takes this.
             completed.into_iter().for_each(|completion| drop(tell.send(completion)));
@@ -295,9 +343,10 @@ impl Copies {
     }
 
     /// Lets the core choose a directory. An error is a sentence.
-    fn choose(&mut self, given: Given, log: LogFormat) -> Result<Choice, String> {
+    fn choose(&mut self, given: Given, options: &ProcessOptions) -> Result<Choice, String> {
         let patience = if given.directories.len() == 1 && given.store.is_none() { Duration::MAX } else { PATIENCE };
-        self.run(Chooser::new(given), patience, &|| false, &|report| log.print(report))
+        let chooser = if options.require_data { Chooser::requiring_data(given) } else { Chooser::new(given) };
+        self.run(chooser, patience, &|| false, &|report| options.log.print(report))
     }
 
     /// Runs a task of the core. A directory that does not answer for so long is given up. `is_over`: nobody needs the result any more.
@@ -354,9 +403,41 @@ impl Copies {
         }
     }
 
-    /// From now on this wakes up the event loop when an effect has completed.
-    pub(super) fn wake(&self, waker: Arc<Waker>) {
-        let _ = self.waker.set(waker);
+    /// From now on this wakes up the event loop when an effect has completed, or a path leads to another directory.
+    pub(super) fn watch(&mut self, waker: &Arc<Waker>) -> io::Result<()> {
+        let _ = self.spawner.waker.set(waker.clone());
+        let (tell, replacements) = channel();
+        self.replacements = (!self.unwatched.is_empty()).then_some(replacements);
+        for (copy, (path, found)) in std::mem::take(&mut self.unwatched) {
+            self.locked.extend(found.clone().map(|directory| (copy, directory)));
+            let (spawner, signature) = (self.spawner.clone(), self.signature.clone());
+            let (tell, waker, owner) = (tell.clone(), waker.clone(), Arc::downgrade(&self.owner));
+            thread::Builder::new().name(format!("watch-{}", copy.0)).spawn(move || {
+                copy_watch::watch(&path, found, &owner, |found| {
+                    let found = found.inspect(|directory| directory.sign(&signature));
+                    // The broker has ended if nobody takes this.
+                    let _ = tell.send((copy, found.and_then(|directory| spawner.replacement(copy, &path, directory))));
+                    let _ = waker.wake();
+                });
+            })?;
+        }
+        Ok(())
+    }
+
+    /// The next copy whose path leads elsewhere. Its effects go there from now on, so tell the broker at once.
+    #[inline]
+    pub(super) fn next_replacement(&mut self) -> Option<(CopyId, Result<Location, String>)> {
+        let (copy, found) = self.replacements.as_ref()?.try_recv().ok()?;
+        if let (Some(thread), Some(directory)) = (self.threads.remove(&copy), self.locked.remove(&copy)) {
+            let _ = thread.send(Work::Retire(directory));
+        }
+        let Replacement { directory, thread, location } = match found {
+            Ok(replacement) => replacement,
+            Err(reason) => return Some((copy, Err(reason))),
+        };
+        self.threads.insert(copy, thread);
+        self.locked.insert(copy, directory);
+        Some((copy, Ok(location)))
     }
 
     /// Takes an effect, which begins at the next [`Copies::begin`]. [`Copies::next_completion`] returns its completion.
@@ -365,6 +446,9 @@ impl Copies {
             self.to_store.push((id, effect));
         } else if let Some(thread) = self.threads.get(&copy) {
             let _ = thread.send(Work::Effect(id, effect));
+        } else {
+            let detail = "its directory can't be used".to_owned();
+            self.completed.push_back((id, Err(IoError { kind: IoErrorKind::Other, detail })));
         }
     }
 
@@ -391,11 +475,16 @@ impl Copies {
 fn carry_out(mut disk: Disk, todo: &Receiver<Work>, done: &Sender<Completion>, waker: &OnceLock<Arc<Waker>>) {
     // This thread has nothing else to do during a force. What comes meanwhile is covered by the next one.
     disk.set_lone(true);
-    loop {
+    let (mut running, mut retired) = (0_u64, None);
+    while running > 0 || retired.is_none() {
         let first = if disk.fall_asleep() { todo.recv().ok() } else { None };
         for work in first.into_iter().chain(todo.try_iter()) {
             match work {
-                Work::Effect(id, effect) => disk.submit(id, effect),
+                Work::Effect(id, effect) => {
+                    running += 1;
+                    disk.submit(id, effect);
+                }
+                Work::Retire(directory) => retired = Some(directory),
                 Work::Look => {}
                 Work::End => return,
             }
@@ -406,6 +495,7 @@ fn carry_out(mut disk: Disk, todo: &Receiver<Work>, done: &Sender<Completion>, w
         let mut has_completed = false;
         while let Some(completion) = disk.next_completion() {
             has_completed = true;
+            running -= 1;
             if done.send(completion).is_err() {
                 return;
             }

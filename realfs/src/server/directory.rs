@@ -88,10 +88,10 @@ impl Directory {
     }
 
     /// Writes into the lock file which process has the lock, so that another process can report it.
-    pub(crate) fn sign(&mut self, address: &str) {
+    pub(crate) fn sign(&self, address: &str) {
         let line = format!("process {} (listening on {address})\n", std::process::id());
         // The text is only a help. The lock works without it.
-        let _ = self.lock.set_len(0).and_then(|()| self.lock.write_all(line.as_bytes()));
+        let _ = self.lock.set_len(0).and_then(|()| (&self.lock).write_all(line.as_bytes()));
     }
 
     /// The number of the file system. `None`: it is not known.
@@ -177,13 +177,13 @@ mod tests {
     fn a_directory_is_created_and_locked_and_says_by_whom() {
         let parent = tempfile::tempdir().unwrap();
         let path = parent.path().join("data");
-        let mut directory = Directory::open(&path).unwrap();
+        let directory = Directory::open(&path).unwrap();
         directory.sign("127.0.0.1:7717");
         let refused = refusal(&path);
         let holder = format!("in use by process {} (listening on 127.0.0.1:7717);", std::process::id());
         assert!(refused.contains(&holder), "{refused}");
         drop(directory);
-        let mut again = Directory::open(&path).unwrap();
+        let again = Directory::open(&path).unwrap();
         again.sign("[::1]:1");
         assert!(std::fs::read_to_string(path.join("LOCK")).unwrap().ends_with("(listening on [::1]:1)\n"));
     }

@@ -138,7 +138,7 @@ impl Driver {
         mut options: ProcessOptions,
         secured: Secured,
         (listeners, addresses): (Vec<Listener>, Vec<String>),
-        Directories { first, path, choice, locations, copies }: Directories,
+        Directories { first, path, choice, locations, mut copies }: Directories,
         mut signals: Signals,
         reload: ReloadV2,
     ) -> io::Result<Driver> {
@@ -159,7 +159,7 @@ impl Driver {
             ));
         }
         let passwords = Passwords::new(waker.clone());
-        copies.wake(waker.clone());
+        copies.watch(&waker)?;
         let wake = move || {
             // If this fails, the loop sees the completions when it wakes up for another reason.
             let _ = waker.wake();
@@ -226,6 +226,7 @@ impl Driver {
             self.wake();
             self.complete();
             self.retry();
+            self.replace_copies();
             for _ in 0..FLUSHES {
                 self.flush();
                 self.complete();
@@ -293,6 +294,15 @@ impl Driver {
                 connection.warmed();
                 self.backend.flush_later(id);
             }
+        }
+    }
+
+    fn replace_copies(&mut self) {
+        while self.backend.ready
+            && let Some((copy, found)) = self.backend.copies.next_replacement()
+        {
+            self.broker.replace_copy(copy, found);
+            self.tell(Event::Wake);
         }
     }
 

@@ -7,6 +7,7 @@ mod advertise;
 mod backend;
 mod clock;
 mod copies;
+mod copy_watch;
 mod descriptors;
 mod directory;
 pub mod disk;

@@ -69,6 +69,8 @@ pub(crate) struct ProcessOptions {
     pub(crate) http_allowed: Allowed,
     /// The `host:port` that Kafka's clients are told. `None`: the one that each has connected to.
     pub(crate) advertise: Option<String>,
+    /// A start is refused if no directory has data.
+    pub(crate) require_data: bool,
 }
 
 impl From<ServeOptions> for ProcessOptions {
@@ -93,6 +95,7 @@ impl From<ServeOptions> for ProcessOptions {
             disk_threads: options.disk_threads,
             http_allowed: Allowed::default(),
             advertise: None,
+            require_data: false,
         }
     }
 }

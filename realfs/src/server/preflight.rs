@@ -156,6 +156,9 @@ fn directories(options: &ProcessOptions) -> Result<(), String> {
     if paths.clone().any(|path| path.join(layout::FORMAT).exists()) {
         return Ok(());
     }
+    if options.require_data && options.from.is_none() {
+        return Err("no directory has data; mount the disks; or, to begin anew, set --require-data=off".into());
+    }
     paths.try_for_each(|path| is_usable(path))
 }
 

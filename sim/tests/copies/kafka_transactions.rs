@@ -150,3 +150,29 @@ fn p24_a_commit_that_only_a_copy_ahead_has_begun_is_healed_in_all_topics_or_none
         }
     }
 }
+
+#[test]
+fn p24_a_stale_copy_that_is_started_alone_commits_no_transaction_that_was_open() {
+    let mut all = machine(3);
+    started(&mut all);
+    let producer = open_transaction(&mut all);
+    set(&mut all, 2, Condition::Fails);
+    let client = all.connect();
+    all.ask(client, "CREATE @t\n");
+    all.ask(client, "PUB @t REPLICATED a\n");
+    call(&mut all, "AddPartitionsToTxn", &producer.add_partitions(&[("t", 0)]));
+    let produced = call(&mut all, "Produce", &producer.produce(("t", 0), NONE, &[record("k", Some("v"))]));
+    assert_eq!(only_partition(&produced).int("error"), 0);
+    all.kill(&mut Replay::default());
+    all.directories.drain(..2);
+    let mut alone = all;
+    set(&mut alone, 0, Condition::Works);
+    started(&mut alone);
+    assert_eq!(call(&mut alone, "EndTxn", &producer.end(COMMIT)).int("error"), PRODUCER_FENCED);
+
+    // Later starts lose nothing more.
+    let producer = open_transaction(&mut alone);
+    alone.kill(&mut Replay::default());
+    started(&mut alone);
+    assert_eq!(call(&mut alone, "EndTxn", &producer.end(COMMIT)).int("error"), 0);
+}

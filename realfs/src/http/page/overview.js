@@ -59,7 +59,7 @@ function copies() {
   if (!broker.status.copy.length) return note("This broker has no copies. With the flag --copy it also survives the loss of a disk or of the machine.");
   return table([
     { head: "Copy", cell: (one) => el("code", null, one.directory) },
-    { head: "State", cell: (one) => (one.complete ? "complete" : "not complete") },
+    { head: "State", cell: (one) => (one.complete ? "complete" : one.left_out ? "left out" : "not complete") },
     { head: "Behind", kind: "number", cell: (one) => (one.behind_bytes ? duration(one.behind_seconds) : "–") },
   ], /** @type {import("./broker.js").Metrics[]} */ (broker.status.copy));
 }

@@ -1,0 +1,138 @@
+//! The real program with copies that are replaced under it, left out, or all missing (P18).
+
+use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, serve};
+use plimsoll_tests::contents;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+use std::time::{Duration, Instant};
+
+fn directories(scratch: &tempfile::TempDir) -> [PathBuf; 3] {
+    ["a", "b", "c"].map(|name| scratch.path().join(name))
+}
+
+fn text(path: &Path) -> &str {
+    path.to_str().unwrap()
+}
+
+fn run(args: &[&str]) -> Output {
+    Command::new(binary()).args(args).output().unwrap()
+}
+
+/// Returns when all copies are complete.
+fn start(data: &Path, copies: &[&Path]) -> Broker {
+    let flags: Vec<&str> = copies.iter().flat_map(|copy| ["--copy", text(copy)]).collect();
+    let broker = Broker::start(data, &flags);
+    if !copies.is_empty() {
+        broker.wait_for_line(&format!("COPIES needed=2 complete={}", copies.len() + 1));
+    }
+    broker
+}
+
+fn publish(broker: &Broker) {
+    let reply = Connection::open(broker.address()).ask("PUB REPLICATED x");
+    assert!(reply.ends_with(" REPLICATED"), "{reply}");
+}
+
+/// The copies that `status` names.
+fn left_out(broker: &Broker) -> Vec<String> {
+    let status = String::from_utf8(run(&["status", "--address", broker.address()]).stdout).unwrap();
+    assert!(status.contains("default"), "{status}");
+    let name = |line: &str| Some(line.strip_prefix("the copy ")?.split_once(" is left out")?.0.to_owned());
+    status.lines().filter_map(name).collect()
+}
+
+#[test]
+fn p18_a_copy_that_is_removed_or_moved_away_under_the_broker_is_rebuilt_at_its_path() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, copy, away] = directories(&scratch);
+    let broker = start(&data, &[&copy]);
+    for is_moved in [false, true] {
+        let lines = broker.lines().len();
+        fs::rename(&copy, &away).unwrap();
+        if !is_moved {
+            fs::remove_dir_all(&away).unwrap();
+            fs::create_dir_all(&copy).unwrap();
+        }
+        broker.wait_for_line_after(lines, "COPIES needed=2 complete=2");
+        publish(&broker);
+    }
+    broker.kill();
+    drop(broker);
+    assert_eq!(start(&copy, &[]).read_all(None).len(), 2);
+}
+
+#[test]
+fn p18_a_disk_that_comes_after_the_start_is_used_unless_it_has_other_data() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, disk, other_disk] = directories(&scratch);
+    let (copy, away) = (disk.join("shop"), scratch.path().join("away"));
+    for disk in [&disk, &other_disk] {
+        fs::create_dir(disk).unwrap();
+    }
+    assert!(start(&other_disk.join("shop"), &[]).stop().success());
+    assert!(start(&data, &[&copy]).stop().success());
+    fs::rename(&disk, &away).unwrap();
+    let broker = Broker::start(&data, &["--copy", text(&copy)]);
+    assert_eq!(left_out(&broker), [text(&copy)]);
+
+    let before = contents(&other_disk.join("shop/topics"));
+    fs::rename(&other_disk, &disk).unwrap();
+    broker.wait_for_line(&format!("COPY_LOST directory={} reason=it holds other", text(&copy)));
+    fs::rename(&disk, &other_disk).unwrap();
+    assert_eq!(contents(&other_disk.join("shop/topics")), before);
+
+    fs::rename(&away, &disk).unwrap();
+    broker.wait_for_line("COPIES needed=2 complete=2");
+    publish(&broker);
+    assert!(broker.stop().success());
+}
+
+#[test]
+fn p18_copies_that_a_start_omits_are_named_until_they_return_or_are_given_up() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, second, third] = directories(&scratch);
+    assert!(start(&data, &[&second, &third]).stop().success());
+    for _ in 0..2 {
+        let broker = start(&data, &[]);
+        assert_eq!(left_out(&broker), [text(&second), text(&third)]);
+        assert!(broker.stop().success());
+    }
+    let broker = start(&data, &[&second]);
+    assert_eq!(left_out(&broker), [text(&third)]);
+    assert_eq!(run(&["copy", "forget", text(&second), "--data", text(&data)]).status.code(), Some(5));
+    let line = broker.wait_for_line("COPY_LEFT_OUT ");
+    let command: Vec<&str> = line.split_once(": plimsoll ").unwrap().1.split(' ').collect();
+    assert!(run(&command).status.success(), "{line}");
+    let begun = Instant::now();
+    while !left_out(&broker).is_empty() {
+        assert!(begun.elapsed() < PATIENCE);
+        std::thread::sleep(Duration::from_millis(200));
+    }
+    assert!(broker.stop().success());
+
+    // A copy that was moved is not missing.
+    let moved = scratch.path().join("moved");
+    fs::rename(&second, &moved).unwrap();
+    let broker = start(&data, &[&moved]);
+    assert!(left_out(&broker).is_empty());
+    assert!(broker.stop().success());
+    assert_eq!(left_out(&start(&moved, &[])), [text(&data)]);
+}
+
+#[test]
+fn p18_require_data_refuses_to_begin_anew_and_allows_a_takeover() {
+    let scratch = tempfile::tempdir().unwrap();
+    let [data, copy, _] = directories(&scratch);
+    let flags = ["--require-data=on", "--copy", text(&copy)];
+    for flags in [&flags[..1], &flags, &flags] {
+        let refused = serve(binary(), &data, flags).output().unwrap();
+        let told = String::from_utf8_lossy(&refused.stdout);
+        assert!(refused.status.code() == Some(5) && told.contains("mount the disks"), "{told}");
+    }
+    let broker = start(&data, &[&copy]);
+    publish(&broker);
+    assert!(broker.stop().success());
+    fs::remove_dir_all(&data).unwrap();
+    assert_eq!(Broker::start(&data, &flags).read_all(None).len(), 1);
+}
