@@ -230,7 +230,7 @@ static COPY: [Row<CopyStatus>; 4] = [
     row("behind_seconds", Gauge, "How long ago the oldest of that was carried out in the primary directory", |of| {
         Value::Number(Decimal::ns(of.behind_ns))
     }),
-    row("left_out", Gauge, "1 if the broker was started without the copy, or can't use its directory, else 0", |of| {
+    row("left_out", Gauge, "1 if the broker was started without the copy, can't use it or has lost it, else 0", |of| {
         number(of.is_left_out)
     }),
 ];

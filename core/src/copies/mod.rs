@@ -161,6 +161,7 @@ impl Copy {
 /// How far a copy is, for people who watch.
 #[derive(Default)]
 pub(crate) struct CopyStatus {
+    /// It is omitted, can't be used, or was lost and does not count again yet.
     pub(crate) is_left_out: bool,
     pub(crate) is_complete: bool,
     pub(crate) behind_bytes: u64,
@@ -703,7 +704,7 @@ impl Copies {
     /// How far each copy is, by its path.
     pub(crate) fn status(&self, now_ns: u64) -> Vec<(String, CopyStatus)> {
         let of = |copy: &Copy| CopyStatus {
-            is_left_out: copy.state == State::Unusable,
+            is_left_out: copy.state == State::Unusable || !copy.lost_because.is_empty(),
             is_complete: copy.state == State::Member,
             behind_bytes: copy.follower.as_ref().map_or(0, Follower::waiting_bytes),
             behind_ns: now_ns - copy.follower.as_ref().and_then(Follower::oldest_ns).unwrap_or(now_ns),

@@ -361,10 +361,12 @@ impl Replication {
     /// See [`Broker::replace_copy`](crate::broker::Broker::replace_copy).
     pub(crate) fn replace(&mut self, cx: &mut Context, id: CopyId, found: Result<Location, String>) {
         self.give_up(cx, id);
-        if let Err(reason) = &found {
-            report_copy(cx, "COPY_LOST", &self.copies.borrow_mut().get_mut(id).name, reason);
+        let mut copies = self.copies.borrow_mut();
+        if let Some(reason) = found.as_ref().err().filter(|reason| copies.get_mut(id).is_news(reason)) {
+            report_copy(cx, "COPY_LOST", &copies.get_mut(id).name, reason);
         }
-        self.copies.borrow_mut().replace(id, found.ok());
+        copies.replace(id, found.ok());
+        drop(copies);
         self.save_history(cx);
     }
 
