@@ -1,5 +1,7 @@
 # plimsoll-sim tape 2
 # mutant planted-past-compaction-grows-batches
+# P12 after step 6
+# offset 0 of orders is gone, but too little is left
 plan, topic 0, retains: ByBytes
 plan, topic 0, compacts: yes
 plan, topic 0, compact max lag ms: 500

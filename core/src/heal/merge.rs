@@ -343,7 +343,7 @@ impl<'a> Merger<'a> {
         (split.or(lost).map_or(Found::Nothing, Found::Record), end)
     }
 
-    /// Whether the run or the gaps that a donor has just found can be used for these offsets. That may make it a leader.
+    /// Whether the run or the gaps that a donor has just found hold for these offsets. That may make it a leader.
     async fn may_remove(&mut self, at: usize, Range { start, end }: Range<u64>) -> bool {
         let Donor { name, records, .. } = &self.donors[at];
         let record = records.current().expect("it was just found");
