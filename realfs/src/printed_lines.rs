@@ -53,6 +53,12 @@ pub(crate) const PRINTED_LINES: &[(&[&str], Urgency, &str)] = &[
     (&["LIMIT_REACHED limit=… error=…"], Warning,
         "The broker has begun to refuse requests for this limit. `error` is the first refusal, and says what helps. \
          The line comes again after a minute without refusals."),
+    (&["GROUP_NOT_STORED group=… reason=…"], Warning,
+        "The disk is slow or full, so a change to the members of this Kafka group is not durable. The reason says \
+         whether they wait or go on."),
+    (&["GROUP_NOT_RESTORED group=… waitMs=…"], Warning,
+        "The broker ended while a full disk had no room for the members of this Kafka group. They may still read, \
+         so nobody can join it for this time."),
     (&["GROUP_EXPIRED group=…"], Info,
         "`--kafka-group-expiry` has deleted the commits of this group. Retention no longer waits for it."),
     (&["TRANSACTION_ABORTED id=… reason=… ageMs=…"], Warning,

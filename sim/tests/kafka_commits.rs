@@ -426,6 +426,22 @@ fn a_group_expires_without_members_and_commits_also_across_restarts() {
 }
 
 #[test]
+fn a_restart_remembers_when_a_group_has_lost_its_last_member() {
+    const MINUTE_MS: u64 = 60_000;
+    let mut k = with_settings(|config| config.kafka_group_expiry_ms = 160 * MINUTE_MS);
+    commit(&mut k, "g", 0, 0);
+    let join = json!({"group": "g", "session": 30 * MINUTE_MS, "rebalance": 30 * MINUTE_MS, "instance": "a",
+        "kind": "consumer", "protocols": [{"name": "range"}]});
+    assert_eq!(k.call("JoinGroup", join).int("error"), 0);
+    k.h.advance_ms(31 * MINUTE_MS);
+    k.restart();
+    k.h.advance_ms(158 * MINUTE_MS);
+    assert_eq!(groups(&mut k), ["g"]);
+    k.h.advance_ms(3 * MINUTE_MS);
+    assert!(groups(&mut k).is_empty());
+}
+
+#[test]
 fn the_commits_of_a_deleted_topic_go_away_and_those_of_its_successor_stay() {
     for restarts in [false, true] {
         let mut k = filled(2);

@@ -1,7 +1,8 @@
 //! Groups of Kafka's consumer protocol (P25).
 
-use crate::common::{is_log_force, plain};
+use crate::common::{is_log_force, plain, reports};
 use crate::kafka_client::{Kafka, at, only_partition, request};
+use crate::kafka_members::take_written_bytes;
 use plimsoll_core::access::{Identity, Users};
 use plimsoll_core::config::Config;
 use plimsoll_sim::kafka::codes::*;
@@ -9,6 +10,7 @@ use plimsoll_sim::kafka::wire::Parts;
 use serde_json::{Value, json};
 
 const HEARTBEAT: &str = "ConsumerGroupHeartbeat";
+const SESSION_MS: u64 = 45_000;
 const REBALANCE_MS: u64 = 8000;
 
 /// A member of the group `g`, as the fields of its next heartbeat. It revokes partitions as soon as it is told to.
@@ -114,7 +116,136 @@ fn p25_a_stop_hands_out_no_assignment_that_is_not_stored() {
     k.h.hold(is_log_force);
     k.h.send(k.client, &request(HEARTBEAT, &Member::new("a").0));
     k.h.stop();
+    assert_eq!(k.responses(k.client)[0].int("error"), COORDINATOR_NOT_AVAILABLE);
+}
+
+#[test]
+fn p25_a_slow_disk_hands_out_no_assignment_that_is_not_stored() {
+    let (mut k, a) = with_owner(Member::new("a"));
+    assert!(a.with("epoch", -1).beat(&mut k).is_ok());
+    k.h.hold(is_log_force);
+    k.h.send(k.client, &request(HEARTBEAT, &Member::new("b").0));
+    k.h.advance_ms(2 * SESSION_MS);
     assert!(k.responses(k.client).is_empty());
+    k.h.release();
+    k.h.run();
+    assert_eq!(k.responses(k.client)[0]["assignment"].partitions().count(), 4);
+    k.restart();
+    assert_eq!(Member::new("c").beat(&mut k), Ok(0));
+}
+
+#[test]
+fn p25_a_partition_that_moves_on_a_full_disk_gets_no_second_owner_after_a_restart() {
+    for (rejoins, is_stored) in [(1, true), (20, false)] {
+        let mut k = Kafka::new(Config { space_ahead: 512, ballast_bytes: 4096, ..plain() });
+        k.expect("CREATE @t", "CREATED t");
+        let mut a = Member::new("a");
+        assert_eq!(a.beat(&mut k), Ok(1));
+        k.h.disk.set_capacity(Some(k.h.disk.used()));
+        k.expect("CREATE @u", "ERR DISK_FULL …");
+        assert!(a.with("epoch", -1).beat(&mut k).is_ok());
+        for _ in 0..rejoins {
+            assert_eq!(Member::new("b").beat(&mut k), Ok(1));
+        }
+        assert_eq!(reports(&k.h, "GROUP_NOT_STORED").is_empty(), is_stored);
+        k.h.disk.set_capacity(None);
+        let mut c = Member::new("c");
+        for _ in 0..2 {
+            k.restart();
+            k.h.advance_ms(SESSION_MS - 1);
+            assert_eq!(c.beat(&mut k), if is_stored { Ok(0) } else { Err(COORDINATOR_LOAD_IN_PROGRESS) });
+        }
+        k.h.advance_ms(300);
+        assert_eq!(c.beat(&mut k), Ok(1));
+    }
+}
+
+#[test]
+fn p25_a_disk_without_any_room_hands_out_no_assignment() {
+    let (mut k, mut a) = with_owner(Member::new("a"));
+    k.h.disk.set_capacity(Some(k.h.disk.used()));
+    let mut other = Member::new("b").with("group", "h");
+    k.h.send(k.client, &request(HEARTBEAT, &other.0));
+    k.h.advance_ms(5000);
+    assert_eq!(k.responses(k.client)[0].int("error"), COORDINATOR_NOT_AVAILABLE);
+    assert_eq!((reports(&k.h, "GROUP_NOT_STORED").len(), a.beat(&mut k)), (1, Ok(4)));
+    k.h.disk.set_capacity(None);
+    k.h.advance_ms(5000);
+    assert_eq!(other.beat(&mut k), Ok(4));
+}
+
+/// Heartbeats until the group is stable. Returns how many partitions the members have.
+fn settle(k: &mut Kafka, members: &mut [Member]) -> usize {
+    loop {
+        let before = members.to_vec();
+        let owned = members.iter_mut().map(|member| member.beat(k).unwrap()).sum();
+        if members == before {
+            return owned;
+        }
+    }
+}
+
+/// Forms a group whose members all name all topics, and restarts the broker. The writes must grow linearly.
+fn form_and_restart(count: usize, topics: usize, partitions: usize) {
+    let mut k = Kafka::new(Config { memory_bytes: 128 << 20, ..plain() });
+    let names = Vec::from_iter((0..topics).map(|number| format!("orders-of-shop-{number}")));
+    for name in &names {
+        k.expect(&format!("CREATE @{name} partitions={partitions}"), "CREATED …");
+    }
+    take_written_bytes(&mut k);
+    let (mut members, newcomer) = (Vec::new(), Member::new("new").with("names", names));
+    for number in 0..count {
+        let mut member = newcomer.with("member", format!("{number:022}"));
+        member.beat(&mut k).unwrap();
+        members.push(member.with("names", Value::Null));
+    }
+    assert_eq!(settle(&mut k, &mut members), topics * partitions);
+    k.h.advance_ms(20);
+    let written = take_written_bytes(&mut k);
+    println!("{count} members on {topics} topics of {partitions} partitions: {written} bytes");
+    assert!((100 * count..1500 * (count + topics)).contains(&written), "{written}");
+
+    k.h.advance_ms(5000);
+    k.restart();
+    let before = members.clone();
+    settle(&mut k, &mut members);
+    assert!(members == before, "each has the same epoch and partitions");
+    assert_eq!(newcomer.clone().beat(&mut k), Ok(0));
+}
+
+#[test]
+fn p23_a_group_of_80_members_on_200_topics_is_restored() {
+    form_and_restart(80, 200, 1);
+}
+
+#[test]
+fn p23_a_huge_group_of_500_members_on_1000_partitions_is_restored() {
+    form_and_restart(500, 1, 1000);
+}
+
+#[test]
+fn p23_a_huge_group_of_2000_members_on_500_topics_is_restored() {
+    form_and_restart(2000, 500, 1);
+}
+
+#[test]
+fn p23_a_restart_finds_each_change_of_a_large_group() {
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t partitions=4\nCREATE @t1", "CREATED t…");
+    let member = |number: usize| {
+        let member = Member::new(&format!("{number:0200}")).with("instance", number.to_string());
+        if number.is_multiple_of(3) { member } else { member.with("pattern", "t.") }
+    };
+    let mut members = Vec::from_iter((0..16).map(member));
+    for (step, line) in ["PING", "CREATE @t2 partitions=30", "ALTER @t1 partitions=3", "DELETE @t2"].iter().enumerate()
+    {
+        assert!(!k.line(line).starts_with("ERR"), "{line}");
+        settle(&mut k, &mut members);
+        assert!(members.remove(step).with("epoch", -1).beat(&mut k).is_ok());
+        members.push(member(100 + step));
+        settle(&mut k, &mut members);
+        assert_eq!(describe(&mut Kafka::on(k.h.disk.clone(), plain())), describe(&mut k), "{line}");
+    }
 }
 
 #[test]
@@ -163,6 +294,6 @@ fn p13_members_and_their_subscriptions_count_towards_the_memory() {
     let large = Member::new("b").with("names", Vec::from_iter((0..8).map(|digit| digit.to_string().repeat(30_000))));
     let refused = (0..70).find_map(|number| large.with("group", format!("g{number}")).beat(&mut k).err());
     assert_eq!((refused, a.beat(&mut k)), (Some(COORDINATOR_NOT_AVAILABLE), Ok(1)));
-    k.h.advance_ms(45_000);
+    k.h.advance_ms(SESSION_MS);
     assert_eq!(large.clone().beat(&mut k), Ok(0));
 }

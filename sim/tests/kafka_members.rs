@@ -1,9 +1,10 @@
 //! What a restart leaves of the members of Kafka's groups (P23), and what operators can delete beside them.
 
-use crate::common::{HUNDRED, in_place, is_log_io, plain, publish, run_tool, small};
+use crate::common::{HUNDRED, in_place, is_log_io, plain, publish, reports, run_tool, small};
 use crate::kafka_client::{Kafka, at, only_partition, request};
 use crate::kafka_commits::damaged;
 use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
 use plimsoll_core::format::layout::{self, KAFKA_COMMITS};
 use plimsoll_core::format::restored_history;
 use plimsoll_core::format::topic_file::render_format_with_history;
@@ -11,6 +12,7 @@ use plimsoll_core::recovery::repair::Repairer;
 use plimsoll_sim::kafka::codes::*;
 use plimsoll_sim::kafka::wire::{Parts, from_bytes};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 const NON_EMPTY_GROUP: i64 = 68;
 const GROUP_ID_NOT_FOUND: i64 = 69;
@@ -94,6 +96,21 @@ fn delete(k: &mut Kafka) -> i64 {
     k.call("DeleteGroups", json!({"groups": ["g"]})).list("groups")[0].int("error")
 }
 
+/// The bytes that were written to the log of the commits since the last call.
+pub(crate) fn take_written_bytes(k: &mut Kafka) -> usize {
+    // The other writes of these tests are the slots of the watermark.
+    let has_members = |bytes: &[u8]| bytes.windows(5).any(|word| word == b"part." || word == b"membe");
+    let mut written = 0;
+    for (_, effect) in k.h.effects.drain(..) {
+        if let Effect::Write { bytes, .. } = effect
+            && has_members(&bytes)
+        {
+            written += bytes.len();
+        }
+    }
+    written
+}
+
 #[test]
 fn p23_a_restart_keeps_the_generation_and_begins_the_sessions_anew() {
     let (mut k, a, b) = with_two_members();
@@ -162,34 +179,68 @@ fn p12_restored_members_hold_their_topic_also_if_it_is_created_again() {
 }
 
 #[test]
-fn p23_a_replaced_instance_stays_fenced_and_a_successor_that_was_not_stored_joins_again() {
+fn p23_a_replaced_instance_stays_fenced() {
     let (mut k, first) = with_member(plain());
     let second = join(&mut k, newcomer("a"));
-    let durable = k.h.disk.clone();
-    k.h.hold(is_log_io);
-    let third = joined(newcomer("a"), &call_slowly(&mut k, "JoinGroup", &newcomer("a"), REBALANCE_MS / 4));
-    let mut k = Kafka::on(durable, plain());
-    assert_eq!([commit(&mut k, &first, "t"), commit(&mut k, &third, "t")], [FENCED_INSTANCE_ID, UNKNOWN_MEMBER_ID]);
+    k.restart();
+    assert_eq!(commit(&mut k, &first, "t"), FENCED_INSTANCE_ID);
     assert_eq!(join(&mut k, newcomer("a"))["generation"], second["generation"]);
     assert_eq!(commit(&mut k, &second, "t"), FENCED_INSTANCE_ID);
 }
 
 #[test]
-fn p23_a_hanging_disk_stops_no_rebalance_and_the_lost_generation_is_not_taken_for_the_next() {
-    let (mut k, a, mut b) = with_two_members();
-    let durable = k.h.disk.clone();
-    k.h.hold(is_log_io);
-    b["protocols"][0]["metadata"] = "another subscription".into();
-    let (a, b) = join_both(&mut k, a, b);
-    assert_eq!(call_slowly(&mut k, "SyncGroup", &a, REBALANCE_MS / 4).int("error"), 0);
-    let mut k = Kafka::on(durable, plain());
-    assert_eq!(commit(&mut k, &a, "t"), ILLEGAL_GENERATION);
-    assert_eq!(call_slowly(&mut k, "JoinGroup", &a, REBALANCE_MS)["generation"], b["generation"]);
-    assert_eq!(error(&mut k, "SyncGroup", &a), 0);
-    for _ in 0..2 {
-        assert_eq!([commit(&mut k, &a, "t"), commit(&mut k, &b, "t")], [0, ILLEGAL_GENERATION]);
-        k.restart();
+fn p23_a_slow_disk_delays_each_step_of_a_rebalance_and_no_waiting_member_times_out() {
+    let (mut k, mut a) = with_member(plain());
+    for step in ["JoinGroup", "SyncGroup"] {
+        k.h.hold(is_log_io);
+        k.h.send(k.client, &request(step, &a));
+        k.h.advance_ms(3 * SESSION_MS);
+        assert!(k.responses(k.client).is_empty(), "{step}");
+        k.h.release();
+        k.h.run();
+        let response = k.responses(k.client).remove(0);
+        assert_eq!(response.int("error"), 0);
+        if step == "JoinGroup" {
+            a = joined(a, &response);
+        }
     }
+    let line = "GROUP_NOT_STORED group=kafka:g reason=the disk is slow; its members wait for their partitions";
+    assert_eq!(reports(&k.h, "GROUP_NOT_STORED"), [line]);
+    k.restart();
+    assert_eq!(commit(&mut k, &a, "t"), 0);
+}
+
+#[test]
+fn p23_a_stop_confirms_no_step_that_is_not_stored() {
+    for step in ["JoinGroup", "SyncGroup", "LeaveGroup"] {
+        let (mut k, mut a) = with_member(plain());
+        if step == "SyncGroup" {
+            a = joined(a.clone(), &k.call("JoinGroup", a));
+        }
+        k.h.hold(is_log_io);
+        k.h.send(k.client, &request(step, &a));
+        k.h.stop();
+        assert_eq!(k.responses(k.client)[0].int("error"), COORDINATOR_NOT_AVAILABLE, "{step}");
+    }
+}
+
+#[test]
+fn p23_a_generation_does_not_come_back_after_a_member_has_joined_the_next() {
+    let (mut k, a) = with_member(plain());
+    join_both(&mut k, a.clone(), newcomer("b"));
+    k.restart();
+    assert_eq!(commit(&mut k, &a, "t"), ILLEGAL_GENERATION);
+}
+
+#[test]
+fn p23_a_commit_just_after_a_timeout_keeps_the_other_members() {
+    let (mut k, a, b) = with_two_members();
+    k.h.advance_ms(SESSION_MS - 1);
+    assert_eq!(error(&mut k, "Heartbeat", &a), 0);
+    k.h.advance_ms(1);
+    assert_eq!(commit(&mut k, &a, "t"), 0);
+    k.restart();
+    assert_eq!([commit(&mut k, &a, "t"), commit(&mut k, &b, "t")], [0, UNKNOWN_MEMBER_ID]);
 }
 
 /// Crash story: the member that came back.
@@ -216,20 +267,83 @@ fn p11_on_a_full_disk_groups_rebalance_and_commit_and_are_stored_later() {
         k.restart();
         let expected = if makes_room { [ILLEGAL_GENERATION, 0] } else { [UNKNOWN_MEMBER_ID; 2] };
         assert_eq!([commit(&mut k, &first, "t"), commit(&mut k, &last, "t")], expected);
+        assert_eq!(reports(&k.h, "GROUP_NOT_STORED").len(), 1);
+        if !makes_room {
+            assert_eq!(reports(&k.h, "GROUP_NOT_RESTORED"), ["GROUP_NOT_RESTORED group=kafka:g waitMs=9000"]);
+            k.h.advance_ms(SESSION_MS - 1);
+            assert_eq!([error(&mut k, "JoinGroup", &newcomer("b")), delete(&mut k)], [COORDINATOR_LOAD_IN_PROGRESS; 2]);
+            k.h.advance_ms(300);
+            join(&mut k, newcomer("b"));
+        }
+    }
+}
+
+fn with_metadata(mut member: Value, bytes: usize) -> Value {
+    member["protocols"][0]["metadata"] = "%".repeat(bytes).into();
+    member
+}
+
+#[test]
+fn p13_old_generations_are_compacted_and_a_group_that_ends_leaves_no_part() {
+    for metadata_bytes in [10, 2000] {
+        let (mut k, first) = with_member(small());
+        let last = (0..40).fold(with_metadata(first, metadata_bytes), |member, _| join(&mut k, member));
+        k.h.advance_ms(5000);
+        assert!(k.offsets((KAFKA_COMMITS, 0)).len() < 10);
+        k.restart();
+        assert_eq!([error(&mut k, "Heartbeat", &last), error(&mut k, "LeaveGroup", &last)], [0, 0]);
+        k.restart();
+        k.h.advance_ms(100);
+        let records = k.read((KAFKA_COMMITS, 0), 0).into_iter().map(|(_, record)| (record.key, record.value));
+        assert!(BTreeMap::from_iter(records).values().all(Option::is_none));
     }
 }
 
 #[test]
-fn p13_old_generations_are_compacted_and_one_that_is_too_large_is_not_stored() {
-    let (mut k, first) = with_member(small());
-    let stored = (0..40).fold(first, |member, _| join(&mut k, member));
-    k.h.advance_ms(5000);
-    assert!(k.offsets((KAFKA_COMMITS, 0)).len() < 10);
-    let mut large = stored.clone();
-    large["protocols"][0]["metadata"] = "%".repeat(400_000).into();
-    let large = join(&mut k, large);
+fn p23_a_generation_of_more_than_a_mebibyte_is_restored() {
+    let (mut k, first) = with_member(plain());
+    let large = join(&mut k, with_metadata(first.clone(), 400_000));
+    let before = describe(&mut k);
     k.restart();
-    assert_eq!([commit(&mut k, &stored, "t"), commit(&mut k, &large, "t")], [UNKNOWN_MEMBER_ID; 2]);
+    assert!(describe(&mut k) == before);
+    assert_eq!([commit(&mut k, &first, "t"), commit(&mut k, &large, "t")], [ILLEGAL_GENERATION, 0]);
+}
+
+#[test]
+fn p23_a_crash_between_the_parts_of_a_generation_leaves_the_one_before() {
+    let config = Config { ballast_bytes: 8192, ..plain() };
+    let (mut k, first) = with_member(config.clone());
+    let old = join(&mut k, with_metadata(first, 2000));
+    k.h.post(k.client, &request("JoinGroup", &with_metadata(old.clone(), 1500)));
+    let mut outcomes = Vec::new();
+    while k.h.step() {
+        let mut restarted = Kafka::on(k.h.disk.clone(), config.clone());
+        restarted.h.advance_ms(100);
+        restarted.restart();
+        outcomes.push(error(&mut restarted, "Heartbeat", &old));
+    }
+    outcomes.dedup();
+    assert_eq!(outcomes, [0, ILLEGAL_GENERATION]);
+}
+
+#[test]
+fn p23_a_member_that_restarts_or_leaves_is_stored_without_the_others() {
+    const MEMBERS: usize = 100;
+    let (mut k, leader) = with_member(plain());
+    for number in 0..MEMBERS {
+        let client = k.h.connect();
+        k.h.send(client, &request("JoinGroup", &newcomer(&number.to_string())));
+    }
+    join(&mut k, leader);
+    take_written_bytes(&mut k);
+    let successors = Vec::from_iter((0..MEMBERS).map(|number| join(&mut k, newcomer(&number.to_string()))));
+    assert_eq!(describe(&mut Kafka::on(k.h.disk.clone(), plain())), describe(&mut k));
+    for member in &successors[..MEMBERS / 2] {
+        assert_eq!(error(&mut k, "LeaveGroup", member), 0);
+    }
+    assert_eq!(describe(&mut Kafka::on(k.h.disk.clone(), plain())), describe(&mut k));
+    let written = take_written_bytes(&mut k);
+    assert!((100 * MEMBERS..1000 * MEMBERS).contains(&written), "{written}");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 # plimsoll-sim tape 2
 # mutant planted-past-commit-erases-members
-# P25 after step 31
-# kafka-2-68 gets PartitionId { topic_id: 23224311248504486366241683743778251470, index: 0 }, which kafka-1-25 has not released
+# P23 after step 31
+# Membership { generation: Generation { number: 6, leader: "" }, id: "kafka-2-68", has_epoch: true } has missed no timeout, and is refused: JoinAs("")
 action 4, request: consume with an epoch
 action 4, static: yes
 action 46, incident: members go on

@@ -139,14 +139,13 @@ impl Calls<'_> {
             Command::Group(_, GroupCommand::ChangeRecord(_)) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
                 catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")
             }
-            Command::Group(name, GroupCommand::AwaitStored) if partitions.named(layout::KAFKA_COMMITS).is_none() => {
-                if !coordinator.has_to_store(cx, name) {
-                    return Ok(Outcome::from_result(CommandResult::Done));
-                }
+            Command::Group(name, GroupCommand::AwaitStored(stored))
+                if partitions.named(layout::KAFKA_COMMITS).is_none() =>
+            {
                 let mut outcome =
                     catalogue.begin_creation(cx, partitions, layout::KAFKA_COMMITS, defaults::of_commits(), "")?;
                 if let Outcome::Wait(wait) = &mut outcome {
-                    wait.deadline = Some(coordinator.store_deadline(cx, name));
+                    wait.deadline = Some(coordinator.store_deadline(cx, partitions, op, name, stored));
                 }
                 Ok(outcome)
             }

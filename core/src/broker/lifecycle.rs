@@ -50,6 +50,8 @@ pub(super) struct Lifecycle {
     pub(super) primary: String,
     /// The name by which the history knows that directory, if it has no copies now.
     pub(super) address: String,
+    /// See [`Origin::former_primary`].
+    pub(super) former_primary: Option<String>,
     begun: Instant,
     start_timer: Option<Instant>,
     start_result: StartResult,
@@ -85,9 +87,10 @@ impl Broker {
         let copies = self.replication.as_ref().map(Replication::copies);
         let primary = core::mem::take(&mut lifecycle.primary);
         let address = core::mem::take(&mut lifecycle.address);
+        let former_primary = lifecycle.former_primary.take();
         let recover = async move |io: Io| -> Recovery {
             let (started, recorder) = start(io.clone(), config, indexes, membership, address, copies).await?;
-            let mut origin = Origin::default();
+            let mut origin = Origin { former_primary, ..Origin::default() };
             if membership.run > 0 {
                 (origin.set, origin.primary) = (membership.set, primary);
             } else if started.has_damaged {

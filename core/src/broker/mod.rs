@@ -127,6 +127,9 @@ impl Broker {
         self.lifecycle.membership = choice.membership;
         self.lifecycle.primary = choice.name.clone();
         self.lifecycle.address = choice.name.clone();
+        let mut last_run = choice.copies.iter().filter(|copy| copy.membership.run == choice.membership.begun);
+        let former = last_run.find(|copy| copy.membership.first && copy.membership.clean && !copy.is_store);
+        self.lifecycle.former_primary = former.map(|copy| copy.name.clone());
         self.replication = Replication::new(&mut self.cx, choice);
     }
 

@@ -1,235 +1,420 @@
-//! Stores the generation of each group beside the commits, so that a restart costs no rebalance (P23).
+//! Stores the members of all groups beside the commits, so that a restart costs no rebalance (P23), and gives no
+//! partition a second owner (P25). `member_log.rs` has the messages of one group.
 //!
-//! What is on disk if the power fails:
-//!
-//! 1. The leader assigns, and the generation is appended. The members get their assignments when it is durable, or
-//!    when that fails or takes too long. Without it they join again after a restart.
-//! 2. A member is removed or replaced, or the next generation begins. The stored one is now *outdated*, and a
-//!    tombstone or its successor is appended. Until that is durable, a restart brings it back. In a rebalance the
-//!    successor has the remaining members, so that they can still commit after a restart.
-//! 3. The commits of the group change only after that message, in the same log. So an outdated generation comes back
-//!    only with the commits that it has left (crash story: *the member that came back*).
-//!
-//! A group of the consumer protocol is stored in the same way, whenever a member has other partitions or another epoch.
-//!
-//! On a full disk only tombstones are written, one for each stored generation. The rest is left to commits (P11).
+//! 1. Each change to a group gets a *version*. No client learns of a generation, an epoch or an assignment before its
+//!    version is durable. So a crash undoes only changes on which nobody has acted.
+//! 2. The commits of a group change only after its last version, in the same log (crash story: *the member that came
+//!    back*).
+//! 3. On a full disk, members may take a quarter of the ballast, and the rest is left to commits (P11). After that a
+//!    group that changes gets the root `unstored`, which stands for all its later versions until there is room.
+//! 4. A start that finds such a root does not know who reads. It *holds* the group until every session would have
+//!    ended.
 
+use super::member_log::{MemberLog, part_bytes};
 use super::members::Members;
 use super::store::{CommitBatch, Store, own_partition};
 use crate::budget::account::Part;
 use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
+use crate::effect::FieldValue;
 use crate::error::RequestError;
-use crate::format::group_members::{StoredGeneration, push_generation};
-use crate::format::layout::KAFKA_COMMITS;
-use crate::operation::Cause;
+use crate::format::group_commit::shown_name;
+use crate::format::group_parts::Root;
+use crate::format::message::Batch;
+use crate::operation::{Cause, Operation};
 use crate::partition::Partitions;
 use crate::protocol::Ticket;
-use crate::units::Offset;
+use crate::units::{Instant, Offset};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
-/// The most bytes of one generation, and of all that are not durable yet.
-const BYTES_MAX: u64 = 1 << 20;
-/// The memory for an entry with the longest name (P13).
-const ENTRY_BYTES: usize = 1100;
+/// The memory for a group with the longest name that has work left. Otherwise its members cover it (P13).
+const ENTRY_BYTES: usize = 1500;
+/// The operator is told of a group that has waited so long for the disk.
+const SLOW_MS: u64 = 2_000;
 
 /// See the module.
 pub(super) struct Generations {
     pub(super) lineage: u64,
-    /// The groups whose last message is their current generation. Their own memory covers this and `unstored`.
-    stored: BTreeSet<Arc<str>>,
-    /// Those whose last message is another generation.
-    outdated: BTreeSet<Arc<str>>,
-    /// The groups whose generation is to be appended, each with the operation that tries that.
-    unstored: BTreeMap<Arc<str>, Option<Ticket>>,
+    /// The groups that have members, or messages of members.
+    entries: BTreeMap<Arc<str>, Entry>,
+    last_version: u64,
+    /// The groups whose last version is not appended.
+    due: BTreeSet<Arc<str>>,
+    /// Those with work that needs a disk with room: unused parts, or members that are not stored.
+    postponed: BTreeSet<Arc<str>>,
+    /// Step 4, with the end of each wait.
+    held: BTreeMap<Arc<str>, Instant>,
+    /// The last group that began a write of several parts. Such writes take turns, so that a start has only one
+    /// incomplete text in memory (P13).
+    long_write: Option<Arc<str>>,
     in_flight: VecDeque<InFlight>,
+    in_flight_bytes: usize,
+    bytes_on_full_disk: u64,
     memory: Part,
 }
 
-/// A message that may not be durable yet.
+#[derive(Default)]
+struct Entry {
+    log: MemberLog,
+    /// Its last version, and the last ones whose write has begun, is appended and is durable.
+    changed: u64,
+    begun: u64,
+    appended: u64,
+    durable: u64,
+    /// Since when it waits for its next durable version.
+    waits_since: Instant,
+    /// See [`Generations::claim`].
+    writer: Option<Ticket>,
+    /// The operator knows that it is not stored.
+    is_reported: bool,
+}
+
+/// A batch that may not be durable yet.
 struct InFlight {
     group: Arc<str>,
+    /// What is durable with it.
+    version: u64,
     end: Offset,
-    bytes: u64,
+    bytes: usize,
+}
+
+/// Where the messages go.
+pub(super) struct Sink<'a> {
+    pub(super) cx: &'a mut Context,
+    pub(super) partitions: &'a mut Partitions,
+    pub(super) store: &'a mut Store,
+}
+
+/// Why a batch was not appended.
+pub(super) enum NotAppended {
+    Wait(Cause),
+    Refused(RequestError),
 }
 
 impl Generations {
     pub(super) fn new(cx: &Context) -> Generations {
         Generations {
             lineage: 0,
-            stored: BTreeSet::new(),
-            outdated: BTreeSet::new(),
-            unstored: BTreeMap::new(),
+            entries: BTreeMap::new(),
+            last_version: 0,
+            due: BTreeSet::new(),
+            postponed: BTreeSet::new(),
+            held: BTreeMap::new(),
+            long_write: None,
             in_flight: VecDeque::new(),
+            in_flight_bytes: 0,
+            bytes_on_full_disk: 0,
             memory: cx.memory.part(Use::State),
         }
     }
 
-    /// A start has found a generation as the last message of this group.
-    pub(super) fn found(&mut self, name: &Arc<str>) {
-        self.stored.insert(name.clone());
+    /// A start has found messages of this group.
+    pub(super) fn found(&mut self, cx: &mut Context, name: &Arc<str>, log: MemberLog) {
+        if let Root::Unstored { wait_ms } = log.root() {
+            self.held.insert(name.clone(), cx.now().after_ms(wait_ms));
+            let group = FieldValue::Text(shown_name(name));
+            cx.report("GROUP_NOT_RESTORED", [("group", group), ("waitMs", FieldValue::Number(wait_ms))]);
+        }
+        self.entries.insert(name.clone(), Entry { log, ..Entry::default() });
+        self.update_lists(name);
     }
 
     /// The group has another generation, or other members.
-    pub(super) fn changed(&mut self, name: &Arc<str>, has_members: bool) {
-        self.outdated.extend(self.stored.take(name));
-        if has_members {
-            self.unstored.insert(name.clone(), None);
-        } else {
-            self.unstored.remove(name);
+    pub(super) fn changed(&mut self, cx: &Context, name: &Arc<str>, has_members: bool) {
+        self.last_version += 1;
+        let entry = self.entries.entry(name.clone()).or_default();
+        if entry.durable == entry.changed {
+            entry.waits_since = cx.now();
         }
-        self.recount();
+        entry.changed = self.last_version;
+        // This needs no topic of the commits, which may not exist.
+        if !has_members && entry.log.root() == Root::NoMembers {
+            self.root_appended(name, Root::NoMembers);
+        }
+        self.update_lists(name);
     }
 
-    pub(super) fn is_outdated(&self, name: &str) -> bool {
-        self.outdated.contains(name)
-    }
-
-    /// Whether [`Generations::write`] has something to do for this group.
-    pub(super) fn is_due(&self, cx: &Context, name: &str) -> bool {
-        self.is_outdated(name) || (self.unstored.contains_key(name) && !cx.disk.is_full)
-    }
-
-    pub(super) fn next_due(&self, cx: &Context) -> Option<Arc<str>> {
-        self.outdated.first().or(self.unstored.keys().next()).filter(|name| self.is_due(cx, name)).cloned()
-    }
-
-    pub(super) fn is_idle(&self) -> bool {
-        self.outdated.is_empty() && self.unstored.is_empty() && self.in_flight.is_empty()
-    }
-
-    /// Whether this operation is the one that writes for its group. Each attempt encodes all members, so only the
-    /// first of them tries (P13).
-    pub(super) fn claim(&mut self, name: &str, operation: Ticket) -> bool {
-        self.unstored.get_mut(name).is_none_or(|writer| *writer.get_or_insert(operation) == operation)
+    /// The group's last version, unless that is durable.
+    pub(super) fn pending_version(&self, name: &str) -> Option<u64> {
+        self.entries.get(name).filter(|entry| entry.durable < entry.changed).map(|entry| entry.changed)
     }
 
     /// Call [`Generations::drop_durable`] first.
-    pub(super) fn is_in_flight(&self, cx: &Context, name: &Arc<str>) -> bool {
-        cx.io.spend(self.in_flight.len() as u64 * meter::PENDING);
-        self.in_flight.iter().any(|message| message.group == *name)
+    pub(super) fn is_durable(&self, name: &str, version: u64) -> bool {
+        self.entries.get(name).is_none_or(|entry| entry.durable >= version)
     }
 
-    pub(super) fn drop_durable(&mut self, durable: Offset) {
-        self.in_flight.drain(..self.in_flight.partition_point(|message| message.end <= durable));
+    pub(super) fn is_appended(&self, name: &str, version: u64) -> bool {
+        self.entries.get(name).is_none_or(|entry| entry.appended >= version)
+    }
+
+    /// Whether a restart may find members that the group no longer has.
+    pub(super) fn is_outdated(&self, name: &str) -> bool {
+        self.due.contains(name) && matches!(self.entries[name].log.root(), Root::Inline | Root::Parts { .. })
+    }
+
+    pub(super) fn is_held(&self, name: &str) -> bool {
+        self.held.contains_key(name)
+    }
+
+    pub(super) fn next_due(&self, cx: &Context) -> Option<Arc<str>> {
+        self.due.first().or(self.postponed.first().filter(|_| !cx.disk.is_full)).cloned()
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.memory.bytes() == 0 && self.bytes_on_full_disk == 0
+    }
+
+    /// Whether this operation is the one that continues the write of its group. Each attempt copies a part, so only the
+    /// newest of those that wait tries (P13).
+    pub(super) fn claim(&mut self, name: &str, op: &Operation) -> bool {
+        let entry = self.entry(name);
+        entry.writer.take_if(|_| op.deadline.is_none());
+        *entry.writer.get_or_insert(op.id) == op.id
+    }
+
+    pub(super) fn drop_durable(&mut self, cx: &Context, durable: Offset) {
+        while let Some(batch) = self.in_flight.pop_front_if(|batch| batch.end <= durable) {
+            self.in_flight_bytes -= batch.bytes;
+            if let Some(entry) = self.entries.get_mut(&batch.group).filter(|entry| entry.durable < batch.version) {
+                let was_slow = cx.now().ms_since(entry.waits_since) >= SLOW_MS;
+                entry.is_reported &= was_slow || cx.disk.is_full;
+                (entry.durable, entry.waits_since) = (batch.version, cx.now());
+                self.update_lists(&batch.group);
+            }
+        }
         self.in_flight.shrink_to(2 * self.in_flight.len());
+        if !cx.disk.is_full {
+            self.bytes_on_full_disk = 0;
+        }
         self.recount();
     }
 
-    /// Appends what is due for a group. `false`: it has to wait for room, or for a force.
-    pub(super) fn write(
-        &mut self,
-        cx: &mut Context,
-        partitions: &mut Partitions,
-        store: &mut Store,
-        name: &Arc<str>,
-        group: Option<&Members>,
-    ) -> Result<bool, RequestError> {
-        if self.unstored.contains_key(name) && !cx.disk.is_full {
-            if let Some(batch) = group.and_then(|group| self.encode(cx, store, name, group)) {
-                cx.io.spend(self.in_flight.len() as u64 * meter::PENDING);
-                let bytes: u64 = self.in_flight.iter().map(|message| message.bytes).sum();
-                let has_room = bytes + batch.batch.size() as u64 <= bytes_max(cx);
-                if !has_room || !self.append(cx, partitions, store, name, batch)? {
-                    return Ok(false);
-                }
-                self.stored.insert(name.clone());
-            }
-            self.unstored.remove(name);
+    /// Ends step 4 for the groups whose time is over.
+    pub(super) fn release_held(&mut self, cx: &Context) {
+        cx.io.spend(self.held.len() as u64 * meter::PENDING);
+        for (name, _) in Vec::from_iter(self.held.extract_if(.., |_, until| *until <= cx.now())) {
+            self.changed(cx, &name, false);
         }
-        self.revoke(cx, partitions, store, name)
     }
 
-    /// Makes sure that no restart finds an outdated generation, or returns what it has to wait for.
+    pub(super) fn report_if_slow(&mut self, cx: &mut Context, name: &str) {
+        if self.pending_version(name).is_some() && cx.now().ms_since(self.entries[name].waits_since) >= SLOW_MS {
+            self.report(cx, name, "the disk is slow; its members wait for their partitions");
+        }
+    }
+
+    pub(super) fn report_no_room(&mut self, cx: &mut Context, name: &str) {
+        self.report(cx, name, "the disk has no room; its members get no new partitions until you make some");
+    }
+
+    // ---- writing ----
+
+    /// Step 2: makes sure that no restart finds outdated members, or returns what it has to wait for.
     pub(super) fn supersede(
         &mut self,
-        cx: &mut Context,
-        partitions: &mut Partitions,
-        store: &mut Store,
+        sink: &mut Sink<'_>,
         name: &Arc<str>,
-        group: Option<&Members>,
+        group: Option<&mut Members>,
     ) -> Result<Option<Cause>, RequestError> {
-        if !self.is_outdated(name) {
+        // A first write that has begun can have outdated members too.
+        if !self.is_outdated(name) && !self.entries.get(name).is_some_and(|entry| entry.log.is_writing()) {
             return Ok(None);
         }
-        let log = own_partition(partitions).log().clone();
-        if !matches!(group, Some(Members::Modern(_))) {
-            return Ok((!self.revoke(cx, partitions, store, name)?).then(|| Cause::Room(log.key())));
+        self.drop_durable(sink.cx, own_partition(sink.partitions).log().durable());
+        match self.write(sink, name, group) {
+            Ok(()) => Ok(None),
+            Err(NotAppended::Wait(cause)) => Ok(Some(cause)),
+            Err(NotAppended::Refused(error)) => Err(error),
         }
-        // After a tombstone and a crash, a newcomer would get partitions that the members still read (P25).
-        self.drop_durable(log.durable());
-        let cause =
-            if self.in_flight.is_empty() { Cause::Room(log.key()) } else { Cause::Durable(log.key().partition) };
-        Ok((!self.write(cx, partitions, store, name, group)?).then_some(cause))
     }
 
-    /// Appends a tombstone if the group's stored generation is outdated. `false`: it has to wait for room.
-    fn revoke(
+    /// Appends the group's last version.
+    pub(super) fn write(
         &mut self,
-        cx: &mut Context,
-        partitions: &mut Partitions,
-        store: &mut Store,
+        sink: &mut Sink<'_>,
         name: &Arc<str>,
-    ) -> Result<bool, RequestError> {
-        if !self.is_outdated(name) {
-            return Ok(true);
-        }
-        let mut batch = CommitBatch::default();
-        push_generation(&mut batch.batch, name, &[]);
-        self.append(cx, partitions, store, name, batch)
-    }
-
-    /// `None`: the group is too large.
-    fn encode(&self, cx: &Context, store: &Store, name: &Arc<str>, group: &Members) -> Option<CommitBatch> {
-        // This bounds the work. Members take less than so many times as much memory as their lines have bytes.
-        let factor = if let Members::Classic(_) = group { 8 } else { 80 };
-        if group.memory() > factor * BYTES_MAX {
-            return None;
-        }
-        let value = match group {
-            Members::Classic(group) => {
-                StoredGeneration { lineage: self.lineage, topics: store.assigned_to(name), ..group.to_stored() }
-                    .render()
-            }
-            Members::Modern(group) => group.to_stored(self.lineage).render(),
+        group: Option<&mut Members>,
+    ) -> Result<(), NotAppended> {
+        let result = match group.filter(|group| group.is_to_store()) {
+            Some(group) => self.write_members(sink, name, group),
+            None => self.write_root(sink, name, Root::NoMembers),
         };
-        let mut batch = CommitBatch::default();
-        push_generation(&mut batch.batch, name, &value);
-        cx.io.spend(group.len() as u64 * meter::TOPIC + meter::bytes(batch.batch.size()));
-        (batch.batch.size() as u64 <= bytes_max(cx)).then_some(batch)
+        if let Err(NotAppended::Refused(_)) = result {
+            self.report_no_room(sink.cx, name);
+        }
+        self.update_lists(name);
+        result
     }
 
-    fn append(
+    /// Does the next piece of work for a group that [`Generations::next_due`] has named.
+    pub(super) fn catch_up(
         &mut self,
-        cx: &mut Context,
-        partitions: &mut Partitions,
-        store: &mut Store,
+        sink: &mut Sink<'_>,
         name: &Arc<str>,
-        batch: CommitBatch,
-    ) -> Result<bool, RequestError> {
-        let bytes = batch.batch.size() as u64;
-        let is_appended = store.append_unawaited(cx, partitions, batch)?;
-        if is_appended {
-            let end = partitions.named(KAFKA_COMMITS).expect("it has the message").log().next();
-            self.in_flight.push_back(InFlight { group: name.clone(), end, bytes });
-            self.outdated.remove(name);
-            self.recount();
+        group: Option<&mut Members>,
+    ) -> Result<(), NotAppended> {
+        if !self.due.contains(name) && matches!(self.entries[name].log.root(), Root::Unstored { .. }) {
+            self.changed(sink.cx, name, true);
         }
-        Ok(is_appended)
+        if self.due.contains(name) { self.write(sink, name, group) } else { self.delete_unused_parts(sink, name) }
+    }
+
+    fn write_members(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, group: &mut Members) -> Result<(), NotAppended> {
+        while self.entries[name].appended < self.entries[name].changed {
+            let entry = self.entries.get_mut(name).expect("it has changed");
+            if sink.cx.disk.is_full && matches!(entry.log.root(), Root::Unstored { .. }) {
+                return self.give_up(sink, name, group);
+            }
+            if !entry.log.is_writing() {
+                entry.log.begin(sink.cx, sink.store, name, group, self.lineage);
+                (entry.begun, entry.writer) = (entry.changed, None);
+            }
+            let allowance = (sink.cx.config.ballast_bytes / 4).saturating_sub(self.bytes_on_full_disk);
+            if sink.cx.disk.is_full && entry.log.bytes_to_write() > allowance {
+                return self.give_up(sink, name, group);
+            }
+            match self.append_next_batch(sink, name) {
+                Err(NotAppended::Refused(_)) if sink.cx.disk.is_full => return self.give_up(sink, name, group),
+                result => result?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Continues the write of this group, or the long one that comes before it.
+    fn append_next_batch(&mut self, sink: &mut Sink<'_>, name: &Arc<str>) -> Result<(), NotAppended> {
+        self.check_in_flight(sink)?;
+        let is_long = |name: &Arc<str>| self.entries.get(name).is_some_and(|entry| entry.log.is_writing_parts());
+        self.long_write.take_if(|other| !is_long(other));
+        let name = if is_long(name) { self.long_write.get_or_insert_with(|| name.clone()) } else { name }.clone();
+        let bytes = self.append(sink, &name, self.entries[&name].log.next_batch(&name))?;
+        let entry = self.entry(&name);
+        entry.log.batch_appended(sink.cx, bytes);
+        if !entry.log.is_writing() {
+            let version = entry.begun;
+            self.version_appended(&name, version);
+            self.update_lists(&name);
+        }
+        Ok(())
+    }
+
+    /// Step 3.
+    fn give_up(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, group: &Members) -> Result<(), NotAppended> {
+        self.write_root(sink, name, Root::Unstored { wait_ms: group.session_ms_max() })?;
+        self.report(sink.cx, name, "the disk is full; its members go on, but have to join again after a restart");
+        Ok(())
+    }
+
+    /// For a root without a text.
+    fn write_root(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, root: Root) -> Result<(), NotAppended> {
+        if self.entries[name].log.root() != root {
+            let mut batch = Batch::default();
+            root.push_to(&mut batch, name, &[]);
+            self.append(sink, name, batch)?;
+        }
+        self.root_appended(name, root);
+        Ok(())
+    }
+
+    fn delete_unused_parts(&mut self, sink: &mut Sink<'_>, name: &Arc<str>) -> Result<(), NotAppended> {
+        self.check_in_flight(sink)?;
+        let (mut keys, mut batch) = (Vec::new(), Batch::default());
+        for key in self.entries[name].log.unused_parts() {
+            key.push_to(&mut batch, name, &[]);
+            keys.push(key);
+            if batch.size() >= part_bytes(sink.cx) {
+                break;
+            }
+        }
+        self.append(sink, name, batch)?;
+        for key in keys {
+            self.entry(name).log.part_deleted(key);
+        }
+        self.update_lists(name);
+        Ok(())
+    }
+
+    fn check_in_flight(&self, sink: &mut Sink<'_>) -> Result<(), NotAppended> {
+        let log = own_partition(sink.partitions).log();
+        // Without space, no force may come. The log refuses the batch then, unless it has reserved its room.
+        if self.in_flight_bytes >= part_bytes(sink.cx) && log.has_space() {
+            return Err(NotAppended::Wait(Cause::Durable(log.key().partition)));
+        }
+        Ok(())
+    }
+
+    /// Returns the size of the batch.
+    fn append(&mut self, sink: &mut Sink<'_>, name: &Arc<str>, batch: Batch) -> Result<usize, NotAppended> {
+        let (bytes, log) = (batch.size(), own_partition(sink.partitions).log().clone());
+        sink.cx.io.spend(meter::bytes(bytes));
+        let mut messages = CommitBatch::default();
+        messages.batch = batch;
+        if !sink.store.append_unawaited(sink.cx, sink.partitions, messages).map_err(NotAppended::Refused)? {
+            return Err(NotAppended::Wait(Cause::Room(log.key())));
+        }
+        let version = self.entries[name].appended;
+        self.in_flight.push_back(InFlight { group: name.clone(), version, end: log.next(), bytes });
+        self.in_flight_bytes += bytes;
+        if sink.cx.disk.is_full {
+            self.bytes_on_full_disk += bytes as u64;
+        }
+        Ok(bytes)
+    }
+
+    // ---- bookkeeping ----
+
+    /// The group has this root, which stands for its last version.
+    fn root_appended(&mut self, name: &Arc<str>, root: Root) {
+        self.entry(name).log.set_root(root);
+        self.version_appended(name, self.entries[name].changed);
+    }
+
+    /// This version is durable with the last batch of its group.
+    fn version_appended(&mut self, name: &Arc<str>, version: u64) {
+        let entry = self.entries.get_mut(name).expect("it has changed");
+        (entry.appended, entry.writer) = (version, None);
+        match self.in_flight.iter_mut().rfind(|batch| batch.group == *name) {
+            Some(batch) => batch.version = version,
+            None => entry.durable = version,
+        }
+    }
+
+    fn update_lists(&mut self, name: &Arc<str>) {
+        let entry = &self.entries[name];
+        let has_work = entry.log.unused_parts().next().is_some() || matches!(entry.log.root(), Root::Unstored { .. });
+        set_listed(&mut self.due, name, entry.appended < entry.changed);
+        set_listed(&mut self.postponed, name, has_work && !self.held.contains_key(name));
+        if entry.log.root() == Root::NoMembers && entry.durable == entry.changed && !has_work {
+            self.entries.remove(name);
+        }
+        self.recount();
+    }
+
+    fn entry(&mut self, name: &str) -> &mut Entry {
+        self.entries.get_mut(name).expect("it has work left")
+    }
+
+    fn report(&mut self, cx: &mut Context, name: &str, reason: &str) {
+        if !core::mem::replace(&mut self.entry(name).is_reported, true) {
+            let group = FieldValue::Text(shown_name(name));
+            cx.report("GROUP_NOT_STORED", [("group", group), ("reason", FieldValue::Text(reason.into()))]);
+        }
     }
 
     fn recount(&mut self) {
-        self.memory.set(((self.outdated.len() + self.in_flight.len()) * ENTRY_BYTES) as u64);
+        let count = self.due.len() + self.postponed.len() + self.held.len() + self.in_flight.len();
+        self.memory.set((count * ENTRY_BYTES) as u64);
     }
 }
 
-/// What is under way when the disk becomes full takes space of the ballast, most of which must stay for commits (P11).
-fn bytes_max(cx: &Context) -> u64 {
-    const BLOCK_BYTES: u64 = 4096;
-    match cx.config.ballast_bytes {
-        0 => BYTES_MAX,
-        ballast_bytes => (ballast_bytes / 4).clamp(BLOCK_BYTES, BYTES_MAX),
+fn set_listed(list: &mut BTreeSet<Arc<str>>, name: &Arc<str>, is_listed: bool) {
+    if is_listed {
+        list.insert(name.clone());
+    } else {
+        list.remove(name);
     }
 }

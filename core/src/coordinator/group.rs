@@ -8,16 +8,19 @@
 //! Clients leave it to their leader to notice new partitions. So a leader that comes back is told that it is the
 //! leader, and that it must not assign (KIP-814).
 //!
-//! A start restores a group as stable or as preparing. That generation can be outdated (`generations.rs`), so clients
-//! may have ids and generation numbers that the group does not know: see [`Standing`].
+//! A start restores a group as stable or as preparing. If 0.4.0 has stored it, that generation can be outdated, so
+//! clients may have ids and generation numbers that the group does not know: see [`Standing`].
 
+use super::changes::Changes;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::format::group_members::{StoredGeneration, StoredMember};
+use crate::format::group_parts::Text;
 use crate::log::create::new_log_id;
 use crate::operation::Operation;
 use crate::protocol::{
-    CommandResult, GroupState, GroupView, JoinGroup as Join, MemberIdentity, MemberView, Refusal, Reply, Ticket,
+    AssignedPartitions, CommandResult, GroupState, GroupView, JoinGroup as Join, MemberIdentity, MemberView, Refusal,
+    Reply, Ticket,
 };
 use crate::units::Instant;
 use alloc::collections::BTreeMap;
@@ -51,6 +54,7 @@ pub(super) struct Group {
     expected: BTreeMap<String, Instant>,
     /// See [`Group::take_change`].
     has_changed: bool,
+    changes: Changes,
 }
 
 struct Member {
@@ -175,8 +179,32 @@ impl Group {
         self.members.values().map(|member| member.join.session_ms.min(member.join.rebalance_ms)).min()
     }
 
-    /// Without lineage and topics.
-    pub(super) fn to_stored(&self) -> StoredGeneration {
+    pub(super) fn session_ms_max(&self) -> u64 {
+        self.members.values().map(|member| member.join.session_ms).max().unwrap_or(0)
+    }
+
+    /// The timeouts of a member begin anew, because its response waits for the disk.
+    pub(super) fn keep_alive(&mut self, cx: &Context, id: &str) {
+        if let Some(member) = self.members.get_mut(id) {
+            member.heard(cx);
+            self.until = self.until.map(|until| until.max(cx.now().after_ms(member.join.rebalance_ms)));
+        }
+    }
+
+    pub(super) fn render_all(&mut self, lineage: u64, topics: AssignedPartitions) -> Text {
+        self.changes.take();
+        StoredGeneration { lineage, topics, ..self.to_stored(self.members.iter()) }.render()
+    }
+
+    pub(super) fn render_changes(&mut self, lineage: u64) -> Option<Text> {
+        let ids = self.changes.take()?;
+        let stored = self.to_stored(ids.iter().filter_map(|id| self.members.get_key_value(id)));
+        let left = ids.into_iter().filter(|id| !self.members.contains_key(id)).collect();
+        Some(StoredGeneration { lineage, left, ..stored }.render())
+    }
+
+    /// With these members, and without lineage and topics.
+    fn to_stored<'a>(&self, members: impl Iterator<Item = (&'a String, &'a Member)>) -> StoredGeneration {
         let member = |(id, member): (&String, &Member)| StoredMember {
             id: id.clone(),
             client: member.join.client.clone(),
@@ -196,7 +224,7 @@ impl Group {
             protocol: self.protocol.clone(),
             leader: self.leader.clone(),
             is_rebalancing: self.state != GroupState::Stable,
-            members: self.members.iter().map(member).collect(),
+            members: members.map(member).collect(),
             ..StoredGeneration::default()
         }
     }
@@ -270,6 +298,9 @@ impl Group {
             return Err(Refusal::IdRequired(id));
         }
         self.expected.remove(&id);
+        for changed in before.iter().chain([&id]) {
+            self.changes.note(changed, self.members.len());
+        }
         self.kind = join.kind.clone();
         let host = format!("/{}", op.caller.address());
         let mut member = Member {
@@ -379,6 +410,7 @@ impl Group {
     /// Step 2. A static member that has not joined keeps its place until its session ends.
     fn complete(&mut self, cx: &mut Context) {
         self.has_changed = true;
+        self.changes.note_all();
         self.members.retain(|_, member| member.waiting.is_some() || member.join.who.instance.is_some());
         self.until = Some(cx.now().after_ms(self.rebalance_ms().max(1)));
         let joined = || self.members.iter().filter(|(_, member)| member.waiting.is_some()).map(|(id, _)| id);
@@ -455,6 +487,7 @@ impl Group {
                 self.members.get_mut(id).into_iter().for_each(|member| member.assignment = assignment.clone());
             }
             (self.state, self.until) = (GroupState::Stable, None);
+            self.changes.note_all();
             self.has_changed = true;
             self.members.values_mut().for_each(|member| member.answer(cx, result));
         }
@@ -490,6 +523,7 @@ impl Group {
         let who = MemberIdentity { member: named.unwrap_or(&who.member).clone(), ..who.clone() };
         self.member(&who)?.answer(cx, |_| CommandResult::Refused(Refusal::UnknownMember));
         self.members.remove(&who.member);
+        self.changes.note(&who.member, self.members.len());
         self.has_changed = true;
         self.prepare(cx, 0);
         self.complete_if_joined(cx);
@@ -502,7 +536,10 @@ impl Group {
         let is_over = self.until.is_some_and(|until| until <= now);
         let has_not_assigned = is_over && self.state == GroupState::Completing;
         self.expected.retain(|_, expires| *expires > now);
-        self.members.retain(|_, member| member.waiting.is_some() || (member.expires > now && !has_not_assigned));
+        let is_expired = |member: &Member| member.waiting.is_none() && (member.expires <= now || has_not_assigned);
+        for (id, _) in self.members.extract_if(.., |_, member| is_expired(member)) {
+            self.changes.note(&id, before);
+        }
         if is_over && self.state == GroupState::Preparing {
             return self.complete(cx);
         }

@@ -11,6 +11,9 @@
 //!
 //! All of these are durable before READY, so a crash can't bring back what a start has rejected.
 //!
+//! After a clean stop all copies are equal, and `--data` serves again in place of a copy that had taken over. That
+//! loses nothing, so this start also takes the generations of the former primary, and stores them again.
+//!
 //! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
 //! with transactions always records one.
 
@@ -25,6 +28,8 @@ pub(crate) struct Origin {
     /// Both are empty if the directory never had copies.
     pub(crate) set: LogId,
     pub(crate) primary: String,
+    /// Another directory, which was the primary until a clean stop just before this start.
+    pub(crate) former_primary: Option<String>,
     /// Empty with copies, and before the first repair.
     pub(crate) next_repair: String,
 }
@@ -37,10 +42,17 @@ pub(super) fn last_break(cx: &Context) -> u64 {
 
 impl Origin {
     pub(super) fn lineage(&self, cx: &Context) -> u64 {
+        self.lineage_in(cx, &self.primary)
+    }
+
+    pub(super) fn former_lineage(&self, cx: &Context) -> Option<u64> {
+        self.former_primary.as_ref().map(|primary| self.lineage_in(cx, primary))
+    }
+
+    fn lineage_in(&self, cx: &Context, primary: &str) -> u64 {
         let last_break = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break()).unwrap_or_default();
         let number = last_break.number.to_be_bytes();
-        let parts =
-            [&last_break.id[..], &number[..], &self.set[..], self.primary.as_bytes(), self.next_repair.as_bytes()];
+        let parts = [&last_break.id[..], &number[..], &self.set[..], primary.as_bytes(), self.next_repair.as_bytes()];
         SipHasher24::new().hash(&parts.concat())
     }
 }

@@ -5,22 +5,17 @@
 //! This is not needed if the run is exactly the commit that a registration has announced: that group holds it itself.
 //! Such a run may also have ended any generation before it, so those are not restored (P23).
 
-use super::group::Group;
-use super::members::Members;
-use super::modern::ModernGroup;
+use super::found_members::FoundMembers;
 use super::records::Records;
-use super::store::{Store, memory_of, place_of};
-use crate::budget::account::Part;
-use crate::budget::memory::Use;
+use super::store::{Store, place_of};
 use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
 use crate::effect::FieldValue;
 use crate::error::RequestError;
-use crate::format::consumer_group::StoredConsumers;
 use crate::format::group_commit::{CommitKey, CommitValue, GroupCommit, LOST_GROUP, parse_loss};
-use crate::format::group_members::{StoredGeneration, group_of};
+use crate::format::group_parts::{PartKey, Root};
 use crate::format::group_record::GroupRecord;
 use crate::format::layout::KAFKA_COMMITS;
 use crate::format::message::Message;
@@ -29,7 +24,7 @@ use crate::io::{Home, PartitionId, TaskId};
 use crate::log::LogHandle;
 use crate::log::read::{self, Delivered, Hint, Wanted};
 use crate::partition::Partitions;
-use crate::protocol::{AssignedPartitions, Item};
+use crate::protocol::Item;
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -49,10 +44,8 @@ pub(super) struct Load {
     announced: Range<u64>,
     /// The lost runs that no earlier start has acted on, each with whether it was announced.
     losses: Vec<(Range<u64>, bool)>,
-    lineage: u64,
-    /// The groups whose last message so far is a generation. `None`: it is not restored.
-    generations: BTreeMap<Arc<str>, Option<Restored>>,
-    memory: Part,
+    /// They had room in the memory when they were stored, and are counted again when all is read.
+    generations: BTreeMap<Arc<str>, FoundMembers>,
     transactional_ids: BTreeMap<Arc<str>, LoadedId>,
 }
 
@@ -64,15 +57,8 @@ pub(super) struct LoadedId {
     pub(super) may_be_outdated: bool,
 }
 
-/// A group with the members that it had before the start.
-pub(super) struct Restored {
-    pub(super) group: Members,
-    pub(super) topics: AssignedPartitions,
-    bytes: u64,
-}
-
 impl Load {
-    pub(super) fn new(cx: &Context) -> Load {
+    pub(super) fn new() -> Load {
         let tasks = Tasks::new(Home::Coordinator);
         Load {
             tasks,
@@ -80,9 +66,7 @@ impl Load {
             ends: BTreeMap::new(),
             announced: 0..0,
             losses: Vec::new(),
-            lineage: 0,
             generations: BTreeMap::new(),
-            memory: cx.memory.part(Use::State),
             transactional_ids: BTreeMap::new(),
         }
     }
@@ -91,8 +75,7 @@ impl Load {
         self.damage.clone().map_or(Ok(!partitions.awaits_commits()), Err)
     }
 
-    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &mut Partitions, lineage: u64) {
-        self.lineage = lineage;
+    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         if let Some(partition) = partitions.named(KAFKA_COMMITS) {
             self.ends = partitions.iter().map(|it| (it.id(), it.log().durable().0)).collect();
             self.read(cx, partition.log(), 0, None, 0);
@@ -147,8 +130,7 @@ impl Load {
     }
 
     /// Call this when all is read.
-    pub(super) fn take_generations(&mut self) -> BTreeMap<Arc<str>, Option<Restored>> {
-        self.memory.set(0);
+    pub(super) fn take_generations(&mut self) -> BTreeMap<Arc<str>, FoundMembers> {
         core::mem::take(&mut self.generations)
     }
 
@@ -172,43 +154,20 @@ impl Load {
     fn take_lost_run(&mut self, run: Range<u64>) {
         let is_announced = run == self.announced;
         self.losses.push((run, is_announced));
-        for restored in self.generations.values_mut() {
-            *restored = None;
+        for found in self.generations.values_mut() {
+            found.forget_texts();
         }
         for loaded in self.transactional_ids.values_mut() {
             loaded.may_be_outdated = true;
         }
-        self.memory.set(0);
     }
 
-    fn take_generation(&mut self, cx: &Context, name: Arc<str>, message: &Message<'_>) {
-        if let Some(Some(before)) = self.generations.remove(&name) {
-            self.memory.set(self.memory.bytes() - before.bytes);
+    fn update_members(&mut self, name: Arc<str>, update: impl FnOnce(&mut FoundMembers)) {
+        let found = self.generations.entry(name.clone()).or_default();
+        update(found);
+        if found.is_empty() {
+            self.generations.remove(&name);
         }
-        if message.is_null() {
-            return;
-        }
-        cx.io.spend(meter::bytes(message.value.len()));
-        let mut restored = None;
-        if let Some((group, topics)) = self.parse_members(message.value)
-            && !cx.memory.is_full(Use::State)
-        {
-            let bytes = group.memory() + memory_of(&name, &topics) as u64;
-            self.memory.set(self.memory.bytes() + bytes);
-            restored = Some(Restored { group, topics, bytes });
-        }
-        self.generations.insert(name, restored);
-    }
-
-    fn parse_members(&self, value: &[u8]) -> Option<(Members, AssignedPartitions)> {
-        if let Some(stored) = StoredConsumers::parse(value).filter(|stored| stored.lineage == self.lineage) {
-            let group = ModernGroup::restore(stored);
-            let topics = group.subscribed_partitions();
-            return Some((Members::Modern(group), topics));
-        }
-        let mut stored = StoredGeneration::parse(value).filter(|stored| stored.lineage == self.lineage)?;
-        let topics = core::mem::take(&mut stored.topics);
-        Some((Members::Classic(Group::restore(stored)), topics))
     }
 
     fn take_transactional_id(&mut self, cx: &Context, id: Arc<str>, message: &Message<'_>) {
@@ -232,8 +191,10 @@ impl Load {
         let Some(mut commit) = GroupCommit::parse(message) else {
             if let Some(loss) = parse_loss(message) {
                 self.losses.retain(|(run, _)| *run != loss);
-            } else if let Some(name) = group_of(message) {
-                self.take_generation(cx, name, message);
+            } else if let Some((name, root)) = Root::parse(message) {
+                self.update_members(name, |found| found.take_root(cx, root, message.value));
+            } else if let Some((name, key)) = PartKey::parse(message) {
+                self.update_members(name, |found| found.take_part(cx, key, message.value));
             } else if let Some(id) = id_of(message) {
                 self.take_transactional_id(cx, id, message);
             }

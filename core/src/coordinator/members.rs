@@ -3,7 +3,8 @@
 use super::group::Group;
 use super::modern::ModernGroup;
 use crate::context::Context;
-use crate::protocol::{Commit, GroupType, GroupView, MemberIdentity, Refusal};
+use crate::format::group_parts::Text;
+use crate::protocol::{AssignedPartitions, Commit, GroupType, GroupView, MemberIdentity, Refusal};
 use crate::units::Instant;
 
 /// See the module.
@@ -85,6 +86,35 @@ impl Members {
 
     pub(super) fn take_change(&mut self) -> bool {
         either!(self, group => group.take_change())
+    }
+
+    /// Whether it has members that a restart must find.
+    pub(super) fn is_to_store(&self) -> bool {
+        self.has_members() && self.group_type() != GroupType::Share
+    }
+
+    /// The text of the whole group. Later changes are relative to it. `topics`: what the members hold.
+    pub(super) fn render_all(&mut self, lineage: u64, topics: AssignedPartitions) -> Text {
+        match self {
+            Members::Classic(group) => group.render_all(lineage, topics),
+            Members::Modern(group) => group.render_all(lineage),
+        }
+    }
+
+    /// The text of what has changed since the last one. `None`: call [`Members::render_all`].
+    pub(super) fn render_changes(&mut self, lineage: u64) -> Option<Text> {
+        either!(self, group => group.render_changes(lineage))
+    }
+
+    pub(super) fn keep_alive(&mut self, cx: &Context, id: &str) {
+        either!(self, group => group.keep_alive(cx, id));
+    }
+
+    pub(super) fn session_ms_max(&self) -> u64 {
+        match self {
+            Members::Classic(group) => group.session_ms_max(),
+            Members::Modern(group) => group.session_ms,
+        }
     }
 
     pub(super) fn timeout_ms_min(&self) -> Option<u64> {

@@ -10,7 +10,9 @@
 //! | `records.rs` | the configs of groups, and the work queues that share groups use |
 //! | `share_sessions.rs` | passes the fetches and acknowledgements of share groups to their work queues |
 //! | `generations.rs` | writes the members, so that they survive a restart |
-//! | `schedule.rs` | when they are written, and who waits for that |
+//! | `changes.rs`, `member_log.rs` | which members of a group have changed, and the messages that store them |
+//! | `found_members.rs` | puts those messages together after a start |
+//! | `schedule.rs` | when members are written and restored, and who waits for that |
 //! | `lineage.rs` | tells a restart from a restore, a repair and a takeover |
 //! | `emptied.rs` | the groups that have just lost their last member |
 //! | `store.rs` | writes the commits, and gives them to the partitions |
@@ -22,12 +24,15 @@
 //! Architecture invariant: nothing here knows a session or the broker. It gets the partitions and the commit log as
 //! arguments.
 
+mod changes;
 mod emptied;
+mod found_members;
 mod generations;
 mod group;
 mod index;
 mod lineage;
 mod load;
+mod member_log;
 mod members;
 mod modern;
 mod records;
@@ -64,7 +69,7 @@ use alloc::sync::Arc;
 use emptied::Emptied;
 use generations::Generations;
 use group::Group;
-use load::{Load, Restored};
+use load::Load;
 use members::Members;
 use records::Records;
 use schedule::WRITE_SOON_MS;
@@ -87,6 +92,8 @@ pub(crate) struct Coordinator {
     share_members_bytes: u64,
     emptied: Emptied,
     generations: Generations,
+    /// Another lineage whose members the start restores (`lineage.rs`).
+    former_lineage: Option<u64>,
     store: Store,
     records: Records,
     share_sessions: ShareSessions,
@@ -108,11 +115,12 @@ impl Coordinator {
             share_members_bytes: 0,
             emptied: Emptied::new(cx),
             generations: Generations::new(cx),
+            former_lineage: None,
             store: Store::new(cx),
             records: Records::new(cx),
             share_sessions: ShareSessions::default(),
             version: 0,
-            load: Load::new(cx),
+            load: Load::new(),
             load_wait_end: Instant::default(),
             upkeep: Upkeep::default(),
             transactions: Transactions::new(cx),
@@ -122,8 +130,9 @@ impl Coordinator {
     /// The broker is ready: begins to read the commits.
     pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
         self.generations.lineage = origin.lineage(cx);
+        self.former_lineage = origin.former_lineage(cx);
         self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
-        self.load.begin(cx, partitions, self.generations.lineage);
+        self.load.begin(cx, partitions);
         self.upkeep.is_loading = partitions.awaits_commits();
         self.transactions.last_break = lineage::last_break(cx);
         if !partitions.awaits_commits() {
@@ -138,26 +147,6 @@ impl Coordinator {
             self.recover_transactions(cx, partitions);
             cx.notify(Notice::Wake(load_cause()));
         }
-    }
-
-    /// Sessions begin only now, because no heartbeat was accepted before.
-    fn restore_members(&mut self, cx: &mut Context, partitions: &mut Partitions) {
-        for (name, restored) in self.load.take_generations() {
-            self.generations.found(&name);
-            if let Some(Restored { mut group, topics, .. }) = restored {
-                match &mut group {
-                    Members::Classic(group) => group.begin_sessions(cx),
-                    Members::Modern(group) => {
-                        group.begin_sessions(cx, self.conditions(&name, GroupType::Consumer).session_ms);
-                    }
-                }
-                self.change(cx, partitions, &name, |new, _| *new = group);
-                self.store.restore_assigned(cx, partitions, &name, topics);
-            } else {
-                self.generations.changed(&name, false);
-            }
-        }
-        self.write_generations_in(cx, WRITE_SOON_MS);
     }
 
     /// The durable watermark of some log has moved.
@@ -257,6 +246,7 @@ impl Coordinator {
             return refused(Refusal::Loading);
         }
         let result = match command {
+            _ if self.awaits_unknown_members(name, command) => Err(Refusal::Loading),
             GroupCommand::MemberHeartbeat(heartbeat) => {
                 return self.member_heartbeat(cx, partitions, op, name, heartbeat).map_err(NotPublished::Refused);
             }
@@ -318,7 +308,12 @@ impl Coordinator {
                 Members::Classic(group) => group.leave(cx, who),
                 Members::Modern(group) => group.evict(cx, who).map(|()| Some(CommandResult::Done)),
             }),
-            GroupCommand::AwaitStored => return Ok(self.await_stored(cx, partitions, op, name)),
+            GroupCommand::PendingVersion => {
+                Ok(Some(CommandResult::PendingVersion(self.generations.pending_version(name))))
+            }
+            GroupCommand::AwaitStored(wait) => {
+                return self.await_stored(cx, partitions, op, name, wait).map_err(NotPublished::Refused);
+            }
             GroupCommand::Describe => Ok(Some(CommandResult::Group(self.describe(name)))),
             GroupCommand::Report(topic) => {
                 let offsets = self.store.offsets(cx, partitions, op, name, topic.as_ref());
@@ -436,7 +431,7 @@ impl Coordinator {
         }
         let (has_changed, is_emptied) = (group.take_change(), had_members && !group.has_members());
         if has_changed {
-            self.generations.changed(name, group.has_members());
+            self.generations.changed(cx, name, group.has_members());
         }
         if let Members::Modern(group) = group
             && let Some(subscribed) = group.take_subscribed_partitions()
@@ -445,7 +440,6 @@ impl Coordinator {
         }
         if is_emptied {
             self.emptied.insert(cx, name, &group.view(false));
-            self.store.index.touch(name, cx.io.now().wall_ms);
             self.store.set_assigned(cx, partitions, name, BTreeMap::new());
         }
         match *deadline {
@@ -459,6 +453,9 @@ impl Coordinator {
         }
         if let Some(at) = self.emptied.deadline() {
             cx.timers.advance(&mut self.timer, at, Timer::Members);
+        }
+        if is_emptied {
+            self.store_end_of_members(cx, name);
         }
         if has_changed {
             self.write_generations_in(cx, WRITE_SOON_MS);

@@ -3,7 +3,7 @@
 //!
 //! A group expires when it has had neither a member nor a commit for `--kafka-group-expiry`. The time of its last
 //! message survives a restart, but not when it last had members. So a message is written again now and then for a group
-//! that has members and commits nothing.
+//! that has members and commits nothing, and when its last member is gone.
 
 use super::generations::Generations;
 use super::store::{CommitBatch, Store, place_of};

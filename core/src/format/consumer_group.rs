@@ -1,19 +1,24 @@
-//! The members of a group of the consumer protocol (KIP-848). They are stored in the place of a classic group's
-//! generation (`group_members.rs`), as lines of percent-encoded words:
+//! The text with the members of a group of the consumer protocol (KIP-848). `group_parts.rs` spreads it over messages.
 //!
 //! ```text
 //! consumers <lineage> <epoch>
 //! topic <topic id> <partitions> <name>
+//! left <id>
 //! member <epoch> <previous epoch> <rebalance ms> <id> <client> <host> <instance> <rack> <assignor> <pattern>
 //! names <topic>...
 //! topics <topic id>...
+//! like <id>
+//! for-all
 //! assigned <topic id> <partition>:<epoch>...
 //! revoking <topic id> <partition>:<epoch>...
 //! ```
 //!
-//! The last four belong to the member before them. For earlier releases this is a group without members.
+//! The lines after `member` belong to that member. `like` stands for the names and topics that another member has at
+//! this point. `for-all` gives its topics to all members with the same names and pattern.
+//!
+//! A change is appended to the text: it repeats the first line, and has only the topics and members that differ.
 
-use super::group_members::{push_line, text};
+use super::group_parts::{Text, push_line, text};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -27,7 +32,7 @@ pub(crate) struct TopicIdPartition {
     pub(crate) index: u32,
 }
 
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(crate) struct Subscription {
     /// Not escaped.
     pub(crate) names: BTreeSet<String>,
@@ -94,80 +99,143 @@ pub(crate) struct StoredConsumers {
     pub(crate) lineage: u64,
     pub(crate) epoch: i32,
     pub(crate) topics: SubscribedTopics,
-    pub(crate) members: Vec<(String, MemberState)>,
+    pub(crate) members: BTreeMap<String, MemberState>,
 }
 
-impl StoredConsumers {
-    pub(crate) fn render(&self) -> Vec<u8> {
-        let mut out = format!("consumers {} {}\n", self.lineage, self.epoch).into_bytes();
-        for (id, SubscribedTopic { name, partitions }) in &self.topics {
-            out.extend(format!("topic {id} {partitions} {name}\n").bytes());
-        }
-        for (id, member) in &self.members {
-            let start = format!("member {} {} {}", member.epoch, member.previous_epoch, member.rebalance_ms);
-            let words: [&str; 7] = [
-                id,
-                &member.client,
-                &member.host,
-                member.instance.as_deref().unwrap_or_default(),
-                member.rack.as_deref().unwrap_or_default(),
-                member.assignor.map_or("", Assignor::name),
-                &member.subscription.pattern,
-            ];
-            push_line(&mut out, &start, &words);
-            push_line(&mut out, "names", &Vec::from_iter(&member.subscription.names));
-            push_line(&mut out, "topics", &Vec::from_iter(member.topics.iter().map(u128::to_string)));
-            push_owned(&mut out, "assigned", &member.assigned);
-            push_owned(&mut out, "revoking", &member.revoking);
-        }
-        out
+/// Writes the members of a group, or a change to them.
+pub(crate) struct ConsumersWriter(Text);
+
+impl ConsumersWriter {
+    pub(crate) fn new(lineage: u64, epoch: i32) -> ConsumersWriter {
+        let mut text = Text::default();
+        text.end.extend(format!("consumers {lineage} {epoch}\n").bytes());
+        ConsumersWriter(text)
     }
 
-    /// `None`: it is something else, or this version does not understand it.
-    pub(crate) fn parse(value: &[u8]) -> Option<StoredConsumers> {
-        let mut lines = str::from_utf8(value).ok()?.lines().map(|line| line.split(' ').collect::<Vec<_>>());
-        let ["consumers", lineage, epoch] = lines.next()?[..] else { return None };
-        let mut stored =
-            StoredConsumers { lineage: lineage.parse().ok()?, epoch: epoch.parse().ok()?, ..Default::default() };
-        for words in lines {
-            match words[..] {
-                ["topic", id, partitions, name] => {
-                    let partitions = partitions.parse::<u16>().ok()?.into();
-                    stored.topics.insert(id.parse().ok()?, SubscribedTopic { name: name.into(), partitions });
-                }
-                ["member", epoch, previous, rebalance_ms, id, client, host, instance, rack, assignor, pattern] => {
-                    let member = MemberState {
-                        epoch: epoch.parse().ok()?,
-                        previous_epoch: previous.parse().ok()?,
-                        rebalance_ms: rebalance_ms.parse::<u32>().ok()?.into(),
-                        client: text(client)?,
-                        host: text(host)?,
-                        instance: Some(text(instance)?).filter(|it| !it.is_empty()),
-                        rack: Some(text(rack)?).filter(|it| !it.is_empty()),
-                        assignor: Assignor::named(assignor),
-                        subscription: Arc::new(Subscription { names: BTreeSet::new(), pattern: text(pattern)? }),
-                        ..MemberState::default()
-                    };
-                    stored.members.push((text(id)?, member));
-                }
-                _ => stored.members.last_mut()?.1.parse_line(&words)?,
-            }
-        }
-        let is_known = |id| stored.topics.contains_key(&id);
-        let is_valid = stored.members.iter().all(|(_, member)| member.topic_ids().all(is_known));
-        is_valid.then_some(stored)
+    pub(crate) fn topic(&mut self, id: u128, SubscribedTopic { name, partitions }: &SubscribedTopic) {
+        self.0.end.extend(format!("topic {id} {partitions} {name}\n").bytes());
     }
+
+    pub(crate) fn left(&mut self, id: &str) {
+        push_line(&mut self.0.end, "left", &[id]);
+    }
+
+    /// `like`: a member that is stored with the same subscription and topics.
+    pub(crate) fn member(&mut self, id: &str, member: &MemberState, like: Option<&str>) {
+        let out = &mut self.0.end;
+        let start = format!("member {} {} {}", member.epoch, member.previous_epoch, member.rebalance_ms);
+        let words: [&str; 7] = [
+            id,
+            &member.client,
+            &member.host,
+            member.instance.as_deref().unwrap_or_default(),
+            member.rack.as_deref().unwrap_or_default(),
+            member.assignor.map_or("", Assignor::name),
+            &member.subscription.pattern,
+        ];
+        push_line(out, &start, &words);
+        // For one topic a reference saves little, and 0.4.0 can't read it.
+        if let Some(other) = like.filter(|_| member.subscription.names.len() > 1 || member.topics.len() > 1) {
+            push_line(out, "like", &[other]);
+        } else {
+            push_line(out, "names", &Vec::from_iter(&member.subscription.names));
+            push_line(out, "topics", &Vec::from_iter(member.topics.iter().map(u128::to_string)));
+        }
+        push_owned(out, "assigned", &member.assigned);
+        push_owned(out, "revoking", &member.revoking);
+    }
+
+    /// All members with the subscription of the last one have its topics.
+    pub(crate) fn for_all(&mut self) {
+        self.0.end.extend_from_slice(b"for-all\n");
+    }
+
+    pub(crate) fn finish(self) -> Text {
+        self.0
+    }
+}
+
+/// Reads the members of a group and their changes, line by line.
+#[derive(Default)]
+pub(crate) struct ConsumersParser {
+    stored: StoredConsumers,
+    last_id: String,
+}
+
+impl ConsumersParser {
+    /// `None`: this version does not understand the line.
+    pub(crate) fn take_line(&mut self, words: &[&str]) -> Option<()> {
+        let stored = &mut self.stored;
+        match *words {
+            ["consumers", lineage, epoch] => {
+                (stored.lineage, stored.epoch) = (lineage.parse().ok()?, epoch.parse().ok()?);
+            }
+            ["topic", id, partitions, name] => {
+                let partitions = partitions.parse::<u16>().ok()?.into();
+                stored.topics.insert(id.parse().ok()?, SubscribedTopic { name: name.into(), partitions });
+            }
+            ["left", id] => drop(stored.members.remove(&text(id)?)),
+            ["member", epoch, previous, rebalance_ms, id, client, host, instance, rack, assignor, pattern] => {
+                let member = MemberState {
+                    epoch: epoch.parse().ok()?,
+                    previous_epoch: previous.parse().ok()?,
+                    rebalance_ms: rebalance_ms.parse::<u32>().ok()?.into(),
+                    client: text(client)?,
+                    host: text(host)?,
+                    instance: Some(text(instance)?).filter(|it| !it.is_empty()),
+                    rack: Some(text(rack)?).filter(|it| !it.is_empty()),
+                    assignor: Assignor::named(assignor),
+                    subscription: Arc::new(Subscription { names: BTreeSet::new(), pattern: text(pattern)? }),
+                    ..MemberState::default()
+                };
+                self.last_id = text(id)?;
+                stored.members.insert(self.last_id.clone(), member);
+            }
+            ["like", id] => {
+                let other = stored.members.get(&text(id)?)?;
+                let shared = (other.subscription.clone(), other.topics.clone());
+                let member = stored.members.get_mut(&self.last_id)?;
+                (member.subscription, member.topics) = shared;
+            }
+            ["for-all"] => {
+                let last = stored.members.get(&self.last_id)?;
+                let (mut subscription, topics) = (last.subscription.clone(), last.topics.clone());
+                for member in stored.members.values_mut() {
+                    if member.subscription == subscription {
+                        member.topics = topics.clone();
+                        // The next member probably shares this one, and is then compared by its address.
+                        subscription = member.subscription.clone();
+                    }
+                }
+            }
+            _ => stored.members.get_mut(&self.last_id)?.parse_line(words)?,
+        }
+        Some(())
+    }
+
+    /// `None`: a member has a topic that is not listed.
+    pub(crate) fn finish(self) -> Option<StoredConsumers> {
+        let used = used_topics(self.stored.members.values());
+        used.iter().all(|id| self.stored.topics.contains_key(id)).then_some(self.stored)
+    }
+}
+
+/// The topics to which these members subscribe, or of which they still have a partition.
+pub(crate) fn used_topics<'a>(members: impl Iterator<Item = &'a MemberState> + Clone) -> BTreeSet<u128> {
+    let subscribed = distinct(members.clone().map(|member| &member.topics)).flat_map(|topics| topics.iter().copied());
+    subscribed.chain(members.flat_map(MemberState::owned).map(|partition| partition.topic_id)).collect()
+}
+
+/// Skips the values that share their memory with an earlier one, as the subscriptions of most members do.
+pub(crate) fn distinct<'a, T: 'a>(values: impl Iterator<Item = &'a Arc<T>>) -> impl Iterator<Item = &'a Arc<T>> {
+    let mut seen = BTreeSet::new();
+    values.filter(move |value| seen.insert(Arc::as_ptr(value)))
 }
 
 impl MemberState {
     /// The partitions that no other member may get.
     pub(crate) fn owned(&self) -> impl Iterator<Item = &TopicIdPartition> {
         self.assigned.keys().chain(self.revoking.keys())
-    }
-
-    /// The topics to which it subscribes, or of which it still has a partition. Some come several times.
-    pub(crate) fn topic_ids(&self) -> impl Iterator<Item = u128> {
-        self.topics.iter().copied().chain(self.owned().map(|partition| partition.topic_id))
     }
 
     fn parse_line(&mut self, words: &[&str]) -> Option<()> {
@@ -206,24 +274,45 @@ fn push_owned(out: &mut Vec<u8>, kind: &str, owned: &OwnedPartitions) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format::group_members::StoredGeneration;
 
     const STORED: &str = "consumers 7 4\ntopic 11 3 a%3Ab\ntopic 12 1 c\nmember 4 2 300 m%201 app h i  range a.%20\n\
         names %0A c\ntopics 11\nassigned 11 0:2 2:4\nrevoking 12 0:2\nmember -2 0 9 n      \nnames\ntopics\n";
 
-    #[test]
-    fn members_come_back_as_they_were_stored() {
-        let stored = StoredConsumers::parse(STORED.as_bytes()).unwrap();
-        let (id, member) = &stored.members[0];
-        assert_eq!((&id[..], &member.subscription.pattern[..], member.owned().count()), ("m 1", "a. ", 3));
-        assert_eq!(String::from_utf8(stored.render()).unwrap(), STORED);
-        assert_eq!(StoredGeneration::parse(STORED.as_bytes()), None);
+    fn parse(text: &str) -> Option<StoredConsumers> {
+        let mut parser = ConsumersParser::default();
+        for line in text.lines() {
+            parser.take_line(&Vec::from_iter(line.split(' ')))?;
+        }
+        parser.finish()
     }
 
     #[test]
-    fn an_unknown_line_or_topic_counts_as_no_members() {
-        for line in ["future 1\n", "assigned 13 0:1\n"] {
-            assert_eq!(StoredConsumers::parse(format!("{STORED}{line}").as_bytes()), None);
+    fn members_come_back_as_they_were_stored() {
+        let stored = parse(STORED).unwrap();
+        let member = &stored.members["m 1"];
+        assert_eq!((&member.subscription.pattern[..], member.owned().count()), ("a. ", 3));
+        let mut writer = ConsumersWriter::new(stored.lineage, stored.epoch);
+        for (id, topic) in &stored.topics {
+            writer.topic(*id, topic);
+        }
+        for (id, member) in &stored.members {
+            writer.member(id, member, None);
+        }
+        assert_eq!(writer.finish().take(usize::MAX), STORED.as_bytes());
+    }
+
+    #[test]
+    fn a_change_adds_and_removes_members_and_gives_topics_to_all_with_one_subscription() {
+        let change = "consumers 7 5\nleft n\nmember 5 0 9 o      a.%20\nlike m%201\ntopics 12\nfor-all\n";
+        let stored = parse(&format!("{STORED}{change}")).unwrap();
+        assert!(stored.members.keys().eq(["m 1", "o"]));
+        assert_eq!((stored.epoch, &*stored.members["m 1"].topics), (5, &BTreeSet::from([12])));
+    }
+
+    #[test]
+    fn an_unknown_line_topic_or_member_counts_as_no_members() {
+        for line in ["future 1\n", "assigned 13 0:1\n", "like nobody\n"] {
+            assert_eq!(parse(&format!("{STORED}{line}")), None);
         }
     }
 }

@@ -9,7 +9,7 @@
 //! queue <topic id> <topic> created|joined
 //! ```
 
-use super::group_members::{name_in_key, push_keyed, push_line, text};
+use super::group_parts::{name_in_key, push_keyed, push_line, text};
 use super::message::{Batch, Message};
 use alloc::collections::BTreeMap;
 use alloc::format;

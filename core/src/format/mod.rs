@@ -16,6 +16,7 @@ pub mod frame;
 pub(crate) mod gaps;
 pub(crate) mod group_commit;
 pub(crate) mod group_members;
+pub(crate) mod group_parts;
 pub(crate) mod group_record;
 pub(crate) mod history;
 pub mod job;

@@ -15,7 +15,7 @@
 //! An offset belongs to the group before it. A value with any other line counts as null.
 
 use super::group_commit::{CommitKey, CommitValue};
-use super::group_members::{push_line, text};
+use super::group_parts::{push_line, text};
 use super::message::{Batch, Head, Message, Nulls};
 use super::percent;
 use super::transaction::TransactionKey;

@@ -3,7 +3,7 @@
 
 use super::group_calls::{
     GroupType, MemberDetails, MemberHeartbeat, Membership, QueueProgress, RecordChange, Resolution, SessionCommand,
-    SessionView,
+    SessionView, StoreWait,
 };
 use super::script::Client;
 use super::watch::{Watch, Watcher};
@@ -372,8 +372,10 @@ pub(crate) enum GroupCommand {
     },
     Heartbeat(MemberIdentity),
     Leave(MemberIdentity),
-    /// Waits for a short time until a restart would find the members as they are now. Its result says nothing.
-    AwaitStored,
+    /// Asks for the version of the members, unless a restart would find them as they are now.
+    PendingVersion,
+    /// Waits for a short time. The version is durable only if the result is a [`CommandResult::PendingVersion`].
+    AwaitStored(StoreWait),
     Describe,
     /// Describes it, with its offsets in the topic with this escaped name, or in all.
     Report(Option<Arc<str>>),
@@ -505,6 +507,7 @@ pub(crate) enum CommandResult {
         unstable: Vec<TopicPartition>,
     },
     Membership(Membership),
+    PendingVersion(Option<u64>),
     /// Nothing was done. Fill in the topics, and send the heartbeat again with this.
     Resolve(Resolution),
     Record(GroupRecord),

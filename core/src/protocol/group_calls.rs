@@ -76,6 +76,15 @@ pub(crate) struct Membership {
     pub(crate) awaits_store: bool,
 }
 
+/// A response that waits until a version of its group is durable (P23).
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct StoreWait {
+    pub(crate) member: String,
+    pub(crate) version: u64,
+    /// An earlier wait for this version has timed out.
+    pub(crate) is_repeated: bool,
+}
+
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct TopicAssignment {
     pub(crate) topic_id: u128,

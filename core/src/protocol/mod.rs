@@ -44,7 +44,7 @@ pub use failed::REDRIVE_QUEUE;
 pub use features::Features;
 pub(crate) use group_calls::{
     Acknowledgement, AcquireLimits, Acquired, GroupType, MemberDetails, MemberHeartbeat, Membership, QueueProgress,
-    RecordChange, Resolution, SessionCommand, SessionView, TopicAssignment, Verdict,
+    RecordChange, Resolution, SessionCommand, SessionView, StoreWait, TopicAssignment, Verdict,
 };
 pub use input::{Body, BodyReader, Input};
 pub(crate) use kafka::subscribed_topics;

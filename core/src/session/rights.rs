@@ -150,7 +150,8 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
                 GroupCommand::Join(_)
                 | GroupCommand::Sync { .. }
                 | GroupCommand::Heartbeat(_)
-                | GroupCommand::AwaitStored
+                | GroupCommand::PendingVersion
+                | GroupCommand::AwaitStored(_)
                 | GroupCommand::MemberHeartbeat(_)
                 | GroupCommand::Session(..)
                 | GroupCommand::Leave(_) => may_for_group(Right::Consume),

@@ -1,6 +1,6 @@
 //! A generation has one leader, and each member gets what that has given it. So no partition has two owners. A
-//! member of an earlier generation can't commit (P5). A start restores no generation after which another has
-//! committed (P23).
+//! member of an earlier generation can't commit (P5). A start restores no generation after which a client was told of
+//! another (P23).
 
 use super::ownership;
 use crate::history::call::{Membership, Outcome, Refusal, SESSION_MS};
@@ -51,12 +51,11 @@ pub(super) fn committed(history: &mut History, sent: &Sent, member: &Membership,
     let told = history.generations_told.get(&member.generation).copied().unwrap_or(0);
     if sent.generation.is_none() {
         if told < history.process.fenced_before {
-            return broken("P23", format!("{member:?} commits after a restart, though a later generation has"));
+            return broken("P23", format!("{member:?} commits after a restart, though a later generation had begun"));
         }
         history.count("commits of a restored generation");
     } else if !is_current {
         return broken("P5", format!("{member:?} commits, and the group is at {:?}", sent.generation));
     }
-    history.newest_committer = history.newest_committer.max(told);
     Ok(())
 }

@@ -4,7 +4,7 @@
 //! A member owns a partition from the response that assigns it until it sends a heartbeat that releases it.
 
 use crate::feature::Feature;
-use crate::history::call::{Heartbeat, Membership, Moment, Outcome, Partitions, Refusal, SESSION_MS};
+use crate::history::call::{Heartbeat, Membership, Moment, Outcome, Partitions, Refusal};
 use crate::history::members::{JOINS, Owner};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
@@ -31,7 +31,6 @@ pub(super) fn sent(history: &mut History, heartbeat: &Heartbeat) {
 
 pub(super) fn answered(history: &mut History, sent: &Sent, heartbeat: &Heartbeat, outcome: &Outcome) -> Check {
     let member = &heartbeat.member;
-    history.members.may_be_unstored |= history.now_ns >= sent.at_ns + SESSION_MS / 4 * 1_000_000;
     match outcome {
         Outcome::Heard { .. } if heartbeat.is_wrong => broken("P25", format!("{member:?} is taken for a member")),
         _ if heartbeat.is_wrong || member.epoch() < JOINS => Ok(()),
@@ -43,7 +42,8 @@ pub(super) fn answered(history: &mut History, sent: &Sent, heartbeat: &Heartbeat
             is_only_owner(history, &Membership::with_epoch(&member.id, *epoch))
         }
         Outcome::Refused(refusal @ (Refusal::Rejoin | Refusal::JoinAs(_) | Refusal::Conflict)) => {
-            if let Some(owner) = alive(history, member).filter(|it| *refusal != Refusal::Rejoin || it.attempts == 1) {
+            let known = alive(history, member).filter(|it| !it.is_unknown);
+            if let Some(owner) = known.filter(|it| *refusal != Refusal::Rejoin || it.attempts == 1) {
                 let promise = if owner.joined < history.process.started { "P23" } else { "P25" };
                 return broken(promise, format!("{member:?} has missed no timeout, and is refused: {refusal:?}"));
             }

@@ -105,13 +105,10 @@ impl World {
     }
 
     pub(super) fn forget_process(&mut self) {
-        let may_lack_room = self.history.process.was_full || self.machine.config.memory_bytes > 0;
-        if may_lack_room || self.history.members.may_be_unstored || self.history.is_damaged {
-            self.history.members.forget();
-        }
+        self.history.members.may_be_unstored |= self.history.process.was_full;
         self.process = Process::default();
         self.history.process = Circumstances { started: self.history.tick(), ..Circumstances::default() };
-        self.history.process.fenced_before = self.history.newest_committer;
+        self.history.process.fenced_before = self.history.generations_told.values().copied().max().unwrap_or(0);
         (self.history.generation, self.history.sole_member) = (None, None);
         if self.history.is_damaged {
             self.history.may_lose_epochs();
@@ -208,6 +205,7 @@ impl World {
                 "PRODUCERS_FORGOTTEN" if self.machine.config.memory_bytes > 0 => {
                     self.history.ids_forgotten = Moment::MAX
                 }
+                "GROUP_NOT_RESTORED" if self.history.members.may_be_unstored => self.history.members.not_restored(),
                 "HEALED" | "COPY_HEALED" => self.history.count("files healed"),
                 "CORRUPT_RECORD" | "DAMAGED" if !self.history.is_damaged && !self.history.process.had_io_error => {
                     return fail("P1", format!("nothing is damaged, and the broker prints {report}"));

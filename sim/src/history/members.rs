@@ -22,7 +22,7 @@ pub(crate) struct Members {
     pub(crate) were_tried: bool,
     /// A client has tried to set the session timeout.
     pub(crate) may_have_short_sessions: bool,
-    /// A response may have stopped waiting for the disk (P23).
+    /// A process has had a full disk, so a start may say that it lacks the members (P23).
     pub(crate) may_be_unstored: bool,
 }
 
@@ -37,6 +37,8 @@ pub(crate) struct Owner {
     pub(crate) rebalance_ms: u64,
     /// Its heartbeats since the last one that has succeeded. Each may have changed its epoch.
     pub(crate) attempts: u32,
+    /// The broker has said that it has to join again. Until it learns that, it still owns its partitions.
+    pub(crate) is_unknown: bool,
 }
 
 impl Members {
@@ -52,13 +54,14 @@ impl Members {
     pub(crate) fn end(&mut self, is_certain: bool) {
         let is_first = !std::mem::replace(&mut self.may_have_other_lineage, true);
         self.ended = self.by_id.keys().filter(|_| is_certain && is_first).cloned().collect();
-        self.forget();
-    }
-
-    /// The broker may have lost its members, or gone back to earlier ones.
-    pub(crate) fn forget(&mut self) {
         self.by_id.clear();
         self.tenures.clear();
-        self.may_be_unstored = false;
+    }
+
+    /// A start has said that it lacks the members.
+    pub(crate) fn not_restored(&mut self) {
+        for owner in self.by_id.values_mut() {
+            owner.is_unknown = true;
+        }
     }
 }

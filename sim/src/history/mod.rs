@@ -47,8 +47,6 @@ pub(crate) struct History {
     pub(crate) generation: Option<Generation>,
     /// The rank of each generation, by when any process has last told it to a member.
     pub(crate) generations_told: BTreeMap<Generation, u64>,
-    /// The rank of the newest generation with an answered commit.
-    pub(crate) newest_committer: u64,
     pub(crate) sole_member: Option<SoleMember>,
     /// What the leaders have given to each member.
     pub(crate) assignments: BTreeMap<Membership, Vec<usize>>,
@@ -101,7 +99,7 @@ pub(crate) struct Circumstances {
     /// The last moment at which enough copies counted for `REPLICATED`. `Moment::MAX`: they do now.
     pub(crate) had_copies: Moment,
     pub(crate) started: Moment,
-    /// A generation of a lower rank must not be restored, because a later one has committed.
+    /// The rank of the last generation of which a client was told before this process.
     pub(crate) fenced_before: u64,
     /// The last moment at which a copy was given up.
     pub(crate) lost_copy: Moment,

@@ -15,36 +15,64 @@ pub(super) struct Candidate<'a> {
     pub(super) before: &'a BTreeSet<TopicIdPartition>,
 }
 
+/// Lists of members, each with the topics that have exactly these subscribers.
+type TopicsBySubscribers = BTreeMap<Vec<usize>, Vec<u128>>;
+
 /// The target of each member. Every partition of a topic with a subscriber is in exactly one.
 pub(super) fn assign(
     assignor: Assignor,
     topics: &SubscribedTopics,
     members: &[Candidate<'_>],
 ) -> Vec<BTreeSet<TopicIdPartition>> {
-    let mut subscribers: BTreeMap<u128, Vec<usize>> = BTreeMap::new();
-    for (member, candidate) in members.iter().enumerate() {
-        for topic_id in candidate.topics {
-            subscribers.entry(*topic_id).or_default().push(member);
-        }
-    }
+    let subscribers = topics_by_subscribers(members);
     match assignor {
         Assignor::Uniform => uniform(topics, members, subscribers),
         Assignor::Range => range(topics, members.len(), subscribers),
     }
 }
 
+/// The members that share one set of topics form a *class*. So the work does not grow with members times topics.
+fn topics_by_subscribers(members: &[Candidate<'_>]) -> TopicsBySubscribers {
+    let mut classes: Vec<Vec<usize>> = Vec::new();
+    let mut class_by_address = BTreeMap::new();
+    let mut classes_by_topic: BTreeMap<u128, Vec<usize>> = BTreeMap::new();
+    for (member, candidate) in members.iter().enumerate() {
+        let class = *class_by_address.entry(core::ptr::from_ref(candidate.topics)).or_insert(classes.len());
+        if class == classes.len() {
+            classes.push(Vec::new());
+            for topic_id in candidate.topics {
+                classes_by_topic.entry(*topic_id).or_default().push(class);
+            }
+        }
+        classes[class].push(member);
+    }
+    let mut topics_by_classes: BTreeMap<Vec<usize>, Vec<u128>> = BTreeMap::new();
+    for (topic_id, of_topic) in classes_by_topic {
+        topics_by_classes.entry(of_topic).or_default().push(topic_id);
+    }
+    let mut by_subscribers = BTreeMap::new();
+    for (of_topics, topic_ids) in topics_by_classes {
+        let mut subscribers = Vec::from_iter(of_topics.iter().flat_map(|class| &classes[*class]).copied());
+        subscribers.sort_unstable();
+        by_subscribers.insert(subscribers, topic_ids);
+    }
+    by_subscribers
+}
+
 /// Topics with as many partitions and the same subscribers are split in the same way, so that members can join them.
 fn range(
     topics: &SubscribedTopics,
     members: usize,
-    subscribers: BTreeMap<u128, Vec<usize>>,
+    subscribers: TopicsBySubscribers,
 ) -> Vec<BTreeSet<TopicIdPartition>> {
     let mut targets = vec![BTreeSet::new(); members];
-    for (topic_id, subscribers) in subscribers {
-        let mut indexes = 0..topics[&topic_id].partitions;
-        for (served, member) in subscribers.iter().enumerate() {
-            let count = indexes.len().div_ceil(subscribers.len() - served);
-            targets[*member].extend(indexes.by_ref().take(count).map(|index| TopicIdPartition { topic_id, index }));
+    for (subscribers, topic_ids) in subscribers {
+        for topic_id in topic_ids {
+            let mut partitions = partitions_of(topics, topic_id);
+            for (served, member) in subscribers.iter().enumerate().take(partitions.len()) {
+                let count = partitions.len().div_ceil(subscribers.len() - served);
+                targets[*member].extend(partitions.by_ref().take(count));
+            }
         }
     }
     targets
@@ -54,19 +82,15 @@ fn range(
 fn uniform(
     topics: &SubscribedTopics,
     members: &[Candidate<'_>],
-    subscribers: BTreeMap<u128, Vec<usize>>,
+    subscribers: TopicsBySubscribers,
 ) -> Vec<BTreeSet<TopicIdPartition>> {
     let mut owners = BTreeMap::new();
     for (member, candidate) in members.iter().enumerate() {
         owners.extend(candidate.before.iter().map(|partition| (*partition, member)));
     }
-    let mut by_subscribers: BTreeMap<Vec<usize>, Vec<TopicIdPartition>> = BTreeMap::new();
-    for (topic_id, subscribers) in subscribers {
-        let partitions = (0..topics[&topic_id].partitions).map(|index| TopicIdPartition { topic_id, index });
-        by_subscribers.entry(subscribers).or_default().extend(partitions);
-    }
     let (mut pools, mut loads) = (Vec::new(), vec![0; members.len()]);
-    for (subscribers, mut partitions) in by_subscribers {
+    for (subscribers, topic_ids) in subscribers {
+        let mut partitions = Vec::from_iter(topic_ids.into_iter().flat_map(|id| partitions_of(topics, id)));
         // So a member that gives up its last partitions gives up some of each topic.
         partitions.sort_by_key(|partition| partition.index);
         let mut pool = Pool { free: Vec::new(), held: subscribers.into_iter().map(|it| (it, Vec::new())).collect() };
@@ -96,6 +120,10 @@ fn uniform(
         targets[member].extend(partitions);
     }
     targets
+}
+
+fn partitions_of(topics: &SubscribedTopics, topic_id: u128) -> impl ExactSizeIterator<Item = TopicIdPartition> {
+    (0..topics[&topic_id].partitions).map(move |index| TopicIdPartition { topic_id, index })
 }
 
 /// The partitions of the topics that have the same subscribers. A member's *load* counts its partitions in all pools.

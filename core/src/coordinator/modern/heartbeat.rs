@@ -6,7 +6,7 @@ use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::coordinator::group::new_id;
-use crate::format::consumer_group::Subscription;
+use crate::format::consumer_group::{Subscription, distinct};
 use crate::operation::Operation;
 use crate::protocol::{CommandResult, GroupType, MemberHeartbeat, Membership, Refusal, Resolution};
 use alloc::boxed::Box;
@@ -53,7 +53,10 @@ impl ModernGroup {
             return Ok(CommandResult::Membership(self.leave(cx, heartbeat)));
         }
         let joins = heartbeat.epoch == MemberHeartbeat::JOIN;
-        let subscription = subscription_after(member, heartbeat);
+        let mut subscription = subscription_after(member, heartbeat);
+        if heartbeat.names.is_some() || heartbeat.pattern.is_some() {
+            subscription = self.shared(subscription, |member| &member.state.subscription);
+        }
         let resolution = heartbeat.resolution.as_ref().filter(|resolution| resolution.subscription == subscription);
         let is_resolved =
             |it: &Member| it.resolved == Some(conditions.version) && it.state.subscription == subscription;
@@ -73,20 +76,37 @@ impl ModernGroup {
         self.session_ms = conditions.session_ms;
         let member = self.members.get_mut(&id).expect("it was found, or has joined");
         member.expires = expires;
-        member.connection = Some(op.id.connection);
+        let is_first = member.connection.replace(op.id.connection).is_none();
         member.user = op.caller.principal().name().into();
-        if member.state.subscription != subscription {
+        let has_other_subscription = member.state.subscription != subscription;
+        if has_other_subscription {
             member.subscribed_ms = cx.io.now().wall_ms;
         }
         // Topics that are created while the memory is full have to wait.
-        let may_grow = joins || member.state.subscription != subscription || !cx.memory.is_full(Use::State);
+        let may_grow = joins || has_other_subscription || !cx.memory.is_full(Use::State);
         let resolution = resolution.filter(|it| may_grow || it.topics.len() <= member.state.topics.len());
         self.has_changed |= member.update(heartbeat, subscription);
         let has_other_topics = resolution.is_some_and(|resolution| self.take_resolution(&id, resolution));
         if found.is_none() || has_other_topics || assignor != self.assignor() {
             self.rebalance(cx);
+        } else if has_other_subscription {
+            self.count_shared();
         }
-        Ok(CommandResult::Membership(self.advance(cx, id, heartbeat, conditions)))
+        let mut membership = self.advance(cx, id, heartbeat, conditions);
+        if self.has_changed {
+            self.changes.note(&membership.member, self.members.len());
+        }
+        // Before the restart, 0.4.0 may have told it to revoke partitions without storing that.
+        if is_first && membership.assignment.is_none() {
+            membership.assignment = Some(self.assignment_of(&self.members[&membership.member]));
+        }
+        Ok(CommandResult::Membership(membership))
+    }
+
+    /// An equal value that a member has in this field, or else the value itself.
+    fn shared<T: Eq>(&self, value: Arc<T>, field: fn(&Member) -> &Arc<T>) -> Arc<T> {
+        let known = distinct(self.members.values().map(|member| field(member))).find(|known| **known == value);
+        known.cloned().unwrap_or(value)
     }
 
     /// The member that sends this heartbeat, or whose place it takes. `None`: it joins as a new one.
@@ -137,6 +157,7 @@ impl ModernGroup {
             let member = self.members.get_mut(&heartbeat.member).expect("it was found");
             member.state.epoch = MemberHeartbeat::PAUSE;
             member.release_surplus(&mut self.taken);
+            self.changes.note(&heartbeat.member, self.members.len());
             self.has_changed = true;
         } else {
             self.remove(&heartbeat.member);
@@ -154,16 +175,20 @@ impl ModernGroup {
             // Another member may have seen a growth that this one has missed.
             if self.topics.get(topic_id).is_none_or(|known| known.partitions < topic.partitions) {
                 self.topics.insert(*topic_id, topic.clone());
+                self.changed_topics.insert(*topic_id);
+                self.has_other_partitions = true;
                 has_changed = true;
             }
         }
         let topics: Arc<BTreeSet<u128>> = Arc::new(resolution.topics.keys().copied().collect());
-        let user = self.members[id].user.clone();
+        let topics = self.shared(topics, |member| &member.state.topics);
+        let (user, subscription) = (self.members[id].user.clone(), self.members[id].state.subscription.clone());
         for (other, member) in &mut self.members {
             let is_behind = member.resolved < resolution.version;
-            if other == id || (is_behind && member.user == user && member.state.subscription == resolution.subscription)
-            {
-                has_changed |= member.state.topics != topics;
+            if other == id || (is_behind && member.user == user && member.state.subscription == subscription) {
+                let are_new = member.state.topics != topics;
+                has_changed |= are_new;
+                member.has_new_topics |= are_new;
                 member.state.topics = topics.clone();
                 member.resolved = resolution.version;
             }

@@ -10,7 +10,7 @@ use alloc::sync::Arc;
 
 /// The memory for a member with the longest id, and for each name, topic and partition that it has (P13).
 const MEMBER_BYTES: usize = 2560;
-const ENTRY_BYTES: usize = 96;
+pub(super) const ENTRY_BYTES: usize = 96;
 
 /// See the module.
 #[derive(Default)]
@@ -29,7 +29,9 @@ pub(super) struct Member {
     pub(super) resolved: Option<u64>,
     /// When it got its subscription, by the wall clock.
     pub(super) subscribed_ms: i64,
-    /// The memory for what the client has sent.
+    /// Its topics differ from those that are stored.
+    pub(super) has_new_topics: bool,
+    /// The memory for what the client has sent, without the names of topics.
     text_bytes: usize,
 }
 
@@ -52,10 +54,11 @@ impl Member {
         self.revoke_by = (!self.state.revoking.is_empty()).then(|| now.after_ms(self.state.rebalance_ms));
     }
 
+    /// The group counts the names and ids of its topics, because members share them.
     pub(super) fn memory(&self) -> usize {
         // The group has an entry for each owned partition too.
         let owned = 2 * (self.state.assigned.len() + self.state.revoking.len());
-        MEMBER_BYTES + self.text_bytes + (self.state.topics.len() + self.target.len() + owned) * ENTRY_BYTES
+        MEMBER_BYTES + self.text_bytes + (self.target.len() + owned) * ENTRY_BYTES
     }
 
     /// When it is removed.
@@ -136,10 +139,10 @@ impl Member {
         done
     }
 
-    /// For a member without a client: gives up at once what is not in its target.
-    pub(super) fn release_surplus(&mut self, taken: &mut BTreeSet<TopicIdPartition>) {
+    /// For a member without a client: gives up at once what is not in its target. Returns whether it had any.
+    pub(super) fn release_surplus(&mut self, taken: &mut BTreeSet<TopicIdPartition>) -> bool {
         self.begin_revoking();
-        self.release_if_revoked(Some(&BTreeSet::new()), taken);
+        self.release_if_revoked(Some(&BTreeSet::new()), taken)
     }
 
     fn begin_revoking(&mut self) {
@@ -165,7 +168,7 @@ impl Member {
 
     fn count_texts(&mut self) {
         let MemberState { client, instance, rack, subscription, .. } = &self.state;
-        let texts = [client, &subscription.pattern].into_iter().chain(instance).chain(rack).chain(&subscription.names);
+        let texts = [client, &subscription.pattern].into_iter().chain(instance).chain(rack);
         self.text_bytes = texts.map(|text| ENTRY_BYTES + text.len()).sum();
     }
 }

@@ -8,13 +8,15 @@
 mod assignor;
 mod heartbeat;
 mod member;
+mod stored;
 mod views;
 
 pub(super) use heartbeat::Conditions;
 
+use super::changes::Changes;
 use crate::budget::meter;
 use crate::context::Context;
-use crate::format::consumer_group::{Assignor, StoredConsumers, SubscribedTopics, TopicIdPartition};
+use crate::format::consumer_group::{Assignor, SubscribedTopics, TopicIdPartition, distinct, used_topics};
 use crate::protocol::{AssignedPartitions, Commit, GroupType, MemberIdentity, Refusal};
 use crate::units::Instant;
 use alloc::boxed::Box;
@@ -22,11 +24,11 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use assignor::Candidate;
-use member::Member;
+use member::{ENTRY_BYTES, Member};
 
 /// The memory for a group with the longest name, and for a topic beside its name (P13).
 const GROUP_BYTES: usize = 4096;
-const TOPIC_BYTES: usize = 128;
+const TOPIC_BYTES: usize = 192;
 
 /// See the module.
 #[derive(Default)]
@@ -37,13 +39,20 @@ pub(super) struct ModernGroup {
     members: BTreeMap<String, Box<Member>>,
     /// Those to which a member subscribes, or of which one had a partition when the targets were computed.
     topics: SubscribedTopics,
-    topics_bytes: usize,
+    /// Those to which a member subscribes.
+    subscribed: BTreeSet<u128>,
+    /// The memory for the topics and subscriptions.
+    shared_bytes: usize,
     /// The partitions that have an owner.
     taken: BTreeSet<TopicIdPartition>,
-    session_ms: u64,
+    pub(super) session_ms: u64,
     /// What is stored is outdated.
     has_changed: bool,
-    has_new_targets: bool,
+    changes: Changes,
+    /// The topics that are new or have grown since the group was stored.
+    changed_topics: BTreeSet<u128>,
+    /// See [`ModernGroup::take_subscribed_partitions`].
+    has_other_partitions: bool,
 }
 
 impl ModernGroup {
@@ -57,7 +66,7 @@ impl ModernGroup {
 
     pub(super) fn memory(&self) -> u64 {
         let members: usize = self.members.values().map(|member| member.memory()).sum();
-        if members == 0 { 0 } else { (GROUP_BYTES + self.topics_bytes + members) as u64 }
+        if members == 0 { 0 } else { (GROUP_BYTES + self.shared_bytes + members) as u64 }
     }
 
     /// When to call [`ModernGroup::expire`]. `None`: nobody is left.
@@ -112,14 +121,14 @@ impl ModernGroup {
 
     /// All partitions of the topics to which a member subscribes.
     pub(super) fn subscribed_partitions(&self) -> AssignedPartitions {
-        let ids: BTreeSet<&u128> = self.members.values().flat_map(|member| member.state.topics.iter()).collect();
-        let topics = ids.into_iter().map(|id| &self.topics[id]);
+        let topics = self.subscribed.iter().map(|id| &self.topics[id]);
         topics.map(|topic| (topic.name.clone(), (0..topic.partitions).collect())).collect()
     }
 
     /// The same if they may have changed since the last call. A share group holds retention through its work queues.
     pub(super) fn take_subscribed_partitions(&mut self) -> Option<AssignedPartitions> {
-        core::mem::take(&mut self.has_new_targets).then(|| self.subscribed_partitions())
+        let has_changed = core::mem::take(&mut self.has_other_partitions) && self.group_type == GroupType::Consumer;
+        has_changed.then(|| self.subscribed_partitions())
     }
 
     // ---- restarts ----
@@ -133,18 +142,10 @@ impl ModernGroup {
         self.members.values().map(|member| member.state.rebalance_ms.min(self.session_ms)).min()
     }
 
-    pub(super) fn to_stored(&self, lineage: u64) -> StoredConsumers {
-        let members = self.members.iter().map(|(id, member)| (id.clone(), member.state.clone())).collect();
-        StoredConsumers { lineage, epoch: self.epoch, topics: self.topics.clone(), members }
-    }
-
-    /// Call [`ModernGroup::begin_sessions`] when it is served.
-    pub(super) fn restore(StoredConsumers { epoch, topics, members, .. }: StoredConsumers) -> ModernGroup {
-        ModernGroup {
-            taken: members.iter().flat_map(|(_, state)| state.owned().copied()).collect(),
-            members: members.into_iter().map(|(id, state)| (id, Box::new(Member::restore(state)))).collect(),
-            topics,
-            ..ModernGroup::new(GroupType::Consumer, epoch)
+    /// The timeouts of a member begin anew, because its response waits for the disk.
+    pub(super) fn keep_alive(&mut self, cx: &Context, id: &str) {
+        if let Some(member) = self.members.get_mut(id) {
+            member.begin_session(cx.now(), self.session_ms);
         }
     }
 
@@ -166,6 +167,7 @@ impl ModernGroup {
     /// Frees its partitions.
     fn remove(&mut self, id: &str) -> Option<Box<Member>> {
         let member = self.members.remove(id)?;
+        self.changes.note(id, self.members.len());
         for partition in member.state.owned() {
             self.taken.remove(partition);
         }
@@ -185,27 +187,44 @@ impl ModernGroup {
         self.compute_targets(cx);
     }
 
-    fn compute_targets(&mut self, cx: &Context) {
-        let used: BTreeSet<u128> = self.members.values().flat_map(|member| member.state.topic_ids()).collect();
+    fn count_shared(&mut self) {
+        let states = || self.members.values().map(|member| &member.state);
+        let names = distinct(states().map(|state| &state.subscription)).flat_map(|subscription| &subscription.names);
+        let ids: usize = distinct(states().map(|state| &state.topics)).map(|topics| topics.len()).sum();
+        let topics: usize = self.topics.values().map(|topic| TOPIC_BYTES + topic.name.len()).sum();
+        self.shared_bytes = topics + ids * ENTRY_BYTES + names.map(|name| ENTRY_BYTES + name.len()).sum::<usize>();
+    }
+
+    fn drop_unused_topics(&mut self) {
+        let states = self.members.values().map(|member| &member.state);
+        let used = used_topics(states.clone());
         self.topics.retain(|id, _| used.contains(id));
-        self.topics_bytes = self.topics.values().map(|topic| TOPIC_BYTES + topic.name.len()).sum();
+        self.changed_topics.retain(|id| used.contains(id));
+        let subscribed = distinct(states.map(|state| &state.topics)).flat_map(|ids| ids.iter().copied()).collect();
+        self.has_other_partitions |= self.subscribed != subscribed;
+        self.subscribed = subscribed;
+    }
+
+    fn compute_targets(&mut self, cx: &Context) {
+        self.drop_unused_topics();
+        self.count_shared();
         cx.io.spend(meter::bytes(self.memory() as usize));
         if self.group_type == GroupType::Share {
             return;
         }
         let assignor = self.assignor();
-        let mut members: Vec<&mut Box<Member>> = self.members.values_mut().collect();
+        let count = self.members.len();
+        let mut members = Vec::from_iter(&mut self.members);
         // A static member gets another id when it restarts, and must keep its range.
-        members.sort_by(|one, other| one.state.instance.cmp(&other.state.instance));
+        members.sort_by(|(_, one), (_, other)| one.state.instance.cmp(&other.state.instance));
         let candidates =
-            members.iter().map(|member| Candidate { topics: &member.state.topics, before: &member.target });
+            members.iter().map(|(_, member)| Candidate { topics: &member.state.topics, before: &member.target });
         let targets = assignor::assign(assignor, &self.topics, &Vec::from_iter(candidates));
-        for (member, target) in members.into_iter().zip(targets) {
+        for ((id, member), target) in members.into_iter().zip(targets) {
             member.target = target;
-            if member.is_paused() {
-                member.release_surplus(&mut self.taken);
+            if member.is_paused() && member.release_surplus(&mut self.taken) {
+                self.changes.note(id, count);
             }
         }
-        self.has_new_targets = true;
     }
 }

@@ -17,6 +17,7 @@ use crate::commit_log::{Decision, NoRecord};
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::coordinator::Coordinator;
+use crate::coordinator::generations::Sink;
 use crate::coordinator::store::{CommitBatch, own_partition, place_of};
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
@@ -153,10 +154,9 @@ impl Coordinator {
             }
             for group in entry.state.parts.groups.keys() {
                 // Crash story: *the member that came back*.
-                let members = self.groups.get(group).map(|(members, ..)| members);
-                if let Some(cause) =
-                    self.generations.supersede(cx, storage.partitions, &mut self.store, group, members)?
-                {
+                let members = self.groups.get_mut(group).map(|(members, ..)| members);
+                let mut sink = Sink { cx, partitions: storage.partitions, store: &mut self.store };
+                if let Some(cause) = self.generations.supersede(&mut sink, group, members)? {
                     return Err(NotDone::Wait(cause));
                 }
             }

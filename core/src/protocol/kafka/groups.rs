@@ -5,7 +5,7 @@ use super::prelude::*;
 use crate::access::Right;
 use crate::format::group_commit::shown_name;
 use crate::format::group_record::GroupRecord;
-use crate::protocol::{Call, Command, CommandResult, GroupCommand, GroupState, GroupView, Reply, Request};
+use crate::protocol::{Call, Command, CommandResult, GroupCommand, GroupState, GroupView, Reply, Request, StoreWait};
 use alloc::format;
 use core::ops::RangeInclusive;
 
@@ -56,9 +56,18 @@ pub(super) fn check_id(what: &str, id: &str) -> Outcome {
     Ok(())
 }
 
-/// Delays a response until a restart can't undo its change to the members (P23). The change holds even if that fails.
-pub(super) async fn await_stored(exchange: &Exchange, group: &str) {
-    let _ = group_command(exchange, group, GroupCommand::AwaitStored).await;
+/// Waits until a restart can't undo the changes to the members so far. If that fails, the response must not tell of
+/// them: after a restart another member could get the same partitions (P23, P25).
+pub(super) async fn await_stored(exchange: &Exchange, group: &str, member: &str) -> Outcome {
+    let pending = group_command(exchange, group, GroupCommand::PendingVersion).await?;
+    let CommandResult::PendingVersion(Some(version)) = pending else { return Ok(()) };
+    let mut wait = StoreWait { member: member.into(), version, is_repeated: false };
+    loop {
+        match group_command(exchange, group, GroupCommand::AwaitStored(wait.clone())).await? {
+            CommandResult::PendingVersion(None) => return Ok(()),
+            _ => wait.is_repeated = true,
+        }
+    }
 }
 
 pub(super) fn view_in(result: &Outcome<CommandResult>) -> Option<&GroupView> {

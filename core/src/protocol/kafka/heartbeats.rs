@@ -9,7 +9,7 @@ use crate::budget::meter;
 use crate::error::Code;
 use crate::format::consumer_group::{SubscribedTopic, SubscribedTopics, Subscription};
 use crate::format::{layout, names};
-use crate::protocol::{CommandResult, GroupCommand, GroupType, MemberHeartbeat, Membership, Request};
+use crate::protocol::{CommandResult, GroupCommand, GroupType, MemberHeartbeat, Membership};
 
 /// The memory for a topic while a subscription is resolved, beside its name (P13).
 const TOPIC_BYTES: usize = 256;
@@ -37,10 +37,13 @@ response! {
 
 /// Runs a heartbeat that was read, and writes the response.
 pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Outcome<MemberHeartbeat>) -> Option<()> {
-    let result = match heartbeat {
+    let mut result = match heartbeat {
         Ok(heartbeat) => run(exchange, group, heartbeat).await,
         Err(failure) => Err(failure),
     };
+    if let Ok(Membership { member, awaits_store: true, .. }) = &result {
+        result = await_stored(exchange, group, member).await.and(result);
+    }
     let Ok(membership) = &result else {
         let (error_code, error_message) = (result.error_code(), result.error_message());
         exchange.response.write(&HeartbeatResponse { error_code, error_message, ..Default::default() });
@@ -55,11 +58,6 @@ pub(super) async fn respond(exchange: &mut Exchange, group: &str, heartbeat: Out
         assignment: membership.assignment.is_some().then_some(&Assignment { topic_partitions: &topics }),
         ..Default::default()
     });
-    if membership.awaits_store {
-        await_stored(exchange, group).await;
-        // A stop ends that wait too. After the restart another member could get these partitions (P25).
-        exchange.client.call(Request::Ping).await.ok()?;
-    }
     Some(())
 }
 

@@ -2,7 +2,7 @@
 
 use crate::protocol::kafka::groups::{await_stored, group_command, view_in};
 use crate::protocol::kafka::prelude::*;
-use crate::protocol::{CommandResult, GroupCommand, GroupState, JoinGroup, MemberIdentity};
+use crate::protocol::{CommandResult, GroupCommand, JoinGroup, MemberIdentity};
 use bytes::Bytes;
 use core::ops::RangeInclusive;
 
@@ -107,9 +107,8 @@ async fn join(exchange: &Exchange, request: JoinGroupRequest) -> Outcome<Command
         can_skip_assignment: exchange.version >= 9,
     };
     let joined = group_command(exchange, &request.group_id, GroupCommand::Join(join)).await;
-    // A static member may have taken the place of its predecessor.
-    if view_in(&joined).is_some_and(|view| view.state == GroupState::Stable) {
-        await_stored(exchange, &request.group_id).await;
+    if let Some(view) = view_in(&joined) {
+        await_stored(exchange, &request.group_id, &view.member).await?;
     }
     joined
 }

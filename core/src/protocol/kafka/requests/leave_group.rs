@@ -55,8 +55,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             error_code: left.error_code(),
         });
     }
-    if members.iter().any(|member| member.error_code == 0) {
-        await_stored(exchange, &request.group_id).await;
+    if members.iter().any(|member| member.error_code == 0)
+        && let Err(failure) = await_stored(exchange, &request.group_id, "").await
+    {
+        error_code = failure.code;
     }
     exchange.response.write(&LeaveGroupResponse { error_code, members: &members, ..Default::default() });
     Some(())

@@ -41,7 +41,7 @@ response! {
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: SyncGroupRequest = exchange.request.read()?;
     let who = MemberIdentity {
-        member: request.member_id,
+        member: request.member_id.clone(),
         instance: request.group_instance_id,
         generation: request.generation_id,
     };
@@ -49,9 +49,9 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let topics = assigned_topics(exchange, &assignments).await;
     let sync =
         GroupCommand::Sync { who, kind: request.protocol_type, protocol: request.protocol_name, assignments, topics };
-    let synced = group_command(exchange, &request.group_id, sync).await;
+    let mut synced = group_command(exchange, &request.group_id, sync).await;
     if synced.is_ok() {
-        await_stored(exchange, &request.group_id).await;
+        synced = await_stored(exchange, &request.group_id, &request.member_id).await.and(synced);
     }
     let response = match &synced {
         Ok(CommandResult::Assignment { kind, protocol, assignment }) => SyncGroupResponse {
