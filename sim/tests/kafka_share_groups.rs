@@ -293,3 +293,53 @@ fn p22_a_share_group_gets_its_jobs_when_others_have_filled_the_memory() {
     let mut a = Member::join(&mut k, "a");
     assert_eq!((a.fetch(&mut k), a.acknowledge(&mut k, 0, &[ACCEPT])), (vec![(0, 1)], 0));
 }
+
+/// The member fetches twice from three partitions, and answers only when it has run all these jobs.
+#[test]
+fn p15_a_job_is_not_given_up_because_its_batch_kills_the_member_or_takes_too_long() {
+    for (limit, has_poison) in [(5, true), (2, true), (0, true), (5, false), (2, false), (0, false)] {
+        let mut k = Kafka::new(plain());
+        k.expect("CREATE @t partitions=3", "CREATED t");
+        k.expect(&format!("ENABLE partitions\nOPEN @t g start lease-ms=2000 max-deliveries={limit}"), "…OPENED …");
+        for (index, count) in [(0, 90), (1, 5), (2, 5)] {
+            k.append(("t", index), &vec![record("k", Some("v")); count]);
+        }
+        let (mut a, mut done) = (Member::join(&mut k, "a"), 0);
+        for _ in 0..130 {
+            let mut jobs = Vec::new();
+            for _ in 0..2 {
+                let mut fetch = a.next_request(json!([]));
+                fetch["topics"][0]["partitions"] = json!([{"index": 0}, {"index": 1}, {"index": 2}]);
+                for part in k.call("ShareFetch", fetch).partitions() {
+                    let offsets = part.list("acquired").iter().flat_map(|it| it.int("first")..=it.int("last"));
+                    jobs.extend(offsets.map(|offset| (part.int("index"), offset)));
+                }
+            }
+            k.h.advance_ms(if has_poison { 1 } else { 30 * jobs.len() as u64 });
+            if has_poison && jobs.contains(&(0, 0)) {
+                k.h.disconnect(k.client);
+                (k.client, a.epoch) = (k.h.connect(), 0);
+                continue;
+            }
+            for (index, offset) in jobs {
+                let mut accept = a.next_request(json!([{"first": offset, "last": offset, "types": [ACCEPT]}]));
+                accept["topics"][0]["partitions"][0]["index"] = index.into();
+                done += u32::from(only_partition(&k.call("ShareAcknowledge", accept)).int("error") == 0);
+            }
+        }
+        assert_eq!(done, 100 - u32::from(has_poison), "limit {limit}");
+        let letters = u32::from(has_poison && limit > 0);
+        k.expect("ENABLE partitions\nFAILED @t g 0 999", &format!("…END {letters}"));
+    }
+}
+
+#[test]
+fn a_reset_runs_a_retried_job_once() {
+    let mut k = with_jobs(plain(), "", 2);
+    let mut a = Member::join(&mut k, "a");
+    assert_eq!((a.fetch(&mut k).len(), a.acknowledge(&mut k, 0, &[REJECT, ACCEPT])), (2, 0));
+    k.expect("RETRY @t g all", "RETRIED 1");
+    k.restart();
+    assert_eq!(reset(&mut k, 0), 0);
+    assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [(1, 1), (2, 1)]);
+}

@@ -520,7 +520,7 @@ fn a_message_becomes_a_dead_letter_after_too_many_deliveries() {
     let a = h.connect();
     assert_eq!(h.ask(a, b"ALTER @default max-deliveries=2\n"), "ALTERED default\n");
     h.ask(a, b"PUBN DURABLE 3 key=k h.kind=order\nabc\n");
-    h.ask(a, b"RESERVE q 2 0 100\nABORT q 0\nABORT q 1\nRESERVE q 2 0 100\nABORT q 1\n");
+    h.ask(a, b"RESERVE q 2 0 100\nABORT q 0\nABORT q 1\nRESERVE q 2 0 100\nRESERVE q 2 0 100\nABORT q 1\n");
     h.advance_ms(100);
     let dead = h.ask(a, b"READ @default.dead 0 9 META\n");
     let lines: Vec<&str> = dead.lines().collect();

@@ -286,7 +286,8 @@ fn check(broker: &Broker, plan: &Plan, book: &Book, tally: &mut Tally) {
             };
             let message = told("dead-offset");
             assert_eq!(letter.value, message.to_string().as_bytes());
-            let before = letters.insert(message, told("dead-deliveries"));
+            // A kill of the broker during the last delivery adds one.
+            let before = letters.insert(message, told("dead-deliveries").min(DELIVERIES));
             assert_eq!(before, None, "message {message} is among the dead letters twice");
         }
     }

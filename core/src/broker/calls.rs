@@ -42,6 +42,9 @@ impl Calls<'_> {
             Command::Topics(names) => {
                 Ok(Outcome::from_result(CommandResult::Cluster(cluster(cx, partitions, op, names.as_deref()))))
             }
+            Command::CompleteDeadLetters(name) => {
+                Ok(catalogue.complete_dead_letters(cx, partitions, op, name.as_deref()))
+            }
             Command::Sasl { user, step } => Ok(sessions.sasl(cx, op, user, step)),
             Command::Partitioned(_) | Command::EnableFeatures(_) => unreachable!("routing resolves it"),
             Command::Ensure(topic) => partitions.topic(topic).map(|_| Outcome::from_result(CommandResult::Done)),
@@ -212,7 +215,11 @@ fn cluster(cx: &Context, partitions: &Partitions, op: &Operation, names: Option<
             return Err(RequestError::new(Code::Denied, sentence));
         }
         let first = partitions.topic(name)?;
-        Ok(TopicView { id: first.kafka_topic_id(), partitions: first.count(), may_consume: may(Right::Consume, name) })
+        Ok(TopicView {
+            id: first.kafka_topic_id(),
+            partitions: partitions.count_for_kafka(name)?,
+            may_consume: may(Right::Consume, name),
+        })
     };
     let all: Vec<Arc<str>> = match names {
         Some(names) => names.to_vec(),

@@ -9,9 +9,7 @@ use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::io::LogKey;
-use crate::log::defaults::LETTERS_KNOWN;
 use crate::partition::Partitions;
-use crate::settings::{Setting, Settings};
 use crate::units::{Instant, Offset};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -100,13 +98,7 @@ fn publish(
     if let Some(partition) = partitions.named_mut(former.as_deref().unwrap_or(name)) {
         return Ok(partition.publish_dead_letter(cx, &letter.publish)?.map(|offset| (partition.log().key(), offset)));
     }
-    let of_all = partitions.named(partitions.topics().topic_of(name));
-    let mut settings = of_all.map_or(Settings::NONE, |log| log.toml().settings);
-    // The deduplication window must cover every publish that a crash can repeat, even if the default for other topics is
-    // shorter.
-    settings.set(Setting::DedupSequences, Some(LETTERS_KNOWN));
-    settings.set(Setting::DedupMs, Some(0));
-    catalogue.begin_creation(cx, partitions, name, settings, "").map(|_| None)
+    catalogue.begin_dead_letter_log(cx, partitions, name, "").map(|_| None)
 }
 
 /// The dead-letter topic of partition 0 from before its topic has grown, if that has this letter already (P16).

@@ -208,7 +208,7 @@ impl Broker {
         self.cx.enter(Phase::Stopping);
         self.arm_stop();
         for id in self.waits.ids() {
-            let is_for_messages = self.unpark(id).is_some_and(|parked| parked.accepts_no_messages());
+            let is_for_messages = self.unpark(id).is_some_and(|parked| parked.is_for_messages());
             let reply = if is_for_messages { Reply::nothing() } else { Reply::Error(self.cx.refusal()) };
             self.cx.outbox.answer(id, reply);
         }

@@ -38,6 +38,11 @@ pub(super) fn run_in_all(
         return None;
     };
     if delivers {
+        if let Request::Reserve { group, wait_ms, .. } = request
+            && let Some(pause) = set.pause_for_lone_job(cx, partitions, op, &names::folder(group), *wait_ms)
+        {
+            return Some(Ok(pause));
+        }
         let has_name = matches!(op.caller.consumer(), Consumer::Named(_));
         let reserved = if has_name { 0 } else { partitions.reserved_by(&op.caller) };
         return Some(partitions.deliver_from_any(cx, op, &set, request, reserved));
@@ -124,12 +129,16 @@ pub(super) fn resolve(
         }
         TopicRequest::DeleteQueue { topic, group } => {
             let request = Request::Delete { topic: topic.as_str().into(), group: Some(group.clone()) };
-            if let Some(set) = partitions.log_set(topic).filter(|_| partitions.count_if_several(topic).is_some()) {
+            if let Some(set) = partitions.log_set(topic).filter(|set| !set.is_empty()) {
                 return delete_queue(cx, partitions, op, &set, &request).map(Resolved::Outcome);
             }
             partitions.find(topic)?.check_queue(&names::folder(group))?;
             request
         }
+        TopicRequest::Jobs(topic, request) => {
+            return partitions.find(name_of(topic))?.run_for_jobs(cx, op, request).map(Resolved::Outcome);
+        }
+        TopicRequest::DeleteTopic(topic) => Request::Delete { topic: topic.as_str().into(), group: None },
         TopicRequest::At { indexes, request } => at_positions(partitions, indexes, request)?,
         TopicRequest::PurgeAll(topic) => {
             Request::Purge { topic: topic.clone(), before: partitions.find(name_of(topic))?.log().durable().0 }

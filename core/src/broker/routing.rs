@@ -17,7 +17,7 @@ use crate::log::admit::only_for_commits;
 use crate::operation::{Block, Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt, Wait};
 use crate::partition::{no_topic, several};
 use crate::protocol::{
-    Command, Hello, Label, Level, Publish, Reply, Request, Ticket, TopicPartition, Transaction, name_of,
+    Command, Hello, Label, Level, Publish, Reply, Request, Ticket, TopicPartition, TopicRequest, Transaction, name_of,
 };
 use crate::session::audit_request;
 use crate::settings::{Setting, Settings};
@@ -179,9 +179,12 @@ impl Broker {
 
     fn call(&mut self, op: &Operation, command: &Command) -> HandlerResult {
         if let Command::Partitioned(request) = command {
+            let knows_partitions = op.knows_partitions || matches!(request, TopicRequest::DeleteTopic(_));
             return match partitioned::resolve(&mut self.cx, &mut self.partitions, op, request)? {
                 Resolved::Outcome(outcome) => Ok(outcome),
-                Resolved::Request(request) => self.route_and_audit(op, &request),
+                Resolved::Request(request) => {
+                    self.route_and_audit(&Operation { knows_partitions, ..op.clone() }, &request)
+                }
             };
         }
         if let Command::EnableFeatures(features) = command {
@@ -355,7 +358,7 @@ impl Broker {
         let Some(parked) = self.unpark(id) else { return };
         let is_over = parked.op.deadline.is_some_and(|deadline| deadline <= self.cx.now());
         // The last attempt reports a partition that could not be read.
-        if is_over && parked.is_for_several_logs() && !parked.op.caller.has_ended() {
+        if (is_over && parked.is_for_several_logs() && !parked.op.caller.has_ended()) || parked.has_own_deadline() {
             return self.run(&parked.op, &parked.request);
         }
         let Parked { op, request, .. } = parked;

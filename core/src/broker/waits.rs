@@ -32,9 +32,9 @@ impl Parked {
         self.is_for_several_logs() || self.causes.iter().all(Cause::is_for_messages)
     }
 
-    /// A CANCEL can wait for a message too, but such a reply would not say that it has failed.
-    pub(super) fn accepts_no_messages(&self) -> bool {
-        self.is_for_messages() && self.request.verb_and_topic().0 != "CANCEL"
+    /// Whether the deadline holds only for this wait. The operation then decides itself what follows.
+    pub(super) fn has_own_deadline(&self) -> bool {
+        matches!(self.causes[..], [Cause::Replicated(_)])
     }
 
     pub(super) fn is_for_several_logs(&self) -> bool {
@@ -63,8 +63,11 @@ impl Waits {
 
     /// Removes an operation from all lists. `None`: it does not wait any more.
     pub(super) fn unpark(&mut self, cx: &mut Context, partitions: &mut Partitions, id: Ticket) -> Option<Parked> {
-        let parked = self.parked.remove(&id)?;
+        let mut parked = self.parked.remove(&id)?;
         parked.op.deadline.into_iter().for_each(|at| cx.timers.remove(at, Timer::Wait(id)));
+        if parked.has_own_deadline() {
+            parked.op.deadline = None;
+        }
         for cause in &parked.causes {
             match cause.partition() {
                 Some(of) => partitions.get_mut(of).into_iter().for_each(|partition| partition.stop_waiting(cause, id)),

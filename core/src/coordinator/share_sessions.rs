@@ -210,9 +210,14 @@ impl Session {
             return Outcome::Done(Reply::nothing());
         }
         let (queue, mut causes) = (call.queue(), Vec::new());
+        let in_queue = |journal: &LogKey| partitions.get(journal.partition)?.holding(cx, *journal, &call.op.caller);
+        let holding = self.queues.iter().filter_map(in_queue).max().unwrap_or_default();
         let in_turn = self.partitions.range(self.next_partition..).chain(self.partitions.range(..self.next_partition));
         for &partition in in_turn.filter(|partition| !excluded.contains(partition)) {
             let Ok(found) = call.find(cx, partitions, partition) else { continue };
+            if let Some(pause) = holding.pause(cx, call.op, found.is_lone_job_due(cx, &queue), limits.wait_ms) {
+                return pause;
+            }
             match found.acquire(cx, call.op, &queue, partition, limits) {
                 None | Some((_, Outcome::Done(_))) => {}
                 Some((_, Outcome::Wait(wait))) => causes.extend(wait.causes),

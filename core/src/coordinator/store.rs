@@ -232,6 +232,17 @@ impl Store {
             let place = place_of(key);
             match partitions.at(&place).map(|partition| partition.commit_of(group).cloned()) {
                 Ok(Some(CommitValue { offset, metadata, .. })) => {
+                    // A group that has read `orders#3.dead` goes on from there in `orders.dead`.
+                    if let Some(place) = partitions.alias_for_kafka(&key.topic) {
+                        let alias = CommitKey {
+                            group: group.clone(),
+                            topic: place.topic.clone(),
+                            partition: Some(place.index),
+                        };
+                        if !self.index.contains(&alias) && partitions.at(&place).is_ok() {
+                            commits.push(Commit { place, offset, leader_epoch: None, metadata: metadata.clone() });
+                        }
+                    }
                     commits.push(Commit { place, offset, leader_epoch: None, metadata });
                 }
                 Err(error) if error.code == Code::Corrupt => unreadable.push(place),
@@ -254,7 +265,7 @@ impl Store {
     ) -> Option<i64> {
         let topics = self.topics_of(cx, group);
         let created_ms = |topic: &Arc<str>| {
-            let last = TopicPartition { topic: topic.clone(), index: partitions.topic(topic).ok()?.count() - 1 };
+            let last = TopicPartition { topic: topic.clone(), index: partitions.count_for_kafka(topic).ok()? - 1 };
             Some(partitions.at(&last).ok()?.toml().created_ms)
         };
         topics.into_iter().filter_map(created_ms).max()
@@ -276,7 +287,7 @@ impl Store {
             {
                 continue;
             }
-            for index in 0..partitions.topic(topic).map_or(0, Partition::count) {
+            for index in 0..partitions.count_for_kafka(topic).unwrap_or(0) {
                 cx.io.spend(meter::TOPIC);
                 let place = TopicPartition { topic: topic.clone(), index };
                 if let Ok(partition) = partitions.at(&place) {
@@ -490,7 +501,8 @@ impl Store {
         cx.io.spend((before.len() + topics.len()) as u64 * meter::TOPIC);
         topics.retain(|topic, indexes| {
             let Ok(first) = partitions.topic(topic) else { return false };
-            indexes.retain(|index| *index < first.count());
+            let count = partitions.count_for_kafka(topic).unwrap_or(0);
+            indexes.retain(|index| *index < count);
             has_place(cx, first, group)
         });
         self.assigned_bytes += memory_of(group, &topics);
@@ -561,14 +573,22 @@ impl Store {
     }
 
     /// Adds a group to those of a topic, or removes it.
-    fn update_topic_groups(&mut self, partitions: &mut Partitions, group: &Arc<str>, topic: &Arc<str>) {
+    fn update_topic_groups(&mut self, partitions: &Partitions, group: &Arc<str>, topic: &Arc<str>) {
         let Ok(first) = partitions.topic(topic) else { return };
-        let is_assigned = self.assigned.get(group).is_some_and(|topics| topics.contains_key(topic));
-        let is_of_topic = is_assigned || self.index.of_topic(group, topic).next().is_some();
+        let reads = |topic: &Arc<str>| {
+            let is_assigned = self.assigned.get(group).is_some_and(|topics| topics.contains_key(topic));
+            is_assigned || self.index.of_topic(group, topic).next().is_some()
+        };
+        let is_of_topic = reads(topic) || partitions.alias_for_kafka(topic).is_some_and(|alias| reads(&alias.topic));
         let mut groups = first.topic_groups().borrow_mut();
         let has_changed = if is_of_topic { groups.insert(group.clone()) } else { groups.remove(group) };
         if has_changed {
             self.changed_topics.insert(topic.clone());
+            // Each log of dead letters has a set of its own.
+            let count = 1 + partitions.topics().dead_letter_sources(topic);
+            for index in 1..count {
+                self.update_topic_groups(partitions, group, &names::log_for_kafka(topic, index, count).into());
+            }
         }
     }
 
@@ -576,7 +596,7 @@ impl Store {
     pub(super) fn recount(&mut self, cx: &mut Context, partitions: &mut Partitions) {
         self.memory.set((self.index.memory() + self.outdated.len() * KEY_BYTES + self.assigned_bytes) as u64);
         for topic in core::mem::take(&mut self.changed_topics) {
-            let count = partitions.topic(&topic).map_or(0, Partition::count);
+            let count = partitions.count_for_kafka(&topic).unwrap_or(0);
             cx.io.spend(u64::from(count) * meter::TOPIC);
             for index in 0..count {
                 if let Ok(partition) = partitions.at(&TopicPartition { topic: topic.clone(), index }) {

@@ -153,7 +153,7 @@ impl Coordinator {
         topic: &Arc<str>,
     ) -> HandlerResult {
         let (queue, mut all) = (queue_of(name), Vec::new());
-        for index in 0..partitions.topic(topic)?.count() {
+        for index in 0..partitions.count_for_kafka(topic)? {
             cx.io.spend(meter::TOPIC);
             let partition = partitions.at(&TopicPartition { topic: topic.clone(), index });
             all.push(partition.ok().and_then(|partition| partition.progress_of(cx, &queue)));

@@ -50,6 +50,17 @@ pub(crate) fn split_partition(escaped: &str) -> Option<(&str, u32)> {
     split_at(escaped, "%23")
 }
 
+/// The escaped name of the log that Kafka's clients know as one of the `count` partitions of a topic.
+///
+/// For `orders.dead` that log itself comes first, and `orders#0.dead` second. So no growth changes an index.
+pub(crate) fn log_for_kafka(topic: &str, index: u32, count: u32) -> String {
+    match topic.strip_suffix(DEAD_SUFFIX) {
+        Some(origin) if index > 0 => partition(origin, index - 1) + DEAD_SUFFIX,
+        None if count > 1 => partition(topic, index),
+        _ => topic.into(),
+    }
+}
+
 fn split_at<'a>(name: &'a str, mark: &str) -> Option<(&'a str, u32)> {
     let (topic, digits) = name.rsplit_once(mark)?;
     let index = digits.parse().ok().filter(|index: &u32| digits.len() <= 4 && format!("{index}") == digits)?;

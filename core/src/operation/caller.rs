@@ -58,6 +58,8 @@ pub(crate) struct Usage {
     pub(crate) groups: Vec<(PartitionId, String)>,
     /// The journals of the work queues from which it has reserved messages.
     pub(crate) queues: BTreeSet<LogKey>,
+    /// The connections with the same number belong to one process, so one job can end them all.
+    pub(crate) worker: Option<u64>,
 }
 
 impl Usage {

@@ -14,6 +14,12 @@ pub(crate) enum Cause {
     Room(LogKey),
     /// Consumers may get more messages.
     Visible(PartitionId),
+    /// The same, for an operation that reads none. At its deadline it runs again.
+    Replicated(PartitionId),
+    /// A job has arrived in the dead-letter topic.
+    DeadLetter(PartitionId),
+    /// It never happens: a consumer gets no messages, and only waits for its deadline.
+    Pause,
     /// Messages have become durable, or the partition is gone.
     Durable(PartitionId),
     /// The work queue with this journal has a message. The operation that has waited longest gets it.
@@ -51,6 +57,8 @@ impl Cause {
     pub(crate) fn partition(&self) -> Option<PartitionId> {
         match self {
             Cause::Room(log) | Cause::Message(log) | Cause::Reads(log) => Some(log.partition),
+            Cause::Replicated(id) | Cause::DeadLetter(id) => Some(*id),
+            Cause::Pause => None,
             Cause::Visible(id) | Cause::Durable(id) | Cause::Group(id) | Cause::Queue(id, _) => Some(*id),
             Cause::Topic(_) | Cause::Capacity | Cause::CommitLog | Cause::Snapshot | Cause::Features => None,
             Cause::Topics | Cause::Rotation | Cause::Copies | Cause::Watched(_) | Cause::Transaction(_) => None,
@@ -59,7 +67,7 @@ impl Cause {
 
     /// Whether a reply without messages can end the wait.
     pub(crate) fn is_for_messages(&self) -> bool {
-        matches!(self, Cause::Visible(_) | Cause::Message(_) | Cause::Watched(_))
+        matches!(self, Cause::Visible(_) | Cause::Message(_) | Cause::Watched(_) | Cause::Pause)
     }
 }
 

@@ -61,6 +61,21 @@ impl LogSet {
         self.served(partitions).any(|partition| partition.queues.has(group) || partition.queues.is_changing(group))
     }
 
+    /// The outcome of a RESERVE whose worker has to finish its jobs first (`queue/throttle.rs`).
+    pub(crate) fn pause_for_lone_job(
+        &self,
+        cx: &Context,
+        partitions: &Partitions,
+        op: &Operation,
+        group: &str,
+        wait_ms: u64,
+    ) -> Option<Outcome> {
+        let queues = || self.served(partitions).filter_map(|it| Some((it.queues.find(group)?, &it.topic)));
+        queues().find(|(queue, topic)| queue.has_lone_jobs() || queue.is_lone_job_due(cx, topic, false))?;
+        let is_due = queues().any(|(queue, topic)| queue.is_lone_job_due(cx, topic, false));
+        queues().map(|(queue, _)| queue.holding(cx, &op.caller)).max()?.pause(cx, op, is_due, wait_ms)
+    }
+
     /// What to wait for, as long as a log is deleting this work queue.
     pub(crate) fn deletion_of(&self, partitions: &Partitions, group: &str) -> Option<Cause> {
         let last = self.served(partitions).filter(|partition| partition.queues.is_being_deleted(group)).last()?;
@@ -93,7 +108,7 @@ impl Partitions {
             return Some(LogSet { members, is_of_dead_letters: false });
         }
         let topic = name.strip_suffix(names::DEAD_SUFFIX)?;
-        let count = self.count_if_several(topic)?;
+        let count = Some(self.topics.dead_letter_sources(name)).filter(|count| *count > 0)?;
         let mut members = Vec::from([member(name.into(), 0)]);
         members.extend((0..count).map(|index| member(layout::dead_letters(&names::partition(topic, index)), index)));
         members.retain(|member| match &member.id {
@@ -119,8 +134,9 @@ impl Partitions {
             (index < topic.count()).then(|| PartitionName { name: topic.name().into(), index })
         };
         of_partition(log).or_else(|| {
-            let source = of_partition(log.strip_suffix(names::DEAD_SUFFIX)?)?;
-            Some(PartitionName { name: layout::dead_letters(&source.name), ..source })
+            let own = || (self.topics.dead_letter_sources(log) > 0).then_some((log, 0));
+            let (name, index) = self.topics.place_of_dead_letters(log).or_else(own)?;
+            Some(PartitionName { name: name.into(), index })
         })
     }
 
@@ -128,6 +144,13 @@ impl Partitions {
     pub(crate) fn log_at(&self, name: &str, index: u32) -> Result<String, RequestError> {
         if self.count_if_several(name).is_some() {
             return self.partition_at(name, index);
+        }
+        // An earlier topic of this name may have had more partitions.
+        if let Some(topic) = layout::origin_of_dead_letters(name)
+            && index < self.topics.dead_letter_sources(name)
+            && (index > 0 || self.named(name).is_none())
+        {
+            return Ok(layout::dead_letters(&names::partition(topic, index)));
         }
         if let Some(topic) = name.strip_suffix(names::DEAD_SUFFIX).filter(|it| self.count_if_several(it).is_some()) {
             return Ok(layout::dead_letters(&self.partition_at(topic, index)?));

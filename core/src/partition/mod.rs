@@ -12,6 +12,7 @@
 //! | `groups.rs`, `cursor.rs`, `group_file.rs` | ordered groups |
 //! | `queues.rs`, `queue/` | work queues |
 //! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
+//! | `jobs.rs` | what scripts need of work queues |
 //! | `removal.rs` | deletion |
 //! | `upkeep.rs` | what maintenance and replication need |
 //! | `committing.rs` | what the commit log needs |
@@ -26,6 +27,7 @@ mod committing;
 mod cursor;
 mod group_file;
 mod groups;
+mod jobs;
 mod log_set;
 mod parts;
 mod publish;
@@ -295,7 +297,7 @@ impl Partition {
     /// After [`Notice::DeadLetter`]: the message is durable in the dead-letter topic.
     pub(crate) fn dead_lettered(&mut self, cx: &mut Context, queue: LogKey, offset: Offset) {
         if let Some(queue) = self.queues.get_mut(queue) {
-            queue.dead_lettered(cx, &self.topic, offset);
+            queue.dead_lettered(cx, &mut self.topic, offset);
         }
     }
 
@@ -379,6 +381,7 @@ impl Partition {
     }
 
     fn wake_consumers(&mut self, cx: &mut Context) {
+        self.topic.wake(cx, &Cause::Replicated(self.topic.id()));
         self.topic.wake(cx, &Cause::Visible(self.topic.id()));
         self.wake_fetches(cx);
         self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
@@ -514,6 +517,7 @@ impl Partition {
     pub(crate) fn retire(&mut self, cx: &mut Context) {
         self.log().retire(cx);
         self.topic.wake(cx, &Cause::Room(self.topic.log.key()));
+        self.topic.wake(cx, &Cause::Replicated(self.topic.id()));
         self.topic.wake(cx, &Cause::Visible(self.topic.id()));
         self.wake_fetches(cx);
         let gone = no_topic(&self.topic.name);

@@ -102,11 +102,30 @@ impl Partitions {
     ) -> Result<&mut Partition, RequestError> {
         let id = match self.topics.named(name) {
             Some(topic) => topic.partition(*index).ok_or_else(|| self.missing(&names::partition(name, *index)))?,
-            None => {
-                Some(self.topic(name)?.id()).filter(|_| *index == 0).ok_or_else(|| no_partition(name, *index, 1))?
-            }
+            None if *index == 0 => self.topic(name)?.id(),
+            None => self.dead_letters_at(name, *index)?,
         };
         Ok(self.get_mut(id).expect("just found"))
+    }
+
+    #[cold]
+    fn dead_letters_at(&self, name: &str, index: u32) -> Result<PartitionId, RequestError> {
+        let count = self.count_for_kafka(name)?;
+        if index >= count {
+            return Err(no_partition(name, index, count));
+        }
+        self.topic(&names::log_for_kafka(name, index, count)).map(Partition::id)
+    }
+
+    /// How many partitions [`Partitions::at`] has for this topic. Each log of `orders.dead` is one.
+    pub(crate) fn count_for_kafka(&self, name: &str) -> Result<u32, RequestError> {
+        Ok(self.topic(name)?.count() + self.topics.dead_letter_sources(name))
+    }
+
+    /// For `orders#3.dead`: the partition of `orders.dead` that is the same log.
+    pub(crate) fn alias_for_kafka(&self, log: &str) -> Option<TopicPartition> {
+        let (topic, index) = self.topics.place_of_dead_letters(log)?;
+        Some(TopicPartition { topic: topic.into(), index: index + 1 })
     }
 
     /// The log that answers SETTINGS for this name.

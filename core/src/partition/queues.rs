@@ -94,8 +94,12 @@ impl Queues {
         self.by_key.get_mut(self.names.get(name)?)
     }
 
+    pub(super) fn find(&self, name: &str) -> Option<&Queue> {
+        self.by_key.get(self.names.get(name)?)
+    }
+
     pub(super) fn toml_of(&self, name: &str) -> Option<&TopicTomlV2> {
-        self.by_key.get(self.names.get(name)?).map(Queue::toml)
+        self.find(name).map(Queue::toml)
     }
 
     pub(super) fn get(&self, key: LogKey) -> Option<&Queue> {

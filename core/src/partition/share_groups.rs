@@ -2,11 +2,11 @@
 
 use super::Partition;
 use super::calls::leader_epoch;
-use super::queue::Reserve;
+use super::queue::{Holding, Reserve};
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::io::LogKey;
-use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output};
+use crate::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output};
 use crate::protocol::{Acknowledgement, AcquireLimits, Acquired, Label, QueueProgress, TopicIdPartition};
 use crate::units::Offset;
 
@@ -22,6 +22,14 @@ impl Partition {
 
     pub(crate) fn progress_of(&mut self, cx: &Context, queue: &str) -> Option<QueueProgress> {
         Some(self.queues.named(queue)?.share_progress(cx, &self.topic))
+    }
+
+    pub(crate) fn holding(&self, cx: &Context, journal: LogKey, member: &Caller) -> Option<Holding> {
+        Some(self.queues.get(journal)?.holding(cx, member))
+    }
+
+    pub(crate) fn is_lone_job_due(&self, cx: &Context, queue: &str) -> bool {
+        self.queues.find(queue).is_some_and(|queue| queue.is_lone_job_due(cx, &self.topic, true))
     }
 
     /// Runs a RESERVE, and returns its outcome with the key of the queue. `None`: it has no such queue, or can't be

@@ -45,6 +45,15 @@ pub(crate) struct Partitions {
 impl Partitions {
     pub(crate) fn add(&mut self, partition: Partition) {
         let id = partition.id();
+        if partition.toml().index() == 0 {
+            self.topics.dead_letter_logs.note(partition.topic.own_name(), true);
+        }
+        // Kafka's groups of `orders.dead` hold retention in each of its logs (P12).
+        if let Some((all, _)) = self.topics.place_of_dead_letters(partition.full_name())
+            && let Some(first) = self.named(all)
+        {
+            partition.topic_groups().replace(first.topic_groups().borrow().clone());
+        }
         match partition.name() {
             layout::COMMIT_LOG => assert!(self.commit_log.replace(id).is_none(), "there is one commit log"),
             name => self.names.insert(name.into(), id),
@@ -53,6 +62,7 @@ impl Partitions {
     }
 
     pub(crate) fn quarantine(&mut self, topic: String, damage: Damage) {
+        self.topics.dead_letter_logs.note(&topic, true);
         self.quarantined.insert(topic, damage);
     }
 
@@ -67,7 +77,9 @@ impl Partitions {
     }
 
     pub(super) fn unname(&mut self, id: PartitionId) {
-        self.names.remove(self.by_id.get(&id).expect("it was added").name());
+        let partition = self.by_id.get(&id).expect("it was added");
+        self.topics.dead_letter_logs.note(partition.topic.own_name(), false);
+        self.names.remove(partition.name());
     }
 
     /// Whether the commits of Kafka's groups are not loaded. Until they are, no message counts as consumed (P12).

@@ -57,7 +57,7 @@ impl Call {
     /// The nearest verb of the line protocol, and the topic that it names.
     pub(crate) fn verb_and_topic(&self) -> (&'static str, Option<&str>) {
         match self.command() {
-            Command::Topics(_) | Command::Rights(_) => ("TOPICS", None),
+            Command::Topics(_) | Command::Rights(_) | Command::CompleteDeadLetters(_) => ("TOPICS", None),
             Command::Partitioned(request) => request.verb_and_topic(),
             Command::Ensure(topic) => ("CREATE", Some(topic)),
             Command::Contents { topic, .. } => ("STATUS", Some(topic)),
@@ -109,6 +109,8 @@ pub(crate) struct ExpectedLeader {
 pub(crate) enum Command {
     /// The topics with these escaped names, or all.
     Topics(Option<Vec<Arc<str>>>),
+    /// Creates the missing logs of a topic such as `orders.dead`, or of all such topics, if it has any log.
+    CompleteDeadLetters(Option<Arc<str>>),
     Partitioned(TopicRequest),
     /// Creates a missing topic as an XADD would.
     Ensure(Arc<str>),

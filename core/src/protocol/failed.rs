@@ -9,7 +9,7 @@
 
 use super::script::{Client, Order, Script};
 use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
-use super::{Call, Command, Contents, PartitionName, TopicReply, TopicRequest, WaitingKind, name_of};
+use super::{Call, Command, Contents, JobsRequest, PartitionName, TopicReply, TopicRequest, WaitingKind, name_of};
 use crate::error::{Code, RequestErrorV2};
 use crate::format::message::Message;
 use crate::format::{job, layout, names};
@@ -80,11 +80,29 @@ impl Queues {
         (self.producers.contains_key(name) && !self.is_older_than_topic(letter)).then_some(name)
     }
 
+    /// The escaped name of the queue that has given up the letter's job, and the job's offset.
+    fn job_of(&self, letter: &Message<'_>) -> Option<(String, u64)> {
+        let (name, (producer, _)) = (noted(letter, "group")?, letter.producer?);
+        self.producers.get(name).filter(|own| **own == producer)?;
+        Some((names::escape(str::from_utf8(name).ok()?).into(), job_offset(letter)?))
+    }
+
     fn is_older_than_topic(&self, letter: &Message<'_>) -> bool {
         // The id is certain, whatever the clock did. The time is for a queue that was made again in the same topic.
         let is_of_a_queue = |(id, _)| self.producers.values().any(|own| *own == id);
         letter.timestamp_ms <= self.topic_created_ms && !letter.producer.is_some_and(is_of_a_queue)
     }
+}
+
+/// The retry of one letter.
+struct Retry {
+    publish: Request,
+    /// See [`Queues::job_of`].
+    job: Option<(String, u64)>,
+}
+
+fn job_offset(letter: &Message<'_>) -> Option<u64> {
+    str::from_utf8(noted(letter, "offset")?).ok()?.parse().ok()
 }
 
 fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
@@ -173,6 +191,7 @@ impl Failed {
     /// Returns the letters of a list. Adds those that it has retried or dropped to `count`.
     async fn run_in_log(mut self, client: &Client, dead: &str, count: &mut u64) -> Result<Messages, RequestErrorV2> {
         let queues = self.queues(client).await?;
+        client.call(TopicRequest::Jobs(self.topic.clone(), JobsRequest::AwaitDeadLetters).into()).await?;
         let dead: TopicRef = Some(dead.into());
         match client.call(Request::Status { topic: dead.clone() }).await {
             // A job that fails again at once is not retried a second time.
@@ -184,7 +203,7 @@ impl Failed {
         }
         let mut list = Messages::default();
         while let Some((mut letters, open)) = self.next_letters(client, &dead).await? {
-            let (mut chosen, mut publishes) = (Vec::new(), Vec::new());
+            let (mut chosen, mut retries) = (Vec::new(), Vec::new());
             letters.for_each(|item| match item {
                 Item::Message { message, .. } if self.since_creation && queues.is_older_than_topic(&message) => {}
                 Item::Message { offset, message, .. } if open.contains(&offset) && self.takes(offset, &message) => {
@@ -192,9 +211,9 @@ impl Failed {
                     if queue.is_some() || (self.action != Action::Retry && self.group.is_none()) {
                         chosen.push(offset);
                     }
-                    publishes.extend(
-                        queue.filter(|_| self.action == Action::Retry).map(|queue| self.again(&message, queue)),
-                    );
+                    if let (Some(queue), Action::Retry) = (queue, self.action) {
+                        retries.push(Retry { publish: self.again(&message, queue), job: queues.job_of(&message) });
+                    }
                 }
                 _ => {}
             });
@@ -208,7 +227,7 @@ impl Failed {
                 }
             } else if !chosen.is_empty() {
                 drop(letters);
-                settle(client, &dead, chosen, publishes, count).await.map_err(|error| {
+                settle(client, &self.topic, &dead, chosen, retries, count).await.map_err(|error| {
                     RequestErrorV2::new(error.code, format!("after {count} letters: {}", error.sentence))
                 })?;
             }
@@ -266,10 +285,8 @@ impl Failed {
             [letter.value].into_iter().chain(noted(letter, "error")).any(|it| memchr::memmem::find(it, text).is_some())
         };
         // By now all jobs are of one partition.
-        let is_named = |(index, _): &(u32, u64)| {
-            let offset = noted(letter, "offset").and_then(|digits| str::from_utf8(digits).ok()?.parse().ok());
-            offset.is_some_and(|offset| self.jobs.contains(&(*index, offset)))
-        };
+        let is_named =
+            |(index, _): &(u32, u64)| job_offset(letter).is_some_and(|offset| self.jobs.contains(&(*index, offset)));
         (self.only.is_empty() || self.only.contains(&offset))
             && self.jobs.first().is_none_or(is_named)
             && self.group.as_ref().is_none_or(is_of)
@@ -312,9 +329,10 @@ async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTr
 /// Publishes, and then marks the letters as dealt with. Counts those that nobody else has meanwhile.
 async fn settle(
     client: &Client,
+    source: &TopicRef,
     dead: &TopicRef,
     mut offsets: Vec<u64>,
-    publishes: Vec<Request>,
+    retries: Vec<Retry>,
     count: &mut u64,
 ) -> Result<(), RequestErrorV2> {
     let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
@@ -322,15 +340,22 @@ async fn settle(
         .call(Request::Open { topic: topic.clone(), group: group.clone(), at: SeekTo::Start, makes_topic: false })
         .await?;
     let mut result = Ok(());
-    for (index, publish) in publishes.into_iter().enumerate() {
+    let mut retried: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
+    for (index, Retry { publish, job }) in retries.into_iter().enumerate() {
         if let Err(error) = client.call(publish).await {
             result = Err(RequestErrorV2::new(error.code, format!("letter {}: {}", offsets[index], error.sentence)));
             offsets.truncate(index);
             break;
         }
+        if let Some((queue, offset)) = job {
+            retried.entry(queue).or_default().insert(offset);
+        }
     }
     // Crash story: *the retry that was lost*.
     client.call(Request::Force { level: Level::Durable }).await?;
+    for (queue, jobs) in retried {
+        client.call(TopicRequest::Jobs(source.clone(), JobsRequest::NoteRetried { queue, jobs }).into()).await?;
+    }
     if !offsets.is_empty()
         && let Reply::Cancelled { count: cancelled } = client.call(Request::Cancel { topic, group, offsets }).await?
     {

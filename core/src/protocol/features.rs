@@ -11,6 +11,8 @@ pub(super) const DUPLICATES: &str = "duplicates";
 pub(super) const TRANSACTIONS: &str = "transactions";
 pub(super) const CAUSES: &str = "causes";
 pub(super) const PARTITIONS: &str = "partitions";
+/// It is followed by `=` and a number.
+pub(super) const WORKER: &str = "worker";
 
 /// What a connection has asked for.
 #[derive(Clone, Copy, Debug, Default)]
@@ -22,6 +24,8 @@ pub struct Features {
     /// The name of a topic stands for all its partitions, and replies tell the partition. Only the line protocol has
     /// it.
     pub(crate) partitions: bool,
+    /// The number that all connections of one worker share.
+    pub(crate) worker: Option<u64>,
 }
 
 impl Features {
@@ -37,7 +41,10 @@ impl Features {
             return Err(RequestError::new(Code::BadRequest, "a feature is missing; expected ENABLE duplicates"));
         }
         let mut known: Vec<_> = offered.iter().map(|feature| (*feature, false)).collect();
-        for name in names {
+        for mut name in names {
+            if let Some(worker) = worker_in(name).filter(|_| offered.contains(&WORKER)) {
+                (self.worker, name) = (Some(worker), WORKER.as_bytes());
+            }
             known.iter_mut().for_each(|(feature, is_named)| *is_named |= name.eq_ignore_ascii_case(feature.as_bytes()));
         }
         let enabled: Vec<_> = known.into_iter().filter_map(|(feature, is_named)| is_named.then_some(feature)).collect();
@@ -46,4 +53,8 @@ impl Features {
         self.partitions |= enabled.contains(&PARTITIONS);
         Ok(enabled)
     }
+}
+
+fn worker_in(word: &[u8]) -> Option<u64> {
+    str::from_utf8(word).ok()?.strip_prefix(WORKER)?.strip_prefix('=')?.parse().ok()
 }

@@ -51,7 +51,9 @@ pub(crate) use kafka::subscribed_topics;
 pub use level::{ByLevel, LEVELS, Level};
 pub(crate) use messages::{Isolation, StoredItem};
 pub use messages::{Item, Messages};
-pub(crate) use partitioned::{FanOut, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest};
+pub(crate) use partitioned::{
+    FanOut, JobsRequest, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest,
+};
 pub use publish::{Attributes, Content, Publish, TopicRef};
 pub use reply::*;
 pub use request::*;

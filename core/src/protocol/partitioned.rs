@@ -21,10 +21,25 @@ pub(crate) enum TopicRequest {
     ExtendQueue { topic: TopicRef, group: String, at: SeekTo },
     /// The step of an `OPEN` that decides which partitions have the queue. The reply does not wait for their creation.
     CreateQueue(TopicRef, NewQueue),
+    /// A `DELETE` that covers all logs of dead letters, as after `ENABLE partitions`.
+    DeleteTopic(String),
     /// Deletes a work queue in all partitions of a topic.
     DeleteQueue { topic: String, group: String },
     /// The last step of a `DELETE`: waits until no partition is deleting this work queue.
     AwaitDeletion { topic: String, group: String },
+    /// For one log.
+    Jobs(TopicRef, JobsRequest),
+}
+
+/// What scripts ask of work queues. Names are escaped.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum JobsRequest {
+    /// Whether the next job has to be alone in its reply. `own`: among those of this consumer, from this offset on.
+    DeliversAlone { queue: String, own: Option<(String, u64)> },
+    /// Waits briefly until the jobs that were given up are in the dead-letter topic.
+    AwaitDeadLetters,
+    /// The retries of the jobs with these offsets are durable.
+    NoteRetried { queue: String, jobs: BTreeSet<u64> },
 }
 
 /// A work queue for the partitions of a topic.
@@ -52,6 +67,7 @@ pub(crate) enum TopicReply {
     /// A part of `TOPICS`. A partition comes with its index and the name of its topic.
     Topics(Vec<(TopicStatus, Option<PartitionName>)>),
     QueueScope(QueueScope),
+    DeliversAlone(bool),
 }
 
 /// The reply to [`TopicRequest::CreateQueue`].
@@ -96,9 +112,11 @@ impl TopicRequest {
         match self {
             TopicRequest::Partitions(topic) => ("PARTITIONS", Some(name_of(topic))),
             TopicRequest::At { request, .. } => request.verb_and_topic(),
-            TopicRequest::DeleteQueue { topic, .. } | TopicRequest::AwaitDeletion { topic, .. } => {
-                ("DELETE", Some(topic))
-            }
+            TopicRequest::DeleteTopic(topic)
+            | TopicRequest::DeleteQueue { topic, .. }
+            | TopicRequest::AwaitDeletion { topic, .. } => ("DELETE", Some(topic)),
+            TopicRequest::Jobs(topic, JobsRequest::NoteRetried { .. }) => ("RETRY", Some(name_of(topic))),
+            TopicRequest::Jobs(topic, _) => ("PENDING", Some(name_of(topic))),
             TopicRequest::PurgeAll(topic) => ("PURGE", Some(name_of(topic))),
             TopicRequest::ExtendQueue { topic, .. } | TopicRequest::CreateQueue(topic, _) => {
                 ("OPEN", Some(name_of(topic)))

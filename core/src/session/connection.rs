@@ -303,7 +303,9 @@ impl Session {
 
     /// Answers a request that only the protocol knows.
     pub(super) fn answer_next(&mut self, reply: Vec<u8>) {
-        self.knows_partitions = self.codec.as_ref().is_some_and(|codec| codec.features().partitions);
+        let features = self.codec.as_ref().map(|codec| codec.features()).unwrap_or_default();
+        self.knows_partitions = features.partitions;
+        self.caller.usage().worker = features.worker;
         let number = self.replies.open(None);
         self.replies.answer_with(number, reply);
     }

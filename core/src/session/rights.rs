@@ -3,7 +3,7 @@
 use crate::access::{Right, RightV2, Rights};
 use crate::format::{group_commit, names};
 use crate::protocol::{
-    Command, GroupCommand, OffsetQuery, RecordChange, Request, TopicCommand, TopicRef, TopicRequest,
+    Command, GroupCommand, JobsRequest, OffsetQuery, RecordChange, Request, TopicCommand, TopicRef, TopicRequest,
     TransactionCommand, name_of,
 };
 use crate::topic::Topics;
@@ -93,7 +93,11 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
     };
     match command {
         Command::Partitioned(request) => match request {
-            TopicRequest::Partitions(topic) => may_for_log(Right::Observe, topic),
+            TopicRequest::Jobs(topic, JobsRequest::NoteRetried { .. }) => may_for_log(Right::Publish, topic),
+            TopicRequest::Partitions(topic) | TopicRequest::Jobs(topic, _) => may_for_log(Right::Observe, topic),
+            TopicRequest::DeleteTopic(topic) => {
+                need(rights.allow(Right::Manage, topics.topic_of(topic)), Missing::Topic(Right::Manage, topic))
+            }
             TopicRequest::At { request, .. } => check(topics, request, rights),
             TopicRequest::DeleteQueue { topic, .. } | TopicRequest::AwaitDeletion { topic, .. } => {
                 may(Right::Manage, topic)
@@ -108,6 +112,7 @@ fn check_call<'a>(topics: &Topics, command: &'a Command, rights: &Rights) -> Res
         Command::EnableFeatures(_) => Ok(()),
         // Lists have only what the client may see.
         Command::Topics(_)
+        | Command::CompleteDeadLetters(_)
         | Command::Groups
         | Command::Transactions { .. }
         | Command::Producer

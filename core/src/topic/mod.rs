@@ -7,6 +7,7 @@
 //! Architecture invariant: nothing here does I/O or knows a partition's state. `broker/catalogue/` makes the changes.
 
 pub(crate) mod assembly;
+mod dead_letters;
 mod template;
 
 pub(crate) use template::{QueueTemplate, Template};
@@ -23,6 +24,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::RefCell;
+use dead_letters::DeadLetterLogs;
 
 /// Kafka's groups that have a commit in any partition of a topic, are registered for it, or whose members have
 /// partitions of it. Its partitions share the set.
@@ -106,6 +108,10 @@ impl Topic {
         self.partitions.len() as u32
     }
 
+    pub(crate) fn dead_letters(&self) -> &str {
+        &self.dead_letters
+    }
+
     pub(crate) fn kafka_groups(&self) -> &TopicGroups {
         &self.kafka_groups
     }
@@ -132,23 +138,26 @@ impl Topic {
 
 /// The topics with several partitions, by their folders. Only this type reads an address such as `orders#3`.
 #[derive(Default)]
-pub(crate) struct Topics(BTreeMap<String, Topic>);
+pub(crate) struct Topics {
+    by_folder: BTreeMap<String, Topic>,
+    pub(crate) dead_letter_logs: DeadLetterLogs,
+}
 
 impl Topics {
     pub(crate) fn insert(&mut self, topic: Topic) {
-        self.0.insert(topic.description.folder(0), topic);
+        self.by_folder.insert(topic.description.folder(0), topic);
     }
 
     pub(crate) fn remove(&mut self, name: &str) {
-        self.0.remove(&*names::folder(name));
+        self.by_folder.remove(&*names::folder(name));
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Topic> {
-        self.0.values()
+        self.by_folder.values()
     }
 
     pub(crate) fn named(&self, name: &str) -> Option<&Topic> {
-        self.0.get(&*names::folder(name))
+        self.by_folder.get(&*names::folder(name))
     }
 
     /// The topic and the index in `orders#3`. The topic may have fewer partitions.
@@ -162,19 +171,38 @@ impl Topics {
         self.named(layout::origin_of_dead_letters(name)?)
     }
 
-    /// `orders` and 3 for `orders#3`, and `orders.dead` and 3 for `orders#3.dead`, if there is such a partition.
+    /// For how many logs from `orders#0.dead` on `orders.dead` stands, beside its own. Some may not exist yet.
+    pub(crate) fn dead_letter_sources(&self, name: &str) -> u32 {
+        self.all_dead_letters(name).map_or(0, |(_, sources)| sources)
+    }
+
+    fn all_dead_letters(&self, name: &str) -> Option<(&str, u32)> {
+        let current = self.with_dead_letters(name).map(|topic| (topic.dead_letters.as_str(), topic.count()));
+        self.dead_letter_logs.end_of_earlier(name, current.map_or(0, |(_, count)| count)).or(current)
+    }
+
+    /// `orders.dead` and 3 for `orders#3.dead`, if there is or was such a partition.
+    pub(crate) fn place_of_dead_letters(&self, log: &str) -> Option<(&str, u32)> {
+        let (topic, index) = names::split_partition(layout::origin_of_dead_letters(log)?)?;
+        let (name, sources) = self.all_dead_letters(&layout::dead_letters(topic))?;
+        (index < sources).then_some((name, index))
+    }
+
+    /// `orders` and 3 for `orders#3`, if there is such a partition, and the same for dead letters.
     pub(crate) fn place_of(&self, name: &str) -> Option<(&str, u32)> {
-        if self.0.is_empty() {
+        if layout::is_of_dead_letters(name) {
+            return self.place_of_dead_letters(name);
+        }
+        if self.by_folder.is_empty() {
             return None;
         }
-        let origin = layout::origin_of_dead_letters(name);
-        let (topic, index) = self.addressed(origin.unwrap_or(name)).filter(|(topic, index)| *index < topic.count())?;
-        Some((if origin.is_some() { &topic.dead_letters } else { topic.name() }, index))
+        let (topic, index) = self.addressed(name).filter(|(topic, index)| *index < topic.count())?;
+        Some((topic.name(), index))
     }
 
     /// The name by which requests reach the log in this folder, also if it is not served.
     pub(crate) fn address_of(&self, folder: &str) -> String {
-        self.0.get(folder).map_or_else(|| folder.into(), |topic| names::partition(topic.name(), 0))
+        self.by_folder.get(folder).map_or_else(|| folder.into(), |topic| names::partition(topic.name(), 0))
     }
 
     /// The topic whose rights hold for this name.

@@ -119,6 +119,12 @@ macro_rules! client {
                 self.0.ask_for_partitions();
             }
 
+            /// Tells the broker that the clients with this random number run their jobs in one process. A job that may
+            /// have killed such a process then runs alone before it is given up. No publish may be in flight.
+            pub fn join_worker(&mut self, worker: u64) {
+                self.0.join_worker(worker);
+            }
+
             /// Why the last lost connection was lost.
             pub fn loss(&self) -> Option<&Error> {
                 self.0.loss.as_ref()

@@ -38,6 +38,8 @@ pub(crate) struct Session<T> {
     wants_causes: bool,
     /// Each connection asks that the name of a topic covers all its partitions.
     pub(crate) wants_partitions: bool,
+    /// Each connection tells the broker that it belongs to this worker.
+    worker: Option<u64>,
     /// How many connections were made.
     pub(crate) connections: u64,
     /// How many of them went to another address than the one before.
@@ -80,6 +82,7 @@ impl<T: Transport> Session<T> {
             has_met_an_ending_broker: false,
             wants_causes: false,
             wants_partitions: false,
+            worker: None,
             connections: 0,
             failovers: 0,
             checked: Instant::now(),
@@ -124,6 +127,9 @@ impl<T: Transport> Session<T> {
         if self.wants_partitions {
             connection.enable("partitions");
         }
+        if let Some(worker) = self.worker {
+            connection.enable(&format!("worker={worker}"));
+        }
         Ok(connection)
     }
 
@@ -137,6 +143,11 @@ impl<T: Transport> Session<T> {
         if !std::mem::replace(&mut self.wants_partitions, true) {
             self.enable("partitions");
         }
+    }
+
+    pub(crate) fn join_worker(&mut self, worker: u64) {
+        self.worker = Some(worker);
+        self.enable(&format!("worker={worker}"));
     }
 
     /// If a reply is outstanding, this is left to the next connection.

@@ -15,6 +15,7 @@ use crate::error::Error;
 use crate::options::Options;
 use crate::transaction::Transaction;
 use slot::{Plan, Slot};
+use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
 use std::time::Duration;
 use std::{fmt, io, panic, thread};
@@ -117,7 +118,14 @@ impl Worker {
         if self.concurrency == 0 {
             return Err(Error::Request("the concurrency of a worker must be at least 1".into()));
         }
-        let connect = |_| Slot::new(Client::connect(&self.address, self.options.clone())?, &self.plan);
+        let worker = RandomState::new().hash_one(());
+        let connect = |_| {
+            let mut client = Client::connect(&self.address, self.options.clone())?;
+            if self.concurrency > 1 {
+                client.join_worker(worker);
+            }
+            Slot::new(client, &self.plan)
+        };
         let mut slots: Vec<Slot<'_>> = (0..self.concurrency).map(connect).collect::<Result<_, _>>()?;
         slots[0].report_partial_queue();
         thread::scope(|scope| {

@@ -1,16 +1,18 @@
 //! Work queues (P15): one consumer at a time, never again after a confirmation, not before it is due, and in the
-//! order of its key. A job that has failed becomes one dead letter, and is not lost (P6).
+//! order of its key. A job that has failed becomes one dead letter, and is not lost (P6). Every delivery is counted,
+//! and the last one comes alone.
 
 use super::{durability, offsets};
 use crate::disk::SimDisk;
 use crate::feature::Feature;
-use crate::history::call::{LogOp, Moment, Queue, QueueOp};
-use crate::history::log::{Lease, Retention};
+use crate::history::call::{LogOp, Moment, Operation, Outcome, Queue, QueueOp};
+use crate::history::log::{Deliveries, Lease, Retention};
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 use crate::stored::image::{Content, LogImage};
 use crate::stored::{Layer, StoredLog};
+use plimsoll_core::format::{layout, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A message of a queue.
@@ -40,6 +42,69 @@ pub(super) fn delivered(history: &mut History, sent: &Sent, op: QueueOp, job: Jo
         history.acted(job.log, Feature::Jobs);
     }
     Ok(())
+}
+
+pub(super) fn sent(history: &mut History, operation: &Operation) {
+    if let Operation::Log(log, LogOp::Queue(queue, op)) = *operation
+        && matches!(op, QueueOp::Reserve { .. } | QueueOp::Claim { .. } | QueueOp::Take { .. })
+    {
+        *history.logs[log].unlisted_deliveries.entry(queue).or_default() += 1;
+    }
+}
+
+/// Checks the delivery counts in a whole reply, which can have jobs of several partitions.
+pub(super) fn count_deliveries(history: &mut History, sent: &Sent, outcomes: &[Outcome], disk: &SimDisk) -> Check {
+    let mut jobs = Vec::new();
+    for (operation, outcome) in sent.call.operations.iter().zip(outcomes) {
+        if let (&Operation::Log(log, LogOp::Queue(queue, _)), Outcome::Delivered(delivery)) = (operation, outcome) {
+            history.logs[log].unlisted_deliveries.entry(queue).and_modify(|count| *count -= 1);
+            for (at, (offset, _)) in delivery.messages.iter().enumerate() {
+                jobs.push((Job { log, queue, offset: *offset }, delivery.counts.get(at).copied()));
+            }
+        }
+    }
+    for &(job, told) in &jobs {
+        let (Job { log, queue, offset }, answered) = (job, history.tick());
+        let known = &history.logs[log];
+        let before = known.deliveries.get(&(queue, offset)).copied().unwrap_or_default();
+        // A crash can lose counts, and a queue that is moved back begins them anew.
+        let is_kept = (history.process.started..sent.moment).contains(&before.answered)
+            && queue != Queue::Stream
+            && !known.may_be_reset(queue);
+        let least = if is_kept { before.count + 1 } else { 1 };
+        let most = before.replies + 1 + known.unlisted_deliveries[&queue];
+        let count = told.unwrap_or(least);
+        let limit = delivery_limit(history, job, disk).unwrap_or(u64::MAX);
+        let wrong = |why: String| {
+            let (queue, name) = (queue.name(), history.address(log));
+            broken("P15", format!("the queue {queue} of {name} makes delivery {count} of offset {offset}, {why}"))
+        };
+        if !(least..=most).contains(&count) {
+            return wrong(format!("and {least} to {most} would be right"));
+        }
+        if least > limit {
+            return wrong(format!("over its limit of {limit}"));
+        }
+        if count >= limit && jobs.len() > 1 {
+            return wrong("the last one, together with other jobs".into());
+        }
+        if count >= limit {
+            history.count("last deliveries");
+        }
+        let deliveries = Deliveries { replies: before.replies + 1, count, answered };
+        history.logs[log].deliveries.insert((queue, offset), deliveries);
+    }
+    Ok(())
+}
+
+/// The `max-deliveries` of the job's queue, unless a client may just be changing it.
+fn delivery_limit(history: &History, Job { log, queue, .. }: Job, disk: &SimDisk) -> Option<u64> {
+    if queue == Queue::Shared || history.is_damaged || !history.is_live(log) {
+        return None;
+    }
+    let dir = layout::queue(&layout::topic(&history.logs[log].folder()), &names::folder(&queue.escaped()));
+    let file = Layer::Cache.file(disk, &layout::log_toml(&dir), 0, 4096)?;
+    String::from_utf8_lossy(&file).lines().find_map(|line| line.strip_prefix("queue_max_deliveries = ")?.parse().ok())
 }
 
 /// The lease that a job has certainly had from that moment until now.
@@ -142,6 +207,10 @@ pub(super) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
             return broken("P16", format!("offset {offset} of {name} has two dead letters of {}", queue.name()));
         }
         *retries_left.entry((queue, History::number_in(letter))).or_insert(0) += 1;
+        let is_early = matches!(letter.header("dead-deliveries"), Some("0" | "1")) && !known.shared.contains(&queue);
+        if is_early || letter.header("dead-reason") == Some("restarted") {
+            return broken("P15", format!("a job of {name} is given up, and not for its own failures: {letter:?}"));
+        }
         let has_reason = match letter.header("dead-error") {
             Some("rejected by a share consumer") => known.shared.contains(&queue),
             _ if known.rejected.contains_key(&(queue, offset)) && !known.may_be_reset(queue) => false,

@@ -36,6 +36,7 @@ pub(crate) fn sent(history: &mut History, client: usize, has_rights: bool, call:
         }
         begin(history, operation, moment);
         shares::sent(history, &sent, operation);
+        queues::sent(history, operation);
         if let Operation::Log(log, op) = operation {
             topic_groups::sent(history, *log, op);
         }
@@ -103,6 +104,7 @@ pub(crate) fn answered(history: &mut History, disks: Disks<'_>, sent: &Sent, out
             shares::answered(history, disks, sent, operation, outcome)?;
         }
     }
+    queues::count_deliveries(history, sent, outcomes, disks.primary())?;
     if sent.call.is_transaction && !matches!(outcomes[0], Outcome::Refused(_)) {
         history.transactions.push(sent.call.clone());
     }

@@ -139,9 +139,13 @@ fn acquired(part: &Value) -> Option<Delivery> {
     if !offsets.is_sorted_by(|one, next| one < next) || !records.iter().map(|(offset, _)| *offset).eq(offsets) {
         return None;
     }
+    let mut counts = Vec::new();
+    for range in part.list("acquired") {
+        counts.extend((range.int("first")..=range.int("last")).map(|_| range.int("deliveries") as u64));
+    }
     let times = records.iter().map(|(_, record)| record.time).collect();
     let messages = records.into_iter().map(|(offset, record)| Some((offset as u64, content_of(record)?)));
-    Some(Delivery { messages: messages.collect::<Option<_>>()?, times, ..Delivery::default() })
+    Some(Delivery { messages: messages.collect::<Option<_>>()?, times, counts, ..Delivery::default() })
 }
 
 /// The offset, and Kafka's number for what becomes of it.

@@ -201,9 +201,11 @@ fn outcomes(sent: &Sent, reply: &str) -> Option<Vec<Outcome>> {
     let level = words.iter().find_map(|word| Level::parse(word.as_bytes())).unwrap_or(Level::Durable);
     let numbered = |word: &&str| Some(Outcome::Done { level, value: Some(word.parse().ok()?) });
     let is_abort = matches!(sent.call.operations[0], Operation::Transaction(_));
+    let is_cancel = matches!(sent.call.operations[0], Operation::Log(_, LogOp::Queue(_, QueueOp::Cancel { .. })));
     let outcome = match words[..] {
         ["ERR", "STARTING", ..] if is_abort => Outcome::Refused(Refusal::Loading),
         ["ERR", "NO_COPIES", ..] if is_abort => Outcome::Unknown(Refusal::TooFewCopies),
+        ["ERR", "NO_COPIES", ..] if is_cancel => Outcome::Refused(Refusal::TooFewCopies),
         ["ERR", code, ..] => return codec::refused(sent, code),
         ["COMMITTED", _, ref results @ ..] => {
             return results.iter().filter(|word| !word.starts_with("partitions=")).map(numbered).collect();
@@ -249,6 +251,8 @@ fn delivery(reply: &str) -> Option<Delivery> {
                     let value = percent_decode_str(value).decode_utf8().ok()?.into_owned();
                     if name == "key" {
                         content.key = Some(value);
+                    } else if name == "deliveries" {
+                        delivery.counts.push(value.parse().ok()?);
                     } else if let Some(header) = name.strip_prefix("h.") {
                         content.headers.push((header.into(), value));
                     }

@@ -3,7 +3,7 @@
 use super::state::{Flow, MILLIS, World, fail};
 use crate::check::requests::{self, Disks};
 use crate::feature::Feature;
-use crate::history::call::{Call, LogOp, Operation, Outcome, QueueOp, SESSION_MS};
+use crate::history::call::{Call, LogOp, Operation, Outcome, SESSION_MS};
 use crate::kafka::scram;
 use crate::kafka::wire::{self, Parts};
 use crate::machine::Machine;
@@ -177,14 +177,7 @@ impl World {
             let Some(call) = client.open.front().map(|moment| &self.history.open[moment].call) else { continue };
             let own_ms = if let Operation::Member(..) = call.operations[0] { SESSION_MS } else { call.wait_ms };
             let limit_ms = own_ms + copies_ms + REPLY_MS;
-            // With `visible=replicated` a queue reaches a message only when there are enough copies.
-            let lacks_copies = match call.operations[0] {
-                Operation::Log(log, LogOp::Queue(_, QueueOp::Cancel { .. })) => {
-                    self.history.plan_of(log).shows_only_replicated && self.history.process.had_copies != u64::MAX
-                }
-                _ => false,
-            };
-            if is_full || lacks_copies {
+            if is_full {
                 client.waits_since_ns = now_ns;
             } else if now_ns > client.waits_since_ns + limit_ms * MILLIS {
                 return fail(

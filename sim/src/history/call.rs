@@ -468,6 +468,8 @@ pub(crate) struct Delivery {
     pub(crate) leader_epoch: Option<i64>,
     /// The timestamp of each message, if the protocol has that.
     pub(crate) times: Vec<i64>,
+    /// How often a work queue has delivered each message, if the protocol has that.
+    pub(crate) counts: Vec<u64>,
     /// The first offset in the reply. A Kafka consumer skips those before the one that it has asked for.
     pub(crate) first_sent: Option<u64>,
     /// The reply of a session omits the log, so its reader still takes this for the end.

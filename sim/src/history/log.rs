@@ -83,6 +83,15 @@ pub(crate) struct Lease {
     pub(crate) until_ns: u64,
 }
 
+/// What the replies have said about the deliveries of a job.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Deliveries {
+    pub(crate) replies: u64,
+    /// The broker's count was at least this at the moment `answered`.
+    pub(crate) count: u64,
+    pub(crate) answered: Moment,
+}
+
 /// The consumer that relies on leader epochs.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Follower {
@@ -138,6 +147,9 @@ pub(crate) struct Log {
     /// Offsets whose last whole copy was damaged.
     pub(crate) destroyed: BTreeSet<u64>,
     pub(crate) cells: Cells,
+    pub(crate) deliveries: BTreeMap<(Queue, u64), Deliveries>,
+    /// How many requests have asked each queue for jobs, and have not got a reply that lists them.
+    pub(crate) unlisted_deliveries: BTreeMap<Queue, u64>,
     /// The highest position that each group has really reached and tried to commit.
     pub(crate) consumed: BTreeMap<Group, u64>,
     /// For each client: how far the ordered group was delivered to it.

@@ -1,6 +1,7 @@
 //! The catalogue: which topics there are. Creates, changes and deletes them, within the limits. A topic has one such
 //! change at a time, and other requests for one wait.
 
+mod dead_letter_logs;
 mod dead_letters;
 mod deletion;
 mod growth;

@@ -21,6 +21,7 @@ use crate::coordinator::generations::Sink;
 use crate::coordinator::store::{CommitBatch, own_partition, place_of};
 use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
+use crate::format::layout::is_of_dead_letters;
 use crate::format::transactional_id::{IdState, Parts, Stage, push_id};
 use crate::io::LogKey;
 use crate::log::LogHandle;
@@ -291,6 +292,8 @@ fn logs_with_records(cx: &Context, partitions: &mut Partitions, open: &IdState) 
     for place in partitions_of(&open.parts) {
         cx.io.spend(meter::TOPIC);
         match partitions.at(&place).map(|partition| partition.log().clone()) {
+            // A log of dead letters has two names, and needs only one marker.
+            Ok(log) if is_of_dead_letters(&place.topic) && logs.iter().any(|it: &LogHandle| it.key() == log.key()) => {}
             Ok(log) if log.borrow().transactions().find_open(open.transaction()).is_some() => logs.push(log),
             Ok(_) => {}
             Err(_) => are_all_served = false,

@@ -22,6 +22,7 @@ use crate::format::layout::KAFKA_COMMITS;
 use crate::format::transaction::TransactionKey;
 use crate::io::LogKey;
 use crate::partition::Partitions;
+use crate::protocol::TopicPartition;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, btree_map};
 use alloc::vec::Vec;
@@ -46,8 +47,14 @@ impl Coordinator {
                 for (key, _) in unmarked.remove(&transaction).unwrap_or_default() {
                     let partition = partitions.get(key.partition).expect("just found");
                     // A repair can lose the state that added a partition. Its records need their marker too.
-                    let added = entry.state.parts.partitions.entry(partition.topic_name().into()).or_default();
-                    if let btree_map::Entry::Vacant(forgotten) = added.entry(partition.index()) {
+                    let parts = &mut entry.state.parts.partitions;
+                    let is_added =
+                        |it: &TopicPartition| parts.get(&it.topic).is_some_and(|added| added.contains_key(&it.index));
+                    let own = TopicPartition { topic: partition.topic_name().into(), index: partition.index() };
+                    let place = partitions.alias_for_kafka(&own.topic).filter(is_added).unwrap_or(own);
+                    if let btree_map::Entry::Vacant(forgotten) =
+                        parts.entry(place.topic).or_default().entry(place.index)
+                    {
                         forgotten.insert(0);
                         entry.is_revoked = true;
                     }

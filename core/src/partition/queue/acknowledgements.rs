@@ -139,7 +139,7 @@ impl Queue {
 
     /// The session of a member has ended.
     pub(in crate::partition) fn release_all(&mut self, cx: &mut Context, topic: &Topic, consumer: &Consumer) {
-        self.share.give_back_all(consumer, cx.now(), self.deliveries_max(topic));
+        self.share.give_back_all(consumer, cx.now(), self.deliveries_max(topic).filter(|_| cx.is_serving()));
         if let Consumer::Named(name) = consumer {
             self.members.forget(name);
         }

@@ -8,7 +8,9 @@
 //! | taken | pending in [`Share`](super::share::Share). It is still here only if it holds back a key |
 
 use crate::budget::account::{Account, Part};
+use crate::budget::meter;
 use crate::format::backlog::{Entry, Index};
+use crate::io::Io;
 use crate::protocol::WaitingState;
 use crate::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -28,6 +30,13 @@ pub(super) struct Backlog {
     /// Keys whose first message is confirmed as soon as the journal is forced up to and including this offset.
     confirming: VecDeque<(Offset, Entry)>,
     memory: Part,
+}
+
+/// How many messages wait in each state.
+pub(super) struct Counts {
+    pub(super) scheduled: u64,
+    pub(super) blocked: u64,
+    pub(super) ready: u64,
 }
 
 /// The messages of one key that are due.
@@ -69,6 +78,25 @@ impl Backlog {
 
     pub(super) fn blocked(&self) -> u64 {
         self.index.len() - self.index.scheduled() - self.taken - self.ready()
+    }
+
+    /// Leaves out the messages below the log's start. They stay only to be reported as a gap.
+    pub(super) fn counts(&self, io: &Io, start: Offset) -> Counts {
+        let now_ms = io.now().wall_ms;
+        let due = self.index.due(now_ms);
+        io.spend(due * meter::PENDING);
+        let mut counts =
+            Counts { scheduled: self.index.scheduled() - due, blocked: self.blocked(), ready: self.ready() + due };
+        for removed in self.index.from(0).take_while(|entry| entry.offset < start.0) {
+            io.spend(meter::PENDING);
+            match self.state(&removed, now_ms) {
+                Some(WaitingState::Scheduled { .. }) => counts.scheduled -= 1,
+                Some(WaitingState::Blocked) => counts.blocked -= 1,
+                Some(WaitingState::Ready) => counts.ready -= 1,
+                None => {}
+            }
+        }
+        counts
     }
 
     /// `None`: it is taken.

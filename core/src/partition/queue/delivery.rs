@@ -102,6 +102,14 @@ impl Queue {
         let consumer = op.caller.consumer();
         let max = request.max.min(self.reservations_left(cx, op, reserved)?);
         topic.visible(cx)?;
+        let is_lone = self.is_lone_job_due(cx, topic, request.share_bytes_max.is_some());
+        if is_lone || self.has_lone_jobs() {
+            self.lone_jobs.retain(|offset| self.share.is_taken(*offset));
+            let is_of_redis = op.is_for_streams && request.share_bytes_max.is_none();
+            if !is_of_redis && let Some(pause) = self.holding(cx, &op.caller).pause(cx, op, is_lone, request.wait_ms) {
+                return Ok(pause);
+            }
+        }
         self.skip_removed(cx, topic, op.id);
         self.look_ahead(cx, topic);
         let (bounds, limit) = (self.bounds(cx, topic), self.unseen_limit(cx, topic));
@@ -110,6 +118,9 @@ impl Queue {
         if taken.is_empty() && self.share.backlog.ready() > 0 {
             // The backlog has left room for pending messages, and these have become dead letters instead.
             taken = self.take(topic, max, limit, bounds, reader, now);
+        }
+        if is_lone {
+            self.lone_jobs.extend(taken.first().map(|job| job.offset));
         }
         let has_none = limit <= self.share.next() && self.share.backlog.ready() == 0;
         let outcome = if !taken.is_empty() || (self.gap.is_some() && has_none) {
@@ -157,6 +168,7 @@ impl Queue {
         reader: Reader<'_>,
         now: Instant,
     ) -> Vec<Taken> {
+        let max = self.share.throttle(max, bounds.deliveries_max, now);
         if self.share.backlog.ready() > 0 {
             let offsets = self.share.take_from_backlog(max, bounds, now);
             if !offsets.is_empty() {

@@ -6,6 +6,7 @@
 //! | `journal.rs` | keeps what must survive a restart |
 //! | `backlog.rs`, `look_ahead.rs` | messages for later, and the order by key |
 //! | `delivery.rs`, `screening.rs` | RESERVE and CLAIM |
+//! | `throttle.rs` | keeps one job from failing others |
 //! | `hidden.rs` | markers and aborted records |
 //! | `waiting.rs` | WAITING and CANCEL |
 //! | `settings.rs` | CONFIGURE |
@@ -28,6 +29,7 @@ mod screening;
 mod settings;
 mod share;
 mod steering;
+mod throttle;
 mod waiting;
 
 pub(super) use delivery::Reserve;
@@ -50,7 +52,7 @@ use crate::log::{Driver, LogHandle, Progress, Trouble};
 use crate::operation::{Caller, Cause, Consumer, Operation};
 use crate::protocol::{ConsumerStatus, Level, PendingStatus, QueueContents, QueueStatus, Ticket};
 use crate::units::{Instant, Offset};
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -61,6 +63,7 @@ use members::Members;
 use share::{Bounds, Share};
 
 pub(crate) use leases::Confirmation;
+pub(crate) use throttle::Holding;
 
 /// So many messages can be delivered whatever the memory for state is used for.
 const PENDING_ALWAYS: u64 = 16;
@@ -87,6 +90,8 @@ pub(super) struct Queue {
     /// The open connections that have got messages.
     callers: BTreeMap<ConnectionId, Caller>,
     deliveries: Tasks<delivery::Ended>,
+    /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
+    lone_jobs: BTreeSet<Offset>,
     timer: Option<Instant>,
     /// When it has delivered last, among the partitions of its topic (`rotation.rs`).
     pub(super) last_turn: u64,
@@ -121,6 +126,7 @@ impl Queue {
             members,
             callers,
             deliveries,
+            lone_jobs: BTreeSet::new(),
             timer: None,
             last_turn: 0,
         };
@@ -254,14 +260,22 @@ impl Queue {
     /// A connection was closed: gives back the messages that it had reserved.
     pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &Topic, caller: &Caller) {
         self.callers.remove(&caller.connection());
-        self.share.disconnect(caller.connection(), &caller.consumer(), cx.now(), self.deliveries_max(topic));
+        // A stop of the broker is no failure of a job.
+        let deliveries_max = self.deliveries_max(topic).filter(|_| cx.is_serving());
+        self.share.disconnect(caller.connection(), &caller.consumer(), cx.now(), deliveries_max);
         self.changed(cx, topic);
     }
 
     /// The message at this offset is durable in the dead-letter topic.
-    pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &Topic, offset: Offset) {
+    pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut Topic, offset: Offset) {
         self.dead_letters.finish(cx, &mut self.share, &mut self.journal, offset);
+        topic.wake(cx, &Cause::DeadLetter(topic.id()));
         self.changed(cx, topic);
+    }
+
+    /// Whether a message that was delivered up to this time is on its way to the dead letters.
+    pub(super) fn has_dying(&self, until: Instant) -> bool {
+        self.share.has_dying(until)
     }
 
     /// Call this when messages may have become ready or dead letters, or a lease has another end.
@@ -316,18 +330,17 @@ impl Queue {
     // ---- QUEUES, PENDING, CONSUMERS ----
 
     pub(super) fn status(&self, cx: &Context, topic: &Topic) -> QueueStatus {
-        let (journal, backlog) = (self.log().status(), &self.share.backlog);
-        let (status, due) = (self.share.status(cx.now()), backlog.index().due(cx.io.now().wall_ms));
-        cx.io.spend(due * meter::PENDING);
+        let (journal, backlog) = (self.log().status(), self.share.backlog.counts(&cx.io, topic.log.start()));
+        let status = self.share.status(cx.now(), topic.log.start());
         QueueStatus {
             group: self.full_name.clone(),
             waiting: topic.waiters.count(&Cause::Message(self.key())) as u64,
             journal_bytes: journal.bytes,
             journal_forces: journal.forces,
             paused: topic.is_paused(&self.name),
-            ready: self.with_unseen(topic, status.ready + backlog.ready() + due),
-            scheduled: backlog.index().scheduled() - due,
-            blocked: backlog.blocked(),
+            ready: self.with_unseen(topic, status.ready + backlog.ready),
+            scheduled: backlog.scheduled,
+            blocked: backlog.blocked,
             ..status
         }
     }
@@ -341,13 +354,12 @@ impl Queue {
     }
 
     pub(super) fn contents(&self, cx: &Context, topic: &Topic) -> QueueContents {
-        let backlog = &self.share.backlog;
-        let due = backlog.index().due(cx.io.now().wall_ms);
-        cx.io.spend(meter::TOPIC + due * meter::PENDING);
+        let backlog = self.share.backlog.counts(&cx.io, topic.log.start());
+        cx.io.spend(meter::TOPIC);
         QueueContents {
             name: self.full_name.clone(),
             letters_producer: dead_letters::producer(&self.journal),
-            undelivered: self.with_unseen(topic, backlog.ready() + backlog.blocked() + due)
+            undelivered: self.with_unseen(topic, backlog.ready + backlog.blocked)
                 + topic.log.held_back(self.share.next()),
         }
     }

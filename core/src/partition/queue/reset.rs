@@ -8,13 +8,17 @@ use crate::budget::memory::Use;
 use crate::budget::meter;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
+use crate::format::cancellations;
 use crate::format::features::FrameFeatures;
-use crate::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::log::commit::Answer;
+use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::partition::leader_epoch;
 use crate::partition::topic::Topic;
-use crate::protocol::{CommandResult, QueueProgress};
+use crate::protocol::{CommandResult, Level, QueueProgress, Reply};
 use crate::units::Offset;
+use alloc::collections::BTreeSet;
 use alloc::format;
+use alloc::vec::Vec;
 
 /// A queue remembers so many ranges of cancelled jobs, or the smaller number if memory is short (P13).
 const CANCELLATIONS_MAX: usize = 1 << 14;
@@ -82,6 +86,30 @@ impl Queue {
         Ok(())
     }
 
+    /// The retries of these failed jobs are in the topic. A reset runs those, so it treats these as cancelled.
+    pub(in crate::partition) fn note_retried(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        jobs: &BTreeSet<u64>,
+    ) -> HandlerResult {
+        // Retries must not crowd out cancellations, because the queue would then refuse resets.
+        let room = (cancellations_max(cx) / 2).saturating_sub(self.share.cancellations().ranges().len());
+        let is_finished = |job: &u64| *job < self.next().0 && self.share.has_finished(*job..job + 1);
+        let offsets = Vec::from_iter(jobs.iter().copied().filter(is_finished).take(room).map(Offset));
+        if offsets.is_empty() {
+            return Ok(Outcome::from_result(CommandResult::Done));
+        }
+        let Some(at) = self.append_confirmation(cx, &offsets, Some(cancellations::MARK))? else {
+            return Ok(self.journal.wait_for_room(cx));
+        };
+        cx.outbox.push(op.id, Output::Held(Reply::from_result(CommandResult::Done)));
+        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.note_cancelled(cx, topic, &offsets);
+        Ok(Outcome::Pending)
+    }
+
     /// The journal has the cancellation of these jobs, and the queue has finished them.
     pub(super) fn note_cancelled(&mut self, cx: &Context, topic: &Topic, offsets: &[Offset]) {
         self.share.change_cancellations(|cancellations| {
@@ -102,8 +130,11 @@ impl Queue {
 
     /// After a reset, those that the queue has not passed again must stay.
     fn has_too_many_cancellations(&self, cx: &Context) -> bool {
-        let max = if cx.memory.is_tight(Use::State) { CANCELLATIONS_ALWAYS } else { CANCELLATIONS_MAX };
         let mut ranges = self.share.cancellations().ranges();
-        ranges.len() > max && ranges.next().is_some_and(|oldest| self.share.has_finished(oldest))
+        ranges.len() > cancellations_max(cx) && ranges.next().is_some_and(|oldest| self.share.has_finished(oldest))
     }
+}
+
+fn cancellations_max(cx: &Context) -> usize {
+    if cx.memory.is_tight(Use::State) { CANCELLATIONS_ALWAYS } else { CANCELLATIONS_MAX }
 }

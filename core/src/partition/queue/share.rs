@@ -88,9 +88,30 @@ struct Pending {
     state: State,
 }
 
+/// The largest batch that a message can be in shrinks by this factor with each redelivery.
+const BATCH_FACTOR: u64 = 4;
+/// Whatever the limit is, a message that its consumers don't answer for comes alone from this delivery on. Otherwise a
+/// batch that takes longer than its lease would never finish.
+const ALONE_IF_UNANSWERED: u64 = 5;
+
 impl Pending {
+    /// A last delivery that a restart has ended is repeated. But a limit of 1 means that no message may run twice.
     fn is_exhausted(&self, deliveries_max: Option<u64>) -> bool {
-        deliveries_max.is_some_and(|max| u64::from(self.deliveries) >= max)
+        let was_interrupted = || self.reason == Reason::Restarted && matches!(self.state, State::Ready { .. });
+        deliveries_max.is_some_and(|max| u64::from(self.deliveries) >= max && (max == 1 || !was_interrupted()))
+    }
+
+    /// The largest batch for its next delivery, if it comes alone from the delivery `alone_from` on.
+    fn batch_max(&self, alone_from: Option<u64>) -> u64 {
+        let Some(alone_from) = alone_from.filter(|_| self.deliveries > 0) else { return u64::MAX };
+        let left = alone_from.saturating_sub(u64::from(self.deliveries) + 1);
+        BATCH_FACTOR.saturating_pow(left.try_into().unwrap_or(u32::MAX))
+    }
+
+    /// The same for a RESERVE. A CLAIM chooses its messages, so only the limit counts for that.
+    fn reserve_max(&self, deliveries_max: Option<u64>) -> u64 {
+        let was_unanswered = matches!(self.reason, Reason::Expired | Reason::Disconnected);
+        self.batch_max(deliveries_max).min(self.batch_max(was_unanswered.then_some(ALONE_IF_UNANSWERED)))
     }
 }
 
@@ -261,6 +282,44 @@ impl Share {
         self.ready.first().filter(|(due, _)| *due <= now && has_room).map(|(_, offset)| *offset)
     }
 
+    // ---- the sizes of batches; see `throttle.rs` ----
+
+    /// Lowers the `max` of a RESERVE to what the messages allow that it would deliver again.
+    #[inline]
+    pub(super) fn throttle(&self, mut max: u64, deliveries_max: Option<u64>, now: Instant) -> u64 {
+        let due = self.ready.iter().take_while(|(due, _)| *due <= now).map(|(_, offset)| &self.pending[offset]);
+        for (count, pending) in (0..).zip(due.filter(|pending| !pending.is_exhausted(deliveries_max))) {
+            max = max.min(pending.reserve_max(deliveries_max));
+            if max <= count {
+                return count;
+            }
+        }
+        max
+    }
+
+    /// If the first message that was given back comes alone: how its last delivery has ended.
+    pub(super) fn reason_of_next_if_alone(&self, deliveries_max: Option<u64>) -> Option<Reason> {
+        let next = &self.pending[&self.ready.first()?.1];
+        (!next.is_exhausted(deliveries_max) && next.reserve_max(deliveries_max) == 1).then_some(next.reason)
+    }
+
+    /// Whether a consumer that claims its own messages from this offset on gets the first one alone.
+    pub(super) fn is_claimed_alone(&self, consumer: &Consumer, from: Offset, deliveries_max: Option<u64>) -> bool {
+        let Some(owned) = self.owned.get(consumer) else { return false };
+        let first = owned.range(from..).map(|offset| &self.pending[offset]).find(|it| !it.is_exhausted(deliveries_max));
+        first.is_some_and(|first| first.batch_max(deliveries_max) == 1)
+    }
+
+    /// The first message that this consumer has, or is about to get.
+    pub(super) fn first_of(&self, consumer: &Consumer) -> Option<Offset> {
+        self.owned.get(consumer)?.first().copied()
+    }
+
+    /// Whether a consumer has the message, or is about to get it.
+    pub(super) fn is_taken(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| pending.state.consumer().is_some())
+    }
+
     // ---- the backlog ----
 
     /// Puts the next message, or a pending one, into the backlog.
@@ -360,14 +419,20 @@ impl Share {
         };
         let named = claim.only.iter().filter_map(|offset| self.pending.get_key_value(&Offset(*offset)));
         let all = self.pending.range(Offset(claim.from)..).filter(|_| claim.only.is_empty());
-        let mut room = claim.max;
-        let wanted = named.chain(all).filter(|(_, pending)| is_wanted(pending)).take_while(|(_, pending)| {
-            let has_room = room > 0;
-            room -= u64::from(has_room && !pending.is_exhausted(deliveries_max));
-            has_room
-        });
+        let (mut wanted, mut count, mut max) = (Vec::new(), 0, claim.max);
+        for (offset, pending) in named.chain(all).filter(|(_, pending)| is_wanted(pending)) {
+            let is_delivered = !pending.is_exhausted(deliveries_max);
+            if is_delivered {
+                max = max.min(pending.batch_max(deliveries_max));
+            }
+            if count >= max {
+                break;
+            }
+            count += u64::from(is_delivered);
+            wanted.push(*offset);
+        }
         let mut taken = Vec::new();
-        for offset in wanted.map(|(offset, _)| *offset).collect::<Vec<_>>() {
+        for offset in wanted {
             // A request can name an offset twice.
             if !is_wanted(&self.pending[&offset]) {
                 continue;
@@ -615,6 +680,11 @@ impl Share {
         self.dying.iter().map(dying_of)
     }
 
+    /// Whether one of them was delivered last at this time or earlier.
+    pub(super) fn has_dying(&self, until: Instant) -> bool {
+        self.dying.iter().any(|offset| self.pending[offset].since <= until)
+    }
+
     /// How many messages have become dead letters since the queue was created.
     pub(super) fn died(&self) -> u64 {
         u64::from(self.sequence)
@@ -656,24 +726,27 @@ impl Share {
 
     // ---- lists ----
 
-    /// The counts of `QUEUES`, for the pending messages alone. Damaged messages are neither ready nor delayed.
-    pub(super) fn status(&self, now: Instant) -> QueueStatus {
-        let due = self.damaged.iter().filter_map(|offset| match self.pending[offset].state {
+    /// The counts of `QUEUES`, for the pending messages alone. Those that are damaged, or below the log's `start`, are
+    /// neither ready nor delayed.
+    pub(super) fn status(&self, now: Instant, start: Offset) -> QueueStatus {
+        let removed = self.pending.range(..start).map(|(_, pending)| pending);
+        let damaged = self.damaged.range(start..).map(|offset| &self.pending[offset]);
+        let due = removed.chain(damaged).filter_map(|pending| match pending.state {
             State::Ready { due } => Some(due),
             _ => None,
         });
-        let (damaged_delayed, damaged_ready): (Vec<Instant>, Vec<Instant>) = due.partition(|due| *due > now);
+        let (lost_delayed, lost_ready): (Vec<Instant>, Vec<Instant>) = due.partition(|due| *due > now);
         let delayed = self.delayed(now).count();
         QueueStatus {
             confirmed: self.floor().0,
             next: self.next.0,
-            ready: (self.ready.len() - delayed - damaged_ready.len()) as u64,
+            ready: (self.ready.len() - delayed - lost_ready.len()) as u64,
             reserved: (self.pending.len() - self.ready.len() - self.dying.len()) as u64,
             pending: self.pending(),
             consumers: self.owned.len() as u64,
-            delayed: (delayed - damaged_delayed.len()) as u64,
+            delayed: (delayed - lost_delayed.len()) as u64,
             dying: self.dying.len() as u64,
-            damaged: self.damaged.len() as u64,
+            damaged: self.damaged.range(start..).count() as u64,
             ..QueueStatus::default()
         }
     }

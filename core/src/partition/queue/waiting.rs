@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::cancellations;
 use crate::log::commit::Answer;
-use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output};
+use crate::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
 use crate::partition::topic::Topic;
 use crate::protocol::{Level, Reply, WaitingKind, WaitingState};
 use crate::units::Offset;
@@ -62,9 +62,10 @@ impl Queue {
         if last >= visible {
             topic.visible(cx)?;
             topic.log.want_durable(cx, last);
-            let cause =
-                if last >= topic.log.durable() { Cause::Durable(topic.id()) } else { Cause::Visible(topic.id()) };
-            return Ok(Outcome::wait([cause]));
+            if last >= topic.log.durable() {
+                return Ok(Outcome::wait([Cause::Durable(topic.id())]));
+            }
+            return wait_for_copies(cx, topic, op, last);
         }
         offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
         offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
@@ -97,4 +98,19 @@ impl Queue {
         cx.memory.check(Use::State)?;
         Err(self.no_room())
     }
+}
+
+/// With `visible=replicated` a queue must not reach a message that the copies lack (P18), and they may stay away (P22).
+fn wait_for_copies(cx: &Context, topic: &Topic, op: &Operation, offset: Offset) -> HandlerResult {
+    let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
+    if cx.now() < deadline {
+        let causes = Vec::from([Cause::Replicated(topic.id())]);
+        return Ok(Outcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
+    }
+    let message = format!(
+        "too few copies have message {offset} of topic {} (visible=replicated); nothing was cancelled; bring a copy \
+         back, and try again",
+        topic.name
+    );
+    Err(RequestError::new(Code::NoCopies, message))
 }

@@ -56,7 +56,11 @@ impl Committed {
         match self.topics.get(topic).and_then(|commits| commits.get(&index)) {
             Some(Some(commit)) => Ok(Some(commit)),
             None if self.set_aside.is_empty() => Ok(None),
-            None if !is_set_aside(&escaped) && !is_set_aside(&names::partition(&escaped, index as u32)) => Ok(None),
+            None if !is_set_aside(&escaped)
+                && !is_set_aside(&names::log_for_kafka(&escaped, index as u32, u32::MAX)) =>
+            {
+                Ok(None)
+            }
             // Some clients take UNKNOWN_TOPIC_OR_PARTITION for no commit.
             _ => Err(Failure::new(UNKNOWN_SERVER_ERROR, "")),
         }

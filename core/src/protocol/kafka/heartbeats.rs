@@ -1,5 +1,6 @@
 //! What the heartbeats of the consumer protocol and of share groups have in common.
 
+use super::dead_letters;
 use super::groups::{await_stored, check_id, group_command};
 use super::pattern::Pattern;
 use super::prelude::*;
@@ -99,6 +100,7 @@ async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outc
     for name in &subscription.names {
         exchange.kept_bytes += TOPIC_BYTES + name.len();
         let Ok(escaped) = super::exchange::topic(name) else { continue };
+        dead_letters::complete(exchange, name).await;
         match exchange.cluster(Some(Vec::from([escaped]))).await?.topics.remove(0) {
             (name, Ok(view)) if view.may_consume => {
                 topics.insert(view.id, SubscribedTopic { name, partitions: view.partitions });
@@ -115,7 +117,7 @@ async fn topics_of(exchange: &mut Exchange, subscription: &Subscription) -> Outc
     // Even one that is refused can have taken a whole turn.
     exchange.client.pause(meter::TURN).await;
     let mut pattern = Box::new(pattern?);
-    let all = exchange.cluster(None).await?.topics;
+    let all = dead_letters::list_topics(exchange).await?.topics;
     exchange.kept_bytes += pattern.memory() + all.iter().map(|(name, _)| TOPIC_BYTES + name.len()).sum::<usize>();
     exchange.next_entry().await;
     for (name, view) in all {

@@ -103,7 +103,7 @@ pub(super) async fn ensure(
 
 async fn is_newer(exchange: &Exchange, topic: &SubscribedTopic, than_ms: Option<i64>) -> bool {
     let Some(than_ms) = than_ms else { return false };
-    let first = if topic.partitions == 1 { topic.name.clone() } else { names::partition(&topic.name, 0).into() };
+    let first = names::log_for_kafka(&topic.name, 0, topic.partitions).into();
     let contents = exchange.command(Command::Contents { topic: first, with_queues: false }).await;
     matches!(contents, Ok(CommandResult::Contents(contents)) if contents.created_ms >= than_ms)
 }
@@ -115,7 +115,7 @@ async fn inspect(exchange: &Exchange, group: &str, topic: &Arc<str>, newcomer: O
     let count = partitions.iter().flatten().count();
     // If an ordered group has the name, fail before anything is stored.
     if count == 0 {
-        let first = if partitions.len() == 1 { String::from(&**topic) } else { names::partition(topic, 0) };
+        let first = names::log_for_kafka(topic, 0, partitions.len() as u32);
         let probe = Request::Consumers { topic: Some(first.into()), group: queue_name(group)? };
         if let Some(error) = exchange.client.call(probe).await.err().filter(|error| error.is(Code::WrongKind)) {
             return Err(of_queue(error));
@@ -195,7 +195,7 @@ async fn offsets_at(exchange: &Exchange, topic: &SubscribedTopic, time_ms: i64) 
             let located = exchange.command(locate).await;
             let located = located.map_err(|failure| Failure { code: COORDINATOR_NOT_AVAILABLE, ..failure })?;
             if let CommandResult::Located { offset: Some(offset), .. } = located {
-                offsets.insert(names::partition(&topic.name, index), offset);
+                offsets.insert(names::log_for_kafka(&topic.name, index, topic.partitions), offset);
             }
         }
     }

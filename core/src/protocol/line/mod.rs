@@ -43,7 +43,7 @@ pub use words::SKIPPED_BYTES_MAX;
 pub(super) use words::{Verb, parse_number};
 
 use crate::error::{Code, CodeV2, RequestError, RequestErrorV2};
-use crate::protocol::features::{CAUSES, DUPLICATES, ENABLE, Features, PARTITIONS, TRANSACTIONS};
+use crate::protocol::features::{CAUSES, DUPLICATES, ENABLE, Features, PARTITIONS, TRANSACTIONS, WORKER};
 use crate::protocol::last_error::LastError;
 use crate::protocol::{
     Attributes, Body, Codec, Content, Form, Input, Level, Next, Publish, Reply, Request, Script, Transaction,
@@ -336,8 +336,8 @@ impl LineCodec {
             return Some(Next::Refused(no_quiet()));
         }
         if verb.eq_ignore_ascii_case(ENABLE.as_bytes()) {
-            let enabled =
-                self.features.enable(&[DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS], rest.split(|byte| *byte == b' '));
+            let offered = [DUPLICATES, TRANSACTIONS, CAUSES, PARTITIONS, WORKER];
+            let enabled = self.features.enable(&offered, rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
         }
         if let Some(failed) = failed::read_with(verb, rest, self.features) {

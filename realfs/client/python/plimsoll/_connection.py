@@ -54,6 +54,8 @@ class Options:
     tls: ssl.SSLContext | None
     strict_level: bool
     partitions: bool = False
+    worker: int | None = None
+    """The number that all connections of one worker share."""
 
     def addresses(self) -> list[Address]:
         texts = _split(self.address) if isinstance(self.address, str) else list(self.address)

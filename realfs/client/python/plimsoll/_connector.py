@@ -89,7 +89,8 @@ class Connector:
         return link, (yield from _or_close(link, requests.is_healthy(), timeout))
 
     def _open(self, address: Address, timeout: float) -> Steps[Link]:
-        introduction = [*self.options.introduction(), requests.enable_features(self.options.partitions)]
+        features = requests.enable_features(self.options.partitions, self.options.worker)
+        introduction = [*self.options.introduction(), features]
         link: Link = yield Open(address, timeout)
         for request in introduction:
             yield from _or_close(link, request, timeout)

@@ -303,8 +303,10 @@ def is_healthy() -> Request[bool]:
     return Request(hello.data, reply)
 
 
-def enable_features(partitions: bool) -> Request[None]:
+def enable_features(partitions: bool, worker: int | None) -> Request[None]:
     wanted = ["duplicates", "transactions", "causes", *(["partitions"] if partitions else [])]
+    if worker is not None:
+        wanted.append(f"worker={worker}")
     enable = ask("ENABLE", None, wanted, "ENABLED", lambda text: text.split(" "))
 
     def reply(buffer: Buffer) -> Generator[None, None, None]:

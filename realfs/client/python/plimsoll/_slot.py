@@ -85,6 +85,8 @@ class Slot:
             failover=options.failover,
             partitions=True,
         )
+        self._client._options = replace(self._client._options, worker=options.worker)
+        self._client._reset()
         self._lease_ms = 0
         self._lease_end = 0.0
 

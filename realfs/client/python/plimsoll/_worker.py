@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import secrets
 from collections.abc import Awaitable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
+from dataclasses import replace
 from typing import Callable, Generic, TypeVar
 
 from . import _arguments as check
@@ -56,7 +58,9 @@ class BaseWorker(Generic[Result]):
         self._shared.is_stopping = True
 
     async def _run(self, attempt: Attempt, signals: bool) -> None:
-        slots = [Slot(self._shared, self._options, number + 1, attempt) for number in range(self._concurrency)]
+        # A job can kill the whole process. The broker must know which other jobs that would fail.
+        options = replace(self._options, worker=secrets.randbits(63) if self._concurrency > 1 else None)
+        slots = [Slot(self._shared, options, number + 1, attempt) for number in range(self._concurrency)]
         with stop_on_signal(self.stop) if signals else nullcontext():
             # A slot that fails stops the others, and their jobs finish before the error is raised.
             outcomes = await asyncio.gather(*(slot.run() for slot in slots), return_exceptions=True)

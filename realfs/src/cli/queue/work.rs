@@ -16,6 +16,7 @@ use super::super::values;
 use super::terms::{Settings, Terms};
 use plimsoll_client::{Client, Code, Delivered, Error, Options, SeekTo};
 use plimsoll_core::format::layout;
+use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 use std::os::unix::process::ExitStatusExt;
@@ -122,6 +123,10 @@ fn connect(args: &Args, shared: &Shared) -> Result<Client, Failure> {
 /// What all jobs share.
 struct Shared {
     runner: Runner,
+    /// The number by which the broker knows that their connections belong together.
+    worker: u64,
+    /// How many commands are running.
+    running: AtomicU64,
     /// Each job holds it when it first looks for the queue. So none takes a message before a new queue is counted.
     opening: Mutex<()>,
     /// So that only one job warns of partitions that lack the queue.
@@ -171,6 +176,8 @@ pub(super) fn run(args: Args) -> i32 {
     };
     let shared = Shared {
         runner,
+        worker: RandomState::new().hash_one(()),
+        running: AtomicU64::new(0),
         opening: Mutex::new(()),
         scope_check: Once::new(),
         pause_notice: Once::new(),
@@ -279,6 +286,9 @@ impl<'a> Job<'a> {
             settings_read: None,
             has_begun: false,
         };
+        if args.jobs > 1 {
+            job.client.join_worker(shared.worker);
+        }
         if let Some(from) = args.from {
             job.create_queue(from)?;
         }
@@ -306,7 +316,9 @@ impl<'a> Job<'a> {
             }
             match self.next()? {
                 Reserved::Task(task) => {
+                    self.shared.running.fetch_add(1, Ordering::AcqRel);
                     self.carry_out(&task)?;
+                    self.shared.running.fetch_sub(1, Ordering::AcqRel);
                     idle_since = Instant::now();
                 }
                 Reserved::AskAgain => {
@@ -315,6 +327,10 @@ impl<'a> Job<'a> {
                 Reserved::Nothing => {
                     self.shared.left.fetch_add(1, Ordering::AcqRel);
                     if self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
+                        if self.is_held_back() {
+                            self.shared.pause(LOOK, Shared::is_stopping);
+                            continue;
+                        }
                         self.note_jobs_left();
                         self.shared.held_back.lock().expect("no job panics").tell(&mut self.client);
                         break;
@@ -326,6 +342,15 @@ impl<'a> Job<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Whether messages are ready, and may only wait because one of this worker's has to run alone.
+    fn is_held_back(&mut self) -> bool {
+        if self.shared.running.load(Ordering::Acquire) == 0 {
+            return false;
+        }
+        let queues = self.client.queues(self.topic()).unwrap_or_default();
+        queues.iter().any(|queue| queue.group == self.args.group && queue.ready > 0)
     }
 
     /// This is only for a hint, so an error is ignored.

@@ -36,7 +36,6 @@ impl World {
             // The commit log has the newest messages for a while.
             self.clients_act_meanwhile(&[0, 5, 20])?;
         }
-        // A CANCEL can wait until there are enough copies.
         self.run_until(5000, |world| world.history.open.is_empty())?;
         self.disconnect_all();
         self.wait(1100)?;

@@ -191,6 +191,8 @@ pub(crate) struct WorkQueue {
     items: BTreeMap<u64, Item>,
     open: BTreeMap<u64, OpenRequest>,
     epoch: u32,
+    /// How many processes have ended. Each can have interrupted a last delivery, which is then repeated.
+    restarts: u64,
     /// A reply has shown that it exists, and no DELETE was sent since.
     pub(crate) exists: bool,
     /// A client has sent a RESERVE, so it may exist.
@@ -405,6 +407,7 @@ impl WorkQueue {
             self.deleting = 0;
             self.begin_epoch();
         }
+        self.restarts += 1;
         self.reserves_ended.clear();
         self.unaware.clear();
         for item in self.items.values_mut() {

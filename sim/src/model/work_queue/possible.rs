@@ -69,6 +69,29 @@ impl WorkQueue {
             || limits.expires && self.may_be_configured
     }
 
+    /// The highest number that a delivery may have.
+    pub(super) fn last_delivery(&self, limits: &Limits) -> Option<u64> {
+        limits.deliveries_max.map(|max| if max == 1 { max } else { max + self.restarts })
+    }
+
+    /// Whether a message may be so close to the delivery `alone_from` that it fits only into a batch of this size.
+    pub(super) fn may_limit_batch(&self, size: usize, alone_from: u64) -> bool {
+        let unseen = self.deliveries_at_most(u64::MAX);
+        let most = self.items.keys().map(|offset| self.deliveries_at_most(*offset)).fold(unseen, u64::max);
+        alone_from > 1 && most > 0 && 4usize.saturating_pow(alone_from.saturating_sub(most + 1) as u32) <= size
+    }
+
+    /// Whether the consumer may have had to finish its messages first, because one comes alone.
+    pub(super) fn may_have_paused(&self, open: &OpenRequest, limits: &Limits) -> bool {
+        let may_have_had = |item: &Item| {
+            item.leases.iter().any(|lease| lease.is_of(open.consumer))
+                || item.past.iter().any(|(consumer, until_ns)| *consumer == open.consumer && *until_ns >= open.asked_ns)
+                || item.confirmed_ns.is_some_and(|confirmed_ns| confirmed_ns >= open.asked_ns)
+        };
+        self.may_limit_batch(1, limits.deliveries_max.filter(|max| (2..5).contains(max)).unwrap_or(5))
+            && (self.may_be_unaware(open.consumer, open.asked_ns) || self.items.values().any(may_have_had))
+    }
+
     /// Whether the queue may be done with the message, so that retention may remove it (P12).
     pub(crate) fn may_be_done(&self, offset: u64, limits: &Limits) -> bool {
         self.deleting > 0

@@ -70,7 +70,7 @@ impl WorkQueue {
             let looked_ns = open.asked_ns.saturating_add(wait_ns);
             let new = (topic.start_max..topic.firm_end).find(|offset| self.is_ready(*offset, looked_ns, topic, limits));
             let ready = self.items.keys().copied().find(|offset| self.is_ready(*offset, looked_ns, topic, limits));
-            return match ready.or(new) {
+            return match ready.or(new).filter(|_| !self.may_have_paused(open, limits)) {
                 Some(offset) => {
                     broken("P6", format!("a RESERVE of {name} found nothing, but offset {offset} was ready"))
                 }
@@ -118,6 +118,9 @@ impl WorkQueue {
         let is_there = |(offset, item): (&u64, &Item)| *offset >= topic.start_max && !item.maybe_confirmed;
         let is_whole = messages.is_empty() || self.items.iter().all(is_there);
         if !is_clear || !is_whole || !self.is_certain(open) || self.others_reserve(open.asked_ns) {
+            return Ok(());
+        }
+        if limits.deliveries_max.is_some_and(|max| self.may_limit_batch(messages.len(), max)) {
             return Ok(());
         }
         let is_wanted = |offset: &u64| {
@@ -223,8 +226,9 @@ impl WorkQueue {
             }
         }
         let of_max = told.unwrap_or(if certain && is_in_order { counted + 1 } else { 1 });
-        if let Some(max) =
-            limits.deliveries_max.filter(|max| of_max > *max && (!limits.is_of_queue || certain && open.was_configured))
+        if let Some(max) = self
+            .last_delivery(&limits)
+            .filter(|max| of_max > *max && (!limits.is_of_queue || certain && open.was_configured))
         {
             return broken("P15", what(&format!("as delivery {of_max}, over max-deliveries={max}")));
         }
@@ -455,7 +459,9 @@ impl WorkQueue {
         }
         let at_most = self.deliveries_at_most(offset)
             + self.reserves_ended.iter().filter(|(_, at_ns)| *at_ns >= open.asked_ns).count() as u64;
-        if deliveries > at_most || limits.deliveries_max.is_some_and(|max| deliveries > max && !limits.is_of_queue) {
+        if deliveries > at_most
+            || self.last_delivery(&limits).is_some_and(|max| deliveries > max && !limits.is_of_queue)
+        {
             return broken("P15", what(&format!("had {deliveries} deliveries, but there were at most {at_most}")));
         }
         let item = self.items.get(&offset);

@@ -1,7 +1,7 @@
 //! DeleteTopics deletes topics by name or by id.
 
 use crate::format::names;
-use crate::protocol::Request;
+use crate::protocol;
 use crate::protocol::kafka::duplicates::{self, Occurrence};
 use crate::protocol::kafka::exchange::topic;
 use crate::protocol::kafka::prelude::*;
@@ -67,6 +67,6 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 
 async fn delete(exchange: &Exchange, name: &str, occurrence: Occurrence) -> Outcome {
     occurrence.check("topic")?;
-    let request = Request::Delete { topic: (*topic(name)?).into(), group: None };
+    let request = protocol::TopicRequest::DeleteTopic((*topic(name)?).into()).into();
     exchange.run(request, Failure::of_topic).await.map(drop)
 }

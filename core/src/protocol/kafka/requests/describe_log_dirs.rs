@@ -1,6 +1,7 @@
 //! DescribeLogDirs reports the size of each partition. It does not reveal the path of the data directory.
 
 use crate::format::names;
+use crate::protocol::kafka::dead_letters;
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::{Reply, Request};
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -54,7 +55,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     }
     let Ok(Reply::Topics(logs)) = exchange.run(Request::Topics, Failure::of_topic).await else { return None };
     let sizes: BTreeMap<String, u64> = logs.into_iter().map(|log| (log.topic, log.bytes)).collect();
-    let mut topics = exchange.cluster(None).await.ok()?.topics;
+    let mut topics = dead_letters::list_topics(exchange).await.ok()?.topics;
     topics.retain(|(escaped, view)| view.is_ok() && (wants_all || wanted.contains_key(&*names::unescape(escaped))));
 
     exchange.response.write(&DescribeLogDirsResponse { results: Streamed::new(1), ..Default::default() });
@@ -63,7 +64,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         let (name, count) = (names::unescape(&escaped), view.map_or(0, |view| view.partitions));
         let mut partitions = Vec::new();
         for index in (0..count).filter(|index| wants_all || wanted[&*name].contains(&(*index as i32))) {
-            let log = if count == 1 { (*escaped).into() } else { names::partition(&escaped, index) };
+            let log = names::log_for_kafka(&escaped, index, count);
             if let Some(size) = sizes.get(&log) {
                 partitions.push(PartitionResponse {
                     partition_index: index as i32,

@@ -3,6 +3,7 @@
 use crate::format::{layout, names};
 use crate::protocol::kafka::authorized;
 use crate::protocol::kafka::cluster::{Endpoint, cluster_id};
+use crate::protocol::kafka::dead_letters;
 use crate::protocol::kafka::exchange::{NODE, new_topic};
 use crate::protocol::kafka::prelude::*;
 use crate::protocol::{Command, TopicView};
@@ -72,7 +73,10 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let wanted = request.topics.filter(|topics| exchange.version > 0 || !topics.is_empty());
     // A response can't say that the broker is starting, or that the client has to sign in. An empty list would be a
     // lie.
-    let mut cluster = exchange.cluster(wanted.as_ref().map(|_| Vec::new())).await.ok()?;
+    let mut cluster = match wanted {
+        Some(_) => exchange.cluster(Some(Vec::new())).await.ok()?,
+        None => dead_letters::list_topics(exchange).await.ok()?,
+    };
     let mut topics = find_all(exchange, wanted.unwrap_or_default(), request.allow_auto_topic_creation).await.ok()?;
     for (name, view) in core::mem::take(&mut cluster.topics) {
         exchange.kept_bytes += TOPIC_BYTES + name.len();
@@ -143,12 +147,16 @@ async fn find_all(exchange: &Exchange, wanted: Vec<TopicRequest>, creates: bool)
 }
 
 async fn find_or_create(exchange: &Exchange, name: &str, creates: bool) -> Outcome<TopicView> {
+    dead_letters::complete(exchange, name).await;
     let found = match exchange.topic(name).await {
         Err(failure) if creates && failure.code == UNKNOWN_TOPIC_OR_PARTITION && name != layout::KAFKA_COMMITS => {
             match exchange.command(Command::Ensure(new_topic(name)?)).await {
                 // It goes on asking until somebody else has created the topic.
                 Err(refusal) if refusal.code == TOPIC_AUTHORIZATION_FAILED => Err(failure),
-                created => created.and(exchange.topic(name).await),
+                created => {
+                    dead_letters::complete(exchange, name).await;
+                    created.and(exchange.topic(name).await)
+                }
             }
         }
         found => found,

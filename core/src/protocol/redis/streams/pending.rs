@@ -8,6 +8,7 @@ use crate::protocol::redis::arguments::answer;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
 use crate::protocol::{Claim, ConsumerStatus, PendingState, PendingStatus, Reply, Request};
+use crate::queue_settings::QueueSetting;
 use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::format;
@@ -112,7 +113,17 @@ impl Run {
             }
             let delivered: BTreeSet<u64> = entries.offsets().skip(count as usize).collect();
             claim.only.retain(|offset| !delivered.contains(offset));
+            // Such a queue chooses the size of a batch, so that one job does not fail others (P15).
+            if claim.only.is_empty() || self.has_delivery_limit(of).await {
+                return Ok(());
+            }
         }
+    }
+
+    async fn has_delivery_limit(&self, of: &Group) -> bool {
+        let (topic, group) = of.parts();
+        let reply = self.client.call(Request::Configure { topic, group, change: Box::default() }).await;
+        matches!(reply, Ok(Reply::Configured(settings)) if settings.get(QueueSetting::MaxDeliveries) > 0)
     }
 }
 

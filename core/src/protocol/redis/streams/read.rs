@@ -6,7 +6,9 @@ use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
 use crate::error::{Code, RequestErrorV2};
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
-use crate::protocol::{Awaited, Extent, Item, Messages, ReadFrom, Reply, Request};
+use crate::protocol::{
+    Awaited, Extent, Item, JobsRequest, Messages, ReadFrom, Reply, Request, TopicReply, TopicRequest,
+};
 use alloc::boxed::Box;
 use alloc::format;
 use alloc::vec::Vec;
@@ -292,17 +294,26 @@ impl Run {
 
 impl GroupRead {
     async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestErrorV2> {
+        // A job that has to come alone is first. Otherwise a busy stream before its own would starve it.
+        for (group, place) in &self.streams {
+            if self.delivers_alone(run, group, *place).await {
+                let entries = self.read(run, group, *place, 1, 0).await.map_err(|error| group.error(error))?;
+                if entries.count() > 0 {
+                    return Ok(Vec::from([(&group.key, entries)]));
+                }
+            }
+        }
         let mut found = Vec::new();
         for (group, place) in &self.streams {
+            // Other consumers may have taken the jobs before such a one meanwhile.
+            if place.is_none() && !found.is_empty() && self.delivers_alone(run, group, None).await {
+                continue;
+            }
             if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
                 break;
             }
             let max = if run.is_full() { 1 } else { self.max };
-            let entries = match place {
-                None => self.reserve(run, group, max, wait_ms).await,
-                Some(place) => run.history(group, &self.consumer, *place, max).await,
-            };
-            match entries {
+            match self.read(run, group, *place, max, wait_ms).await {
                 Ok(entries) if entries.count() > 0 || place.is_some() => found.push((&group.key, entries)),
                 Ok(_) => {}
                 // What the others have delivered must reach the client. Its next command gets the error.
@@ -311,6 +322,34 @@ impl GroupRead {
             }
         }
         Ok(found)
+    }
+
+    /// Whether the next job of this stream must not come with those of other streams (P15). The read reports errors.
+    async fn delivers_alone(&self, run: &Run, of: &Group, place: Option<Place>) -> bool {
+        if self.streams.len() == 1 {
+            return false;
+        }
+        let own = match place {
+            Some(place) => Some((self.consumer.clone(), run.offset(&of.key, place).await.unwrap_or(u64::MAX))),
+            None => None,
+        };
+        let (topic, queue) = of.parts();
+        let request = TopicRequest::Jobs(topic, JobsRequest::DeliversAlone { queue, own });
+        matches!(TopicReply::to(&run.client, request).await, Ok(TopicReply::DeliversAlone(true)))
+    }
+
+    async fn read(
+        &self,
+        run: &Run,
+        of: &Group,
+        place: Option<Place>,
+        max: u64,
+        wait_ms: u64,
+    ) -> Result<Entries, RequestErrorV2> {
+        match place {
+            None => self.reserve(run, of, max, wait_ms).await,
+            Some(place) => run.history(of, &self.consumer, place, max).await,
+        }
     }
 
     async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestErrorV2> {

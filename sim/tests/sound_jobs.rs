@@ -1,0 +1,161 @@
+//! A job is given up only for its own failures (P15). Those of share groups are in `kafka_share_groups.rs`.
+
+use crate::common::{is_log_force, plain};
+use crate::kafka_client::Kafka;
+use plimsoll_core::effect::ConnectionId;
+
+const JOBS: usize = 30;
+
+/// Spreads jobs over these logs, which have the queue `q`. The third one kills its worker.
+fn with_jobs(creation: &str, logs: &[&str], limit: u32) -> Kafka {
+    let mut k = Kafka::new(plain());
+    k.expect(creation, "CREATED …");
+    for log in logs {
+        k.expect(&format!("OPEN @{log} q start max-deliveries={limit}"), "OPENED 0 new");
+    }
+    for (number, log) in (0..JOBS).zip(logs.iter().cycle()) {
+        k.expect(&format!("PUB @{log} DURABLE {}", if number == 2 { "poison" } else { "sound" }), "OK …");
+    }
+    k
+}
+
+fn ask(k: &mut Kafka, client: ConnectionId, lines: &str) -> String {
+    k.h.ask(client, format!("{lines}\n").as_bytes())
+}
+
+/// Returns how many jobs it has confirmed.
+fn confirm_all(k: &mut Kafka, client: ConnectionId, replies: &str) -> usize {
+    let mut log = "t";
+    for line in replies.lines() {
+        match line.split(' ').collect::<Vec<_>>()[..] {
+            ["FROM", name, _] => log = name,
+            ["MSG", offset, _] => assert_eq!(ask(k, client, &format!("CONFIRM @{log} q {offset}")), "CONFIRMED 1\n"),
+            _ => {}
+        }
+    }
+    replies.matches("sound").count()
+}
+
+#[test]
+fn p15_a_job_that_kills_its_worker_takes_no_other_with_it() {
+    // A worker that prefetches, and one that has a connection for each job.
+    for (connections, requests) in [(1, "RESERVE @t q 20 0 9000\n".repeat(3)), (4, "RESERVE @t q 1 0 9000".into())] {
+        for (logs, limit) in [(&["t"][..], 2), (&["t"], 5), (&["t#0", "t#1", "t#2"], 2), (&["t#0", "t#1"], 3)] {
+            let mut k = with_jobs(&format!("CREATE @t partitions={}", logs.len()), logs, limit);
+            let mut done = 0;
+            for round in 0..2 * JOBS {
+                let mut held = Vec::new();
+                for _ in 0..connections {
+                    let client = k.h.connect();
+                    assert_eq!(ask(&mut k, client, "ENABLE partitions worker=7"), "ENABLED partitions worker\n");
+                    held.push((client, ask(&mut k, client, requests.trim_end())));
+                }
+                let dies = held.iter().any(|(_, replies)| replies.contains("poison"));
+                for (client, replies) in held {
+                    done += if dies { 0 } else { confirm_all(&mut k, client, &replies) };
+                    k.h.disconnect(client);
+                }
+                if round == 3 {
+                    k.restart();
+                }
+            }
+            assert_eq!(done, JOBS - 1, "{connections} {logs:?} {limit}");
+            k.expect("ENABLE partitions\nFAILED @t q 0 99", &format!("…dead-deliveries={limit} …poison | END 1"));
+        }
+    }
+}
+
+#[test]
+fn p15_a_worker_with_a_lone_job_is_answered_soon_and_holds_back_no_other_worker() {
+    let mut k = with_jobs("CREATE @t", &["t"], 2);
+    k.expect("RESERVE @t q 1 0 9000", "MSG 0 sound | END 1");
+    let worker = k.h.connect();
+    let requests = "RESERVE @t q 9 0 1000\nRESERVE @t q 9 5000 1000\nCONFIRM @t q 0";
+    assert_eq!(ask(&mut k, worker, requests), "MSG 0 sound\nEND 1\n");
+    k.expect("RESERVE @t q 99 0 9000", "…END 29");
+    k.h.advance_ms(50);
+    assert_eq!(k.h.replies(worker), "END 0\nCONFIRMED 1\n");
+}
+
+#[test]
+fn p15_a_restart_gives_up_no_job_unless_it_may_run_only_once() {
+    let mut k = with_jobs("CREATE @t", &["t"], 2);
+    k.expect("OPEN @t once start max-deliveries=1", "OPENED 0 new");
+    for round in 0..4 {
+        let worker = k.h.connect();
+        assert_eq!(ask(&mut k, worker, "RESERVE @t q 1 0 9000"), "MSG 0 sound\nEND 1\n");
+        assert!(ask(&mut k, worker, "RESERVE @t once 1 0 9000").starts_with(&format!("MSG {round} ")));
+        k.restart();
+    }
+    k.expect("FAILED @t q 0 9\nRESERVE @t q 9 0 9000\nABORT @t q 0", "END 0 | MSG 0 sound | END 1 | ABORTED 0");
+    k.expect("FAILED @t q 0 9", "…dead-reason=aborted…END 1");
+}
+
+fn redis(k: &mut Kafka, command: &str) -> String {
+    let words: Vec<String> = command.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+    k.h.ask(k.client, format!("*{}\r\n{}", words.len(), words.concat()).as_bytes())
+}
+
+#[test]
+fn p15_every_command_of_redis_makes_the_last_delivery_alone() {
+    for again in [
+        "XREADGROUP GROUP q c STREAMS t u 0 0",
+        "XREADGROUP GROUP q c STREAMS t u > >",
+        "XAUTOCLAIM t q other 0 0",
+        "XCLAIM t q other 0 IDS",
+    ] {
+        let mut k = with_jobs("CREATE @t\nCREATE @u", &["t", "u"], 2);
+        let first = redis(&mut k, "XREADGROUP GROUP q c STREAMS t u > >");
+        assert_eq!(first.matches("sound").count(), JOBS - 1);
+        let ids: Vec<&str> = first.lines().filter(|line| line.contains('-')).take(JOBS / 2).collect();
+        if again.ends_with('>') {
+            k.restart();
+        }
+        let mut done = 0;
+        for _ in 0..=JOBS {
+            let reply = redis(&mut k, &again.replace("IDS", &ids.join(" ")));
+            assert!(reply.matches("sound").count() + reply.matches("poison").count() <= 1, "{again}: {reply}");
+            if reply.contains("sound") {
+                let stream = if reply.lines().any(|line| line == "u") { "u" } else { "t" };
+                let id = reply.lines().rfind(|line| line.contains('-')).unwrap();
+                assert_eq!(redis(&mut k, &format!("XACK {stream} q {id}")), ":1\r\n");
+                done += 1;
+            }
+        }
+        assert_eq!(done + 1, if again.contains("STREAMS") { JOBS } else { JOBS / 2 }, "{again}");
+    }
+}
+
+#[test]
+fn a_list_of_failed_jobs_waits_for_the_letters_that_are_on_their_way() {
+    let mut k = with_jobs("CREATE @t", &["t"], 1);
+    k.h.hold(is_log_force);
+    k.expect("RESERVE @t q 1 0 9000\nABORT @t q 0", "…ABORTED 0");
+    let operator = k.h.connect();
+    assert_eq!(ask(&mut k, operator, "FAILED @t q 0 9\nFAILED @t q 0 9"), "");
+    k.h.advance_ms(2000);
+    assert_eq!(k.h.replies(operator), "END 0\n", "P22");
+    k.h.release();
+    k.h.run();
+    assert!(k.h.replies(operator).ends_with("END 1\n"));
+}
+
+#[test]
+fn a_removed_job_is_not_counted_as_waiting() {
+    let mut k = Kafka::new(plain());
+    k.expect("CREATE @t\nOPEN @t q start order=key", "CREATED t | OPENED 0 new");
+    for fields in ["key=a", "key=a", "key=b", "h.plimsoll-delay=90000", "h.plimsoll-delay=90000"] {
+        k.expect(&format!("PUBN @t DURABLE 1 {fields}\nx"), "OK …");
+    }
+    k.expect("RESERVE @t q 1 0 9000\nABORT @t q 0 90000", "…ABORTED 0");
+    let counts = |k: &mut Kafka| {
+        let line = k.line("QUEUES @t");
+        let count = |name| line.split(' ').find_map(|word| word.strip_prefix(name)?.parse().ok()).unwrap_or(0);
+        ["ready=", "delayed=", "blocked=", "scheduled="].map(count)
+    };
+    assert_eq!(counts(&mut k), [1, 1, 1, 2]);
+    k.expect("PURGE @t 4", "PURGED 4");
+    assert_eq!(counts(&mut k), [0, 0, 0, 1]);
+    k.restart();
+    assert_eq!(counts(&mut k), [0, 0, 0, 1]);
+}
