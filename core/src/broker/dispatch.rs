@@ -163,11 +163,7 @@ impl Broker {
             (Owner::Log(key, work), Some(result)) => {
                 self.in_partition(key.partition, |partition, cx| partition.completed(cx, key, work, id, result));
             }
-            (Owner::BallastRemoved, Some(_)) => {
-                (cx.disk.is_removing_ballast, cx.disk.releases) = (false, cx.disk.releases + 1);
-                maintenance.ballast_removed(cx, partitions);
-                partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
-            }
+            (Owner::BallastRemoved, Some(_)) => maintenance.ballast_removed(cx, partitions),
             (Owner::Follower(copy), Some(result)) => {
                 replication.as_mut().expect("it has a follower").followed(cx, partitions, copy, id, result);
             }

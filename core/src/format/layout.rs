@@ -325,6 +325,16 @@ pub fn group_offset(dir: &str, group: &str) -> String {
     format!("{dir}/groups/{group}{GROUP_SUFFIX}")
 }
 
+/// The empty file that stands for an ordered group at offset 0, while the disk has no room for its offset file.
+pub(crate) fn group_placeholder(dir: &str, group: &str) -> String {
+    format!("{dir}/groups/{group}.new")
+}
+
+/// The group in the file name of a placeholder (without its directory).
+pub(crate) fn parse_group_placeholder(file_name: &str) -> Option<&str> {
+    file_name.strip_suffix(".new").filter(|name| is_group_name(name))
+}
+
 /// The base offset in a segment's file name (without its directory).
 pub fn parse_segment(file_name: &str) -> Option<u64> {
     parse_base(file_name.strip_suffix(LOG_SUFFIX)?)

@@ -5,7 +5,6 @@
 //! guess that is too high would lose messages. So only the exact text is accepted, not even another spelling of the
 //! same number.
 
-use super::layout;
 use alloc::format;
 use alloc::string::String;
 use core::str;
@@ -23,16 +22,6 @@ pub fn parse_offset(file: &[u8]) -> Option<u64> {
     let digits = file.split(|&byte| byte == b' ').next()?;
     let offset = str::from_utf8(digits).ok()?.parse().ok()?;
     (encode_offset(offset).as_bytes() == file).then_some(offset)
-}
-
-/// The empty file that stands for a group at offset 0, while the disk has no room for its offset file.
-pub(crate) fn placeholder(dir: &str, group: &str) -> String {
-    format!("{}/{group}.new", layout::groups(dir))
-}
-
-/// The group whose [`placeholder`] has this path.
-pub(crate) fn parse_placeholder(path: &str) -> Option<&str> {
-    path.rsplit_once("/groups/")?.1.strip_suffix(".new").filter(|name| layout::is_group_name(name))
 }
 
 #[cfg(test)]

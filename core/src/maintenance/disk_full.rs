@@ -153,11 +153,20 @@ impl DiskFull {
             self.remove_ballast(cx);
         }
         if was_probe {
-            cx.disk.releases += 1;
-            retry_writes(cx, partitions);
-            partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
+            space_released(cx, partitions);
         }
     }
+}
+
+pub(super) fn ballast_removed(cx: &mut Context, partitions: &mut Partitions) {
+    cx.disk.is_removing_ballast = false;
+    space_released(cx, partitions);
+}
+
+fn space_released(cx: &mut Context, partitions: &mut Partitions) {
+    cx.disk.releases += 1;
+    retry_writes(cx, partitions);
+    partitions.all_mut().for_each(|partition| partition.probe_ended(cx));
 }
 
 fn arm(cx: &mut Context) {

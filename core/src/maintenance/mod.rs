@@ -153,8 +153,8 @@ impl Maintenance {
         self.disk.probe(cx);
     }
 
-    pub(crate) fn ballast_removed(&mut self, cx: &mut Context, partitions: &Partitions) {
-        disk_full::retry_writes(cx, partitions);
+    pub(crate) fn ballast_removed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        disk_full::ballast_removed(cx, partitions);
     }
 
     #[inline]

@@ -3,7 +3,7 @@
 use super::cursor::Purpose;
 use crate::format::history::Removal;
 use crate::format::layout;
-use crate::format::offset_file::{encode_offset, placeholder};
+use crate::format::offset_file::encode_offset;
 use crate::io::Io;
 use crate::log::history::{self, Recorder};
 use crate::log::{SharedLog, Trouble, clean, files};
@@ -40,7 +40,7 @@ impl Commit {
     }
 
     async fn store(&mut self, io: &Io, dir: &str) -> Result<(), Trouble> {
-        let (groups, placeholder) = (layout::groups(dir), placeholder(dir, &self.group));
+        let (groups, placeholder) = (layout::groups(dir), layout::group_placeholder(dir, &self.group));
         let text = Bytes::from(encode_offset(self.offset.0));
         let result = files::replace(io, &groups, &layout::group_offset(dir, &self.group), text).await;
         match result {

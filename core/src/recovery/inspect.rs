@@ -207,6 +207,8 @@ pub struct TopicFindings {
     pub(crate) pending: Pending,
     /// That has moved a group.
     pub(crate) has_moved_group: bool,
+    /// The ordered groups that have a [placeholder](layout::group_placeholder).
+    pub(crate) placeholders: Vec<String>,
     pub(crate) toml: TopicTomlV2,
     /// That file could be read.
     pub(crate) has_toml: bool,
@@ -260,6 +262,7 @@ impl TopicFindings {
             own_end: 0,
             pending: Pending::default(),
             has_moved_group: false,
+            placeholders: Vec::new(),
             toml: TopicTomlV2::default(),
             has_toml: false,
             is_toml_outdated: false,
@@ -712,6 +715,10 @@ async fn read_small_files_of(io: &Io, mut topic: TopicFindings) -> Result<Unread
         let path = format!("{}/{}", layout::groups(&dir), entry.name);
         if entry.name.ends_with(layout::TMP) {
             topic.leftovers.push(path);
+            continue;
+        }
+        if let Some(group) = layout::parse_group_placeholder(&entry.name) {
+            topic.placeholders.push(group.into());
             continue;
         }
         let Some(group) = layout::parse_group_offset(&entry.name) else {

@@ -7,7 +7,6 @@ use crate::config::ConfigV2;
 use crate::effect::{FieldValue, Halt, HaltKind, Report};
 use crate::format::features::FrameFeatures;
 use crate::format::journal::letters_producer;
-use crate::format::offset_file::parse_placeholder;
 use crate::format::queue_state::QueueState;
 use crate::format::topic_file::{self, TopicTomlV2};
 use crate::format::{layout, names};
@@ -273,8 +272,7 @@ async fn restore_all(
             }
             None => Role::Topic { toml: Box::new(found.toml), groups: found.groups },
         };
-        let placeholders = found.unknown.iter().filter_map(|path| parse_placeholder(path)).map(String::from).collect();
-        StartedLog { log, topic: found.name, role, placeholders }
+        StartedLog { log, topic: found.name, role, placeholders: found.placeholders }
     };
     Ok(found.into_iter().map(started).collect())
 }
@@ -337,7 +335,7 @@ fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
     let text = |value: &str| FieldValue::Text(value.into());
     for topic in findings.topics.iter().flat_map(TopicFindings::with_queues) {
         io.report(topic.report());
-        for path in topic.unknown.iter().filter(|path| parse_placeholder(path).is_none()) {
+        for path in &topic.unknown {
             io.report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) });
         }
     }
