@@ -171,6 +171,21 @@ fn p12_a_restore_keeps_a_group_without_a_commit_whose_topic_has_got_retain_consu
 }
 
 #[test]
+fn p12_a_restart_keeps_the_first_group_that_has_joined_on_a_full_disk() {
+    let mut k = filled(1);
+    k.config.ballast_bytes = 1 << 16;
+    k.restart();
+    k.h.disk.set_capacity(Some(k.h.disk.used()));
+    k.expect("CREATE @other", "ERR DISK_FULL …");
+    join_audit(&mut k, "consumer");
+    k.h.disk.set_capacity(None);
+    k.restart();
+    k.h.advance_ms(10_000);
+    commit(&mut k, "billing", 0, 12);
+    assert_eq!(start(&mut k, 0), 0);
+}
+
+#[test]
 fn p12_members_hold_a_topic_that_is_created_again_unless_they_have_left() {
     for (count, partition) in [(1, "t"), (2, "t%230")] {
         let mut k = filled(count);

@@ -93,3 +93,10 @@ fn p11_the_acknowledgement_that_finds_the_disk_full_gets_the_space_of_the_ballas
     fill_disk(&mut k);
     assert_eq!(k.commit(("t", 0), json!({"offset": 1})), 0);
 }
+
+#[test]
+fn p11_the_first_reserve_that_finds_the_disk_full_gets_its_queue() {
+    let mut k = filled(Config { ballast_bytes: 1 << 16, ..small() }, "");
+    fill_disk(&mut k);
+    k.expect("RESERVE @t q 1 0 9000", "MSG 0 …");
+}

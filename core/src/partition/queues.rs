@@ -274,6 +274,10 @@ impl Queues {
                 let refusal =
                     |what| RequestError::new(Code::DiskFull, format!("{what} {place} could not be made: {error}"));
                 opener.into_iter().for_each(|open| cx.outbox.refuse(open, refusal("work queue")));
+                // A first RESERVE may use the space of the ballast (P11).
+                if cx.disk.can_release(&error) {
+                    return topic.wake(cx, &Cause::Queue(topic.id(), name));
+                }
                 topic.refuse(cx, &Cause::Queue(topic.id(), name), &refusal("topic"));
             }
             Some(Ended::Search { op, name, settings, found: Ok(Offset(offset)) }) => {

@@ -3,7 +3,7 @@
 
 use super::durability;
 use crate::disk::SimDisk;
-use crate::history::call::{Group, LogOp, Outcome, SESSION_MS};
+use crate::history::call::{Group, LogOp, Outcome};
 use crate::history::log::Retention;
 use crate::history::register::{Cell, NONE, YES};
 use crate::history::{History, Sent};
@@ -55,9 +55,7 @@ pub(super) fn answered(
 
 /// A member of a Kafka group has got these logs. Retention waits for its group from now on, with or without members.
 pub(super) fn assigned(history: &mut History, sent: &Sent, logs: &[usize]) {
-    // A member does not wait for a disk that is slow or full (P23).
-    let is_slow = history.now_ns >= sent.at_ns + SESSION_MS / 4 * 1_000_000;
-    if is_slow || history.process.was_full || history.process.is_stopping || history.process.had_io_error {
+    if history.process.lacked_room {
         return;
     }
     for log in logs.iter().copied() {
