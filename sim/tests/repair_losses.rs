@@ -131,6 +131,7 @@ enum Damage {
 }
 
 fn check_damage(whole: &NaiveDisk, before: &Served, path: &str, damage: Damage, position: usize) {
+    println!("{path} {damage:?} at {position}");
     let mut disk = whole.clone();
     match damage {
         // This bit turns no digit into another, so no file names a newer format.
@@ -140,7 +141,7 @@ fn check_damage(whole: &NaiveDisk, before: &Served, path: &str, damage: Damage, 
         Damage::Missing => disk.take_away(path),
     }
     let repaired = repair(&mut disk, in_place(), Some(false));
-    let at = format!("{path} {damage:?} at {position}: {repaired:?}");
+    let at = format!("{repaired:?}");
     let (after, losses) = (served(&disk), repaired.losses);
     let missed = before.messages.difference(&after.messages).count() as u64;
     assert!(missed == losses.messages || (losses.is_upper_bound && missed < losses.messages), "{missed} missed, {at}");

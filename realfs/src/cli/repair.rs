@@ -36,8 +36,8 @@ Examples:
   plimsoll repair /var/lib/plimsoll --output /mnt/new-disk/plimsoll
   plimsoll repair /var/lib/plimsoll --in-place --group-offset start
 
-Exit codes: 0 nothing is damaged, or everything is repaired; 2 usage, or you have to decide something; 3 something is damaged, and \
-nothing was changed; 5 not a data directory, in use, or it can't be read or written.")]
+Exit codes: 0 nothing is damaged, or everything is repaired; 2 usage, or you have to decide something; 3 something \
+is damaged, and nothing was changed; 5 not a data directory, in use, or it can't be read or written.")]
 pub(crate) struct Args {
     /// The data directory
     #[arg(value_name = "DIR")]

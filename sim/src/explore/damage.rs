@@ -121,7 +121,8 @@ impl World {
             Victim::Journal(queue) => known.cells.begin(Cell::AllDone(queue), NONE, now),
             Victim::SettingsOfCommits | Victim::SettingsOfQueue | Victim::SettingsOfTopic => {}
         }
-        self.recover_from_damage(log)?;
+        self.history.may_lose_markers(&Vec::from_iter((victim == Victim::Segment).then_some(log)));
+        self.heal_or_repair(log)?;
         if victim == Victim::SettingsOfTopic && !is_one_bit {
             self.set_retention_again(log, &toml)?;
         }
@@ -151,11 +152,16 @@ impl World {
         Ok(())
     }
 
-    /// No process runs. A start heals the primary, or the operator repairs it.
+    /// A segment of this log is damaged.
     pub(super) fn recover_from_damage(&mut self, log: usize) -> Flow {
+        self.history.may_lose_markers(&[log]);
+        self.heal_or_repair(log)
+    }
+
+    /// No process runs. A start heals the primary, or the operator repairs it.
+    fn heal_or_repair(&mut self, log: usize) -> Flow {
         self.history.has_lost_data = true;
         self.history.transactions.clear();
-        self.history.may_lose_markers(&[log]);
         self.restart_producers();
         self.history.acted(log, Feature::Repair);
         self.restart_followers();

@@ -233,3 +233,26 @@ fn p20_a_repair_asks_whether_the_broker_compacts_by_default_only_if_that_matters
         assert_eq!(segment.windows(7).any(|word| word == b"deleted"), !compacts);
     }
 }
+
+#[test]
+fn p20_a_new_topic_that_was_repaired_without_its_copy_is_fetched_back() {
+    for is_store in [false, true] {
+        for gone in [FIRST, "topics/c/log", "topics/c/watermark", "topics/c/topic.toml", "topics/c"] {
+            let mut machine = if is_store { with_store(&Store::new(&Options::new(&POSIX)), 1) } else { machine(2) };
+            let client = serving(&mut machine);
+            assert_eq!(machine.ask(client, "CREATE @c\n"), "CREATED c\n");
+            fill(&mut machine, client, VALUES);
+            assert!(machine.ask(client, "PUB @c REPLICATED last\n").ends_with(" REPLICATED\n"));
+            let before = machine.ask(client, "READ @c 0 9\n");
+            machine.kill(&mut Replay::default());
+            machine.remove_tree(CopyId(0), gone);
+            machine.repair(CopyId(0), &[], u64::MAX).unwrap().unwrap();
+            machine.kill(&mut Replay::default());
+            machine.reports.clear();
+            machine.start();
+            assert!(machine.run_until(Machine::is_ready), "{gone} {is_store}: {:?}", machine.ended);
+            let client = machine.connect();
+            assert_eq!(machine.ask(client, "READ @c 0 9\n"), before, "{gone} {is_store}");
+        }
+    }
+}

@@ -26,6 +26,8 @@ pub struct Losses {
 #[derive(Clone)]
 pub(super) struct DamagedBatch {
     pub(super) offsets: Range<u64>,
+    /// How many of them compaction had removed.
+    pub(super) removed: u64,
     pub(super) transaction: Option<TransactionKey>,
 }
 
@@ -71,7 +73,10 @@ impl Losses {
             let served = log.start.clamp(lost.start, lost.end)..lost.end;
             let mut messages = served.end - served.start - log.index.hidden_in(served.clone());
             let is_certain = match log.batches.iter().find(|batch| batch.offsets == lost) {
-                Some(DamagedBatch { transaction: None, .. }) => true,
+                Some(DamagedBatch { transaction: None, removed, .. }) => {
+                    messages = messages.min(lost.end - lost.start - removed);
+                    *removed == 0 || served == lost
+                }
                 Some(DamagedBatch { transaction: Some(transaction), .. }) => {
                     if is_open(transaction) || outcomes.get(transaction) == Some(&false) {
                         messages = 0;

@@ -23,7 +23,7 @@ use crate::format::commit_record::{self, Entry};
 use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, HEADER_BYTES, Invalid, Kind, Salt};
 use crate::format::layout::{self, LogName};
-use crate::format::packed::{self, RemovedRun};
+use crate::format::packed;
 use crate::recovery::salvage::{Piece, Salvage};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -69,7 +69,7 @@ impl Found {
 
     fn note(&mut self, frame: &Frame<'_>) {
         self.end = frame.offset + frame.count;
-        if RemovedRun::of(frame).is_some_and(|run| run.may_hide_tombstone) {
+        if packed::may_hide_tombstone(frame) {
             self.tombstones_end = self.end;
         }
         self.evidence = self.evidence.max(frame.evidence().unwrap_or(0));
@@ -87,7 +87,8 @@ impl Found {
                 break;
             }
             if has_client_messages(&log.name, &frame) {
-                self.damaged_batches.push(DamagedBatch { offsets, transaction: frame.transaction() });
+                let (removed, transaction) = (frame.removed_offsets(), frame.transaction());
+                self.damaged_batches.push(DamagedBatch { offsets, removed, transaction });
                 break;
             }
             visit(&frame);

@@ -11,6 +11,7 @@ use super::segments::{self, Found};
 use super::settings;
 use super::transactions::{Tracker, Transactions};
 use crate::config::Config;
+use crate::format::features::FrameFeatures;
 use crate::format::frame::{self, Frame, Kind, LogId, PREFIX_BYTES, Salt};
 use crate::format::layout::{self, LogName};
 use crate::format::offset_file::{encode_offset, parse_offset};
@@ -160,6 +161,12 @@ impl Survey<'_> {
             is_readable &= applied.is_some() || frame.kind == Kind::Padding;
         };
         let found = segments::replay(self.originals, &log, u64::MAX, &mut apply).await?;
+        if state.cancellations.end() > state.replayed.next
+            && self.plan.changes.iter().any(|it| it.path == layout::FORMAT)
+        {
+            // Only this shows that the lost file had this feature.
+            self.originals.io.add_features(FrameFeatures::QUEUE_RESETS);
+        }
         let known = segments::needed(&log, &found, 0);
         let mut of_segments = Plan::default();
         let end = segments::plan(&mut of_segments, &log, &found, known);
@@ -184,7 +191,7 @@ impl Survey<'_> {
             // would count as published already, and would be lost.
             let lost: u64 = hurts.iter().map(|hurt| hurt.lost.end - hurt.lost.start).sum();
             state.replayed.sequence = state.replayed.sequence.saturating_add(u32::try_from(lost).unwrap_or(u32::MAX));
-            // The last delivery may have been confirmed. If it counted as failed, a sound job could become a dead letter.
+            // The last delivery may have been confirmed. As a failure, it could make a sound job a dead letter.
             for kept in state.replayed.pending.values_mut().filter(|kept| lost > 0 && kept.dying.is_none()) {
                 kept.deliveries = kept.deliveries.saturating_sub(1);
             }

@@ -136,7 +136,7 @@ impl<'a> Tracker<'a> {
             self.lost_end = frame.offset;
         }
         self.next = self.next.max(end);
-        self.has_runs |= matches!(frame.kind, Kind::LostRun | Kind::RemovedRun);
+        self.has_runs |= frame.removed_offsets() > 0;
         let Some(transaction) = frame.transaction().filter(|_| end > self.log.start()) else { return };
         if frame.marker().is_some() {
             self.unmarked.remove(&transaction);
