@@ -4,7 +4,7 @@
 //!
 //! | after | this differs |
 //! |---|---|
-//! | a restore, or a repair with copies | the last break in the history |
+//! | a restore, a repair with copies, or the first start without them | the last break in the history |
 //! | a repair without copies, which keeps no history | the folder that the next repair would take |
 //! | a takeover from a store | the id of the set of copies |
 //! | a takeover by another directory | the path of the primary |

@@ -1,8 +1,8 @@
 //! The copies that a directory has had, and that the broker was started without (P18).
 //!
 //! Such a start is how an operator goes on when too few disks are left, so it is allowed. But those copies may have
-//! messages that were answered `REPLICATED`. So the history keeps their addresses, and the broker names them, until they
-//! are back or given up.
+//! messages that were answered `REPLICATED`. So the history keeps their addresses, and the broker names them, until
+//! they are back or given up.
 //!
 //! Each has a file in `held/`, which the operator renames to give it up. The renamed file stays until a history without
 //! the address is durable.

@@ -90,7 +90,7 @@ pub(crate) struct History {
     removals: Vec<(Removal, u64)>,
     /// All removals from this epoch on are listed.
     pub(crate) removals_since: u64,
-    /// The absolute paths of all directories, and the URL of the store, including copies that the last start has omitted.
+    /// The absolute paths of all directories, and the URL of the store, also those that the last start omitted.
     pub(crate) addresses: Vec<String>,
     /// The stores that have held this data, by [`layout::address_key`].
     pub(crate) stores: BTreeSet<u64>,
