@@ -51,7 +51,7 @@ impl Broker {
         broker
     }
 
-    fn command(&self, args: &[&str]) -> Command {
+    pub(crate) fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(PLIMSOLL);
         command.args(args).env("PLIMSOLL_ADDRESS", &self.address);
         if let Some(login) = &self.login {

@@ -286,3 +286,15 @@ fn redrive_after_a_deletion(broker: &Broker) {
     assert_eq!(broker.ok("queue redrive --topic t"), "2 dead letters came back to t, 2 passed over\n");
     assert_eq!(broker.ok("consume --topic t"), "new\nnew\nnew\n");
 }
+
+#[test]
+fn p15_a_job_that_kills_queue_work_takes_no_parallel_job_with_it() {
+    let broker = Broker::start(&["--max-deliveries", "2"]);
+    broker.ok("pub poison a b c");
+    let exec = "if [ $(cat) = poison ]; then sleep 0.1; kill -9 $PPID; else sleep 0.3; fi";
+    for _ in 0..3 {
+        broker.command(&["queue", "work", "q", "--jobs", "6", "--wait", "500ms", "--exec", exec]).output().unwrap();
+    }
+    assert_eq!(broker.letters(1)[0]["value"], "poison");
+    assert_eq!(broker.json("queue list")[0]["confirmed"], 4);
+}

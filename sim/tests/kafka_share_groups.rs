@@ -343,3 +343,13 @@ fn a_reset_runs_a_retried_job_once() {
     assert_eq!(reset(&mut k, 0), 0);
     assert_eq!(Member::join(&mut k, "a").fetch(&mut k), [(1, 1), (2, 1)]);
 }
+
+#[test]
+fn p15_a_member_prefetches_no_last_delivery_while_it_works_on_an_expired_batch() {
+    let mut k = with_jobs(plain(), "lease-ms=1000 max-deliveries=2", 4);
+    let mut a = Member::join(&mut k, "a");
+    assert_eq!(a.fetch(&mut k).len(), 4);
+    k.h.advance_ms(2500);
+    assert_eq!((a.fetch(&mut k), a.acknowledge(&mut k, 0, &[ACCEPT; 4])), (vec![], INVALID_RECORD_STATE));
+    assert_eq!(a.fetch(&mut k), [(0, 2)]);
+}

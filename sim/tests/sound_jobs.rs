@@ -55,6 +55,7 @@ fn p15_a_job_that_kills_its_worker_takes_no_other_with_it() {
                     done += if dies { 0 } else { confirm_all(&mut k, client, &replies) };
                     k.h.disconnect(client);
                 }
+                k.h.advance_ms(100);
                 if round == 3 {
                     k.restart();
                 }
@@ -89,6 +90,24 @@ fn p15_a_restart_gives_up_no_job_unless_it_may_run_only_once() {
     }
     k.expect("FAILED @t q 0 9\nRESERVE @t q 9 0 9000\nABORT @t q 0", "END 0 | MSG 0 sound | END 1 | ABORTED 0");
     k.expect("FAILED @t q 0 9", "…dead-reason=aborted…END 1");
+}
+
+#[test]
+fn p15_a_last_delivery_does_not_go_to_a_worker_that_is_dying_or_still_has_its_batch() {
+    for dies in [true, false] {
+        let mut k = with_jobs("CREATE @t", &["t"], 2);
+        let [busy, idle] = [k.h.connect(), k.h.connect()];
+        ask(&mut k, busy, "ENABLE worker=7\nRESERVE @t q 99 0 1000");
+        ask(&mut k, idle, "ENABLE worker=7\nRESERVE @t q 99 5000 1000");
+        if dies {
+            k.h.disconnect(busy);
+            k.h.disconnect(idle);
+        }
+        for _ in 0..3 {
+            k.h.advance_ms(1000);
+        }
+        k.expect("FAILED @t q 0 9\nRESERVE @t q 99 0 1000", "END 0 | MSG 0 sound | END 1");
+    }
 }
 
 fn redis(k: &mut Kafka, command: &str) -> String {

@@ -73,7 +73,7 @@ impl LogSet {
         let queues = || self.served(partitions).filter_map(|it| Some((it.queues.find(group)?, &it.topic)));
         queues().find(|(queue, topic)| queue.has_lone_jobs() || queue.is_lone_job_due(cx, topic, false))?;
         let is_due = queues().any(|(queue, topic)| queue.is_lone_job_due(cx, topic, false));
-        queues().map(|(queue, _)| queue.holding(cx, &op.caller)).max()?.pause(cx, op, is_due, wait_ms)
+        queues().map(|(queue, _)| queue.holding(cx, &op.caller, op.received)).max()?.pause(cx, op, is_due, wait_ms)
     }
 
     /// What to wait for, as long as a log is deleting this work queue.

@@ -8,7 +8,7 @@ use crate::error::RequestError;
 use crate::io::LogKey;
 use crate::operation::{Caller, Cause, Consumer, HandlerResult, Operation, Outcome, Output};
 use crate::protocol::{Acknowledgement, AcquireLimits, Acquired, Label, QueueProgress, TopicIdPartition};
-use crate::units::Offset;
+use crate::units::{Instant, Offset};
 
 impl Partition {
     pub(crate) fn has_queue(&self, queue: &str) -> bool {
@@ -25,7 +25,8 @@ impl Partition {
     }
 
     pub(crate) fn holding(&self, cx: &Context, journal: LogKey, member: &Caller) -> Option<Holding> {
-        Some(self.queues.get(journal)?.holding(cx, member))
+        // Kafka's clients fetch in the background, so a fetch does not show that the member is idle.
+        Some(self.queues.get(journal)?.holding(cx, member, Instant::ZERO))
     }
 
     pub(crate) fn is_lone_job_due(&self, cx: &Context, queue: &str) -> bool {

@@ -232,6 +232,7 @@ impl Partitions {
     /// A connection was closed: frees its groups, and gives back the messages that it had reserved.
     pub(crate) fn disconnect(&mut self, cx: &mut Context, caller: &Caller) {
         let usage = core::mem::take(&mut *caller.usage());
+        caller.usage().worker = usage.worker;
         for (id, group) in &usage.groups {
             self.get_mut(*id).into_iter().for_each(|partition| partition.leave_group(cx, caller.connection(), group));
         }

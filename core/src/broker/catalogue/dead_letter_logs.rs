@@ -1,5 +1,5 @@
-//! Creates the logs of dead letters: each for its first letter, and all of a topic when a Kafka client looks it up. Such
-//! a client fetches and commits in every partition, also before that has a letter.
+//! Creates the logs of dead letters: each for its first letter, and all of a topic when a Kafka client looks it up.
+//! Such a client fetches and commits in every partition, also before that has a letter.
 
 use super::{Catalogue, logs_at_once};
 use crate::access::Right;

@@ -39,6 +39,9 @@ impl Queue {
         acknowledgements: &[Acknowledgement],
     ) -> Result<Option<Outcome>, RequestError> {
         let consumer = op.caller.consumer();
+        for Acknowledgement { offsets, .. } in acknowledgements.iter().filter(|it| it.verdict != Verdict::Renew) {
+            self.share.overdue.note_answered(&consumer, offsets.end - offsets.start);
+        }
         let [mut accepted, mut released, mut rejected, mut renewed] = [const { Vec::new() }; 4];
         for Acknowledgement { offsets, verdict } in acknowledgements {
             let list = match verdict {

@@ -106,7 +106,9 @@ impl Queue {
         if is_lone || self.has_lone_jobs() {
             self.lone_jobs.retain(|offset| self.share.is_taken(*offset));
             let is_of_redis = op.is_for_streams && request.share_bytes_max.is_none();
-            if !is_of_redis && let Some(pause) = self.holding(cx, &op.caller).pause(cx, op, is_lone, request.wait_ms) {
+            if !is_of_redis
+                && let Some(pause) = self.holding(cx, &op.caller, op.received).pause(cx, op, is_lone, request.wait_ms)
+            {
                 return Ok(pause);
             }
         }

@@ -6,7 +6,7 @@
 //! | `journal.rs` | keeps what must survive a restart |
 //! | `backlog.rs`, `look_ahead.rs` | messages for later, and the order by key |
 //! | `delivery.rs`, `screening.rs` | RESERVE and CLAIM |
-//! | `throttle.rs` | keeps one job from failing others |
+//! | `throttle.rs`, `overdue.rs` | keep one job from failing others |
 //! | `hidden.rs` | markers and aborted records |
 //! | `waiting.rs` | WAITING and CANCEL |
 //! | `settings.rs` | CONFIGURE |
@@ -24,6 +24,7 @@ mod journal;
 mod leases;
 mod look_ahead;
 mod members;
+mod overdue;
 mod reset;
 mod screening;
 mod settings;
@@ -65,6 +66,8 @@ use share::{Bounds, Share};
 pub(crate) use leases::Confirmation;
 pub(crate) use throttle::Holding;
 
+/// The connections of a worker that has died end one by one. Its jobs wait so long, or they would go to the last ones.
+const WORKER_EXIT_MS: u64 = 100;
 /// So many messages can be delivered whatever the memory for state is used for.
 const PENDING_ALWAYS: u64 = 16;
 /// Packing spares so many messages of the backlog one by one, and everything behind them. All clients wait for the list.
@@ -262,7 +265,8 @@ impl Queue {
         self.callers.remove(&caller.connection());
         // A stop of the broker is no failure of a job.
         let deliveries_max = self.deliveries_max(topic).filter(|_| cx.is_serving());
-        self.share.disconnect(caller.connection(), &caller.consumer(), cx.now(), deliveries_max);
+        let due = cx.now().after_ms(caller.usage().worker.map_or(0, |_| WORKER_EXIT_MS));
+        self.share.disconnect(caller.connection(), &caller.consumer(), due, deliveries_max);
         self.changed(cx, topic);
     }
 

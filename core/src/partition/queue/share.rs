@@ -15,6 +15,7 @@
 //! | from `next` on | not delivered yet |
 
 use super::backlog::Backlog;
+use super::overdue::Overdue;
 use crate::budget::account::{Account, Part};
 use crate::effect::ConnectionId;
 use crate::event::Now;
@@ -170,6 +171,7 @@ pub(super) struct Share {
     sequence: u32,
     pub(super) backlog: Backlog,
     pub(super) backoff: Backoff,
+    pub(super) overdue: Overdue,
     errors: Errors,
     error_bytes: u64,
     cancellations: Cancellations,
@@ -628,7 +630,11 @@ impl Share {
 
     /// Ends the leases that have expired.
     pub(super) fn expire(&mut self, now: Instant, deliveries_max: Option<u64>) {
+        self.overdue.forget_ended(now);
         while let Some((until, offset)) = self.leases.first().copied().filter(|(until, _)| *until <= now) {
+            if let Pending { since, state: State::Leased { consumer, .. }, .. } = &self.pending[&offset] {
+                self.overdue.note_expired(consumer, until.ms_since(*since), now);
+            }
             self.give_back(offset, until, Reason::Expired, deliveries_max);
         }
     }
@@ -652,6 +658,7 @@ impl Share {
 
     /// Ends the leases of a consumer that is gone.
     pub(super) fn give_back_all(&mut self, consumer: &Consumer, now: Instant, deliveries_max: Option<u64>) {
+        self.overdue.note_answered(consumer, u64::MAX);
         for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
             if self.holder(offset).is_some() {
                 self.give_back(offset, now, Reason::Disconnected, deliveries_max);

@@ -19,7 +19,7 @@ use crate::format::journal::Reason;
 use crate::operation::{Caller, Cause, Consumer, Operation, Outcome};
 use crate::partition::topic::Topic;
 use crate::protocol::Reply;
-use crate::units::Offset;
+use crate::units::{Instant, Offset};
 
 /// How long a request waits while its worker has to finish jobs. Their confirmations may be queued behind it.
 const PAUSE_MS: u64 = 20;
@@ -66,9 +66,10 @@ impl Queue {
         !self.lone_jobs.is_empty()
     }
 
-    /// What the caller has, with the other connections of its worker.
-    pub(in crate::partition) fn holding(&self, cx: &Context, caller: &Caller) -> Holding {
+    /// What the caller has, with the other connections of its worker. `asked`: see `Overdue::is_busy`.
+    pub(in crate::partition) fn holding(&self, cx: &Context, caller: &Caller, asked: Instant) -> Holding {
         let of = |caller: &Caller| match self.share.first_of(&caller.consumer()) {
+            None if self.share.overdue.is_busy(&caller.consumer(), asked, cx.now()) => Holding::Jobs,
             None => Holding::Nothing,
             Some(offset) if self.lone_jobs.contains(&offset) => Holding::LoneJob,
             Some(_) => Holding::Jobs,
