@@ -1,6 +1,6 @@
 # plimsoll-sim tape 2
 # mutant planted-past-compaction-grows-batches
-# P12 after step 6
+# P12 after step 7
 # offset 0 of orders is gone, but too little is left
 plan, topic 0, retains: ByBytes
 plan, topic 0, compacts: yes
@@ -20,4 +20,3 @@ action 2, key #6: abc
 action 2, pause: Milliseconds(1200)
 action 3, request: read
 action 3, pause: Milliseconds(1200)
-action 4, request: read
