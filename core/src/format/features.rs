@@ -15,7 +15,7 @@ const NAMES: [(FrameFeatures, &str); 4] = [
     (FrameFeatures::RECORD_BATCHES, "record-batches"),
     (FrameFeatures::KAFKA_TRANSACTIONS, "kafka-transactions"),
     (FrameFeatures::QUEUE_RESETS, "queue-resets"),
-    (FrameFeatures::BATCH_GAPS, "batch-gaps"),
+    (FrameFeatures::BATCH_GAPS, "gapped-batches"),
 ];
 
 impl FrameFeatures {

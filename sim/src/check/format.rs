@@ -21,7 +21,9 @@ pub(crate) fn batches_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> 
 
 /// The same for batches with gaps. Only the rename of a segment brings them.
 pub(crate) fn gaps_are_listed(name: &str, disk: &SimDisk, durable: Layer) -> Check {
-    is_listed(name, disk, durable, "\"batch-gaps\"", |frame| frame.kind == Kind::Batch && frame.removed_offsets() > 0)
+    is_listed(name, disk, durable, "\"gapped-batches\"", |frame| {
+        frame.kind == Kind::Batch && frame.removed_offsets() > 0
+    })
 }
 
 pub(super) fn lists(disk: &SimDisk, durable: Layer, feature: &str) -> bool {

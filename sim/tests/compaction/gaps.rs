@@ -17,7 +17,7 @@ fn first_bytes(k: &mut Kafka) -> usize {
 }
 
 fn lists_gaps(k: &mut Kafka) -> bool {
-    String::from_utf8_lossy(k.h.disk.file_mut(layout::FORMAT)).contains("batch-gaps")
+    String::from_utf8_lossy(k.h.disk.file_mut(layout::FORMAT)).contains("gapped-batches")
 }
 
 fn rows(keys: impl Iterator<Item = u64>, is_deleted: fn(u64) -> bool) -> Vec<Record> {

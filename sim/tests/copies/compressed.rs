@@ -134,7 +134,8 @@ fn listed(machine: &Machine, place: CopyId) -> [bool; 2] {
 }
 
 fn lists_gaps(machine: &Machine, place: CopyId) -> bool {
-    String::from_utf8_lossy(&machine.content_of(place).read_file(layout::FORMAT).unwrap()).contains("\"batch-gaps\"")
+    String::from_utf8_lossy(&machine.content_of(place).read_file(layout::FORMAT).unwrap())
+        .contains("\"gapped-batches\"")
 }
 
 fn restarted(machine: &mut Machine) -> ConnectionId {
