@@ -297,7 +297,8 @@ settings! {
             NeedsRestart("open sockets have the old limit");
         /// Disconnect a client that has not sent the end of a request this long after its beginning.
         request_ms_max: u64 = 60_000, "request-time", Or("off", &Milliseconds), 0..=MS_MAX, Applied;
-        /// Disconnect a client that has sent no request for this time. One that waits for a message, or has reserved some, stays.
+        /// Disconnect a client that has sent no request for this time. One that waits for a message, or has
+        /// unfinished ones or a snapshot, stays.
         idle_ms_max: u64 = 3_600_000, "idle-time", Or("off", &Milliseconds), 0..=MS_MAX, Applied;
         /// Maximum time that a FETCH can wait for a message.
         fetch_wait_ms_max: u64 = 60_000, "max-fetch-wait", Milliseconds, 0..=24 * 3_600_000, Applied;

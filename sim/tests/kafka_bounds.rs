@@ -1,8 +1,14 @@
 //! Valid requests of Kafka's with extreme shapes (P13): the broker counts the memory that it allocates for them, and
-//! works on them in short turns.
+//! works on them in short turns. `state.rs` has the state that many requests build, and
+//! `load.rs` many requests at once.
 //!
 //! This is a test program of its own, because it replaces the allocator. Allocations also stand for work: unlike time,
 //! they are the same in every run. `SEEDS=<count>` tries more shapes.
+
+#[path = "kafka_bounds/load.rs"]
+mod load;
+#[path = "kafka_bounds/state.rs"]
+mod state;
 
 use allocation_counter::{AllocationInfo, measure};
 use bytes::Bytes;
@@ -131,6 +137,23 @@ fn p13_a_fetch_session_is_counted_and_can_not_grow_without_end() {
     assert_eq!(response["error"], plimsoll_sim::kafka::codes::FETCH_SESSION_ID_NOT_FOUND);
     assert!(rig.broker.memory_bytes() < before + (1 << 20));
     assert!(rig.uncounted_max <= UNCOUNTED_BYTES_MAX, "{} bytes", rig.uncounted_max);
+}
+
+/// A request in its last version.
+fn request(name: &str, body: &Value) -> Vec<u8> {
+    wire::request(wire::api(name), *wire::api(name).versions.end(), 0, body)
+}
+
+/// A static member joins a classic group with so many bytes of metadata.
+fn join_of(group: &str, bytes: usize) -> Value {
+    json!({"group": group, "session": 1_800_000, "instance": "i", "kind": "consumer",
+        "protocols": [{"name": "range", "metadata": "m".repeat(bytes)}]})
+}
+
+/// The only member of a group assigns so many bytes to itself.
+fn sync_of(group: &str, joined: &Value, bytes: usize) -> Value {
+    json!({"group": group, "generation": joined["generation"], "member": joined["member"],
+        "assignments": [{"member": joined["member"], "assignment": "a".repeat(bytes)}]})
 }
 
 // ---- shapes ----
@@ -267,6 +290,12 @@ struct Rig {
     effects: Vec<(EffectId, Effect)>,
     connections: u64,
     replies: Vec<Bytes>,
+    /// The receiver of each of the `replies`.
+    receivers: Vec<ConnectionId>,
+    /// How many clients the broker has disconnected.
+    disconnected: usize,
+    /// The most of `allocated`, also within an event.
+    peak: i64,
     allocated: i64,
     allocations: u64,
     /// The most by which `allocated` has exceeded what the broker counts.
@@ -277,7 +306,11 @@ struct Rig {
 
 impl Rig {
     fn new() -> Rig {
-        let config = Config { memory_bytes: 1 << 30, ballast_bytes: 0, gather_ns_max: 0, ..Config::default() };
+        Rig::with(Config { memory_bytes: 1 << 30, ..Config::default() })
+    }
+
+    fn with(config: Config) -> Rig {
+        let config = Config { ballast_bytes: 0, gather_ns_max: 0, ..config };
         let mut rig = Rig {
             broker: Broker::new(Config { space_ahead: 64 << 10, auto_create_streams: false, ..config }).unwrap(),
             disk: NaiveDisk::default(),
@@ -286,6 +319,9 @@ impl Rig {
             effects: Vec::with_capacity(1 << 12),
             connections: 0,
             replies: Vec::new(),
+            receivers: Vec::new(),
+            disconnected: 0,
+            peak: 0,
             allocated: 0,
             allocations: 0,
             uncounted_max: 0,
@@ -344,18 +380,34 @@ impl Rig {
         self.exchange(client, &metadata)["topics"][0]["id"].clone()
     }
 
+    /// Sends a request in its last version.
+    fn call(&mut self, connection: ConnectionId, name: &str, body: &Value) -> Value {
+        self.exchange(connection, &request(name, body))
+    }
+
     fn connect(&mut self) -> ConnectionId {
+        self.connect_as(Identity::Operator)
+    }
+
+    fn connect_as(&mut self, identity: Identity) -> ConnectionId {
         self.connections += 1;
         let connection = ConnectionId(self.connections);
         let peer = self.counted(|| "127.0.0.1:1".into());
-        self.handle(Event::Connected { connection, peer, identity: Identity::Unknown });
+        self.handle(Event::Connected { connection, peer, identity });
         connection
     }
 
     fn line(&mut self, request: &str) -> String {
         let connection = self.connect();
+        self.line_on(connection, request)
+    }
+
+    fn line_on(&mut self, connection: ConnectionId, request: &str) -> String {
         self.send(connection, request.as_bytes());
-        String::from_utf8(std::mem::take(&mut self.replies).concat()).expect("text")
+        let reply = self.replies.concat();
+        self.allocated += measure(|| self.replies.clear()).bytes_current;
+        self.handle(Event::Sent { connection, bytes: reply.len() as u64 });
+        String::from_utf8(reply).expect("text")
     }
 
     fn send(&mut self, connection: ConnectionId, bytes: &[u8]) {
@@ -382,8 +434,9 @@ impl Rig {
     }
 
     fn handle(&mut self, event: Event) {
-        let AllocationInfo { bytes_current, count_total, .. } =
+        let AllocationInfo { bytes_current, bytes_max, count_total, .. } =
             measure(|| self.broker.handle(self.now, event, &mut self.effects));
+        self.peak = self.peak.max(self.allocated + bytes_max as i64);
         self.allocated += bytes_current;
         self.allocations += count_total;
         self.long_events.extend((count_total > SHORT_ALLOCATIONS_MAX).then_some(count_total));
@@ -391,11 +444,14 @@ impl Rig {
         for (id, effect) in self.effects.drain(..) {
             match &effect {
                 Effect::Reply { part: ReplyPart::Bytes(_), .. } => {
-                    let Effect::Reply { part: ReplyPart::Bytes(bytes), .. } = effect else { unreachable!() };
+                    let Effect::Reply { part: ReplyPart::Bytes(bytes), connection } = effect else { unreachable!() };
+                    self.receivers.truncate(self.replies.len());
+                    self.receivers.push(connection);
                     self.replies.push(bytes);
                     continue;
                 }
-                Effect::SetReading { .. } | Effect::Disconnect { .. } | Effect::Report(_) => {}
+                Effect::Disconnect { .. } => self.disconnected += 1,
+                Effect::SetReading { .. } | Effect::Report(_) => {}
                 on_disk => self.events.push_back(Event::Completed { id, result: self.disk.execute(on_disk) }),
             }
             self.allocated += measure(|| drop(effect)).bytes_current;

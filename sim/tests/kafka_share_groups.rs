@@ -97,6 +97,17 @@ fn delete(k: &mut Kafka) -> i64 {
 }
 
 #[test]
+fn a_share_consumer_that_has_a_job_is_not_idle() {
+    let mut k = with_jobs(Config { idle_ms_max: 1000, ..plain() }, "", 1);
+    let mut member = Member::join(&mut k, "a");
+    assert_eq!(member.fetch(&mut k), [(0, 1)]);
+    k.h.advance_ms(5000);
+    assert_eq!(member.acknowledge(&mut k, 0, &[ACCEPT]), 0);
+    k.h.advance_ms(1000);
+    assert!(!k.h.is_connected(k.client));
+}
+
+#[test]
 fn p15_an_accept_and_a_reject_are_answered_after_the_force() {
     for (verdict, letters) in [(ACCEPT, "END 0"), (REJECT, "…rejected…END 40")] {
         let mut k = with_jobs(plain(), "", 40);

@@ -477,6 +477,9 @@ fn p13_many_ids_leave_memory_to_others_and_expire_early() {
     assert_eq!(k.txn_end(&producer, COMMIT), 0);
     k.h.advance_ms(TIMEOUT_MS + 1000);
     assert_eq!(k.txn_init("another").epoch, 0);
+    assert_eq!(k.txn_end(&producer, COMMIT), 0, "the quiet id is not one of the many");
+    let printed = crate::common::reports(&k.h, "TRANSACTIONAL_IDS_EXPIRED");
+    assert!(printed.len() == 1 && printed[0].contains(" first=000"), "{printed:?}");
 }
 
 // ---- faults ----

@@ -128,8 +128,39 @@ fn a_client_that_does_nothing_is_disconnected() {
     }
     let connected = [silent, pings, waits, works].map(|client| h.is_connected(client));
     assert_eq!(connected, [false, true, true, true]);
+    h.send(waits, b"ACK g 0\n");
     h.advance_ms(10_000);
     assert!(![pings, waits, works].iter().any(|client| h.is_connected(*client)), "all have ended");
+}
+
+#[test]
+fn a_client_that_holds_something_is_not_idle() {
+    for (takes, finishes) in [
+        ("CONSUMER c\nRESERVE q 1 0 9000\n", "CONFIRM q 0\n"),
+        ("FETCH g 1 0\n", "ACK g 0\n"),
+        ("SNAPSHOT\n", "SNAPSHOT end\n"),
+    ] {
+        let mut h = started(Config { idle_ms_max: 1000, ..plain() });
+        let client = h.connect();
+        h.ask(client, b"PUB DURABLE x\n");
+        h.ask(client, takes.as_bytes());
+        h.advance_ms(5000);
+        assert!(h.is_connected(client), "{takes}");
+        let reply = h.ask(client, finishes.as_bytes());
+        h.advance_ms(1000);
+        assert!(!h.is_connected(client), "{finishes}: {reply}");
+    }
+}
+
+#[test]
+fn the_idle_time_begins_after_the_last_reply() {
+    let mut h = started(Config { idle_ms_max: 1000, ..plain() });
+    let client = h.connect();
+    h.send(client, b"READ 0 1 900\n");
+    h.advance_ms(1899);
+    assert!(h.is_connected(client));
+    h.advance_ms(1);
+    assert!(!h.is_connected(client));
 }
 
 /// A consumer that hangs may still answer a PING, and may use its connection for something else.

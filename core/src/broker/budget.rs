@@ -5,6 +5,7 @@
 //! silent producers are forgotten before anybody is refused, and the client that uses the most is disconnected.
 
 use crate::budget::memory::Use;
+use crate::budget::permits::Waiter;
 use crate::context::Context;
 use crate::effect::FieldValue;
 use crate::log::forget;
@@ -41,12 +42,17 @@ pub(super) struct Budget {
     forgotten_reported: Option<(Instant, u64)>,
     /// When a disconnected client was reported last.
     reported: Option<Instant>,
+    /// The memory for state was short at the last check.
+    was_short: bool,
 }
 
 impl Budget {
     /// Acts where an account has reached its limit. Returns whether the broker has more to do after that.
     pub(super) fn enforce(&mut self, cx: &mut Context, sessions: &mut Sessions, partitions: &Partitions) -> bool {
         if cx.memory.is_full(Use::Clients) && self.evict_greediest(cx, sessions) {
+            return true;
+        }
+        if cx.memory.permits().have_waiters() && grant_permit(cx, sessions) {
             return true;
         }
         let left = cx.memory.left_for_caches();
@@ -69,7 +75,12 @@ impl Budget {
             partitions.iter().for_each(|partition| partition.log().borrow_mut().forget_publishes());
         }
         if is_short {
+            self.was_short = true;
+            cx.memory.unset_user();
             self.forget_silent_producers(cx, partitions);
+        } else if self.was_short {
+            self.was_short = false;
+            cx.memory.forget_charges();
         }
         false
     }
@@ -128,6 +139,19 @@ impl Budget {
         sessions.evict(cx, caller.connection());
         true
     }
+}
+
+/// Lets the next large request go on. Returns false if all have to wait.
+#[cold]
+fn grant_permit(cx: &Context, sessions: &mut Sessions) -> bool {
+    // A stop does not wait for slow readers.
+    let left_bytes = if cx.is_serving() { cx.memory.left(Use::Clients) } else { u64::MAX };
+    match cx.memory.permits().grant_next(cx.now(), left_bytes) {
+        Some(Waiter::Session(connection)) => sessions.wake(connection),
+        Some(Waiter::Task(id)) => cx.io.unpark(id),
+        None => return false,
+    }
+    true
 }
 
 /// How much state must go to leave a sixteenth of its share free. That is room for the requests of the next event.

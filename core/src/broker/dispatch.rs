@@ -208,8 +208,10 @@ impl Broker {
             Timer::Age => catalogue.age_timer(cx, partitions),
 
             Timer::Session(id) => {
-                let has_reserved = sessions.caller(id).is_some_and(|caller| partitions.reserved_by(caller) > 0);
-                sessions.check_deadlines(cx, id, has_reserved);
+                let is_working = sessions.caller(id).is_some_and(|caller| partitions.has_unfinished(caller))
+                    || self.coordinator.has_jobs(partitions, id)
+                    || maintenance.has_snapshot_for(id);
+                sessions.check_deadlines(cx, id, is_working);
             }
             Timer::SignIn => sessions.check_next_password(cx),
             Timer::Refusals => sessions.report_refusals(cx),

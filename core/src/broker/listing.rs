@@ -6,8 +6,11 @@
 
 use super::metrics::List;
 use crate::access::Right;
+use crate::budget::memory::{Memory, Use};
 use crate::budget::meter;
+use crate::budget::permits::{Lane, Permit, Waiter};
 use crate::context::Context;
+use crate::io::Io;
 use crate::operation::{Operation, Output};
 use crate::partition::Partitions;
 use crate::protocol::{Reply, ScrubStatus, TopicReply, TopicStatus};
@@ -23,6 +26,7 @@ pub(super) struct Listing {
     /// The name of the last topic that is in it.
     last: String,
     content: Content,
+    permit: Option<Permit>,
 }
 
 /// What is listed, and what was found so far.
@@ -35,13 +39,31 @@ pub(super) enum Content {
 
 impl Listing {
     pub(super) fn new(op: &Operation, content: Content) -> Listing {
-        Listing { op: op.clone(), last: String::new(), content }
+        Listing { op: op.clone(), last: String::new(), content, permit: None }
     }
 
-    /// Lists topics until the turn is over. Returns itself if there are more.
+    /// Lets others have their turns. Many long lists at once are finished one after the other (P13).
+    pub(super) async fn pause(&mut self, io: &Io, memory: &Memory) {
+        if !self.needs_permit(memory) {
+            return io.give_way().await;
+        }
+        let id = io.park();
+        self.permit = Some(memory.permits().request(Lane::Replies, Waiter::Task(id), memory.limit(Use::Clients) / 2));
+        // This is no effect, and can't fail.
+        let _ = io.wait(id).await;
+    }
+
+    fn needs_permit(&self, memory: &Memory) -> bool {
+        self.permit.is_none() && memory.is_crowded(Use::Clients)
+    }
+
+    /// Lists topics until it has to pause. Returns itself if there are more.
     pub(super) fn advance(mut self, cx: &mut Context, partitions: &Partitions) -> Option<Listing> {
         let at_once = cx.io.scaled(TOPICS_AT_ONCE) as usize;
         while self.op.caller.is_connected() && !self.op.caller.is_cut_off() {
+            if partitions.len() as u64 > TOPICS_AT_ONCE && self.needs_permit(&cx.memory) {
+                return Some(self);
+            }
             let mut names = partitions.names_behind(&self.last, at_once);
             self.add(cx, partitions, &names);
             let is_turn_over = cx.io.spend(names.len() as u64 * meter::TOPIC);

@@ -191,7 +191,14 @@ impl Broker {
     /// [`Broker::handle`] has left work, this is the time of that call: pass on first what has happened meanwhile.
     pub fn next_wake(&self) -> Option<u64> {
         let next = || self.cx.timers.next().map(|at| at.0).into_iter().chain(self.cx.io.next_deadline()).min();
-        if self.has_turns() { Some(self.cx.now().0) } else { next() }
+        let permits = self.cx.memory.permits();
+        if self.has_turns() {
+            Some(self.cx.now().0)
+        } else if permits.have_waiters() {
+            permits.deadline().map(|at| at.0).into_iter().chain(next()).min()
+        } else {
+            next()
+        }
     }
 
     /// How many bytes of `--memory` are in use (P13).

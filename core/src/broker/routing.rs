@@ -281,9 +281,10 @@ impl Broker {
 
     /// Goes on with a list. If its turn ends, a task brings it back after the others have had theirs.
     pub(super) fn list(&mut self, listing: Listing) -> Outcome {
-        if let Some(listing) = listing.advance(&mut self.cx, &self.partitions) {
+        if let Some(mut listing) = listing.advance(&mut self.cx, &self.partitions) {
+            let memory = self.cx.memory.clone();
             self.tasks.spawn(&mut self.cx, None, |io| async move {
-                io.give_way().await;
+                listing.pause(&io, &memory).await;
                 Ended::Pause(Box::new(listing))
             });
         }

@@ -4,3 +4,5 @@ pub(crate) mod account;
 pub(crate) mod limits;
 pub(crate) mod memory;
 pub(crate) mod meter;
+pub(crate) mod permits;
+pub(crate) mod reserve;

@@ -122,6 +122,7 @@ impl Context {
         let (io, memory) = (Io::new(), Memory::default());
         memory.set_budget(config.memory_bytes);
         io.set_memory(config.memory_bytes);
+        io.count_buffers_in(memory.account(Use::Caches));
         Context {
             io,
             indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
@@ -245,6 +246,8 @@ impl Context {
         /// A reply for which there is nearly no memory has one message, or a few small ones.
         const REPLY_BYTES_MIN: u64 = 1 << 10;
         let left = self.memory.left(Use::Clients) / 8;
+        // The last quarter is given out in small parts, so that thousands of reads at once don't use it up.
+        let left = if left < self.memory.limit(Use::Clients) / 32 { left / 256 } else { left };
         self.config.fetch_bytes_max.min(left.max(REPLY_BYTES_MIN))
     }
 

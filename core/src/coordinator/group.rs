@@ -12,6 +12,7 @@
 //! clients may have ids and generation numbers that the group does not know: see [`Standing`].
 
 use super::changes::Changes;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::error::RequestError;
 use crate::format::group_members::{StoredGeneration, StoredMember};
@@ -50,6 +51,8 @@ pub(super) struct Group {
     protocol: String,
     leader: String,
     members: BTreeMap<String, Member>,
+    /// The size of the last assignments. It counts during a rebalance too, so that the next ones find room.
+    assignment_bytes: usize,
     /// The ids that were given to clients which have not joined with them yet, each with the end of its session.
     expected: BTreeMap<String, Instant>,
     /// See [`Group::take_change`].
@@ -111,18 +114,42 @@ impl Group {
     }
 
     pub(super) fn memory(&self) -> u64 {
-        let members: usize =
-            self.members.values().map(|it| bytes_of(&it.join) + it.assignment.len() + it.replaced.len()).sum();
+        let members: usize = self.members.values().map(|it| bytes_of(&it.join) + it.replaced.len()).sum();
         if self.len() == 0 {
             0
         } else {
-            GROUP_BYTES + (self.kind.len() + members + self.expected.len() * MEMBER_BYTES) as u64
+            GROUP_BYTES
+                + (self.kind.len() + members + self.assignment_bytes + self.expected.len() * MEMBER_BYTES) as u64
         }
     }
 
-    /// Whether a member joins again with about what it had. So a full memory does not break up a group.
-    pub(super) fn stays_as_large(&self, join: &Join) -> bool {
-        self.members.get(&join.who.member).is_some_and(|member| bytes_of(join) <= bytes_of(&member.join) + MEMBER_BYTES)
+    /// Fails if there is no memory for a join. A full memory does not break up a group (P13).
+    pub(super) fn admit_join(&self, cx: &Context, name: &str, join: &Join) -> Result<(), RequestError> {
+        let before = self.members.get(&join.who.member).map(|member| bytes_of(&member.join));
+        let group_bytes = if self.len() == 0 { GROUP_BYTES + join.kind.len() as u64 } else { 0 };
+        let added_bytes = group_bytes + bytes_of(join).saturating_sub(before.unwrap_or(0)) as u64;
+        let addition = Addition { object: format_args!("group {name}"), bytes: self.memory(), added_bytes };
+        if before.is_some() { cx.memory.admit_ongoing(addition) } else { cx.memory.admit(addition) }.map(drop)
+    }
+
+    /// Fails if this is the leader's turn, and there is no memory for its assignments. `held_bytes`: the memory for the
+    /// partitions that the group holds now, and for those in the assignments.
+    pub(super) fn admit_sync(
+        &self,
+        cx: &Context,
+        name: &str,
+        who: &MemberIdentity,
+        assignments: &[(String, Bytes)],
+        held_bytes: impl FnOnce() -> (usize, usize),
+    ) -> Result<(), RequestError> {
+        if self.state != GroupState::Completing || who.member != self.leader {
+            return Ok(());
+        }
+        let (held_before, held_after) = held_bytes();
+        let assignment_bytes: usize = assignments.iter().map(|(_, assignment)| assignment.len()).sum();
+        let added_bytes = (assignment_bytes + held_after).saturating_sub(self.assignment_bytes + held_before) as u64;
+        let (object, bytes) = (format_args!("assignments {name}"), (self.assignment_bytes + held_before) as u64);
+        cx.memory.admit_ongoing(Addition { object, bytes, added_bytes }).map(drop)
     }
 
     /// When to call [`Group::expire`]. `None`: nobody is left.
@@ -257,6 +284,7 @@ impl Group {
             kind,
             protocol,
             leader,
+            assignment_bytes: members.values().map(|member| member.assignment.len()).sum(),
             members,
             ..Group::default()
         }
@@ -486,6 +514,7 @@ impl Group {
             for (id, assignment) in assignments {
                 self.members.get_mut(id).into_iter().for_each(|member| member.assignment = assignment.clone());
             }
+            self.assignment_bytes = self.members.values().map(|member| member.assignment.len()).sum();
             (self.state, self.until) = (GroupState::Stable, None);
             self.changes.note_all();
             self.has_changed = true;

@@ -195,6 +195,11 @@ impl Coordinator {
         self.share_sessions.disconnected(cx, partitions, connection);
     }
 
+    /// Whether a share session of this connection has jobs.
+    pub(crate) fn has_jobs(&self, partitions: &Partitions, connection: ConnectionId) -> bool {
+        self.share_sessions.has_jobs(partitions, connection)
+    }
+
     /// The broker has new settings.
     pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
         self.transactions.arm(cx);
@@ -280,14 +285,20 @@ impl Coordinator {
                 Err(Refusal::OtherProtocol)
             }
             GroupCommand::Join(join) => {
-                if !self.classic(name).is_some_and(|group| group.stays_as_large(join)) {
-                    cx.memory.check(Use::State).map_err(NotPublished::Refused)?;
-                }
+                self.classic(name)
+                    .unwrap_or(&Group::default())
+                    .admit_join(cx, name, join)
+                    .map_err(NotPublished::Refused)?;
                 let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
                 let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
                 self.change(cx, partitions, name, |group, cx| group.classic()?.join(cx, op, join, newest_ms))
             }
             GroupCommand::Sync { who, kind, protocol, assignments, topics } => {
+                if let Some(group) = self.classic(name) {
+                    let held_bytes =
+                        || (store::memory_of(name, &self.store.assigned_to(name)), store::memory_of(name, topics));
+                    group.admit_sync(cx, name, who, assignments, held_bytes).map_err(NotPublished::Refused)?;
+                }
                 let assigns = self.classic(name).is_some_and(|group| group.awaits_partitions_from(who));
                 let synced = self.change(cx, partitions, name, |group, cx| {
                     let group = group.classic()?;

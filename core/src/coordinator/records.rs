@@ -6,6 +6,7 @@ use super::store::{CommitBatch, Store};
 use crate::budget::account::Part;
 use crate::budget::memory::Use;
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::group_record::{GroupRecord, UsedQueue};
@@ -101,9 +102,9 @@ impl Records {
             let message = format!("a share group can use {QUEUES_MAX} topics; delete its offsets in some");
             return Err(NotPublished::Refused(RequestError::new(Code::BadRequest, message)));
         }
-        if memory_of(group, &record) > memory_of(group, self.get(group)) {
-            cx.memory.check(Use::State).map_err(NotPublished::Refused)?;
-        }
+        let (object, bytes) = (format_args!("record {group}"), memory_of(group, self.get(group)));
+        let added_bytes = memory_of(group, &record).saturating_sub(bytes);
+        cx.memory.admit(Addition { object, bytes, added_bytes }).map_err(NotPublished::Refused)?;
         let mut batch = CommitBatch::default();
         record.push_to(&mut batch.batch, group);
         let outcome = store.append(cx, partitions, op, batch)?;

@@ -5,9 +5,11 @@
 
 use super::records::topic_exists;
 use crate::access::Right;
-use crate::budget::account::Part;
+use crate::budget::account::{Account, Part};
+use crate::budget::limits::Limit;
 use crate::budget::memory::Use;
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::context::notice::Notice;
 use crate::effect::ConnectionId;
@@ -31,6 +33,8 @@ use alloc::vec::Vec;
 
 /// Each fetch looks at all partitions of its session (P13).
 const PARTITIONS_MAX: usize = 1 << 14;
+/// A consumer has one. Kafka allows as many in a whole broker.
+const SESSIONS_PER_CONNECTION_MAX: usize = 2000;
 /// The memory for a session with the longest names, and for each partition and queue that it has.
 const SESSION_BYTES: usize = 2560;
 const ENTRY_BYTES: usize = 64;
@@ -43,6 +47,8 @@ type SessionKey = (Arc<str>, Consumer);
 pub(super) struct ShareSessions {
     sessions: BTreeMap<SessionKey, Session>,
     by_connection: BTreeMap<ConnectionId, BTreeSet<SessionKey>>,
+    /// The memory of the sessions of each user.
+    by_user: BTreeMap<String, Account>,
 }
 
 struct Session {
@@ -56,6 +62,8 @@ struct Session {
     /// Its last operation that has waited for jobs.
     waiting: Option<Ticket>,
     memory: Part,
+    /// The same bytes in [`ShareSessions::by_user`].
+    user_memory: Part,
 }
 
 /// An operation of a member, whose caller consumes under the member's name.
@@ -101,6 +109,12 @@ impl ShareSessions {
         }
     }
 
+    /// Whether a member would lose jobs if this connection were closed.
+    pub(super) fn has_jobs(&self, partitions: &Partitions, connection: ConnectionId) -> bool {
+        let mut keys = self.by_connection.get(&connection).into_iter().flatten();
+        keys.any(|key @ (_, consumer)| partitions.reserved_in(&self.sessions[key].queues, consumer) > 0)
+    }
+
     fn advance(
         &mut self,
         cx: &mut Context,
@@ -110,24 +124,28 @@ impl ShareSessions {
         added: &[TopicIdPartition],
         forgotten: &[TopicIdPartition],
     ) -> Result<&Session, Refusal> {
-        let has_room = self.has_room(cx);
         if epoch == SessionCommand::FIRST_EPOCH {
-            if !has_room || added.len() > PARTITIONS_MAX {
+            if added.len() > PARTITIONS_MAX {
                 return Err(Refusal::SessionLimit);
             }
-            self.open(cx, op.id.connection, &key);
+            self.check_room(cx, op, usize::from(!self.sessions.contains_key(&key)), added.len())?;
+            self.open(cx, op, &key);
         }
-        let session = self.sessions.get_mut(&key).ok_or(Refusal::NoSession)?;
+        let session = self.sessions.get(&key).ok_or(Refusal::NoSession)?;
         if epoch == SessionCommand::LAST_EPOCH {
-            return Ok(session);
+            return Ok(&self.sessions[&key]);
         }
         if epoch != session.next_epoch {
             return Err(Refusal::OtherSessionEpoch);
         }
         let new = added.iter().filter(|partition| !session.partitions.contains(partition)).count();
-        if new > 0 && (!has_room || session.partitions.len() + new > PARTITIONS_MAX) {
+        if session.partitions.len() + new > PARTITIONS_MAX {
             return Err(Refusal::SessionLimit);
         }
+        if new > 0 && epoch != SessionCommand::FIRST_EPOCH {
+            self.check_room(cx, op, 0, new)?;
+        }
+        let session = self.sessions.get_mut(&key).expect("just found");
         session.next_epoch = epoch.checked_add(1).unwrap_or(1);
         session.partitions.extend(added);
         for partition in forgotten {
@@ -137,14 +155,32 @@ impl ShareSessions {
         Ok(session)
     }
 
-    fn has_room(&self, cx: &Context) -> bool {
-        let are_few = || ((self.sessions.len() * SESSION_BYTES) as u64) < allowance(cx);
-        let bytes = || self.sessions.values().map(|session| session.memory.bytes()).sum::<u64>();
-        !cx.memory.is_full(Use::State) || (are_few() && bytes() < allowance(cx))
+    /// Fails if the caller can't have so many more sessions and partitions (P13).
+    fn check_room(&self, cx: &Context, op: &Operation, sessions: usize, partitions: usize) -> Result<(), Refusal> {
+        let (principal, added_bytes) =
+            (op.caller.principal(), (sessions * SESSION_BYTES + partitions * ENTRY_BYTES) as u64);
+        let user = principal.name();
+        let bytes = self.by_user.get(user).map_or(0, Account::bytes);
+        let of_connection = self.by_connection.get(&op.id.connection).map_or(0, BTreeSet::len);
+        let error = if of_connection + sessions > SESSIONS_PER_CONNECTION_MAX {
+            format!("{} has {of_connection} share sessions, the most for a connection; close some", op.caller.peer())
+        } else if principal.is_among_others(cx.config.users.as_ref()) && bytes > cx.memory.limit(Use::State) / 4 {
+            format!("the share sessions of {user} take an eighth of --memory; close some, or raise --memory")
+        } else if self.by_user.values().map(Account::bytes).sum::<u64>() >= allowance(cx)
+            && let Err(error) = cx.memory.admit(Addition { object: format_args!("share sessions"), bytes, added_bytes })
+        {
+            error.sentence
+        } else {
+            return Ok(());
+        };
+        cx.limits.refused(&cx.io, Limit::Memory, &error);
+        Err(Refusal::SessionLimit)
     }
 
     /// A member that opens its session again keeps its jobs.
-    fn open(&mut self, cx: &mut Context, connection: ConnectionId, key: &SessionKey) {
+    fn open(&mut self, cx: &mut Context, op: &Operation, key: &SessionKey) {
+        let (connection, mut user_memory) = (op.id.connection, Part::default());
+        user_memory.join(self.by_user.entry(op.caller.principal().name().into()).or_default());
         let session = Session {
             connection,
             next_epoch: SessionCommand::FIRST_EPOCH,
@@ -153,6 +189,7 @@ impl ShareSessions {
             queues: self.remove(cx, key).map(|before| before.queues).unwrap_or_default(),
             waiting: None,
             memory: cx.memory.part(Use::State),
+            user_memory,
         };
         self.sessions.insert(key.clone(), session);
         self.by_connection.entry(connection).or_default().insert(key.clone());
@@ -183,6 +220,7 @@ impl ShareSessions {
 impl Session {
     fn recount(&mut self) {
         self.memory.set((SESSION_BYTES + (self.partitions.len() + self.queues.len()) * ENTRY_BYTES) as u64);
+        self.user_memory.set(self.memory.bytes());
     }
 
     fn view(&self, cx: &Context, partitions: &mut Partitions, call: &SessionCall<'_>) -> SessionView {

@@ -17,6 +17,7 @@ use crate::budget::account::Part;
 use crate::budget::limits::Limit;
 use crate::budget::memory::Use;
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::frame::BATCH_BYTES_CEILING;
@@ -673,9 +674,12 @@ fn has_place(cx: &Context, partition: &Partition, group: &str) -> bool {
 
 /// Fails if a commit would exceed a limit (P13).
 fn check_room(cx: &Context, partition: &Partition, group: &str, metadata: &[u8]) -> Result<(), RequestError> {
+    /// The first commit of a group, with its entries in the index.
+    const NEW_COMMIT_BYTES: usize = 640;
+    const SMALL_METADATA_BYTES: usize = 64;
     let max = cx.config.kafka_groups_max;
     match partition.commit_of(group) {
-        Some(before) if before.metadata.len() + 64 >= metadata.len() => Ok(()),
+        Some(before) if metadata.len() <= before.metadata.len().max(SMALL_METADATA_BYTES) => Ok(()),
         None if !has_place(cx, partition, group) => {
             let message = format!(
                 "topic {} has {max} Kafka groups already, the most that --max-kafka-groups allows; delete some, or set \
@@ -684,7 +688,14 @@ fn check_room(cx: &Context, partition: &Partition, group: &str, metadata: &[u8])
             );
             Err(cx.over_quota(Limit::Groups, message))
         }
-        _ => cx.memory.check(Use::State),
+        before => {
+            let (log, index) = (partition.topic_name(), partition.index());
+            let object = format_args!("commit {log} {index} {group}");
+            let bytes_with = |metadata: &[u8]| (NEW_COMMIT_BYTES + 2 * group.len() + metadata.len()) as u64;
+            let bytes = before.as_ref().map_or(0, |before| bytes_with(&before.metadata));
+            let addition = Addition { object, bytes, added_bytes: bytes_with(metadata) - bytes };
+            if before.is_some() { cx.memory.admit_ongoing(addition) } else { cx.memory.admit(addition) }.map(drop)
+        }
     }
 }
 

@@ -4,8 +4,8 @@ use super::Coordinator;
 use super::members::Members;
 use super::modern::{Conditions, ModernGroup};
 use super::share_sessions::{allowance, queue_of};
-use crate::budget::memory::Use;
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::kafka_configs::GroupConfig;
 use crate::operation::{HandlerResult, Operation, Outcome};
@@ -71,9 +71,14 @@ impl Coordinator {
             Some(Members::Modern(group)) => heartbeat.epoch >= 0 && !group.stays_as_large(heartbeat),
             _ => heartbeat.epoch == MemberHeartbeat::JOIN,
         };
-        let is_exempt = heartbeat.group_type == GroupType::Share && self.share_members_bytes < allowance(cx);
-        if may_grow && !is_exempt {
-            cx.memory.check(Use::State)?;
+        if may_grow {
+            let (bytes, added_bytes) = match self.members(name) {
+                Some(Members::Modern(group)) => (group.memory(), group.bytes_to_subscribe(heartbeat)),
+                _ => (0, ModernGroup::new(heartbeat.group_type, 0).bytes_to_subscribe(heartbeat)),
+            };
+            if heartbeat.group_type != GroupType::Share || self.share_members_bytes >= allowance(cx) {
+                cx.memory.admit(Addition { object: format_args!("group {name}"), bytes, added_bytes })?;
+            }
         }
         let conditions = self.conditions(name, heartbeat.group_type);
         // A client keeps its member id, and its delayed commits must not meet their epoch again.

@@ -3,6 +3,7 @@
 //! Two copies can have a record at different positions or in different segments: recovery divides segments, and
 //! packing shortens them.
 
+use crate::budget::account::Part;
 use crate::effect::FileId;
 use crate::format::frame::{self, Frame, Kind, LogId, Salt};
 use crate::format::packed::{self, RemovedRun};
@@ -16,7 +17,7 @@ use alloc::borrow::ToOwned;
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::cell::OnceCell;
+use core::cell::{OnceCell, RefCell};
 use core::ops::Range;
 
 const READ_BYTES: u64 = 256 << 10;
@@ -29,7 +30,7 @@ pub(crate) struct Record {
     /// Everything below this offset was durable when it was written.
     pub(crate) evidence: u64,
     /// See [`Record::unpacked`].
-    plain_payload: OnceCell<Vec<u8>>,
+    plain_payload: OnceCell<(Vec<u8>, Part)>,
 }
 
 impl Record {
@@ -50,11 +51,17 @@ impl Record {
         if frame.record_batch().is_none() {
             return Some(frame);
         }
-        let mut buffer = Vec::new();
+        let (mut buffer, memory) = (Vec::new(), RefCell::new(io.count_buffer()));
         if self.plain_payload.get().is_none() {
-            frame.unpack_in_steps(&mut buffer, io.decoders(), &async |work, _| io.work(work).await).await?;
+            let pause = async |work, bytes: usize| {
+                memory.borrow_mut().set(bytes as u64);
+                io.work(work).await;
+            };
+            frame.unpack_in_steps(&mut buffer, io.decoders(), &pause).await?;
+            memory.borrow_mut().set(buffer.capacity() as u64);
         }
-        Some(Frame { payload: self.plain_payload.get_or_init(|| buffer), ..frame })
+        let (payload, _) = self.plain_payload.get_or_init(|| (buffer, memory.into_inner()));
+        Some(Frame { payload, ..frame })
     }
 
     /// The ranges within these offsets in which a batch has messages. `None`: it is no batch, or does not unpack.

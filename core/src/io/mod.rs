@@ -6,6 +6,7 @@
 
 pub(crate) mod opened;
 
+use crate::budget::account::{Account, Part};
 use crate::budget::meter::Meter;
 use crate::effect::{
     CopyId, DirEntry, Effect, EffectId, EffectV2, Effects, FieldValue, FileId, IoError, IoErrorKind, Outcome, Report,
@@ -133,6 +134,8 @@ struct Shared {
     /// What the backend has not been offered yet.
     offers: Vec<Offer>,
     reads: Reads,
+    /// See [`Io::count_buffer`].
+    buffers: Account,
     /// Who waits for what was emitted.
     waiting: BTreeMap<EffectId, Waiting>,
     progress: Progress,
@@ -558,6 +561,17 @@ impl Io {
     pub(crate) fn set_memory(&self, budget: u64) {
         let share = if budget == 0 { READ_BYTES_MAX } else { budget / 8 };
         self.shared.borrow_mut().reads.bytes_max = share.min(READ_BYTES_MAX);
+    }
+
+    pub(crate) fn count_buffers_in(&self, account: &Account) {
+        self.shared.borrow_mut().buffers = account.clone();
+    }
+
+    /// Counts a large buffer of a task that has no log, so that the caches make room for it (P13).
+    pub(crate) fn count_buffer(&self) -> Part {
+        let mut part = Part::default();
+        part.join(&self.shared.borrow().buffers);
+        part
     }
 
     /// Passes the emitted effects to the backend, in order.

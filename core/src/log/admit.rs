@@ -118,7 +118,10 @@ impl Log {
             return Some(refusal);
         }
         let id = publish.id?;
-        self.weight.memory.check(Use::State).err().filter(|_| self.dedup.grows(id, self.rules.dedup))
+        if self.weight.memory.is_full(Use::State) && self.dedup.grows(id, self.rules.dedup) {
+            return self.admit_producer_state().err();
+        }
+        None
     }
 
     /// The error if retention would remove a message before it is due.

@@ -2,12 +2,19 @@
 
 use crate::budget::account::Part;
 use crate::budget::memory::{Memory, Use};
+use crate::budget::reserve::Addition;
+use crate::error::RequestError;
 use crate::log::Log;
 
 /// A log without messages: its own state, that of its topic or work queue, and its open files.
 const LOG_BYTES: u64 = 8 << 10;
+/// A new log with its first segment, and with the entry of a work queue.
+pub(crate) const NEW_LOG_BYTES: u64 = 10 << 10;
 /// A segment with its open file.
 const SEGMENT_BYTES: u64 = 512;
+
+/// The most that one publish adds: a producer with its first id, and a transaction.
+const PUBLISH_STATE_BYTES: u64 = 1 << 10;
 
 /// The parts that a log has of the memory.
 #[derive(Debug, Default)]
@@ -29,6 +36,17 @@ impl Log {
         };
         self.weigh();
         self.recount_files();
+    }
+
+    pub(crate) fn memory_budget(&self) -> &Memory {
+        &self.weight.memory
+    }
+
+    /// Fails if there is no memory to remember another publish or transaction.
+    #[cold]
+    pub(super) fn admit_producer_state(&self) -> Result<(), RequestError> {
+        let (object, bytes) = (format_args!("producers {}", self.name), self.dedup.memory() + self.transactions.memory);
+        self.weight.memory.admit(Addition { object, bytes, added_bytes: PUBLISH_STATE_BYTES }).map(drop)
     }
 
     /// Gives back the memory of publishes that need not be remembered any more.

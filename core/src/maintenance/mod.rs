@@ -184,6 +184,10 @@ impl Maintenance {
         self.snapshot.leave(cx, connection);
     }
 
+    pub(crate) fn has_snapshot_for(&self, connection: ConnectionId) -> bool {
+        self.snapshot.is_used_by(connection)
+    }
+
     // ---- packing ----
 
     /// Confirmations in this partition have become durable.

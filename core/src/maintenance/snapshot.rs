@@ -221,6 +221,10 @@ impl Snapshot {
         }
     }
 
+    pub(super) fn is_used_by(&self, connection: ConnectionId) -> bool {
+        self.stage == Stage::Whole(connection)
+    }
+
     /// Ends what is running after its current step.
     pub(super) fn give_up(&self) {
         self.given_up.set(true);

@@ -3,7 +3,7 @@
 //! Everybody can read a [`Caller`]. Only its session has the [`CallerControl`] that changes it.
 
 use super::consumer::Consumer;
-use crate::access::{RightV2, User, host};
+use crate::access::{RightV2, User, Users, host};
 use crate::effect::ConnectionId;
 use crate::io::{LogKey, PartitionId};
 use crate::log::Mark;
@@ -36,6 +36,11 @@ impl Principal {
             Principal::Operator => "(operator)",
             Principal::User(user) => &user.name,
         }
+    }
+
+    /// Whether there are other users, for whom it has to leave memory (P13).
+    pub(crate) fn is_among_others(&self, users: Option<&Users>) -> bool {
+        users.is_some_and(|users| users.iter().any(|user| user.name != self.name()))
     }
 }
 
@@ -94,6 +99,8 @@ struct State {
     has_ended: Cell<bool>,
     /// By the number of the operation, each with the memory that it takes.
     blocks: RefCell<BTreeMap<u64, (Block, u64)>>,
+    /// The part of that memory which a read has given back while it waits for its turn.
+    unused_bytes: Cell<u64>,
     usage: RefCell<Usage>,
 }
 
@@ -187,6 +194,11 @@ impl Caller {
         waiting.map(|(number, _)| Ticket { connection: self.connection(), request: *number }).collect()
     }
 
+    /// So much of the memory that is set aside for its reply does not count for now.
+    pub(crate) fn set_unused_bytes(&self, bytes: u64) {
+        self.0.unused_bytes.set(bytes);
+    }
+
     pub(crate) fn usage(&self) -> RefMut<'_, Usage> {
         self.0.usage.borrow_mut()
     }
@@ -207,6 +219,7 @@ impl CallerControl {
             is_cut_off: Cell::new(false),
             has_ended: Cell::new(false),
             blocks: RefCell::default(),
+            unused_bytes: Cell::new(0),
             usage: RefCell::default(),
         })))
     }
@@ -259,7 +272,8 @@ impl CallerControl {
 
     /// The memory of the operations that block it.
     pub(crate) fn blocked_bytes(&self) -> u64 {
-        self.state().blocks.borrow().values().map(|(_, bytes)| bytes).sum()
+        let bytes: u64 = self.state().blocks.borrow().values().map(|(_, bytes)| bytes).sum();
+        bytes.saturating_sub(self.state().unused_bytes.get())
     }
 }
 

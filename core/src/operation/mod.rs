@@ -7,6 +7,7 @@
 mod caller;
 mod consumer;
 mod outbox;
+mod paced_read;
 mod waiters;
 
 pub(crate) use caller::{Block, Caller, CallerControl, Principal};

@@ -174,6 +174,7 @@ impl Partition {
             if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
         let wanted =
             Wanted { next: offset.0, limit: limit.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
+        let caller = op.caller.clone();
         let (hint, last_gap) = (self.reads.hint.clone(), self.commits.last_gap.clone());
         self.reads.answer_with(cx, &self.topic, op, |io| async move {
             let takes = |batch: &RecordBatch<'_>| {
@@ -185,7 +186,7 @@ impl Partition {
             if !rules.is_uncompressed {
                 options.takes_compressed = Some(&takes);
             }
-            let mut delivered = read::deliver_with(io, log.shared(), wanted, options).await;
+            let mut delivered = caller.read(&io, &log.shared(), wanted, options).await;
             hint.set(delivered.hint);
             // The client would take a gap at the start for one that compaction has left.
             if offset < log.start() && log.skip_hidden(offset) < log.start() {

@@ -186,7 +186,8 @@ impl Groups {
         let wanted = Wanted { next: next.0, limit: limit.0, messages_max: fetch.max, bytes_max: reply_bytes, hint };
         let (log, op, group) = (topic.log.shared(), op.clone(), String::from(name));
         self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
-            Ended::Fetch { op, group, fetch, delivered: read::deliver(io, log, wanted).await }
+            let delivered = op.caller.read(&io, &log, wanted, read::Options::default()).await;
+            Ended::Fetch { op, group, fetch, delivered }
         });
         Ok(Outcome::Blocking { reply_bytes })
     }

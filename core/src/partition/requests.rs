@@ -7,11 +7,12 @@ use super::queues::{Creation, no_queue};
 use super::settings::{self, Alteration};
 use super::topic::Topic;
 use crate::budget::limits::Limit;
-use crate::budget::memory::Use;
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::error::{Code, RequestError};
 use crate::format::names;
+use crate::log::weight::NEW_LOG_BYTES;
 use crate::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
 use crate::protocol::{Reply, Request, SeekTo};
 use crate::queue_settings::QueueSettings;
@@ -199,9 +200,10 @@ impl Partition {
     /// Fails if there can't be another group, or none of a client at this address. Ordered groups and work queues count
     /// together.
     fn check_group_quota(&self, cx: &Context, maker: &str) -> Result<(), RequestError> {
-        cx.memory.check(Use::State)?;
         let (max, own_max) = (cx.config.groups_max as usize, cx.config.groups_per_client_max as usize);
         let (topic, count) = (&self.topic.name, self.groups.by_name().len() + self.queues.len());
+        let (object, bytes) = (format_args!("groups {topic}"), count as u64 * NEW_LOG_BYTES);
+        cx.memory.admit(Addition { object, bytes, added_bytes: NEW_LOG_BYTES })?;
         if count >= max {
             let message = format!(
                 "topic {topic} has {max} groups already, the most that --max-groups allows; DELETE some, or raise it"

@@ -224,9 +224,24 @@ impl Partitions {
 
     /// How many messages a connection has reserved without a name, in all work queues.
     pub(crate) fn reserved_by(&self, caller: &Caller) -> u64 {
-        let (consumer, usage) = (Consumer::Connection(caller.connection()), caller.usage());
-        let queues = usage.queues.iter().filter_map(|key| self.get(key.partition)?.queues.get(*key));
-        queues.map(|queue| queue.reserved_by(&consumer)).sum()
+        self.reserved_in(&caller.usage().queues, &Consumer::Connection(caller.connection()))
+    }
+
+    /// How many messages a consumer has in the work queues with these journals.
+    pub(crate) fn reserved_in<'a>(&self, journals: impl IntoIterator<Item = &'a LogKey>, consumer: &Consumer) -> u64 {
+        let queues = journals.into_iter().filter_map(|key| self.get(key.partition)?.queues.get(*key));
+        queues.map(|queue| queue.reserved_by(consumer)).sum()
+    }
+
+    /// Whether a client has messages that it has not finished: jobs, or those of an ordered group.
+    pub(crate) fn has_unfinished(&self, caller: &Caller) -> bool {
+        let has_fetched = |(id, name): &(PartitionId, String)| {
+            let group = self.get(*id).and_then(|partition| partition.groups.by_name().get(name));
+            group.is_some_and(|group| group.next_delivery().is_some_and(|(next, _)| next > group.committed()))
+        };
+        self.reserved_by(caller) > 0
+            || self.reserved_in(&caller.usage().queues, &caller.consumer()) > 0
+            || caller.usage().groups.iter().any(has_fetched)
     }
 
     /// A connection was closed: frees its groups, and gives back the messages that it had reserved.

@@ -99,8 +99,8 @@ pub(crate) struct MemberDetails {
     pub(crate) epoch: i32,
     pub(crate) rack: Option<String>,
     pub(crate) subscription: Arc<Subscription>,
-    pub(crate) assigned: Vec<TopicAssignment>,
-    pub(crate) target: Vec<TopicAssignment>,
+    pub(crate) assigned: Arc<[TopicAssignment]>,
+    pub(crate) target: Arc<[TopicAssignment]>,
 }
 
 /// A change to the record of a group. It is answered when it is durable, and with copies when it is replicated.

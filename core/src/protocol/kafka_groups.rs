@@ -302,7 +302,9 @@ async fn ask_group(client: &Client, group: &Arc<str>, request: GroupCommand) -> 
 }
 
 pub(super) async fn run_command(client: &Client, request: Command) -> Result<CommandResult, RequestErrorV2> {
-    let Reply::Called(called) = client.call(Request::Call(Call::new(request))).await? else {
+    let request = Request::Call(Call::new(request));
+    let reply = if request.is_query() { client.query(request).await } else { client.call(request).await };
+    let Reply::Called(called) = reply? else {
         return Ok(CommandResult::Done);
     };
     match *called.0 {

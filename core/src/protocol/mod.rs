@@ -21,6 +21,7 @@ pub mod line;
 mod messages;
 mod partitioned;
 mod publish;
+pub(crate) mod queries;
 pub mod redis;
 mod reply;
 mod request;

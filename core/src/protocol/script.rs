@@ -38,9 +38,24 @@ pub(crate) enum Step {
     Run(u32, Request),
     /// It has done so much work, and goes on when its session has a turn.
     Pause(u64),
+    /// As `Pause`, and it may have to wait for memory.
+    Need(Need, u64),
     /// It waits for a reply.
     Wait,
     Done(Vec<u8>),
+}
+
+/// Why a script is about to take much more memory than its request has (P13).
+#[derive(Clone, Copy)]
+pub(crate) enum Need {
+    /// It begins to unpack a batch.
+    NewBatch,
+    /// It goes on unpacking.
+    Unpacking,
+    /// Its next request is a [query](Client::query).
+    Query,
+    /// It writes about so many bytes.
+    Response(u64),
 }
 
 /// A script's side of the exchange with its session.
@@ -69,6 +84,17 @@ impl Client {
         poll_fn(|_| take().map_or(Poll::Pending, Poll::Ready)).await.1
     }
 
+    /// Runs a command that changes nothing, and whose result can be large. The session drops a result for which there
+    /// is no memory yet, so the command may run twice.
+    pub(crate) async fn query(&self, request: Request) -> Result<Reply, RequestErrorV2> {
+        loop {
+            self.need(Need::Query, 0).await;
+            if let reply @ Reply::Called(_) = self.call(request.clone()).await? {
+                return Ok(reply);
+            }
+        }
+    }
+
     /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. If the request
     /// has to wait, so does the script. The next request of the connection begins when the script waits for a reply. It
     /// has to take all before it ends.
@@ -94,6 +120,11 @@ impl Client {
     /// Counts [work](crate::budget::meter) of its own, and lets other clients have their turns (P13).
     pub(crate) async fn pause(&self, work: u64) {
         self.step(Step::Pause(work)).await;
+    }
+
+    /// As [`Client::pause`], and waits for its turn if many requests need memory.
+    pub(crate) async fn need(&self, need: Need, work: u64) {
+        self.step(Step::Need(need, work)).await;
     }
 
     async fn step(&self, step: Step) {

@@ -227,6 +227,10 @@ impl Session {
                     return Some(Ok((Ticket { connection: self.caller.connection(), request }, next)));
                 }
                 (_, Step::Pause(work)) => return Some(Err(work)),
+                (_, Step::Need(need, work)) => {
+                    self.scripts.note_need(&cx.memory, self.caller.connection(), need);
+                    return Some(Err(work));
+                }
                 (_, Step::Wait) => {}
                 (number, Step::Done(reply)) => {
                     self.last_request = cx.now();
@@ -440,11 +444,11 @@ impl Session {
     }
 
     /// Its timer has fired: disconnects it if one of its deadlines has passed (P13). A client that waits for a reply is
-    /// not idle, and neither is one that works on messages which it `has_reserved`.
-    pub(super) fn check_deadlines(&mut self, cx: &mut Context, has_reserved: bool, takes_requests: bool) {
+    /// not idle, and neither is one that `is_working` on what it has got.
+    pub(super) fn check_deadlines(&mut self, cx: &mut Context, is_working: bool, takes_requests: bool) {
         let now = cx.now();
         self.timer = None;
-        if self.is_waiting_for_replies() || has_reserved {
+        if self.is_waiting_for_replies() || is_working || self.replies.unsent() > 0 {
             self.last_request = now;
         }
         // While the broker reads nothing, it can't expect the rest of a request.
@@ -475,10 +479,12 @@ impl Session {
         let limit = |since: Option<Instant>, ms| {
             since.filter(|_| ms > 0 && self.stage == Stage::Open).map(|at| at.after_ms(ms))
         };
+        // The time in which it has waited for its last reply, or has read it, does not count.
+        let idle_since = self.last_request.max(self.stuck_since);
         let deadlines = [
             (is_stuck.then(|| self.stuck_since.after_ms(config.send_stall_ms_max)), Overdue::TakesNothing),
             (limit(self.unfinished_since, config.request_ms_max), Overdue::Request),
-            (limit(Some(self.last_request), config.idle_ms_max), Overdue::Idle),
+            (limit(Some(idle_since), config.idle_ms_max), Overdue::Idle),
         ];
         deadlines.into_iter().filter_map(|(at, overdue)| Some((at?, overdue))).min_by_key(|(at, _)| *at)
     }

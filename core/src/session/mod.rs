@@ -9,12 +9,14 @@
 //! | `newcomers.rs` | clients that have no place, until they can be told so |
 //! | `replies.rs` | the order of its replies, and how the results of one request are joined |
 //! | `scripts.rs` | its commands that take several requests |
+//! | `pacing.rs` | when those have to wait for memory |
 //! | `turns.rs` | who is served next, and how a turn makes operations of its input |
 //! | `sign_in.rs`, `rights.rs`, `audit.rs` | users |
 
 mod audit;
 mod connection;
 mod newcomers;
+mod pacing;
 mod replies;
 mod rights;
 mod scripts;
@@ -260,6 +262,13 @@ impl Sessions {
         turns
     }
 
+    /// Gives a turn to a session whose script can go on, or whose memory has changed.
+    pub(crate) fn wake(&mut self, connection: ConnectionId) {
+        if let Some(session) = self.by_id.get_mut(&connection) {
+            self.turns.add(session);
+        }
+    }
+
     /// From now on requests are answered, if only with an error. Every session gets a turn.
     pub(crate) fn serve_all(&mut self) {
         self.takes_requests = true;
@@ -301,7 +310,7 @@ impl Sessions {
 
     // ---- operations ----
 
-    /// Fails if the caller may not send this request.
+    /// Fails if the caller may not send this request. Its user is charged for the state that the request adds.
     #[inline]
     pub(crate) fn authorize(
         &mut self,
@@ -312,6 +321,10 @@ impl Sessions {
     ) -> Result<(), RequestErrorV2> {
         if cx.config.users.is_none() {
             return Ok(());
+        }
+        if cx.memory.is_tight(Use::State) {
+            let principal = caller.principal();
+            cx.memory.set_user(principal.is_among_others(cx.config.users.as_ref()).then(|| principal.name()));
         }
         let mut authorize = |request| {
             self.refusals.authorize(cx, topics, caller, request).map_err(|denial| match *caller.principal() {
@@ -496,11 +509,11 @@ impl Sessions {
         self.by_id.values_mut().for_each(|session| session.reconfigure(cx));
     }
 
-    /// The timer of a session has fired. `has_reserved`: it has messages of a work queue.
-    pub(crate) fn check_deadlines(&mut self, cx: &mut Context, id: ConnectionId, has_reserved: bool) {
+    /// The timer of a session has fired. `is_working`: it has jobs, unacknowledged messages or a snapshot.
+    pub(crate) fn check_deadlines(&mut self, cx: &mut Context, id: ConnectionId, is_working: bool) {
         self.close_if_newcomer(cx, id);
         if let Some(session) = self.by_id.get_mut(&id) {
-            session.check_deadlines(cx, has_reserved, self.takes_requests);
+            session.check_deadlines(cx, is_working, self.takes_requests);
         }
     }
 

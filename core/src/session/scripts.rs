@@ -1,9 +1,14 @@
 //! The [`Script`]s of one session. A script has one reply. Its operations have the number of that, with their index in the high bits.
 
+use super::pacing::Pacing;
+use crate::budget::memory::Memory;
+use crate::effect::ConnectionId;
 use crate::error::RequestErrorV2;
 use crate::event::Now;
 use crate::operation::Output;
+use crate::protocol::script::Need;
 use crate::protocol::{Order, Reply, Script, Step};
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use core::mem;
 
@@ -39,6 +44,7 @@ pub(super) struct Scripts {
     operations: usize,
     /// What all of them keep.
     bytes: u64,
+    pacing: Option<Box<Pacing>>,
 }
 
 struct Running {
@@ -93,18 +99,32 @@ impl Scripts {
     #[inline]
     pub(super) fn block(&self) -> bool {
         let is_alone = |last: &Running| last.script.order() == Order::Alone;
-        !self.is_empty() && (self.beginning.is_some() || self.running.values().next_back().is_some_and(is_alone))
+        !self.is_empty()
+            && (self.beginning.is_some()
+                || self.waits_for_memory()
+                || self.running.values().next_back().is_some_and(is_alone))
+    }
+
+    fn waits_for_memory(&self) -> bool {
+        self.pacing.as_deref().is_some_and(Pacing::is_waiting)
+    }
+
+    /// Call this after a [`Step::Need`].
+    pub(super) fn note_need(&mut self, memory: &Memory, connection: ConnectionId, need: Need) {
+        self.pacing.get_or_insert_with(|| Box::new(Pacing::new(memory, connection))).note(need);
     }
 
     pub(super) fn memory(&self) -> u64 {
-        self.running.len() as u64 * SCRIPT_BYTES + self.bytes
+        self.running.len() as u64 * SCRIPT_BYTES + self.bytes + self.pacing.as_deref().map_or(0, Pacing::memory)
     }
 
     /// Takes a result, or a step towards one. Returns whether the operation has ended.
     pub(super) fn deliver(&mut self, operation: u64, output: &Output) -> bool {
         let (number, index) = split(operation);
         let running = self.running.get_mut(&number).expect("the session has asked");
+        let is_dropped = self.pacing.as_mut().is_some_and(|pacing| !pacing.admits(output, running.script.bytes()));
         let result = match output {
+            _ if is_dropped => Ok(Reply::nothing()),
             Output::Reply(reply) => result_of(reply),
             Output::Refused(error) => Err(error.clone()),
             &Output::Published { offset, level, batch } => Ok(Reply::Published { offset: offset.0, level, batch }),
@@ -132,22 +152,31 @@ impl Scripts {
         is_blocked: bool,
         is_first: impl FnOnce(u64) -> bool,
     ) -> Option<(u64, Step)> {
+        if self.waits_for_memory() {
+            return None;
+        }
         let may_begin = !is_blocked && self.operations < OPERATIONS_MAX;
         let number = self.ready.pop_front().or_else(|| self.beginning.take_if(|_| may_begin));
-        let number = number.or_else(|| self.waiting.take_if(|number| is_first(*number)))?;
+        let Some(number) = number.or_else(|| self.waiting.take_if(|number| is_first(*number))) else {
+            self.pacing = None;
+            return None;
+        };
         let Running { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
         self.bytes -= script.bytes();
         let step = script.advance(now);
-        *is_ready = matches!(step, Step::Run(1.., _) | Step::Pause(_));
+        *is_ready = matches!(step, Step::Run(1.., _) | Step::Pause(_) | Step::Need(..));
         self.operations += usize::from(matches!(step, Step::Run(..)));
         if let Step::Done(_) = step {
             self.running.remove(&number);
+            if self.running.is_empty() {
+                self.pacing = None;
+            }
             return Some((number, step));
         }
         self.bytes += script.bytes();
         match step {
             Step::Run(1.., _) => assert!(self.beginning.replace(number).is_none(), "the next request has waited"),
-            Step::Pause(_) => self.ready.push_back(number),
+            Step::Pause(_) | Step::Need(..) => self.ready.push_back(number),
             _ => {}
         }
         Some((number, step))

@@ -46,12 +46,10 @@ pub(super) fn placed(history: &mut History, number: usize, offset: u64, level: L
     if batch.attempts == 0 {
         return broken("P11", format!("batch {number} was refused, and is at offset {offset}"));
     }
-    let is_remembered = batch.id.is_none() || batch.made > history.ids_forgotten;
-    if let Some(first) = batch.offset.filter(|first| *first != offset && is_remembered) {
+    if let Some(first) = batch.offset.filter(|first| *first != offset) {
         return broken("P16", format!("batch {number} is at offset {first} and at offset {offset}"));
     }
     if let Some(before) = batch.follows.map(|before| &history.batches[before])
-        && before.made > history.ids_forgotten
         && (before.attempts == 0 || before.offset > Some(offset))
     {
         return broken("P16", format!("batch {number} has overtaken the one before it"));

@@ -225,7 +225,7 @@ pub(super) fn dead_letters(history: &History, log: usize, disk: &SimDisk) -> Che
         let Some(queue) = entry.retry_for else { continue };
         let left = retries_left.entry((queue, Some(entry.message))).or_insert(0);
         *left -= 1;
-        if *left < 0 && history.ids_forgotten == 0 {
+        if *left < 0 {
             return broken("P16", format!("offset {offset} of {name} is the second retry of one dead letter"));
         }
     }

@@ -132,7 +132,7 @@ fn has_cause_in_log(
             let batch = &history.batches[*batch];
             let before = batch.follows.map(|before| &history.batches[before]);
             let is_next = before.is_none_or(|before| before.acknowledged.unwrap_or(Moment::MAX) < sent.moment);
-            !is_next || batch.reuses_sequence || before.unwrap_or(batch).made < history.ids_forgotten
+            !is_next || batch.reuses_sequence
         }
         (Refusal::OutOfRange, LogOp::Read { from: at, .. } | LogOp::Seek { to: at } | LogOp::Purge { before: at }) => {
             *at > known.durable_end(sent.moment)

@@ -118,7 +118,7 @@ impl Checker {
             if self.limits.memory_bytes == 0 {
                 return broken("P16", "producers were forgotten for lack of memory, and there is no limit for it");
             }
-            self.producers.some_were_forgotten();
+            self.producers.some_were_forgotten(&self.limits);
         }
         if notice.is_refusal() && !self.damaged && !self.life.any_failed {
             return broken("P8", format!("the start was refused, though there were only crashes before it: {report}"));

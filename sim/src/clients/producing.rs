@@ -80,7 +80,7 @@ impl Actor<'_> {
             "timeout" => next = stream.batches.len().saturating_sub(IN_FLIGHT).max(acknowledged.saturating_sub(2)),
             // Only a broker that knows the producer can notice that.
             "lost batch" if acknowledged > 0 => next += 1,
-            "old sequence" if acknowledged > 0 && self.history.ids_forgotten == 0 => {
+            "old sequence" if acknowledged > 0 => {
                 let earlier = self.history.batches[stream.batches[acknowledged - 1]].clone();
                 let batch = self.batch_of(log, earlier.messages.len() + 1);
                 (self.history.batches[batch].id, self.history.batches[batch].reuses_sequence) = (earlier.id, true);

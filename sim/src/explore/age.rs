@@ -124,21 +124,64 @@ impl World {
         self.must_succeed_in_kafka("Produce", &producer.produce(("table", 0), NONE, &[record])).map(drop)
     }
 
-    /// More producers come and go than the memory can remember. Each must be served.
+    /// More producers come and go than the memory can remember. Each must be served. Only those that were silent
+    /// longest may be forgotten, and no more than the broker counts (P16).
     pub(super) fn rush_of_producers(&mut self) -> Flow {
         // A segment for each message would take the memory rightly.
         self.stop()?;
         self.machine.config.segment_bytes = 64 << 20;
         self.recover_fully()?;
-        (0..800).try_for_each(|_| self.produce_once(layout::DEFAULT_TOPIC))
+        // By the time of their last batch, each with the sequence and the offset of that.
+        let mut producers: Vec<(i64, i32, i64)> = Vec::new();
+        for round in 1..=800 {
+            let (producer, sequence) = if round % 50 == 0 {
+                // The first one keeps publishing.
+                let (producer, sequence, _) = producers.remove(producers.len().saturating_sub(50));
+                (producer, sequence + 1)
+            } else {
+                (self.new_producer()?, 0)
+            };
+            producers.push((producer, sequence, self.produce_as(layout::DEFAULT_TOPIC, producer, sequence)?));
+        }
+        let forgotten = self.forgotten_producers()?;
+        for (rank, (producer, sequence, offset)) in producers.into_iter().enumerate().skip(forgotten) {
+            let is_checked = sequence > 0 || (rank - forgotten).is_multiple_of(16);
+            if is_checked && self.produce_as(layout::DEFAULT_TOPIC, producer, sequence)? != offset {
+                return fail("P16", format!("{forgotten} producers are forgotten, and one that is newer than {rank}"));
+            }
+        }
+        Ok(())
+    }
+
+    fn forgotten_producers(&mut self) -> Flow<usize> {
+        let connection = self.machine.connect();
+        let metrics = self.command(connection, "METRICS")?;
+        self.machine.disconnect(connection);
+        match metrics
+            .split_whitespace()
+            .find_map(|field| field.strip_prefix("forgotten_producers_total=")?.parse().ok())
+        {
+            Some(count) => Ok(count),
+            None => fail("P16", format!("no metric counts the forgotten producers: {metrics}")),
+        }
+    }
+
+    fn new_producer(&mut self) -> Flow<i64> {
+        Ok(self.ask_kafka("InitProducerId", 0, &json!({}))?.int("producer"))
     }
 
     fn produce_once(&mut self, topic: &str) -> Flow {
-        let producer = self.ask_kafka("InitProducerId", 0, &json!({}))?.int("producer");
+        let producer = self.new_producer()?;
+        self.produce_as(topic, producer, 0).map(drop)
+    }
+
+    /// Returns the offset.
+    fn produce_as(&mut self, topic: &str, producer: i64, sequence: i32) -> Flow<i64> {
         let record = Record { key: Some(b"last".into()), value: Some(b"visitor".into()), ..Record::default() };
-        let records = wire::from_bytes(&records::batch((producer, 0, 0), &[record]));
+        let records = wire::from_bytes(&records::batch((producer, 0, sequence), &[record]));
         let topics = json!([{"name": topic, "partitions": [{"records": records}]}]);
-        self.must_succeed_in_kafka("Produce", &json!({"timeout": 1000, "topics": topics})).map(drop)
+        let reply = self.must_succeed_in_kafka("Produce", &json!({"timeout": 1000, "topics": topics}))?;
+        Ok(reply["topics"][0]["partitions"][0].int("offset"))
     }
 
     fn must_succeed(&mut self, lines: &[String]) -> Flow {

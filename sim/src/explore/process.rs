@@ -202,9 +202,6 @@ impl World {
                     }
                     self.history.process.lost_copy = self.history.tick();
                 }
-                "PRODUCERS_FORGOTTEN" if self.machine.config.memory_bytes > 0 => {
-                    self.history.ids_forgotten = Moment::MAX
-                }
                 "GROUP_NOT_RESTORED" if self.history.members.may_be_unstored => self.history.members.not_restored(),
                 "HEALED" | "COPY_HEALED" => self.history.count("files healed"),
                 "CORRUPT_RECORD" | "DAMAGED" if !self.history.is_damaged && !self.history.process.had_io_error => {

@@ -41,8 +41,6 @@ pub(crate) struct History {
     /// Copies repeat the primary's effects in order. So they have all that was answered before this moment.
     pub(crate) replicated_before: Moment,
     pub(crate) producers: BTreeSet<i64>,
-    /// The ids of publishes before this moment may be forgotten.
-    pub(crate) ids_forgotten: Moment,
     /// The generation that a member was told last by this process.
     pub(crate) generation: Option<Generation>,
     /// The rank of each generation, by when any process has last told it to a member.
@@ -280,9 +278,8 @@ impl History {
     /// The messages that may be in a log at an offset that nobody knows.
     pub(crate) fn unplaced(&self, log: usize) -> impl Iterator<Item = &Message> {
         let batches = self.logs[log].batches.iter().map(|batch| &self.batches[*batch]);
-        let may_be_twice = |batch: &Batch| batch.attempts > 1 && batch.made < self.ids_forgotten;
         batches
-            .filter(move |batch| (batch.attempts > 0 && batch.offset.is_none()) || may_be_twice(batch))
+            .filter(|batch| batch.attempts > 0 && batch.offset.is_none())
             .flat_map(|batch| &self.messages[batch.messages.clone()])
     }
 

@@ -8,7 +8,7 @@
 //! If a step fails, the pending partitions are removed before the client is refused.
 
 use super::{Catalogue, Ended, logs_at_once, new_toml};
-use crate::budget::memory::Use;
+use crate::budget::memory::{Room, Use};
 use crate::budget::meter;
 use crate::context::Context;
 use crate::context::notice::Notice;
@@ -47,6 +47,7 @@ pub(super) struct Growth {
     running: usize,
     created: Vec<PartitionId>,
     template: Template,
+    room: Room,
     step: Step,
 }
 
@@ -97,9 +98,11 @@ impl Catalogue {
                 folders.push(folder);
             }
         }
-        if !self.make_room(cx, partitions, to_create.len() + usize::from(alter.is_none()), maker)? {
+        let new = to_create.len() + usize::from(alter.is_none());
+        if !self.make_room(cx, partitions, new, maker)? {
             return Ok(Some(Cause::Capacity));
         }
+        let room = self.admit_logs(cx, partitions, new)?;
         let key = topic.folder(0);
         folders.push(key.clone());
         self.reserved.extend(folders.iter().map(|folder| (folder.clone(), key.clone())));
@@ -108,7 +111,8 @@ impl Catalogue {
             self.makers.insert(topic.folder(index), maker.into());
         }
         let (created, template, step) = (Vec::new(), Template::default(), Step::Draining);
-        self.growths.insert(key, Growth { topic, alter, folders, to_create, running: 0, created, template, step });
+        self.growths
+            .insert(key, Growth { topic, alter, folders, to_create, running: 0, created, template, room, step });
         Ok(None)
     }
 
@@ -155,7 +159,9 @@ impl Catalogue {
             if let Some(alter) = &growth.alter {
                 return partitions.get_mut(alter.first).expect("a DELETE waits").store_settings(cx, alter.change);
             }
-        } else if let Err(error) = cx.memory.check(Use::State) {
+        } else if growth.room == Room::Share
+            && let Err(error) = cx.memory.check(Use::State)
+        {
             growth.step = Step::Undoing(error);
             return;
         }

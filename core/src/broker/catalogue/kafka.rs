@@ -111,7 +111,7 @@ impl Catalogue {
     /// Fails where [`Catalogue::make_room`] would, and removes nothing.
     fn check_room(&self, cx: &Context, partitions: &Partitions, new: usize, maker: &str) -> Result<(), RequestError> {
         self.check_quotas(cx, partitions.len() + self.creating.len(), new, maker)?;
-        cx.memory.check(Use::State)?;
+        self.admit_logs(cx, partitions, new)?;
         capacity::check_room_for_topic(cx, partitions, (self.creating.len() + new).saturating_sub(1))
     }
 }

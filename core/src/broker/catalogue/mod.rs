@@ -10,8 +10,9 @@ mod settings;
 
 use super::capacity;
 use crate::budget::limits::Limit;
-use crate::budget::memory::Use;
+use crate::budget::memory::{Room, Use};
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::notice::Notice;
 use crate::context::tasks::Tasks;
 use crate::context::timers::Timer;
@@ -24,6 +25,7 @@ use crate::io::{Home, PartitionId, TaskId};
 use crate::kafka_configs::TopicConfig;
 use crate::log::admit::only_for_commits;
 use crate::log::create::{self, new_log_id};
+use crate::log::weight::NEW_LOG_BYTES;
 use crate::log::{Log, Parts, Trouble};
 use crate::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::partition::{Partition, Partitions, Removed, check_settings, not_created};
@@ -288,7 +290,7 @@ impl Catalogue {
         // (P11).
         let is_limited = name != layout::KAFKA_COMMITS;
         if !is_limited {
-            cx.memory.check(Use::State)?;
+            self.admit_logs(cx, partitions, 1)?;
         } else if !self.make_room(cx, partitions, 1, maker)? {
             return Ok(Outcome::wait([Cause::Capacity]));
         }
@@ -317,8 +319,16 @@ impl Catalogue {
         maker: &str,
     ) -> Result<bool, RequestError> {
         self.check_quotas(cx, partitions.len() + self.creating.len(), new, maker)?;
-        cx.memory.check(Use::State)?;
+        self.admit_logs(cx, partitions, new)?;
         capacity::make_room_for_topic(cx, partitions, self.creating.len() + new - 1)
+    }
+
+    /// Fails if there is no memory to begin so many `new` logs. Outside the reserve, each is checked again in its turn.
+    fn admit_logs(&self, cx: &Context, partitions: &Partitions, new: usize) -> Result<Room, RequestError> {
+        let (bytes, added_bytes) =
+            (partitions.len() as u64 * NEW_LOG_BYTES, (self.creating.len() + new) as u64 * NEW_LOG_BYTES);
+        let admitted = cx.memory.admit(Addition { object: format_args!("topics"), bytes, added_bytes });
+        admitted.or_else(|_| cx.memory.check(Use::State).map(|()| Room::Share))
     }
 
     /// Fails if there may be no `new` topics beside these, or none of clients at this address.

@@ -2,8 +2,8 @@
 
 use super::ModernGroup;
 use super::member::Member;
-use crate::budget::memory::Use;
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::coordinator::group::new_id;
 use crate::format::consumer_group::{Subscription, distinct};
@@ -19,6 +19,8 @@ use alloc::sync::Arc;
 const MEMBERS_MAX: usize = 4096;
 /// The interval of a member that waits for partitions.
 const WAITING_INTERVAL_MS: u64 = 500;
+/// A member can always join again with a client id of this length.
+const SHORT_CLIENT_BYTES: usize = 255;
 
 /// What a heartbeat depends on outside its group.
 #[derive(Clone, Copy)]
@@ -33,7 +35,9 @@ impl ModernGroup {
     /// Whether a heartbeat needs no more memory. So a full memory does not break up a group.
     pub(in crate::coordinator) fn stays_as_large(&self, heartbeat: &MemberHeartbeat) -> bool {
         let Ok(Some((_, member))) = self.find(heartbeat) else { return heartbeat.epoch != MemberHeartbeat::JOIN };
-        subscription_after(Some(member), heartbeat) == member.state.subscription
+        let has_longer_client = heartbeat.epoch == MemberHeartbeat::JOIN
+            && heartbeat.client.len() > member.state.client.len().max(SHORT_CLIENT_BYTES);
+        !has_longer_client && subscription_after(Some(member), heartbeat) == member.state.subscription
     }
 
     pub(in crate::coordinator) fn heartbeat(
@@ -71,6 +75,12 @@ impl ModernGroup {
             return Ok(CommandResult::Resolve(Resolution { subscription, version, since_ms, topics: BTreeMap::new() }));
         }
 
+        // Topics and partitions that are created while the memory is full have to wait.
+        let resolution = resolution.filter(|_| {
+            let object = format_args!("topics of {}", heartbeat.member);
+            let addition = Addition { object, bytes: self.memory(), added_bytes: self.bytes_to_resolve(heartbeat) };
+            !self.stays_as_large(heartbeat) || cx.memory.admit_ongoing(addition).is_ok()
+        });
         let assignor = self.assignor();
         let id = if joins { self.join(cx, op, heartbeat, found.as_deref()) } else { heartbeat.member.clone() };
         self.session_ms = conditions.session_ms;
@@ -82,9 +92,6 @@ impl ModernGroup {
         if has_other_subscription {
             member.subscribed_ms = cx.io.now().wall_ms;
         }
-        // Topics that are created while the memory is full have to wait.
-        let may_grow = joins || has_other_subscription || !cx.memory.is_full(Use::State);
-        let resolution = resolution.filter(|it| may_grow || it.topics.len() <= member.state.topics.len());
         self.has_changed |= member.update(heartbeat, subscription);
         let has_other_topics = resolution.is_some_and(|resolution| self.take_resolution(&id, resolution));
         if found.is_none() || has_other_topics || assignor != self.assignor() {

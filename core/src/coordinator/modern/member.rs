@@ -9,7 +9,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 
 /// The memory for a member with the longest id, and for each name, topic and partition that it has (P13).
-const MEMBER_BYTES: usize = 2560;
+pub(super) const MEMBER_BYTES: usize = 2560;
 pub(super) const ENTRY_BYTES: usize = 96;
 
 /// See the module.

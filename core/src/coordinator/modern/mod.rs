@@ -6,6 +6,7 @@
 //! - In a **share group** (KIP-932) every member gets all partitions of its topics. The work queues share out the jobs.
 
 mod assignor;
+mod growth;
 mod heartbeat;
 mod member;
 mod stored;

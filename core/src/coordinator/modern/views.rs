@@ -3,7 +3,8 @@
 use super::ModernGroup;
 use super::member::Member;
 use crate::protocol::{GroupState, GroupType, GroupView, MemberDetails, MemberView, TopicAssignment, TopicIdPartition};
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 impl ModernGroup {
@@ -17,7 +18,14 @@ impl ModernGroup {
             protocol: if self.group_type == GroupType::Share { "simple" } else { self.assignor().name() }.into(),
             ..GroupView::default()
         };
+        // Each member of a share group has all partitions of its topics, so their lists are shared (P13).
+        let mut by_topics: BTreeMap<_, Arc<[TopicAssignment]>> = BTreeMap::new();
         for (id, member) in self.members.iter().filter(|_| with_members) {
+            let owned = || Arc::from(self.owned_by(member));
+            let assigned = match self.group_type {
+                GroupType::Share => by_topics.entry(&member.state.topics).or_insert_with(owned).clone(),
+                _ => owned(),
+            };
             view.members.push(MemberView {
                 id: id.clone(),
                 instance: member.state.instance.clone(),
@@ -27,8 +35,8 @@ impl ModernGroup {
                     epoch: member.state.epoch,
                     rack: member.state.rack.clone(),
                     subscription: member.state.subscription.clone(),
-                    assigned: self.owned_by(member),
-                    target: self.by_topic(member.target.iter().copied()),
+                    assigned,
+                    target: self.by_topic(member.target.iter().copied()).into(),
                 },
                 ..MemberView::default()
             });

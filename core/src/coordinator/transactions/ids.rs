@@ -1,5 +1,6 @@
 //! The table of transactional ids.
 
+use super::crowds::Crowds;
 use super::delays::DelayGuard;
 use crate::budget::account::Part;
 use crate::budget::memory::Use;
@@ -17,7 +18,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 /// The memory for an id, a topic or a group beside its name, for a partition, and for an offset (P13).
-const ID_BYTES: usize = 640;
+pub(super) const ID_BYTES: usize = 640;
 const TOPIC_BYTES: usize = 512;
 const GROUP_BYTES: usize = 1536;
 const PARTITION_BYTES: usize = 32;
@@ -33,6 +34,7 @@ pub(super) struct Ids {
     pub(super) idle: BTreeSet<(i64, Arc<str>)>,
     /// For all open transactions.
     pub(super) outcomes: Outcomes,
+    pub(super) crowds: Crowds,
     memory: Part,
 }
 
@@ -49,6 +51,8 @@ pub(super) struct Entry {
     pub(super) is_revoked: bool,
     /// Its open transaction can't commit, and its deadline was brought forward.
     pub(super) has_lost_records: bool,
+    /// Who has initialized it. Empty: that was before the start.
+    pub(super) user: Arc<str>,
     pub(super) delays: DelayGuard,
     /// The last round of the commit log that its producer has waited for.
     pub(super) round: Option<Mark>,
@@ -119,6 +123,7 @@ impl Ids {
             deadlines: BTreeSet::new(),
             idle: BTreeSet::new(),
             outcomes: Outcomes::default(),
+            crowds: Crowds::default(),
             memory: cx.memory.part(Use::State),
         }
     }
@@ -139,7 +144,9 @@ impl Ids {
             Some(at) => self.deadlines.remove(&(at, id.clone())),
             None => self.idle.remove(&(entry.changed_ms, id.clone())),
         };
-        self.memory.set(self.memory.bytes() - entry.memory(id));
+        let bytes = entry.memory(id);
+        self.memory.set(self.memory.bytes() - bytes);
+        self.crowds.remove(&entry.user, id, bytes);
         self.outcomes = self.outcomes - outcome_of(id, &entry.state);
         Some(entry)
     }
@@ -154,9 +161,17 @@ impl Ids {
                 None => self.idle.insert((entry.changed_ms, id.clone())),
             };
         }
-        self.memory.set(self.memory.bytes() + entry.memory(id));
+        let bytes = entry.memory(id);
+        self.memory.set(self.memory.bytes() + bytes);
+        self.crowds.add(&entry.user, id, bytes);
         self.outcomes = self.outcomes + outcome_of(id, &entry.state);
         assert!(self.entries.insert(id.clone(), entry).is_none(), "it was taken");
+    }
+
+    pub(super) fn set_user(&mut self, id: &Arc<str>, user: &str) {
+        let mut entry = self.take(id).expect("the id is known");
+        entry.user = user.into();
+        self.put(id, entry);
     }
 
     /// What `outcomes` will be when this id has the state `next`.

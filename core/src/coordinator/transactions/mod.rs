@@ -9,13 +9,16 @@
 //! | `markers.rs` | writes the markers that the commit log has not taken |
 //! | `recovery.rs` | reconciles the ids with the logs after a start |
 //! | `timeouts.rs` | aborts transactions, and lets ids expire |
+//! | `expiry.rs`, `crowds.rs` | which ids expire, and when |
 //! | `views.rs` | what operators see |
 //!
 //! An id has one change at a time, which is one message with its whole state (`format/transactional_id.rs`). The new
 //! state holds from the moment of its append, so no batch of a fenced producer can follow a marker.
 
 mod changes;
+mod crowds;
 mod delays;
+mod expiry;
 mod ids;
 mod markers;
 mod recovery;
@@ -36,12 +39,14 @@ use crate::protocol::{CommandResult, Refusal, TopicPartition};
 use crate::units::{Instant, Offset};
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
+use expiry::Expiry;
 use ids::Ids;
 use markers::Markers;
 
 /// See the module.
 pub(super) struct Transactions {
     ids: Ids,
+    expiry: Expiry,
     /// The ids whose last message is not durable yet, in the order of these messages.
     in_flight: VecDeque<InFlight>,
     markers: Markers,
@@ -69,6 +74,7 @@ impl Transactions {
     pub(super) fn new(cx: &Context) -> Transactions {
         Transactions {
             ids: Ids::new(cx),
+            expiry: Expiry::default(),
             in_flight: VecDeque::new(),
             markers: Markers::default(),
             sender: None,

@@ -1,10 +1,11 @@
 //! The rules of the protocol (KIP-98, KIP-360, KIP-447): which request leads to which state.
 
 use super::changes::{AbortReason, REVOKED_EPOCH, Requester, answer, ms_since, report_abort, wait_for_room};
-use super::ids::{Entry, memory_of};
+use super::ids::{Entry, ID_BYTES, memory_of};
 use super::{NotDone, Storage, partitions_of};
 use crate::budget::memory::Use;
 use crate::budget::meter;
+use crate::budget::reserve::Addition;
 use crate::context::Context;
 use crate::context::timers::Timer;
 use crate::coordinator::{Coordinator, load_cause};
@@ -162,21 +163,26 @@ impl Coordinator {
                 raised = Some(ProducerEpoch { epoch: state.producer.epoch + 1, ..state.producer });
             }
         } else {
-            self.check_room_for_id(call.cx)?;
+            self.check_room_for_id(call)?;
         }
         next.producer = raised.unwrap_or_else(|| new_producer(call.cx));
         call.storage.commit_log.prepare(call.cx);
         let requester = Requester { op: call.op, result: CommandResult::Initialized(next.producer) };
         self.store_state(call.cx, call.storage, call.id, next, Some(requester))?;
+        self.transactions.ids.set_user(call.id, call.op.caller.principal().name());
         if let Some(age_ms) = aborted_age_ms {
             report_abort(call.cx, call.id, AbortReason::NewProducer, age_ms);
         }
         Ok(())
     }
 
-    fn check_room_for_id(&self, cx: &Context) -> Result<(), RequestError> {
-        if !self.transactions.ids.are_too_many(cx) {
-            return cx.memory.check(Use::State);
+    fn check_room_for_id(&self, Call { cx, op, id, .. }: &Call<'_, '_>) -> Result<(), RequestError> {
+        let (ids, principal) = (&self.transactions.ids, op.caller.principal());
+        let bytes = ids.crowds.bytes_of(principal.name());
+        let has_few = principal.is_among_others(cx.config.users.as_ref()) && bytes < cx.memory.limit(Use::State) / 32;
+        if has_few || !ids.are_too_many(cx) {
+            let (object, added_bytes) = (format_args!("transactional id {id}"), (ID_BYTES + id.len()) as u64);
+            return cx.memory.admit(Addition { object, bytes: 0, added_bytes }).map(drop);
         }
         let message = format!(
             "{} transactional ids take a quarter of --memory, so there is no room for another; reuse them, lower \
@@ -273,9 +279,9 @@ impl Coordinator {
             let message = "the topics and offsets of a transaction may take 4 MiB; abort it, and use smaller ones";
             return Err(RequestError::new(Code::TooLarge, message).into());
         }
-        if bytes > memory_of(&before.parts) {
-            call.cx.memory.check(Use::State)?;
-        }
+        let (object, bytes_before) = (format_args!("transaction {}", call.id), memory_of(&before.parts));
+        let added_bytes = bytes.saturating_sub(bytes_before) as u64;
+        call.cx.memory.admit(Addition { object, bytes: bytes_before as u64, added_bytes })?;
         let requester = Requester { op: call.op, result };
         self.store_state(call.cx, call.storage, call.id, next, Some(requester))
     }

@@ -1,6 +1,6 @@
 //! Aborts the transactions whose time is over, stores the fence of revoked ids, and lets idle ids expire (P22).
 
-use super::changes::{AbortReason, ms_since};
+use super::changes::AbortReason;
 use super::{Storage, Transactions};
 use crate::budget::meter;
 use crate::context::Context;
@@ -11,10 +11,9 @@ use crate::format::transactional_id::push_id;
 use crate::io::LogKey;
 use crate::partition::Partitions;
 use crate::units::Instant;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-/// The most ids that are fenced in one go, and that expire in one (P13).
+/// The most ids that are fenced in one go (P13).
 const IDS_MAX: usize = 256;
 /// The time until the next of them, and until the next attempt while a log has no room.
 const PAUSE_MS: u64 = 50;
@@ -28,21 +27,11 @@ impl Transactions {
     fn arm_not_before(&mut self, cx: &mut Context, earliest: Instant) {
         let now = cx.now();
         let timeout = self.ids.deadlines.first().map(|(at, _)| if *at > now { *at } else { earliest });
-        let expiry = self.ids.idle.first().map(|(since_ms, _)| now.after_ms(self.ms_left(cx, *since_ms).max(PAUSE_MS)));
+        let expiry = self.expiry.ms_left(cx, &self.ids).map(|ms| now.after_ms(ms.max(PAUSE_MS)));
         let retry = (!self.markers.is_empty()).then(|| now.after_ms(PAUSE_MS));
         if let Some(at) = [timeout, expiry, retry].into_iter().flatten().min().filter(|_| cx.is_serving()) {
             cx.timers.advance(&mut self.timer, at, Timer::Transactions);
         }
-    }
-
-    /// The time until an id expires that has been idle since this time.
-    fn ms_left(&self, cx: &Context, since_ms: i64) -> u64 {
-        let mut expiry_ms = cx.config.transactional_id_expiry_ms;
-        if self.ids.are_many(cx) {
-            // A producer that recovers within its timeout still learns the outcome.
-            expiry_ms = expiry_ms.min(cx.config.transaction_timeout_ms_max);
-        }
-        expiry_ms.saturating_sub(ms_since(cx, since_ms))
     }
 }
 
@@ -86,22 +75,22 @@ impl Coordinator {
         if !storage.has_absent_logs() {
             self.expire_ids(cx, storage.partitions);
         }
+        self.transactions.expiry.report_if_due(cx);
         self.transactions.timer = None;
         self.transactions.arm_not_before(cx, cx.now().after_ms(PAUSE_MS));
     }
 
     /// If a crash loses the tombstones, the ids come back as they were, and expire again.
     fn expire_ids(&mut self, cx: &mut Context, partitions: &mut Partitions) {
-        let idle = self.transactions.ids.idle.iter().take(IDS_MAX);
-        let expired = idle.take_while(|(since_ms, _)| self.transactions.ms_left(cx, *since_ms) == 0);
-        let expired: Vec<Arc<str>> = expired.map(|(_, id)| id.clone()).collect();
+        let expired = self.transactions.expiry.next_due(cx, &self.transactions.ids);
         let mut batch = CommitBatch::default();
         for id in &expired {
             push_id(&mut batch.batch, id, None);
         }
         if self.store.append_unawaited(cx, partitions, batch) == Ok(true) {
             for id in &expired {
-                self.transactions.ids.take(id);
+                let entry = self.transactions.ids.take(id).expect("it is idle");
+                self.transactions.expiry.removed(cx, id, entry.changed_ms);
             }
         }
     }

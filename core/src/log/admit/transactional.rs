@@ -4,7 +4,6 @@
 //! capacities and from the limits of the queue, and have [space of their own](crate::log::abort_room).
 
 use super::{Admission, BROKER, frame_bytes};
-use crate::budget::memory::Use;
 use crate::effect::ConnectionId;
 use crate::format::frame;
 use crate::format::producers::First;
@@ -29,7 +28,7 @@ impl Log {
         }
         let (transaction, size) = (TransactionKey { producer_id: head.producer_id, serial }, frame_bytes(publish));
         let begins = self.transactions().find_open(transaction).is_none();
-        let lacks_memory = || self.weight.memory.check(Use::State).err().filter(|_| begins);
+        let lacks_memory = || if begins { self.admit_producer_state().err() } else { None };
         if let Some(refusal) = self.refuse(publish, size).or_else(lacks_memory) {
             return Admission::Refused(refusal);
         }

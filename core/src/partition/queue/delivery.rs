@@ -265,7 +265,7 @@ impl Queue {
         // Not the visible offset: a message that was delivered before may be above that after a restart.
         let (log, limit, op) = (topic.log.shared(), topic.log.durable(), op.clone());
         self.deliveries.spawn(cx, topic.log.in_use(), |io| async move {
-            let mut read = read_taken(io, log, &taken, limit, reply_bytes).await;
+            let mut read = read_taken(io, log, &op, &taken, limit, reply_bytes).await;
             read.offsets.sort_unstable();
             Ended { op, purpose, taken, read }
         });
@@ -453,7 +453,14 @@ impl Queue {
 
 /// Reads the messages that were taken for a consumer, in the same order, until the reply has about `bytes_max`. A work
 /// queue has no order, so this goes on behind a damaged message.
-async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offset, mut bytes_max: u64) -> Read {
+async fn read_taken(
+    io: Io,
+    log: SharedLog,
+    op: &Operation,
+    taken: &[Taken],
+    Offset(limit): Offset,
+    mut bytes_max: u64,
+) -> Read {
     let (mut read, mut hint) = (Read::default(), None);
     for run in taken.chunk_by(|one, next| one.offset + 1 == next.offset) {
         let Offset(begin) = run[0].offset;
@@ -466,7 +473,7 @@ async fn read_taken(io: Io, log: SharedLog, taken: &[Taken], Offset(limit): Offs
                 return read;
             }
             let wanted = Wanted { next: first, limit: end.min(limit), messages_max: end - first, bytes_max, hint };
-            let mut delivered = read::deliver(io.clone(), log.clone(), wanted).await;
+            let mut delivered = op.caller.read(&io, &log, wanted, read::Options::default()).await;
             hint = delivered.hint;
             let gaps = Vec::from_iter(delivered.messages.gaps());
             let is_gone = |offset: &u64| gaps.iter().any(|gap| gap.contains(offset));

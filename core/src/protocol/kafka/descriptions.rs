@@ -67,8 +67,14 @@ async fn view_of(exchange: &Exchange, group: &str, group_type: GroupType) -> Out
         return Err(Failure::of(Refusal::OtherType(view.group_type)));
     }
     // An assignment tells that a topic exists (P14).
-    let assigned = view.members.iter().flat_map(|member| member.details.assigned.iter().chain(&member.details.target));
-    for topic in BTreeSet::from_iter(assigned.map(|topic| &topic.name)) {
+    let mut topics = BTreeSet::new();
+    for member in &view.members {
+        let details = &member.details;
+        topics.extend(details.assigned.iter().chain(&*details.target).map(|topic| &topic.name));
+        exchange.steps.update(|steps| steps + details.assigned.len() as u64);
+        exchange.next_entry().await;
+    }
+    for topic in topics {
         if let Err(failure) = exchange.command(Command::May(Right::Observe, topic.clone())).await {
             return Err(Failure::new(failure.code, "the user may not see all topics of the group").at_coordinator());
         }

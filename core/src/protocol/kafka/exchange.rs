@@ -163,6 +163,9 @@ impl Exchange {
 
     pub(super) async fn run(&self, request: Request, of_error: fn(RequestErrorV2) -> Failure) -> Outcome<Reply> {
         self.next_entry().await;
+        if request.is_query() {
+            return checked(Box::pin(self.client.query(request)).await, of_error);
+        }
         checked(self.client.call(request).await, of_error)
     }
 

@@ -20,7 +20,7 @@ use crate::format::record_batch::{
 };
 use crate::format::varint::put_varint;
 use crate::kafka_configs::RecordRules;
-use crate::protocol::script::Client;
+use crate::protocol::script::{Client, Need};
 use crate::protocol::{ProduceRules, Refusal};
 use alloc::boxed::Box;
 use alloc::format;
@@ -116,9 +116,10 @@ impl<'a> Produced<'a> {
             }
             return self.convert(client, held_bytes, self.records).await;
         }
+        client.need(Need::NewBatch, 0).await;
         let pause = async |work, memory| {
             client.keep_only(held_bytes + memory);
-            client.pause(work).await;
+            client.need(Need::Unpacking, work).await;
         };
         let source = Source::Producer { bytes_max: self.bytes_max };
         let steps = self.rules.decoders.decompress_in_steps(self.head.compression, self.records, source, &pause);

@@ -73,6 +73,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             authorized_operations,
         });
         for member in &view.members {
+            exchange.next_entry().await;
             exchange.response.write(&Member {
                 member_id: &member.id,
                 group_instance_id: member.instance.as_deref(),

@@ -2,6 +2,7 @@
 
 use crate::protocol::kafka::groups::{await_stored, group_command, view_in};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::script::Need;
 use crate::protocol::{CommandResult, GroupCommand, JoinGroup, MemberIdentity};
 use bytes::Bytes;
 use core::ops::RangeInclusive;
@@ -53,6 +54,8 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: JoinGroupRequest = exchange.request.read()?;
+    exchange.request.drop_rest();
+    exchange.kept_bytes = 0;
     let member_id = request.member_id.clone();
     let joined = join(exchange, request).await;
     let Some(view) = view_in(&joined) else {
@@ -65,6 +68,11 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         });
         return Some(());
     };
+    // The group counts what it has kept.
+    exchange.request.release();
+    exchange.next_entry().await;
+    let metadata_bytes = view.members.iter().map(|member| member.metadata.len() as u64).sum();
+    exchange.client.need(Need::Response(metadata_bytes), 0).await;
     exchange.response.write(&JoinGroupResponse {
         generation_id: view.generation,
         protocol_type: Some(&view.kind),
@@ -76,6 +84,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         ..Default::default()
     });
     for member in &view.members {
+        exchange.next_entry().await;
         exchange.response.write(&Member {
             member_id: &member.id,
             group_instance_id: member.instance.as_deref(),

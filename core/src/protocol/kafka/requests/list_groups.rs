@@ -45,6 +45,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         ..Default::default()
     });
     for group in groups {
+        exchange.next_entry().await;
         exchange.response.write(&Group {
             group_id: &group.name,
             protocol_type: &group.kind,

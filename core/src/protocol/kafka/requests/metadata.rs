@@ -6,6 +6,8 @@ use crate::protocol::kafka::cluster::{Endpoint, cluster_id};
 use crate::protocol::kafka::dead_letters;
 use crate::protocol::kafka::exchange::{NODE, new_topic};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::queries::PARTITION_METADATA_BYTES;
+use crate::protocol::script::Need;
 use crate::protocol::{Command, TopicView};
 use alloc::collections::{BTreeMap, BTreeSet};
 
@@ -88,6 +90,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     } else {
         authorized::OMITTED
     };
+    let partitions: u64 = topics.values().flatten().map(|view| u64::from(view.partitions)).sum();
+    exchange.client.need(Need::Response(partitions * PARTITION_METADATA_BYTES as u64), 0).await;
     let Endpoint { node_id, host, port } = Endpoint::of(&cluster);
     exchange.response.write(&MetadataResponse {
         brokers: &[Broker { node_id, host, port, rack: None }],
@@ -98,6 +102,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         ..Default::default()
     });
     for ((name, unknown_id), view) in topics {
+        exchange.next_entry().await;
         let topic_authorized_operations = if request.include_topic_authorized_operations && unknown_id == 0 {
             authorized::for_topic(exchange, &name).await
         } else {

@@ -97,6 +97,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         for (name, indexes) in partitions {
             exchange.response.write(&TopicResponse { name: &name, partitions: Streamed::new(indexes.len()) });
             for partition_index in indexes {
+                exchange.next_entry().await;
                 let found = known
                     .as_ref()
                     .map_err(Failure::clone)

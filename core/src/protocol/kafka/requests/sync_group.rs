@@ -5,6 +5,7 @@ use crate::protocol::kafka::assignment::Assignment;
 use crate::protocol::kafka::exchange::topic;
 use crate::protocol::kafka::groups::{await_stored, group_command};
 use crate::protocol::kafka::prelude::*;
+use crate::protocol::script::Need;
 use crate::protocol::{AssignedPartitions, CommandResult, GroupCommand, MemberIdentity};
 use bytes::Bytes;
 
@@ -40,6 +41,8 @@ response! {
 
 async fn handle(exchange: &mut Exchange) -> Option<()> {
     let request: SyncGroupRequest = exchange.request.read()?;
+    exchange.request.drop_rest();
+    exchange.kept_bytes = 0;
     let who = MemberIdentity {
         member: request.member_id.clone(),
         instance: request.group_instance_id,
@@ -50,8 +53,14 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
     let sync =
         GroupCommand::Sync { who, kind: request.protocol_type, protocol: request.protocol_name, assignments, topics };
     let mut synced = group_command(exchange, &request.group_id, sync).await;
+    // The group counts what it has kept.
+    exchange.request.release();
+    exchange.kept_bytes = 0;
     if synced.is_ok() {
         synced = await_stored(exchange, &request.group_id, &request.member_id).await.and(synced);
+    }
+    if let Ok(CommandResult::Assignment { assignment, .. }) = &synced {
+        exchange.client.need(Need::Response(assignment.len() as u64), 0).await;
     }
     let response = match &synced {
         Ok(CommandResult::Assignment { kind, protocol, assignment }) => SyncGroupResponse {
