@@ -1,5 +1,6 @@
 //! DeleteTopics deletes topics by name or by id.
 
+use crate::budget::meter;
 use crate::format::names;
 use crate::protocol;
 use crate::protocol::kafka::duplicates::{self, Occurrence};
@@ -67,6 +68,8 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
 
 async fn delete(exchange: &Exchange, name: &str, occurrence: Occurrence) -> Outcome {
     occurrence.check("topic")?;
+    // Even for a missing topic the broker looks up several names (P13).
+    exchange.client.pause(meter::TOPIC).await;
     let request = protocol::TopicRequest::DeleteTopic((*topic(name)?).into()).into();
     exchange.run(request, Failure::of_topic).await.map(drop)
 }
