@@ -298,3 +298,14 @@ fn p15_a_job_that_kills_queue_work_takes_no_parallel_job_with_it() {
     assert_eq!(broker.letters(1)[0]["value"], "poison");
     assert_eq!(broker.json("queue list")[0]["confirmed"], 4);
 }
+
+#[test]
+fn a_growth_warns_if_the_dead_letters_have_consumers() {
+    let broker = Broker::start(&[]);
+    broker.ok("topic create shop");
+    broker.ok("topic create shop.dead");
+    assert_eq!(broker.run(&["topic", "alter", "shop", "--partitions", "2"]).2, "");
+    broker.ok("queue create alerts @shop.dead");
+    let (code, _, warning) = broker.run(&["topic", "alter", "shop", "--partitions", "3"]);
+    assert!(code == 0 && warning.contains("shop#2.dead"), "{warning}");
+}

@@ -81,6 +81,20 @@ fn the_length_of_a_stream_hides_no_dead_letters_of_partitions() {
 }
 
 #[test]
+fn a_stream_without_dead_letters_names_those_of_the_partitions() {
+    let dir = tempfile::tempdir().unwrap();
+    let broker = Broker::start(&dir.path().join("data"), &[]);
+    let redis = &mut Connection::open(broker.address());
+    assert_eq!(call(redis, "CREATE @t partitions=3"), "+OK");
+    assert_eq!(call(redis, "XADD t#1.dead * a late"), "'0-1'");
+    for read in ["XRANGE t.dead - +", "XREAD BLOCK 0 STREAMS t.dead 0", "XREADGROUP GROUP g c STREAMS t.dead >"] {
+        let reply = call(redis, read);
+        assert!(reply.starts_with("-BAD_NAME") && reply.contains("t#1.dead"), "{read}: {reply}");
+    }
+    assert!(call(redis, "XREAD STREAMS t.dead t#1.dead 0 0").contains("late"));
+}
+
+#[test]
 fn a_new_stream_has_one_partition_whatever_the_default_is() {
     for auto_create in ["streams", "on"] {
         let dir = tempfile::tempdir().unwrap();

@@ -12,6 +12,8 @@ use super::topic_settings::{Flag, flags};
 use super::topics;
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
+use plimsoll_core::format::layout;
+use plimsoll_core::protocol::REDRIVE_QUEUE;
 use plimsoll_core::settings::{DefinitionV2, SETTINGS, Setting, SettingV2, Settings};
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -228,6 +230,7 @@ fn alter(args: &AlterArgs) -> Result<(), Failure> {
         let logs = client.partitions(&args.topic)?;
         if logs.len() > count_before {
             warn_of_moved_keys(&mut client, &args.topic, &logs[..count_before])?;
+            warn_of_new_dead_letter_logs(&mut client, &args.topic, &logs[count_before]);
         }
         warn_of_missing_queues(&mut client, &args.topic)?;
         warn_of_missing_groups(&mut client, &args.topic)?;
@@ -259,6 +262,16 @@ fn warn_of_moved_keys(client: &mut Client, topic: &str, old_logs: &[String]) -> 
         warn(&format!("new jobs of {queue} can overtake open ones of their key; let those finish before you publish"));
     }
     Ok(())
+}
+
+/// Redis's consumers read a stream through a work queue, and a stream is only one log of the dead letters.
+fn warn_of_new_dead_letter_logs(client: &mut Client, topic: &str, new_log: &str) {
+    // This is only for a hint, so an error is ignored.
+    let queues = client.queues(Some(&layout::dead_letters(topic))).unwrap_or_default();
+    if queues.iter().any(|queue| queue.group != REDRIVE_QUEUE) {
+        let advice = format!("a Redis client must also read the stream of each partition, such as {new_log}.dead");
+        complain("topic alter", format_args!("warning: {topic}.dead has consumers; {advice}"));
+    }
 }
 
 /// A new partition lacks the work queues that are not of the whole topic, so nobody would run the jobs that go there.

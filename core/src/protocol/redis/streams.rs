@@ -12,6 +12,7 @@
 //! | `keys.rs` | EXISTS, TYPE, DEL, KEYS, SCAN |
 
 mod add;
+mod dead_letters;
 mod groups;
 mod ids;
 mod info;

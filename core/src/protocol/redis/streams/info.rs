@@ -5,46 +5,22 @@ use super::pending::holder;
 use super::words::{Group, Key, Words};
 use super::{Extent, Parsed, Run, Setup, error_of_redis, script, unless};
 use crate::error::{Code, RequestErrorV2};
-use crate::format::layout;
 use crate::format::names::unescape;
 use crate::protocol::line::quoted;
 use crate::protocol::redis::encode::Write;
 use crate::protocol::redis::entries::Entries;
-use crate::protocol::{
-    CommandResult, ConsumerStatus, Contents, QueueStatus, Reply, Request, TopicReply, TopicRequest, TopicStatus,
-    name_of,
-};
+use crate::protocol::{ConsumerStatus, Contents, QueueStatus, Reply, Request, TopicStatus};
 use alloc::format;
 use alloc::vec::Vec;
 
 pub(super) fn xlen(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let key = words.key()?;
     script(setup, async move |run, out| {
-        check_has_all_dead_letters(run, &key).await?;
+        run.check_has_all_dead_letters(&key).await?;
         let contents = unless(Code::NoTopic, Contents::of(&run.client, &key.topic, false).await)?;
         out.integer(contents.map_or(0, |contents| contents.messages));
         Ok(())
     })
-}
-
-/// Fails for `shop.dead` if partitions of `shop` have their own logs of dead letters, because its length would hide
-/// failed jobs. It can still be read: the letters from before the topic grew are in no other stream.
-async fn check_has_all_dead_letters(run: &Run, key: &Key) -> Result<(), RequestErrorV2> {
-    let name = name_of(&key.topic);
-    if !layout::is_of_dead_letters(name) {
-        return Ok(());
-    }
-    let request = TopicRequest::Partitions(key.topic.clone()).into();
-    if let Some(Reply::Called(called)) = unless(Code::NoTopic, run.client.call(request).await)?
-        && let CommandResult::Partitioned(TopicReply::Partitions { logs, .. }) = &*called.0
-        && let Some(other) = logs.iter().find(|log| log.name != name)
-    {
-        let (name, other) = (unescape(name), unescape(&other.name));
-        let message =
-            format!("the dead letters of {name} are in a stream for each partition; name one, such as {other}");
-        return Err(RequestErrorV2::new(Code::BadName, message));
-    }
-    Ok(())
 }
 
 pub(super) fn xinfo(setup: Setup, words: &mut Words<'_>) -> Parsed {

@@ -77,6 +77,7 @@ pub(super) fn xrange(setup: Setup, words: &mut Words<'_>, is_reverse: bool) -> P
     let (first, last) = (Place::first(first)?, Place::last(last)?);
     let max = if words.takes("COUNT") { words.count()? } else { u64::MAX };
     script(setup, async move |run, out| {
+        run.check_is_worth_reading(&key).await?;
         let mut entries = Entries::default();
         if let Some(extent) = run.extent(&key).await? {
             if max == 0 {
@@ -206,6 +207,9 @@ pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
     };
     let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
     script_keeping(streams.len() * STREAM_BYTES, setup, async move |run, out| {
+        if let [(key, _)] = &streams[..] {
+            run.check_is_worth_reading(key).await?;
+        }
         let (patience, mut nexts, mut found) = (Patience::new(run, wait_ms), Vec::new(), Vec::new());
         for (key, begin) in &streams {
             nexts.push(match *begin {
@@ -259,6 +263,9 @@ pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
     let streams = streams.into_iter().map(stream).collect::<Result<_, RequestErrorV2>>()?;
     let read = GroupRead { consumer, max, confirms, streams };
     script_keeping(read.streams.len() * STREAM_BYTES, setup, async move |run, out| {
+        if let [(group, _)] = &read.streams[..] {
+            run.check_is_worth_reading(&group.key).await?;
+        }
         let patience = Patience::new(run, wait_ms);
         // A missing group must fail before another one delivers.
         for (group, _) in read.streams.iter().skip(1) {
