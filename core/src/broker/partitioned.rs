@@ -136,7 +136,10 @@ pub(super) fn resolve(
             request
         }
         TopicRequest::Jobs(topic, request) => {
-            return partitions.find(name_of(topic))?.run_for_jobs(cx, op, request).map(Resolved::Outcome);
+            // If a plain topic has grown since the script began, its jobs are those of partition 0.
+            let name = name_of(topic);
+            let Some(partition) = partitions.named_mut(name) else { return Err(partitions.missing(name)) };
+            return partition.run_for_jobs(cx, op, request).map(Resolved::Outcome);
         }
         TopicRequest::DeleteTopic(topic) => Request::Delete { topic: topic.as_str().into(), group: None },
         TopicRequest::At { indexes, request } => at_positions(partitions, indexes, request)?,

@@ -139,7 +139,8 @@ impl Group {
 
     /// Whether a FETCH has to wait for its file. On a full disk only the first does, because consuming goes on (P11).
     pub(super) fn awaits_file(&self) -> bool {
-        !self.has_file() && !(self.needs_file && self.is_settled())
+        let has_found_no_room = self.needs_file && self.is_settled();
+        !self.has_file() && !has_found_no_room
     }
 
     /// Whether only the commit log has its offset.

@@ -354,7 +354,11 @@ async fn settle(
     // Crash story: *the retry that was lost*.
     client.call(Request::Force { level: Level::Durable }).await?;
     for (queue, jobs) in retried {
-        client.call(TopicRequest::Jobs(source.clone(), JobsRequest::NoteRetried { queue, jobs }).into()).await?;
+        let noted = client.call(TopicRequest::Jobs(source.clone(), JobsRequest::NoteRetried { queue, jobs }).into());
+        // A queue that was deleted meanwhile can't be reset either.
+        if let Some(error) = noted.await.err().filter(|error| !error.is(Code::NoGroup)) {
+            return Err(error);
+        }
     }
     if !offsets.is_empty()
         && let Reply::Cancelled { count: cancelled } = client.call(Request::Cancel { topic, group, offsets }).await?
