@@ -89,12 +89,16 @@ fn every_control_is_found_and_can_be_replayed() {
 
 #[test]
 fn every_witness_fails_with_its_bug() {
+    let mut useless = Vec::new();
     for (name, tape) in witnesses::all() {
         let bug = Mutant::named(&name).unwrap_or_else(|| panic!("there is no bug {name}"));
         let verdict = batch::replay(&tape, Some(bug), false).verdict;
         let heading = format!("{} after step", verdict.promise());
-        assert!(tape.comments.iter().any(|line| line.starts_with(&heading)), "{name}: {verdict:?}");
+        if !tape.comments.iter().any(|line| line.starts_with(&heading)) {
+            useless.push(format!("{name}: {verdict:?}"));
+        }
     }
+    assert!(useless.is_empty(), "{useless:#?}");
 }
 
 /// A bug without a tape has another witness that needs no search: a workload of the exhaustive mode, or a story.

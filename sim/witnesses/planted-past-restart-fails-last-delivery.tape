@@ -1,4 +1,5 @@
 # plimsoll-sim tape 2
+# mutant planted-past-restart-fails-last-delivery
 # P15: a job became a dead letter because the broker was restarted.
 action 1, request: publish
 action 3, request: publish

@@ -1,4 +1,5 @@
 # plimsoll-sim tape 2
+# mutant planted-past-history-from-lagging-copy
 # P20: a start took the history of a copy that was left behind, and a deleted topic came back
 plan, directories: 2
 plan, copies needed: Number(1)

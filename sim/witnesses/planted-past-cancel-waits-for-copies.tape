@@ -1,4 +1,5 @@
 # plimsoll-sim tape 2
+# mutant planted-past-cancel-waits-for-copies
 # P22: with visible=replicated and a missing copy, a CANCEL was never answered.
 plan, directories: 2
 plan, topic 0, visible when replicated: yes

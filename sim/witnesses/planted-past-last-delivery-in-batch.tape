@@ -1,4 +1,5 @@
 # plimsoll-sim tape 2
+# mutant planted-past-last-delivery-in-batch
 # P15: a last delivery came in a batch, so another job could make it a dead letter.
 action 1, request: publish
 action 3, request: publish

@@ -1,4 +1,5 @@
 # plimsoll-sim tape 2
+# mutant planted-past-group-deleted-without-record
 # P8: a group was deleted on a full disk without a record, and the next start missed it
 plan, directories: 5
 action 3, incident: a group runs ahead
