@@ -2,12 +2,14 @@
 
 use crate::offline::{plimsoll, verify, written};
 use plimsoll_core::config::Config;
+use plimsoll_core::format::{frame, layout};
 use plimsoll_sim::harness::Harness;
 use plimsoll_sim::kafka::compression::NONE;
 use plimsoll_sim::kafka::records::Record;
 use plimsoll_sim::kafka::transactions::Producer;
 use plimsoll_sim::kafka::wire::{self, Parts};
 use serde_json::{Value, json};
+use std::fs;
 use std::path::Path;
 use tempfile::TempDir;
 
@@ -73,4 +75,41 @@ fn dump_shows_markers_and_verify_the_open_transaction() {
     assert!(code == 0 && text.contains(" is open from offset 2 on\n"), "{text}");
     let topic = object["topics"].as_array().unwrap().iter().find(|topic| topic["topic"] == "default").unwrap();
     assert_eq!(topic["openTransactions"][0]["firstOffset"], 2);
+}
+
+/// Overwrites the last frame of a topic with one segment.
+fn destroy_last_frame(dir: &Path, topic: &str) {
+    let path = dir.join(layout::segment(&layout::topic(topic), 0));
+    let mut bytes = fs::read(&path).unwrap();
+    let (mut last, mut next) = (0, 0);
+    while let Some(size) = bytes[next..].first_chunk().and_then(frame::frame_size) {
+        (last, next) = (next, next + size);
+    }
+    bytes[last..next].fill(0xff);
+    fs::write(path, bytes).unwrap();
+}
+
+#[test]
+fn p24_repair_asks_for_an_outcome_that_nothing_shows_and_takes_each_answer() {
+    for (flag, outcome) in [("--commit", None), ("--undecided", Some("commit")), ("--undecided", Some("abort"))] {
+        let dir = directory(false);
+        let shown = dir.path().to_str().unwrap();
+        for topic in ["default", layout::KAFKA_COMMITS] {
+            destroy_last_frame(dir.path(), topic);
+            let _ = fs::remove_file(dir.path().join(layout::producers(&layout::topic(topic))));
+        }
+        let (code, text, _) = plimsoll(&["repair", shown, "--in-place"]);
+        assert_eq!(code, 2, "{text}");
+        let words = Vec::from_iter(text.split_whitespace());
+        let mut command = vec!["repair", shown, "--in-place"];
+        match outcome {
+            Some(outcome) => command.extend([flag, outcome]),
+            None => command.extend(words.windows(2).filter(|pair| pair[0] == flag).flatten()),
+        }
+        let (code, text, _) = plimsoll(&command);
+        assert_eq!(code, 0, "{text}");
+        let (_, exported, _) = plimsoll(&["export", "--data", shown]);
+        assert_eq!(exported.contains("committed"), outcome != Some("abort"), "{text}");
+        assert!(!exported.contains("aborted"), "{exported}");
+    }
 }

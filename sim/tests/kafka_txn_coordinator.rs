@@ -588,8 +588,10 @@ fn p24_a_commit_becomes_an_abort_if_its_records_were_purged() {
 
 #[test]
 fn p24_a_partition_that_is_set_aside_stops_a_commit_and_gets_an_abort_later() {
-    let (k, mut producer) = with_open(plain());
-    let mut k = Kafka::on(damaged(k, "b", &[VALUE]), Config { serve_healthy: true, ..plain() });
+    let (mut k, mut producer) = with_open(plain());
+    k.h.stop();
+    flip_record_of_b(&mut k.h.disk);
+    let mut k = Kafka::on(k.h.disk, Config { serve_healthy: true, ..plain() });
     assert_eq!([k.txn_end(&producer, COMMIT), k.txn_end(&producer, ABORT)], [COORDINATOR_NOT_AVAILABLE, 0]);
     k.txn(&mut producer, A, &one(), COMMIT);
     flip_record_of_b(&mut k.h.disk);

@@ -74,7 +74,11 @@ pub(super) fn count_deliveries(history: &mut History, sent: &Sent, outcomes: &[O
         let least = if is_kept { before.count + 1 } else { 1 };
         let most = before.replies + 1 + known.unlisted_deliveries[&queue];
         let count = told.unwrap_or(least);
-        let limit = delivery_limit(history, job, disk).unwrap_or(u64::MAX);
+        let mut limit = delivery_limit(history, job, disk, Layer::Cache).unwrap_or(u64::MAX);
+        // A client can lower the limit of a share group while a delivery is under way.
+        if queue == Queue::Shared && !(is_kept && before.durable_limit == Some(limit)) {
+            limit = u64::MAX;
+        }
         let wrong = |why: String| {
             let (queue, name) = (queue.name(), history.address(log));
             broken("P15", format!("the queue {queue} of {name} makes delivery {count} of offset {offset}, {why}"))
@@ -91,20 +95,23 @@ pub(super) fn count_deliveries(history: &mut History, sent: &Sent, outcomes: &[O
         if count >= limit {
             history.count("last deliveries");
         }
-        let deliveries = Deliveries { replies: before.replies + 1, count, answered };
+        let durable_limit = delivery_limit(history, job, disk, Layer::Platter);
+        let deliveries = Deliveries { replies: before.replies + 1, count, answered, durable_limit };
         history.logs[log].deliveries.insert((queue, offset), deliveries);
     }
     Ok(())
 }
 
-/// The `max-deliveries` of the job's queue, unless a client may just be changing it.
-fn delivery_limit(history: &History, Job { log, queue, .. }: Job, disk: &SimDisk) -> Option<u64> {
-    if queue == Queue::Shared || history.is_damaged || !history.is_live(log) {
+/// The `max-deliveries` of the job's queue.
+fn delivery_limit(history: &History, Job { log, queue, .. }: Job, disk: &SimDisk, layer: Layer) -> Option<u64> {
+    if history.is_damaged || !history.is_live(log) {
         return None;
     }
     let dir = layout::queue(&layout::topic(&history.logs[log].folder()), &names::folder(&queue.escaped()));
-    let file = Layer::Cache.file(disk, &layout::log_toml(&dir), 0, 4096)?;
-    String::from_utf8_lossy(&file).lines().find_map(|line| line.strip_prefix("queue_max_deliveries = ")?.parse().ok())
+    let file = layer.file(disk, &layout::log_toml(&dir), 0, 4096)?;
+    let text = String::from_utf8_lossy(&file);
+    let limit = text.lines().find_map(|line| line.strip_prefix("queue_max_deliveries = ")?.parse().ok());
+    limit.filter(|limit| *limit > 0)
 }
 
 /// The lease that a job has certainly had from that moment until now.

@@ -83,7 +83,9 @@ impl Actor<'_> {
     fn subscribe(&mut self) -> Option<()> {
         let all = &self.history.topics;
         // A group prevents further packing, so not every member takes such topics.
-        let takes_packed = all.iter().any(|topic| topic.plan.packs) && self.dice.percent("also packed topics", 30);
+        let has_no_choice = all.iter().all(|topic| topic.plan.packs) && self.history.members.were_tried;
+        let takes_packed =
+            has_no_choice || (all.iter().any(|topic| topic.plan.packs) && self.dice.percent("also packed topics", 30));
         let mut topics: Vec<usize> = (0..all.len()).filter(|topic| takes_packed || !all[*topic].plan.packs).collect();
         if topics.is_empty() {
             return None;

@@ -16,6 +16,7 @@ use plimsoll_core::format::layout;
 use plimsoll_core::format::names::escape;
 use plimsoll_core::format::watermark::Watermark;
 use plimsoll_core::protocol::Level;
+use std::ops::Range;
 
 /// Messages without a key fill segments. They have this size, and at most so many are published in a row.
 const FILLER_BYTES: usize = 200;
@@ -29,6 +30,8 @@ struct Key {
     name: String,
     /// The offset of its first value.
     offset: u64,
+    /// The other messages of its batch. Compaction leaves them in one frame with its gap.
+    neighbours: Range<u64>,
 }
 
 impl World {
@@ -54,6 +57,9 @@ impl World {
             }
             let Some((path, position)) = world.middle_of_frame(key.log, key.offset) else { return Ok(()) };
             world.strike(Hazard::Damage, format_args!("{path} has a flipped bit ({position})"));
+            if !world.plan.has_copies() {
+                world.history.logs[key.log].destroyed.extend(key.neighbours.clone());
+            }
             world.vandalize(&|disk| Vandal::new(disk).flip(&path, position, 0x40));
             if is_found_early {
                 world.mend_copies();
@@ -225,11 +231,12 @@ impl World {
             call.operations.extend(self.publish_of(log, None, 0).operations);
             call.is_transaction = true;
         }
+        let count = self.history.batches.last().expect("it was just made").messages.len() as u64;
         let Some(offset) = self.offset_of(call)? else { return Ok(None) };
         self.publish_fillers(log, self.fillers_per_segment())?;
         let replicated = self.plain_publish(log, self.level_max());
         self.offset_of(replicated)?;
-        Ok(Some(Key { log, name, offset }))
+        Ok(Some(Key { log, name, offset, neighbours: offset + 1..offset + count }))
     }
 
     /// Returns the offset of the tombstone. The log doubles behind it, so that a pass is due.

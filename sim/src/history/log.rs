@@ -90,6 +90,8 @@ pub(crate) struct Deliveries {
     /// The broker's count was at least this at the moment `answered`.
     pub(crate) count: u64,
     pub(crate) answered: Moment,
+    /// The `max-deliveries` that was on the platter then.
+    pub(crate) durable_limit: Option<u64>,
 }
 
 /// The consumer that relies on leader epochs.

@@ -388,11 +388,21 @@ fn p24_the_runs_of_an_earlier_primary_bring_none_of_its_own_commits_with_them() 
     repair_with_earlier_primary(SECOND, 2);
 }
 
+/// Compacts a batch of another topic. Otherwise the first gap would wait until all copies list the feature.
+fn allow_gaps(machine: &mut Machine, client: ConnectionId) {
+    assert_eq!(machine.ask(client, "CREATE @other compact=yes compact-max-lag-ms=1\n"), "CREATED other\n");
+    let mut producer = init(machine, "other");
+    append(machine, &mut producer, ("other", 0), "aba");
+    end(machine, &producer, COMMIT);
+    wait_ms(machine, 5000);
+}
+
 /// The earlier primary has committed and compacted what its successor has aborted. The successor loses this segment.
 fn repair_with_earlier_primary(segment: &str, base: u64) {
     let config = Config { copy_timeout_ms: 1 << 30, ..config() };
     let (mut machine, client) = with_topic(Machine::new(config, Needed::Majority, 3, &Options::new(&POSIX)));
     let producers = begin_two(&mut machine, client);
+    allow_gaps(&mut machine, client);
     leave_copy_behind(&mut machine, client, Condition::Hangs);
     set(&mut machine, 2, Condition::Hangs);
     // No response comes, because no copy gets these commits.
