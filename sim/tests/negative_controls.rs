@@ -3,6 +3,8 @@
 
 #[path = "negative_controls/directed.rs"]
 mod directed;
+#[path = "negative_controls/queues.rs"]
+mod queues;
 #[path = "negative_controls/transactions.rs"]
 mod transactions;
 mod witnesses;

@@ -1,12 +1,11 @@
 # plimsoll-sim tape 2
 # mutant planted-past-far-copy-heals-in-part
-# P8 after step 56
+# P8 after step 57
 # nothing is damaged, and a start fails: Halted("topic orders: below-group")
 plan, directories: 3
 plan, segment bytes: 2048
 plan, commit log bytes: 6000
 plan, space ahead: 512
-plan, ballast bytes: 8192
 plan, thresholds divided by: 1
 action 1, request: publish
 action 1, client: kafka-3
@@ -26,17 +25,15 @@ action 10, request: transact
 action 10, bytes: 30
 action 10, key #2: abc
 action 10, tombstone: yes
+action 12, request: work
 action 13, request: produce in sequence
 action 14, request: publish
 action 15, request: work
-action 15, order of effects: 1
 action 16, request: publish
 action 16, client: kafka-1
-action 16, pause: Effects(1)
 action 17, request: consume a partition
 action 18, request: consume as a member
 action 21, request: publish
-action 21, order of effects: 3
 action 22, request: produce in sequence
 action 22, messages: 4
 action 22, key: abc
@@ -49,9 +46,7 @@ action 24, bytes: 200
 action 24, key #2: abc
 action 24, bytes #2: 30
 action 24, delay ms #2: 1500
-action 24, order of effects: 4
 action 27, request: publish
-action 27, client: line-2
 action 27, key: rare
 action 27, tombstone: yes
 action 27, order of effects: 1
@@ -59,13 +54,9 @@ action 27, pause: Milliseconds(60)
 action 37, request: work on jobs
 action 37, client: line-2
 action 37, queue: ByKey
-action 37, most: 1
 action 37, lease ms: 20
-action 37, order of effects: 2
-action 38, request: publish with an id
 action 39, request: work
 action 41, request: work
-action 41, order of effects: 2
 action 41, pause: WithoutForces
 action 42, request: publish with an id
 action 42, pause: Milliseconds(60)
@@ -74,11 +65,8 @@ action 44, how: hangs
 action 48, request: publish
 action 48, messages: 2
 action 48, bytes #2: 200
-action 48, order of effects: 4
 action 50, request: publish with an id
 action 68, request: work on jobs
-action 68, order of effects: 4
 action 70, request: publish
 action 73, incident: power loss
 action 73, start 1, disk0: is lost
-action 73, start 1, interrupted: Some(PowerLoss)

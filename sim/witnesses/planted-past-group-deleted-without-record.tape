@@ -1,6 +1,7 @@
 # plimsoll-sim tape 2
 # mutant planted-past-group-deleted-without-record
-# P8: a group was deleted on a full disk without a record, and the next start missed it
+# P8 after step 40
+# nothing is damaged, and a start fails: Halted("topic orders: missing-group")
 plan, directories: 5
 action 3, incident: a group runs ahead
 action 34, request: produce in sequence

@@ -1,7 +1,7 @@
 # plimsoll-sim tape 2
 # mutant planted-past-healed-count-covers-unfinished
-# P18 after step 33
-# no broker starts on the chosen directory: Some(Halted("topic orders%231: missing-log"))
+# P8 after step 31
+# nothing is damaged, and a start fails: Halted("topic orders%231: missing-log")
 plan, directories: 3
 action 1, request: grow a topic
 action 1, pause: PrimaryOnly

@@ -1,12 +1,8 @@
 # plimsoll-sim tape 2
 # mutant planted-past-last-delivery-in-batch
-# P15: a last delivery came in a batch, so another job could make it a dead letter.
+# P15 after step 22
+# the queue jobs of orders makes delivery 2 of offset 0, the last one, together with other jobs
 action 1, request: publish
 action 3, request: publish
 action 5, request: work on jobs
 action 8, request: work on jobs
-action 8, most: 3
-action 12, incident: kill
-action 20, request: work on jobs
-action 20, step: reserve
-action 20, most: 3

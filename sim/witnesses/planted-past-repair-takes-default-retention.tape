@@ -1,6 +1,7 @@
 # plimsoll-sim tape 2
 # mutant planted-past-repair-takes-default-retention
-# P12: a repair writes topic.toml again, and the broker's default retention removes nothing.
+# P12 after step 20
+# offset 0 of orders is gone, but no policy removes it
 plan, retention by default: yes
 action 1, request: publish
 action 2, incident: damage

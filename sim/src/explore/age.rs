@@ -53,7 +53,8 @@ impl World {
             peak.memory_bytes = peak.memory_bytes.max(self.machine.broker().map_or(0, |broker| broker.memory_bytes()));
             peak.files = peak.files.max(disk.tree().len() as u64);
             // The history grows until it has 1,024 deletions. The slack covers that once.
-            peak.disk_bytes = peak.disk_bytes.max(disk.used_bytes() - disk.allocated_bytes(layout::HISTORY_SPARE));
+            let spare_bytes = disk.read_file(layout::HISTORY_SPARE).map_or(0, |file| file.len() as u64);
+            peak.disk_bytes = peak.disk_bytes.max(disk.used_bytes() - spare_bytes);
         }
         self.note(format_args!("the peaks of the weeks: {weeks:?}"));
         self.history.count("runs of weeks");

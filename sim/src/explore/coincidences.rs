@@ -56,11 +56,16 @@ impl World {
                 return Ok(());
             }
             let Some((path, position)) = world.middle_of_frame(key.log, key.offset) else { return Ok(()) };
-            world.strike(Hazard::Damage, format_args!("{path} has a flipped bit ({position})"));
+            world.strike(Hazard::Damage, format_args!("{path} has two flipped bits ({position})"));
             if !world.plan.has_copies() {
                 world.history.logs[key.log].destroyed.extend(key.neighbours.clone());
             }
-            world.vandalize(&|disk| Vandal::new(disk).flip(&path, position, 0x40));
+            // A repair would correct one.
+            world.vandalize(&|disk| {
+                let mut vandal = Vandal::new(disk);
+                vandal.flip(&path, position, 0x40);
+                vandal.flip(&path, position + 1, 0x40);
+            });
             if is_found_early {
                 world.mend_copies();
                 let request = format!("READ @{} {} 1\n", escape(&world.history.address(key.log)), key.offset);

@@ -1,5 +1,6 @@
 //! Bugs that seeds find too rarely. Each has a story, which returns whether the broker has done right.
 
+use crate::queues;
 use plimsoll_core::config::Config;
 use plimsoll_core::copies::Needed;
 use plimsoll_core::effect::{ConnectionId, CopyId, Effect, EffectId};
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 
 type Story = fn(Option<Planted>) -> bool;
 
-pub(super) const STORIES: [(Planted, Story); 8] = [
+pub(super) const STORIES: [(Planted, Story); 11] = [
     (Planted::KafkaConfigsNotStored, an_answered_config_survives_a_power_loss),
     (Planted::CleanWithoutCopies, a_stop_waits_for_a_copy_that_is_behind),
     (Planted::RunTooOld, an_old_image_is_refused),
@@ -23,6 +24,9 @@ pub(super) const STORIES: [(Planted, Story); 8] = [
     (Planted::PastOpenFileHealsNothing, a_segment_that_is_unlinked_everywhere_is_healed),
     (Planted::PastHealForgottenAfterFullDisk, healing_goes_on_when_there_is_room),
     (Planted::PastFailedHealUnlinksWatermark, a_start_without_room_to_heal_forces_no_replaced_file),
+    (Planted::JobRetryNotForced, queues::a_retry_is_durable_when_it_is_answered),
+    (Planted::PastLetterReusesSequence, queues::a_journal_that_was_set_back_loses_no_dead_letter),
+    (Planted::PastPageKeepsFinished, queues::a_purged_job_stays_finished),
 ];
 
 #[test]

@@ -1,0 +1,64 @@
+//! The stories of `directed.rs` that are about work queues.
+
+use plimsoll_core::config::Config;
+use plimsoll_core::planted::Planted;
+use plimsoll_sim::harness::Harness;
+
+fn started(planted: Option<Planted>) -> (Harness, Config) {
+    let config = Config {
+        planted,
+        ballast_bytes: 0,
+        space_ahead: 0,
+        commit_log_bytes: 0,
+        gather_ns_max: 0,
+        ..Config::default()
+    };
+    let mut h = Harness::new(config.clone());
+    h.start();
+    (h, config)
+}
+
+/// Sends each request when the one before is done, and returns the last reply.
+fn ask(h: &mut Harness, requests: &[&str]) -> String {
+    let (client, mut reply) = (h.connect(), String::new());
+    for request in requests {
+        reply = h.ask(client, format!("{request}\n").as_bytes());
+        assert!(!reply.starts_with("ERR"), "{request}: {reply}");
+    }
+    reply
+}
+
+pub(super) fn a_retry_is_durable_when_it_is_answered(planted: Option<Planted>) -> bool {
+    let (mut h, _) = started(planted);
+    ask(&mut h, &["CREATE @t max-deliveries=1 flush-interval-ms=60000", "PUB @t DURABLE a"]);
+    assert_eq!(ask(&mut h, &["RESERVE @t q 1 0 9000", "ABORT @t q 0", "RETRY @t q 0"]), "RETRIED 1\n");
+    ask(&mut h, &["STATUS @t"]).contains(" durable=2 ")
+}
+
+pub(super) fn a_journal_that_was_set_back_loses_no_dead_letter(planted: Option<Planted>) -> bool {
+    let (mut h, config) = started(planted);
+    ask(&mut h, &["CREATE @t max-deliveries=1", "PUB @t DURABLE a", "PUB @t DURABLE b", "OPEN @t q start"]);
+    let before = h.disk.files();
+    ask(&mut h, &["RESERVE @t q 1 0 9000", "ABORT @t q 0"]);
+    for (path, bytes) in before.iter().filter(|(path, _)| path.starts_with("topics/t/queues/")) {
+        h.disk.put(path, bytes);
+    }
+    h.kill_and_restart(config);
+    ask(&mut h, &["RESERVE @t q 2 0 9000", "CONFIRM @t q 0", "ABORT @t q 1", "STATUS @t.dead"]).contains(" durable=2 ")
+}
+
+/// A full disk costs the record of that, so only the next checkpoint and its page show it.
+pub(super) fn a_purged_job_stays_finished(planted: Option<Planted>) -> bool {
+    let (mut h, config) = started(planted);
+    ask(&mut h, &["PUBN DURABLE 1 delay=1000\na", "PUBN DURABLE 1 delay=900000\nb", "PUB DURABLE c", "PUB DURABLE d"]);
+    ask(&mut h, &["RESERVE q 1 0 60000", "PURGE 1"]);
+    h.disk.set_capacity(Some(h.disk.used()));
+    ask(&mut h, &["RESERVE q 1 0 60000"]);
+    h.advance_ms(1500);
+    assert!(ask(&mut h, &["RESERVE q 1 0 60000"]).starts_with("GAP 0 1"));
+    h.disk.set_capacity(None);
+    h.advance_ms(5000);
+    ask(&mut h, &["PUB DURABLE e", "RESERVE q 1 0 60000"]);
+    h.kill_and_restart(config);
+    ask(&mut h, &["QUEUES"]).contains(" confirmed=1 ")
+}
