@@ -116,8 +116,12 @@ fn add_members(rows: &mut [Row], groups: &[KafkaGroup]) {
     for group in groups {
         let name = kafka::shown_name(&group.name);
         for offset in &group.offsets {
-            // Only a topic with one partition has a row under its own name.
-            let logs = [offset.topic.clone(), format!("{}#{}", offset.topic, offset.partition)];
+            let logs = match offset.topic.strip_suffix(".dead").zip(offset.partition.checked_sub(1)) {
+                // Partition 0 of `shop.dead` is that log itself.
+                Some((origin, index)) => vec![format!("{origin}#{index}.dead")],
+                // Only a topic with one partition has a row under its own name.
+                None => vec![offset.topic.clone(), format!("{}#{}", offset.topic, offset.partition)],
+            };
             if let Some(row) = logs.into_iter().find_map(|log| rows.remove(&(name.clone(), log))) {
                 row.state = Some(group.state.clone());
                 row.member.clone_from(&offset.member);
