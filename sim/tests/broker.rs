@@ -164,8 +164,7 @@ fn the_numbers_of_groups_and_topics_are_limited() {
     assert_eq!(refused.matches("ERR BAD_REQUEST topic default has 2 groups").count(), 2, "{refused}");
     h.disconnect(c);
     let c = h.connect();
-    assert!(h.ask(c, b"FETCH c 1 0\n").starts_with("ERR "), "a group outlasts its holder");
-    assert!(h.ask(c, b"DELETE @default a\nFETCH c 1 0\n").ends_with("\nEND 0\n"));
+    assert_eq!(h.ask(c, b"FETCH c 1 0\n"), "END 0\n", "a group without a stored offset ends with its holder");
     assert_eq!(h.ask(c, b"PUB @t DURABLE x\nCREATE @u\nCREATE @t\n"), "OK 0 DURABLE\nCREATED u\nCREATED t\n");
     assert!(h.ask(c, b"PUB @v DURABLE x\n").starts_with("ERR BAD_REQUEST there are 3 topics"));
     assert_eq!(h.ask(c, b"TOPICS\n").lines().count(), 4);

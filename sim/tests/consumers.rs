@@ -90,9 +90,10 @@ fn a_group_stays_with_a_name_until_nobody_uses_it() {
     h.advance_ms(1000);
     assert_eq!(h.ask(other, b"FETCH g 1 0\n"), "MSG 0 a\nEND 1\n");
     h.disconnect(other);
+    // Without an ACK nothing of the group is left, so it protects no messages from retention.
     h.advance_ms(2000);
     let client = h.connect();
-    assert_eq!(h.ask(client, b"GROUPS\n"), "GROUP name=g committed=0 lag=4 held=no\nEND 1\n");
+    assert_eq!(h.ask(client, b"GROUPS\n"), "END 0\n");
 }
 
 #[test]

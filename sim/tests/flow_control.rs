@@ -211,9 +211,7 @@ fn there_is_no_timer_without_a_reason() {
     h.advance_ms(1000);
     assert_eq!(h.wakes_in_ms(), None, "all replies were taken");
     h.send(c, b"FETCH g 1 5000\n");
-    // The topic has got a group, and is marked again.
-    h.advance_ms(1000);
-    assert_eq!(h.wakes_in_ms(), Some(4000));
+    assert_eq!(h.wakes_in_ms(), Some(5000));
     h.disconnect(c);
     assert_eq!(h.wakes_in_ms(), None, "the client left");
 }

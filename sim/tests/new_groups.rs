@@ -34,14 +34,15 @@ fn assert_slow_holds_retention(k: &mut Kafka, log: &str) {
 fn p12_a_restart_keeps_a_group_that_has_only_fetched_whenever_the_setting_comes() {
     for source in ["create", "alter", "default"] {
         let mut k = filled(small(), if source == "create" { "retain-consumed=yes" } else { "" });
-        k.expect("FETCH @t slow 1 0", "MSG 0 …");
+        let consumer = k.h.connect();
+        assert!(k.h.ask(consumer, b"FETCH @t slow 1 0\n").starts_with("MSG 0 "));
         if source == "default" {
             k.config = small_with(&[(Setting::RetainConsumed, 1)]);
-        }
-        k.restart();
-        if source == "alter" {
+            k.h.reconfigure(k.config.clone());
+        } else if source == "alter" {
             k.expect("ALTER @t retain-consumed=yes", "ALTERED t");
         }
+        k.restart();
         assert_slow_holds_retention(&mut k, "t");
     }
 }

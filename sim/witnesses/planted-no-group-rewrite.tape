@@ -1,13 +1,9 @@
 # plimsoll-sim tape 1
 # mutant planted-no-group-rewrite
-# P12 after step 1107
-# default begins at 9 now, but only offsets below 8 may be removed
-plan, pad-forces: 512
-plan, retention: consumption
-plan, segment bytes: 1024
-plan, fetch bytes: 1
+# P5 after step 398
+# ACKED 1 of group g0, but the platter has None
 plan, clients: 2
-plan, thresholds divided by: 1024
-client 0, action 6: publishes several at once
-client 0, action 6, how many: 8
-client 1, action 19: fetches
+client 1, action 0: fetches and waits
+client 0, action 1: publishes bytes with key and headers
+client 1, action 1: acknowledges all
+force-dir 1 of default/groups: fails

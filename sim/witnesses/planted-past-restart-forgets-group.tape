@@ -3,3 +3,4 @@
 # P12 after step 5
 # a group has fetched from orders, and is not stored there
 action 1, request: consume in order
+plan, topic 0, retains: Unconsumed

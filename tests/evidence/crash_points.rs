@@ -105,7 +105,7 @@ pub(crate) fn accepted_offset(run: &Run) -> String {
 
 /// A crash while an ACK is being stored, before its rename (P5).
 pub(crate) fn group_before_rename(run: &Run) -> String {
-    let (committed, lines) = acknowledged_twice(run, "crash-before rename 3 of /groups/");
+    let (committed, lines) = acknowledged_twice(run, "crash-before rename 2 of /groups/");
     let removed = lines.iter().find(|line| line.starts_with("GROUP_TMP_REMOVED ")).expect("a leftover");
     assert_eq!(removed, "GROUP_TMP_REMOVED file=topics/default/groups/billing.offset.tmp");
     format!(
@@ -115,7 +115,7 @@ pub(crate) fn group_before_rename(run: &Run) -> String {
 
 /// A crash between the rename and the force of the directory.
 pub(crate) fn group_before_directory_force(run: &Run) -> String {
-    let (committed, lines) = acknowledged_twice(run, "crash-after rename 3 of /groups/");
+    let (committed, lines) = acknowledged_twice(run, "crash-after rename 2 of /groups/");
     assert!(!lines.iter().any(|line| line.starts_with("GROUP_TMP_REMOVED ")), "{lines:?}");
     format!(
         "no reply; committed offset {committed}, and its file is written again before the first answer; a repeated ACK 39 is answered ACKED 40 and changes nothing"

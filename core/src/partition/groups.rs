@@ -118,6 +118,13 @@ impl Groups {
         self.store_for_fetch(cx, topic, name);
     }
 
+    /// Stores the groups that have begun to fetch before the topic got `retain-consumed`.
+    pub(super) fn store_held(&mut self, cx: &mut Context, topic: &Topic) {
+        for name in self.names_if(|group| group.holder().is_some() && group.awaits_file()) {
+            self.store_for_fetch(cx, topic, &name);
+        }
+    }
+
     /// Stores the groups for which [`Groups::store_for_fetch`] has found no room.
     pub(super) fn store_kept(&mut self, cx: &mut Context, topic: &Topic) {
         for name in self.names_if(|group| group.needs_file) {
@@ -172,9 +179,9 @@ impl Groups {
         self.hold(cx, topic, &op.caller, name)?;
         self.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
         let limit = if topic.is_paused(name) { Offset(0) } else { topic.visible(cx)? };
-        // Otherwise a restart would forget the group, and `retain-consumed` would not wait for it (P12). Any topic can
-        // get that setting later.
-        if self.by_name[name].awaits_file() {
+        // Otherwise a restart would forget the group, and `retain-consumed` would not wait for it (P12). In other topics
+        // a group that only looks ends with its holder, and does not use up `--max-groups`.
+        if self.by_name[name].awaits_file() && topic.log.borrow().retains_consumed() {
             self.store_for_fetch(cx, topic, name);
             return Ok(Outcome::wait([Cause::Group(topic.id())]));
         }

@@ -160,7 +160,7 @@ impl Partition {
         self.logs().for_each(|log| cx.pump_soon(log.key()));
     }
 
-    /// An earlier release has stored no group that had acknowledged nothing. If it is paused, it must still be seen.
+    /// A group that has acknowledged nothing may have no file. If it is paused, it must still be seen.
     pub(crate) fn add_paused_groups(&mut self, cx: &mut Context) {
         for name in self.topic.toml.paused.iter().filter(|name| !self.queues.has(name)) {
             self.groups.add(cx, &self.topic, name, "");
@@ -445,6 +445,9 @@ impl Partition {
         self.topic.policy = defaults::policy(self.name(), &self.topic.settings_in_force(), &cx.config);
         self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
         self.log().check_retention(cx);
+        if self.log().borrow().retains_consumed() && cx.is_serving() && !self.log().is_retired() {
+            self.groups.store_held(cx, &self.topic);
+        }
         for queue in self.queues.all_mut() {
             queue.reconfigure(cx);
             cx.pump_soon(queue.key());

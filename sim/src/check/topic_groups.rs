@@ -1,5 +1,5 @@
-//! A group is stored before it gets a message, and one that reads a topic by its name in all partitions. Otherwise
-//! `retain-consumed` would remove what it has not read (P12).
+//! With `retain-consumed` a group is stored before it gets a message. One that reads several partitions by the name of
+//! their topic always is, in all of them. Otherwise retention would remove what it has not read (P12).
 
 use super::durability;
 use crate::disk::SimDisk;
@@ -32,6 +32,9 @@ pub(super) fn answered(
 ) -> Check {
     let is_fetch = matches!((op, outcome), (LogOp::Fetch { .. }, Outcome::Delivered(_)));
     if !is_fetch || history.is_damaged || history.process.is_stopping || !history.is_live(log) {
+        return Ok(());
+    }
+    if sent.call.operations.len() == 1 && history.plan_of(log).retention != Retention::Unconsumed {
         return Ok(());
     }
     // A new partition does not get a group that was deleted in another one.

@@ -941,7 +941,7 @@ pub static WORKLOADS: [Workload; 49] = [
     },
     Workload {
         name: "first-transaction",
-        about: "the first transaction creates the commit log",
+        about: "the first transaction creates the commit log and the file of its group",
         before: Some(&[Send(0, "PUB DURABLE m0\n"), Quiet, Stop, Quiet, Reboot, Quiet]),
         steps: &[Send(2, "FETCH g 9 0\n"), Quiet, Send(2, "TX PUB DURABLE t1; ACK g 0\n"), Quiet],
         beside: None,
