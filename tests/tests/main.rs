@@ -44,6 +44,7 @@ mod queues;
 mod reconnecting;
 mod refused_start;
 mod reload;
+mod repair_from_backup;
 mod rescue;
 mod retention;
 mod segments;

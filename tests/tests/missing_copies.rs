@@ -1,10 +1,9 @@
 //! The real program with copies that are replaced under it, left out, or all missing (P18).
 
-use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, serve};
+use plimsoll_tests::broker::{Broker, Connection, PATIENCE, binary, run, serve};
 use plimsoll_tests::contents;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 
 fn directories(scratch: &tempfile::TempDir) -> [PathBuf; 3] {
@@ -13,10 +12,6 @@ fn directories(scratch: &tempfile::TempDir) -> [PathBuf; 3] {
 
 fn text(path: &Path) -> &str {
     path.to_str().unwrap()
-}
-
-fn run(args: &[&str]) -> Output {
-    Command::new(binary()).args(args).output().unwrap()
 }
 
 /// Returns when all copies are complete.
@@ -36,7 +31,7 @@ fn publish(broker: &Broker) {
 
 /// The copies that `status` names.
 fn left_out(broker: &Broker) -> Vec<String> {
-    let status = String::from_utf8(run(&["status", "--address", broker.address()]).stdout).unwrap();
+    let status = String::from_utf8(run(["status", "--address", broker.address()]).stdout).unwrap();
     assert!(status.contains("default"), "{status}");
     let name = |line: &str| Some(line.strip_prefix("the copy ")?.split_once(" is left out")?.0.to_owned());
     status.lines().filter_map(name).collect()
@@ -100,7 +95,7 @@ fn p18_copies_that_a_start_omits_are_named_until_they_return_or_are_given_up() {
     }
     let broker = start(&data, &[&second]);
     assert_eq!(left_out(&broker), [text(&third)]);
-    assert_eq!(run(&["copy", "forget", text(&second), "--data", text(&data)]).status.code(), Some(5));
+    assert_eq!(run(["copy", "forget", text(&second), "--data", text(&data)]).status.code(), Some(5));
     let line = broker.wait_for_line("COPY_LEFT_OUT ");
     let command: Vec<&str> = line.split_once(": plimsoll ").unwrap().1.split(' ').collect();
     assert!(run(&command).status.success(), "{line}");

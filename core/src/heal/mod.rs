@@ -14,6 +14,7 @@
 pub(crate) mod aside;
 pub(crate) mod deleted;
 pub(crate) mod directory;
+mod early_backup;
 pub(crate) mod freed;
 mod log;
 pub(crate) mod merge;

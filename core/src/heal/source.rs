@@ -1,7 +1,7 @@
 //! A copy as a source for healing, and how its history relates to that of the primary.
 
 use super::records::Records;
-use super::small;
+use super::{early_backup, small};
 use crate::config::Config;
 use crate::format::copies_file::Membership;
 use crate::format::frame::LogId;
@@ -24,6 +24,8 @@ pub(crate) struct Source {
     pub(crate) history: Option<History>,
     /// Its records from these offsets on are not used, although they are of shared history.
     limits: BTreeMap<LogId, u64>,
+    /// See [`Source::relate_if_early_backup`].
+    is_early_backup: bool,
     /// See [`Source::limit_if_far_ahead`].
     is_far_ahead: bool,
     /// The directories of the logs that start there after their end here.
@@ -52,8 +54,17 @@ impl Source {
             membership,
             history,
             limits: BTreeMap::new(),
+            is_early_backup: false,
             is_far_ahead: false,
             unconnected: BTreeSet::new(),
+        }
+    }
+
+    /// If it has neither a history nor copies, it counts as of epoch 0 as far as its records agree with the primary's.
+    pub(super) async fn relate_if_early_backup(&mut self, primary: &Io) {
+        if self.history.is_none() && self.membership.run == 0 {
+            self.limits = early_backup::shared_ends(primary, &self.io).await;
+            self.is_early_backup = !self.limits.is_empty();
         }
     }
 
@@ -72,6 +83,7 @@ impl Source {
     pub(super) fn common<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
         match &self.history {
             Some(other) => own.epochs.iter().rfind(|epoch| other.epochs.iter().rev().any(|it| it.is(epoch))),
+            None if self.is_early_backup => own.epochs.first().filter(|epoch| epoch.number == 0),
             None => own.epochs.iter().find(|epoch| self.is_of(epoch.last_run)),
         }
     }

@@ -102,6 +102,9 @@ async fn heal(
             Err(error) => healed.unreached.push(format!("{name}: {error}")),
         }
     }
+    for source in &mut sources {
+        source.relate_if_early_backup(io).await;
+    }
     let own = membership::read(io).await.unwrap_or_default().unwrap_or_default();
     let mut healing = Healing::begin(io, mode, own, sources.clone(), entropy).await?;
     healing.outdated = interrupted.outdated();
