@@ -3,6 +3,7 @@
 use crate::common::{publish, reports, small, small_with};
 use crate::kafka_client::Kafka;
 use plimsoll_core::config::Config;
+use plimsoll_core::effect::Effect;
 use plimsoll_core::settings::Setting;
 use serde_json::json;
 
@@ -100,4 +101,24 @@ fn p11_the_first_reserve_that_finds_the_disk_full_gets_its_queue() {
     let mut k = filled(Config { ballast_bytes: 1 << 16, ..small() }, "");
     fill_disk(&mut k);
     k.expect("RESERVE @t q 1 0 9000", "MSG 0 …");
+}
+
+#[test]
+fn p12_a_partition_that_has_lost_a_queue_of_its_topic_keeps_the_jobs() {
+    for (request, reply) in [("RESERVE @t slow 99 0 9000", "…END 12"), ("DELETE @t slow", "…DELETED …")] {
+        let mut k = Kafka::new(small());
+        k.expect("CREATE @t partitions=2 retain-consumed=yes\nENABLE partitions\nOPEN @t slow start", "…OPENED …");
+        publish(&mut k.h, "t%231", 0, 12);
+        k.expect("FETCH @t#1 fast 99 0\nACK @t#1 fast 11", "…ACKED 12");
+        k.h.stop();
+        let (from, to) = ("topics/t%231/queues/slow".into(), "topics/t%231/queues/slow.tmp".into());
+        k.h.disk.execute(&Effect::Rename { from, to }).unwrap();
+        k.restart();
+        k.h.advance_ms(2000);
+        k.expect("STATUS @t#1", "… start=0 …");
+        k.expect(&format!("ENABLE partitions\n{request}"), reply);
+        k.line("DELETE @t#1 slow");
+        k.h.advance_ms(2000);
+        k.expect("STATUS @t#1", "… start=9 …");
+    }
 }

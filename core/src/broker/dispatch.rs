@@ -71,6 +71,7 @@ impl Broker {
             Notice::LogClosed(key) => sessions.callers().for_each(|caller| caller.usage().forget_log(key)),
             Notice::QueueDeleted(partition) => {
                 catalogue.queue_deleted(partition);
+                partitions.queue_deleted(cx, partition);
                 self.coordinator.queues_changed();
             }
             Notice::SpaceFreed => {

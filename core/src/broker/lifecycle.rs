@@ -149,6 +149,7 @@ impl Broker {
         for (topic, group, journal, stored) in queues {
             partitions.named_mut(&topic).expect("a journal has a topic").add_queue(cx, group, journal, stored);
         }
+        partitions.find_missing_queues(cx);
         partitions.all_mut().for_each(|partition| partition.started(cx));
         self.commit_log.open(cx, partitions, started.kept);
         self.coordinator.started(cx, partitions, &origin);

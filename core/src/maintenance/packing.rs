@@ -99,11 +99,7 @@ impl Packing {
         }
         for (id, earliest) in mem::take(&mut self.due) {
             let Some(partition) = partitions.get(id).filter(|it| it.packs_below().is_some()) else { continue };
-            if self.chosen.is_some()
-                || earliest > cx.now()
-                || partition.is_creating_queue()
-                || partitions.awaits_commits()
-            {
+            if self.chosen.is_some() || earliest > cx.now() || partition.awaits_queue() || partitions.awaits_commits() {
                 self.due.insert(id, earliest);
             } else if let Some(candidate) = partition.pack_candidate() {
                 for (key, next) in candidate.journals.iter().filter(|(_, next)| *next > Offset(0)) {

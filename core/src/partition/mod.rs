@@ -10,7 +10,7 @@
 //! | `topic.rs` | what all parts share: the log, the settings, the waiters |
 //! | `publish.rs`, `reading.rs`, `settings.rs` | operations without a group |
 //! | `groups.rs`, `cursor.rs`, `group_file.rs` | ordered groups |
-//! | `queues.rs`, `queue/` | work queues |
+//! | `queues.rs`, `queue/`, `missing_queues.rs` | work queues |
 //! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
 //! | `jobs.rs` | what scripts need of work queues |
 //! | `removal.rs` | deletion |
@@ -29,6 +29,7 @@ mod group_file;
 mod groups;
 mod jobs;
 mod log_set;
+mod missing_queues;
 mod parts;
 mod publish;
 mod queue;
@@ -109,6 +110,8 @@ pub(crate) struct Partition {
     /// See [`Partitions::awaits_commits`].
     awaits_commits: bool,
     queues: Queues,
+    /// See `missing_queues.rs`.
+    missing_queues: Vec<String>,
     reads: Reads,
     watches: WatchList,
     alterations: Alterations,
@@ -134,6 +137,7 @@ impl Partition {
             commits: Commits::default(),
             awaits_commits: false,
             queues: Queues::new(&topic),
+            missing_queues: Vec::new(),
             reads: Reads::new(&topic),
             watches: WatchList::default(),
             alterations: Alterations::new(cx, &topic),
@@ -322,6 +326,8 @@ impl Partition {
         let by_groups = groups.values().map(|group| group.lowest());
         let by_commits = if self.awaits_commits { Some(Offset(0)) } else { self.commits.lowest() };
         let lowest = by_groups.chain(self.queues.by_name().map(Queue::confirmed)).chain(by_commits).min();
+        self.missing_queues.retain(|name| !self.queues.has(name));
+        let lowest = if self.missing_queues.is_empty() { lowest } else { Some(Offset(0)) };
         self.log().set_consumed(lowest.map(|offset| self.log().skip_hidden_for_retention(offset)));
     }
 

@@ -75,8 +75,9 @@ impl Partition {
         Some((policy.get(Setting::CompactLagMs), policy.get(Setting::TombstoneMs)))
     }
 
-    pub(crate) fn is_creating_queue(&self) -> bool {
-        self.queues.is_creating()
+    /// Whether a queue is yet to come, which will need all messages.
+    pub(crate) fn awaits_queue(&self) -> bool {
+        !self.missing_queues.is_empty() || self.queues.is_creating()
     }
 
     pub(crate) fn pack_candidate(&self) -> Option<PackCandidate> {
