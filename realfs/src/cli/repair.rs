@@ -259,7 +259,7 @@ fn print_losses(
     let lacks_partition = repair.hurts.iter().any(is_missing_partition);
     match (lost, is_done) {
         (0, _) if lacks_partition || !healed.questions.is_empty() => {}
-        (0, _) if repair.has_lost_records => writeln!(out, "No topic shows a lost message.")?,
+        (0, _) if repair.has_lost_records || losses.may_lack_newest => writeln!(out, "No topic shows a lost message.")?,
         (0, _) if !healed.missing.is_empty() => writeln!(out, "Nothing else is lost.")?,
         (0, true) => writeln!(out, "No message is lost.")?,
         (0, false) => writeln!(out, "No message would be lost.")?,
@@ -273,6 +273,9 @@ fn print_losses(
         let sentence = "That is an upper bound: it may include messages that were removed or never committed, and \
                         markers of transactions.";
         print_wrapped(out, "", sentence)?;
+    }
+    if losses.may_lack_newest {
+        writeln!(out, "A topic without its watermark may also lack its newest messages. Their number is unknown.")?;
     }
     if lacks_partition {
         writeln!(out, "The messages of a missing partition are lost. Their number is unknown.")?;
@@ -409,6 +412,7 @@ fn json(args: &Args, healed: &Healed, repair: &Repair, losses: &Losses) -> Value
         "lostMessages": losses.messages,
         "lostDurable": losses.durable,
         "lostIsUpperBound": losses.is_upper_bound,
+        "mayLackNewest": losses.may_lack_newest,
         "lostKafkaRecords": lost_kafka_records(repair),
         "lostCommitRecords": repair.has_lost_records,
         "affectedTopics": affected(repair),

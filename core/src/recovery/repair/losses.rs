@@ -18,6 +18,8 @@ pub struct Losses {
     pub durable: u64,
     /// It is unknown whether readers would have got all of them.
     pub is_upper_bound: bool,
+    /// A topic has lost its watermark, so nothing shows whether its newest messages are missing too.
+    pub may_lack_newest: bool,
     /// The messages in each lost range, by the folder and the first offset.
     by_range: BTreeMap<(String, u64), u64>,
 }

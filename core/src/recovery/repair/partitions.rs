@@ -131,8 +131,8 @@ impl Survey<'_> {
         let of_files = self.plan.repair.hurts.split_off(told);
         let added = self.add_consumers(&name, siblings).await?;
         let note = format!(
-            "partition {index} is missing with all its messages; if a backup has it, name that with --copy; otherwise \
-             it begins anew{added}"
+            "partition {index} is missing with all its messages; if a backup has it, name that with --copy, or put \
+             its folder back if that fetches nothing; otherwise it begins anew{added}"
         );
         let number = log_number(&self.surveyed[&name.topic].toml.log_id);
         self.transactions.new_partitions.insert((topic.name[..].into(), index), number);

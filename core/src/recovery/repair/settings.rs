@@ -25,7 +25,7 @@ pub(super) fn corrected_with_features(file: &[u8]) -> Option<TopicTomlV2> {
 
 /// The new file of a log. `anew` has its id and the time.
 pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicTomlV2) -> TopicTomlV2 {
-    if has_fixed_settings(log) {
+    if is_brokers_own(log) {
         return anew;
     }
     let TopicTomlV2 { settings, paused, name, queue, kafka_configs, .. } = readable_lines(file);
@@ -49,7 +49,7 @@ pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicTomlV2) -> TopicTo
 
 /// Tells the operator what [`salvaged`] has done, and what to do.
 pub(super) fn advice(log: &LogName, toml: &TopicTomlV2) -> String {
-    if has_fixed_settings(log) {
+    if is_brokers_own(log) {
         return "it gets the settings that the broker gives this topic".into();
     }
     if log.queue.is_some() {
@@ -75,7 +75,7 @@ fn removing_nothing() -> Settings {
     Settings::keeping_all().with(Setting::MaxDeliveries, 0)
 }
 
-fn has_fixed_settings(log: &LogName) -> bool {
+pub(super) fn is_brokers_own(log: &LogName) -> bool {
     log.queue.is_none() && [layout::KAFKA_COMMITS, layout::COMMIT_LOG].contains(&&log.topic[..])
 }
 

@@ -8,7 +8,7 @@ use super::kafka_commits::KafkaCommits;
 use super::originals::Originals;
 use super::plan::{Hurt, Plan};
 use super::segments::{self, Found};
-use super::settings;
+use super::settings::{self, is_brokers_own};
 use super::transactions::{Tracker, Transactions};
 use crate::config::Config;
 use crate::format::features::FrameFeatures;
@@ -329,6 +329,7 @@ impl Survey<'_> {
             let note = match log.slots.current() {
                 Some(_) => String::new(),
                 None => {
+                    self.plan.losses.may_lack_newest |= log.name.queue.is_none() && !is_brokers_own(&log.name);
                     "messages that were removed last may be back; nothing shows whether the newest messages are missing"
                         .into()
                 }
@@ -347,8 +348,11 @@ impl Survey<'_> {
             return;
         }
         let reason = log.toml_damage.clone().unwrap_or_else(|| "its log id is lost".into());
-        let result =
-            if log.is_toml_whole { "nothing else is lost".into() } else { settings::advice(&log.name, &log.toml) };
+        let result = if log.is_toml_whole {
+            "its settings are restored, and nothing else is lost".into()
+        } else {
+            settings::advice(&log.name, &log.toml)
+        };
         let note = format!("{reason}; {result}");
         let path = layout::log_toml(&log.dir);
         self.plan.hurt_file(&log.name, &path, "topic-unreadable", note);
