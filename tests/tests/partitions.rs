@@ -199,6 +199,7 @@ fn an_offline_export_takes_the_shortened_name_of_a_topic() {
 fn the_healthy_partitions_are_searched_and_listed() {
     let shell = shell();
     shell.ok("plimsoll queue create q @t && plimsoll pub '@t#2' a --key k && plimsoll consume @t --group g");
+    shell.ok("plimsoll pub '@t#2' later --delay 1d");
     shell.ok("plimsoll backup saved && plimsoll restore saved restored && rm -r restored/topics/t%231");
     let broker = Broker::start(&Path::new(shell.ok("pwd").trim()).join("restored"), &["--serve-healthy"]);
     let run = |command: &str| shell.ends(&format!("plimsoll {command} --address {}", broker.address()), 1, "CORRUPT");
@@ -212,6 +213,9 @@ fn the_healthy_partitions_are_searched_and_listed() {
     ] {
         assert_eq!(run(listing).matches("\nt#").count(), 2, "{listing}");
     }
+    assert!(run("queue work q @t --wait 0s --exec 'echo $PLIMSOLL_POSITION'").contains("2:"));
+    assert!(run("queue scheduled q @t").contains("\n2:"));
+    assert!(run("queue failed q @t").starts_with("job "));
     let scrubbed = shell.ends(&format!("plimsoll scrub --now --address {}", broker.address()), 3, "plimsoll repair");
     assert_eq!(scrubbed, "damaged topics that are not served: 1\n");
 }

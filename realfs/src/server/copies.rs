@@ -218,7 +218,7 @@ fn warn(log: LogFormat, paths: &[PathBuf], opened: &BTreeMap<CopyId, Directory>)
         let device = directory.device();
         if let Some((other, _)) = opened.range(..copy).find(|(_, other)| other.device() == device) {
             let (one, other) = (path(other), path(copy));
-            log.warn(format!("{one} and {other} are on the same file system: who loses its disk loses both"));
+            log.warn(format!("{one} and {other} are on the same file system: if its disk is lost, both are"));
         }
     }
 }

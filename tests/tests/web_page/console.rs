@@ -352,3 +352,17 @@ fn paging_finds_each_message_once_across_the_gaps_of_compaction() {
         assert_eq!(found, [kept.to_vec(), Vec::new(), kept.to_vec()], "newest first: {newest_first}, max: {max}");
     }
 }
+
+#[test]
+fn groups_shows_the_member_in_each_log_of_dead_letters() {
+    let data = tempfile::tempdir().unwrap();
+    let (broker, _) = broker_with_page(data.path(), &[]);
+    let mut client = connect(&broker);
+    for (topic, partitions) in [("shop", 2), ("shop.dead", 1), ("shop#0.dead", 1), ("shop#1.dead", 1)] {
+        create(&mut client, topic, partitions);
+    }
+    let _member = KafkaMember::join(broker.address(), "pager", "alerts", "shop.dead", 3);
+    let listed = plimsoll_tests::broker::run(["groups", "@shop.dead", "--address", broker.address()]);
+    let listed = String::from_utf8(listed.stdout).unwrap();
+    assert_eq!(listed.matches("Stable").count(), 3, "{listed}");
+}

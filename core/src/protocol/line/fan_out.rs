@@ -71,7 +71,9 @@ impl FanOut {
                 logs = all;
             }
         }
-        if let Some((index, mut error)) = failure {
+        // A worker asks for its settings, and must go on beside a partition that is set aside.
+        let only_asks = matches!(&self.request, Request::Configure { change, .. } if change.is_empty());
+        if let Some((index, mut error)) = failure.filter(|_| !only_asks || first.is_none()) {
             if first.is_some() {
                 error.sentence = format!(
                     "partition {index}: {}; other partitions have done it, so repeat the request",

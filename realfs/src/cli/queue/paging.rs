@@ -54,9 +54,17 @@ impl Paging {
         queue: &str,
         columns: &[Column<T>],
         logs: &[Log],
-        page: impl FnMut(&Log, u64, u64) -> Result<Vec<T>, Error>,
+        mut page: impl FnMut(&Log, u64, u64) -> Result<Vec<T>, Error>,
     ) -> Result<(), Failure> {
-        let (mut rows, mut is_empty) = (Vec::new(), true);
+        let (mut rows, mut is_empty, mut damage) = (Vec::new(), true, None);
+        // A damaged partition fails the command only after the others are shown.
+        let page = |log: &Log, from, max| match page(log, from, max) {
+            Err(error) if error.is(Code::Corrupt) && logs.len() > 1 => {
+                damage.get_or_insert(error);
+                Ok(Vec::new())
+            }
+            entries => entries,
+        };
         for_each(logs, self.from, self.max.unwrap_or(u64::MAX), page, |log, entry| {
             if !self.shown.json {
                 rows.push(entry);
@@ -71,9 +79,10 @@ impl Paging {
         })
         .map_err(|failure| name_topic(failure, &self.at.topic, queue, logs))?;
         match self.shown.json {
-            true => Ok(writeln!(out, "{}", if is_empty { "[]" } else { "]" })?),
-            false => Ok(Table::of(columns, &rows, self.shown.wide).print(out)?),
+            true => writeln!(out, "{}", if is_empty { "[]" } else { "]" })?,
+            false => Table::of(columns, &rows, self.shown.wide).print(out)?,
         }
+        damage.map_or(Ok(()), |error| Err(error.into()))
     }
 }
 

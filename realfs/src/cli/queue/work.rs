@@ -8,7 +8,7 @@ use super::super::exec::{Runner, Task};
 use super::super::failure::{Failure, complain, exit_code, messages, output};
 use super::super::first_use;
 use super::super::held_back::HeldBack;
-use super::super::partitions::in_log;
+use super::super::partitions::{Served, in_log};
 use super::super::place::Place;
 use super::super::seek::seek_to;
 use super::super::stdout;
@@ -323,11 +323,14 @@ impl<'a> Job<'a> {
                 }
                 Reserved::AskAgain => {
                     self.shared.left.fetch_add(1, Ordering::AcqRel);
+                    if self.was_full && self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
+                        self.fail_if_set_aside()?;
+                    }
                 }
                 Reserved::Nothing => {
                     self.shared.left.fetch_add(1, Ordering::AcqRel);
                     if self.args.wait.is_some_and(|wait| idle_since.elapsed() >= wait) {
-                        if self.is_held_back() {
+                        if self.awaits_lone_job() {
                             self.shared.pause(LOOK, Shared::is_stopping);
                             continue;
                         }
@@ -344,8 +347,16 @@ impl<'a> Job<'a> {
         Ok(())
     }
 
+    /// Such a partition comes back only after a repair, so a worker with `--wait` would never end.
+    fn fail_if_set_aside(&mut self) -> Result<(), Error> {
+        match Served::ask(&mut self.client, Some(&self.args.at.topic)).and_then(Served::finish) {
+            Err(error) if error.is(Code::Corrupt) => Err(error),
+            _ => Ok(()),
+        }
+    }
+
     /// Whether messages are ready, and may only wait because one of this worker's has to run alone.
-    fn is_held_back(&mut self) -> bool {
+    fn awaits_lone_job(&mut self) -> bool {
         if self.shared.running.load(Ordering::Acquire) == 0 {
             return false;
         }
