@@ -1,7 +1,7 @@
 //! Finds the logs of a topic on the platter. A log is known by its id, so one that a takeover brings back has its
 //! old history.
 
-use super::{durability, topic_groups};
+use super::{durability, queues, topic_groups};
 use crate::disk::SimDisk;
 use crate::history::History;
 use crate::history::call::{Group, Moment, Operation, Queue};
@@ -70,10 +70,15 @@ fn inherit(history: &mut History, log: usize, disk: &SimDisk, now: Moment) {
 
 /// The requests for a topic that are under way can reach its new partition.
 fn join_requests(history: &mut History, log: usize, first: usize) {
+    let mut added = Vec::new();
     for sent in history.open.values_mut().filter(|sent| sent.call.is_for_topic) {
         let consuming = sent.on_logs().find(|(other, op)| *other == first && op.consumes());
         let operation = consuming.map(|(_, op)| Operation::Log(log, op.clone()));
-        sent.call.operations.extend(operation);
+        sent.call.operations.extend(operation.clone());
+        added.extend(operation);
+    }
+    for operation in &added {
+        queues::sent(history, operation);
     }
     topic_groups::may_be_stored(history, log);
     let now = history.tick();

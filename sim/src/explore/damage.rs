@@ -119,7 +119,18 @@ impl World {
             }
             Victim::GroupOffset => known.cells.begin(Cell::Committed(Group::Ordered), before.start as i64, now),
             Victim::Journal(queue) => known.cells.begin(Cell::AllDone(queue), NONE, now),
-            Victim::SettingsOfCommits | Victim::SettingsOfQueue | Victim::SettingsOfTopic => {}
+            Victim::SettingsOfQueue => {
+                // A repair trusts the whole files of the other partitions more than the lines of a damaged one.
+                let setting = Cell::QueueSetting(Queue::ByKey);
+                for other in self.history.topic_of(log).logs.clone() {
+                    if other != log && self.history.logs[other].cells.was_set(Cell::QueueExists(Queue::ByKey)) {
+                        for value in self.history.logs[other].cells.possible(setting, now) {
+                            self.history.logs[log].cells.begin(setting, value, now);
+                        }
+                    }
+                }
+            }
+            Victim::SettingsOfCommits | Victim::SettingsOfTopic => {}
         }
         self.history.may_lose_markers(&Vec::from_iter((victim == Victim::Segment).then_some(log)));
         self.heal_or_repair(log)?;
