@@ -320,7 +320,12 @@ func redeliveries() {
 	a.fetch("own lock duration", nil)
 	b.fetch("lock expired", nil)
 	a.send("accepts too late", a.with(span(0, 4, accept)))
-	b.send("last release", b.with(span(0, 4, release)))
+	// Kafka has delivered all five records. Plimsoll delivers each alone, because this is the last time.
+	for offset := range 4 {
+		b.send("", b.with(span(offset, offset, release)))
+		b.fetchNothing("", nil)
+	}
+	b.send("last release", b.with(span(4, 4, release)))
 	b.fetchNothing("delivered too often", nil)
 	a.close("")
 	b.close("")

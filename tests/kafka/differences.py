@@ -52,7 +52,8 @@ KNOWN = [
      "a search by time finds no marker"),
     (r".*: \+overtaken: .*\.Offset: Kafka 4, Plimsoll 3", "a transaction's offset takes effect at its commit"),
     (r".*: \+with a pending offset: .*: Kafka 0, Plimsoll 68", "a group with a pending offset is not deleted"),
-    (r".*: \+open records removed: .*\.Offset: Kafka 0, Plimsoll 1", "the last stable offset is not before the start"),
+    (r".*: \+open records removed: .*\.Offset: Kafka 0, Plimsoll 3",
+     "a transaction that has lost records holds no reader back"),
     (r".*: open records removed: .*: Kafka 0, Plimsoll 90", "a transaction that has lost records does not commit"),
     # The consumer protocol and share groups.
     (r"DescribeShareGroupOffsets .: empty share group: .*\.Partitions\.1\..*: Kafka absent, .*",
@@ -81,6 +82,8 @@ KNOWN = [
      r".*: Kafka (0|3|42), Plimsoll 121", "every offset that the member does not hold gets the same error"),
     (r"ShareFetch .: (fewer than a batch has|one byte): ShareFetch \.Records\.1\..*, Plimsoll absent",
      "the limits of a share fetch hold within a batch too"),
+    (r"ShareFetch .: lock expired: ShareFetch \.Records\.[1-4]\..*, Plimsoll absent",
+     "the last delivery comes alone, also with a limit of two deliveries"),
     (r"ShareFetch .: opens, no group: .*: Kafka -1, Plimsoll 100", "a session knows only the topics of its group"),
     (r".*: all are accepted: .*\.StartOffset: Kafka 2, Plimsoll 5", "a share group's start offset is up to date"),
     (r".*: group, check \S+(\.ms=[1-9]\d*|\.limit=(0|1|100)): .*: Kafka 40, Plimsoll 0",

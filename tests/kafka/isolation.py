@@ -120,6 +120,32 @@ def check(
         else:
             other.abort_transaction(WAIT)
             read_committed.expect(plain)
+    read_committed.process.kill()
+    read_uncommitted.process.kill()
+    broker.kill()
+    check_gaps(client)
+
+
+def check_gaps(client: Command) -> None:
+    print("compaction has removed the first, a middle and the last record of batches, and the end of the log")
+    Path("gaps").mkdir()
+    broker = Broker(directory=Path("gaps"))
+    broker.lines("CREATE @t")
+    kept: dict[int, str] = {}
+    for codec in ("gzip", "none", "gzip"):
+        producer = Producer(at(broker, {"compression.type": codec, "linger.ms": 100}))
+        producer.list_topics("t", WAIT)
+        keys = ["gone", f"a{len(kept)}", "gone", f"b{len(kept)}", "gone"]
+        offsets = send(producer, "t", [{"key": key, "value": key * 100} for key in keys])
+        kept |= {offset: key * 100 for offset, key in zip(offsets, keys) if key != "gone"}
+    [tombstone] = send(producer, "t", [{"key": "gone", "value": None}])
+    broker.lines("ALTER @t compact=yes compact-max-lag-ms=100 tombstone-ms=100")
+    until("it is compacted", lambda: len(values(broker, "read_uncommitted")) == len(kept))
+    broker.lines("ALTER @t compact=no")
+    reader = Reader(broker, client, "read_uncommitted", shows_markers=False)
+    reader.expect(kept)
+    broker.lines("PUB @t DURABLE later")
+    reader.expect({tombstone + 1: "later"})
 
 
 def begin(producer: Producer, texts: list[str]) -> dict[int, str]:
