@@ -252,6 +252,26 @@ fn a_publish_that_waits_for_total_capacity_ends_with_a_stop_or_a_higher_limit() 
 }
 
 #[test]
+fn a_dead_letter_makes_room_in_the_total_capacity_or_says_why_it_waits() {
+    for on_full in ["drop-oldest", "reject"] {
+        let mut h = started_with_topic_t(total(1000, &[]), &format!(" on-full={on_full}"));
+        publish(&mut h, "t", 0, 6);
+        publish(&mut h, "default", 0, 1);
+        let replies = ask(&mut h, "OPEN q start max-deliveries=1\nRESERVE q 1 0 1000\nABORT q 0\n");
+        assert!(replies.ends_with("ABORTED 0\n"), "{replies}");
+        h.advance_ms(1000);
+        let waits = h.reports.iter().any(|report| report.to_string().starts_with("DEAD_LETTERS_WAIT"));
+        assert_eq!(waits, on_full == "reject");
+        if waits {
+            assert_eq!(ask(&mut h, "PURGE @t 3\n"), "PURGED 3\n");
+            h.advance_ms(1000);
+        }
+        let letters = ask(&mut h, "STATUS @default.dead\n");
+        assert!(letters.contains(" durable=1 "), "{letters}");
+    }
+}
+
+#[test]
 fn p11_a_full_disk_ends_the_wait_for_total_capacity() {
     // If file descriptors are missing, only the topic that needs one is blocked.
     for (kind, expected) in [(IoErrorKind::NoSpace, "ERR DISK_FULL"), (IoErrorKind::TooManyFiles, "")] {

@@ -122,3 +122,17 @@ fn p12_a_partition_that_has_lost_a_queue_of_its_topic_keeps_the_jobs() {
         k.expect("STATUS @t#1", "… start=9 …");
     }
 }
+
+#[test]
+fn p22_deleting_the_slowest_consumer_frees_its_messages() {
+    for creation in ["OPEN @t slow start", "FETCH @t slow 1 0"] {
+        let mut k = Kafka::new(small());
+        k.expect("CREATE @t retain-consumed=yes", "CREATED t");
+        publish(&mut k.h, "t", 0, 12);
+        k.line(creation);
+        k.expect("FETCH @t fast 99 0\nACK @t fast 11", "…ACKED 12");
+        k.expect("STATUS @t", "… start=0 …");
+        k.expect("DELETE @t slow", "DELETED t slow");
+        k.expect("STATUS @t", "… start=9 …");
+    }
+}

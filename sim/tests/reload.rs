@@ -59,6 +59,19 @@ fn a_new_flush_policy_applies_to_messages_that_wait() {
 }
 
 #[test]
+fn a_topic_that_is_being_created_gets_the_new_configuration() {
+    let mut h = started(Config { total_capacity_bytes: 100, ..plain() });
+    let c = h.connect();
+    h.hold(|_, path| path.ends_with("topic.toml"));
+    assert_eq!(h.ask(c, b"CREATE @a\n"), "");
+    h.reconfigure(plain());
+    h.release();
+    h.run();
+    assert_eq!(h.replies(c), "CREATED a\n");
+    assert_eq!(h.ask(c, format!("PUB @a DURABLE {HUNDRED}\n").as_bytes()), "OK 0 DURABLE\n");
+}
+
+#[test]
 fn a_configuration_that_comes_during_the_start_applies_afterwards() {
     let mut h = Harness::new(plain());
     h.reconfigure(Config { topics_max: 1, ..plain() });

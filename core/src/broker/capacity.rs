@@ -66,7 +66,7 @@ fn over_total_with_topic(cx: &Context, creating: usize) -> Option<OverTotal> {
 
 /// Starts to remove the oldest segments until there is room. Removals that are already running count. Fails if so much
 /// can't be freed; then nothing is removed.
-fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTotal) -> Result<(), RequestError> {
+pub(super) fn make_room(cx: &mut Context, partitions: &Partitions, over: &OverTotal) -> Result<(), RequestError> {
     for (log, at) in choose_oldest(partitions, over)? {
         log.borrow_mut().drop_through(at);
         cx.pump_soon(log.key());

@@ -1,6 +1,7 @@
 //! Takes dead letters from the work queue of one partition to the dead-letter topic, which is another one. That is step 2
 //! of `partition/queue/dead_letters.rs`.
 
+use super::capacity;
 use super::catalogue::Catalogue;
 use crate::context::Context;
 use crate::context::notice::DeadLetter;
@@ -9,7 +10,7 @@ use crate::effect::FieldValue;
 use crate::error::{Code, RequestError};
 use crate::format::layout;
 use crate::io::LogKey;
-use crate::partition::Partitions;
+use crate::partition::{NotPublished, Partitions};
 use crate::units::{Instant, Offset};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -96,7 +97,11 @@ fn publish(
 ) -> Result<Option<Place>, RequestError> {
     let former = former_topic(partitions, letter);
     if let Some(partition) = partitions.named_mut(former.as_deref().unwrap_or(name)) {
-        return Ok(partition.publish_dead_letter(cx, &letter.publish)?.map(|offset| (partition.log().key(), offset)));
+        return match partition.publish_dead_letter(cx, &letter.publish) {
+            Ok(offset) => Ok(offset.map(|offset| (partition.log().key(), offset))),
+            Err(NotPublished::OverTotal(over)) => capacity::make_room(cx, partitions, &over).map(|()| None),
+            Err(NotPublished::Refused(error)) => Err(error),
+        };
     }
     catalogue.begin_dead_letter_log(cx, partitions, name, "").map(|_| None)
 }

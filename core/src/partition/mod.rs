@@ -127,6 +127,8 @@ impl Partition {
         let (driver, policy) =
             (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings_in_force(), &cx.config));
         let (log, waiters) = (driver.log().clone(), Waiters::default());
+        // The broker's settings may have been reloaded while the log was created.
+        log.set_rules(cx, Rules::of_named(&name, &policy, &cx.config));
         let topic = Topic { name, log, toml, policy, waiters, delivered: 0, part: None, is_growing: false };
         let mut disk = Part::default();
         disk.join(&cx.disk.used);
@@ -245,7 +247,7 @@ impl Partition {
         &mut self,
         cx: &mut Context,
         letter: &Publish,
-    ) -> Result<Option<Offset>, RequestError> {
+    ) -> Result<Option<Offset>, NotPublished> {
         publish::dead_letter(cx, &self.topic.log, letter)
     }
 

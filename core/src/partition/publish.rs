@@ -75,14 +75,15 @@ pub(super) fn publish_with(
     Ok(Outcome::Pending)
 }
 
-pub(super) fn dead_letter(cx: &mut Context, log: &LogHandle, letter: &Publish) -> Result<Option<Offset>, RequestError> {
+pub(super) fn dead_letter(cx: &mut Context, log: &LogHandle, letter: &Publish) -> Result<Option<Offset>, NotPublished> {
     let admission = log.borrow_mut().admit(Sender::Client(BROKER), &mut None, letter);
     cx.pump_soon(log.key());
     let offset = match admission {
         Admission::Admitted(offset) => Offset(offset),
         Admission::Known(first) => Offset(first.offset),
-        Admission::Wait | Admission::OverTotal(_) => return Ok(None),
-        Admission::Refused(error) => return Err(error),
+        Admission::Wait => return Ok(None),
+        Admission::OverTotal(over) => return Err(NotPublished::OverTotal(over)),
+        Admission::Refused(error) => return Err(NotPublished::Refused(error)),
     };
     log.want_durable(cx, offset);
     Ok(Some(offset))

@@ -291,6 +291,8 @@ impl Queues {
             Some(Ended::Removal(removed)) => {
                 let name = removed.name.queue.clone().expect("it was a queue");
                 removed.answer(cx, &self.deleting.remove(&name).expect("it was being deleted").1);
+                // If it was the slowest consumer of a full topic, no acknowledgement will come that frees the space.
+                topic.log.check_retention(cx);
                 topic.wake(cx, &Cause::Queue(topic.id(), name));
             }
         }

@@ -133,7 +133,7 @@ impl Queue {
             timer: None,
             last_turn: 0,
         };
-        queue.apply_settings(cx);
+        queue.reconfigure(cx);
         queue
     }
 
