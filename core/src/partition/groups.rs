@@ -179,8 +179,8 @@ impl Groups {
         self.hold(cx, topic, &op.caller, name)?;
         self.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
         let limit = if topic.is_paused(name) { Offset(0) } else { topic.visible(cx)? };
-        // Otherwise a restart would forget the group, and `retain-consumed` would not wait for it (P12). In other topics
-        // a group that only looks ends with its holder, and does not use up `--max-groups`.
+        // Otherwise a restart would forget the group, and `retain-consumed` would not wait for it (P12). In other
+        // topics a group that only looks ends with its holder, and does not use up `--max-groups`.
         if self.by_name[name].awaits_file() && topic.log.borrow().retains_consumed() {
             self.store_for_fetch(cx, topic, name);
             return Ok(Outcome::wait([Cause::Group(topic.id())]));

@@ -48,7 +48,9 @@ function* ofBroker() {
   }
   for (const one of copy) {
     const about = { what: "Copy", where: one.directory, size };
-    if (one.left_out) yield { ...about, level: "bad", text: "It is left out: it has failed, or the broker was started without it and may lack its messages. The line COPY_LEFT_OUT or COPY_LOST in the broker's output says what to do." };
+    const leftOut = "It is left out: it has failed, or the broker was started without it and may lack its messages. " +
+      "The line COPY_LEFT_OUT or COPY_LOST in the broker's output says what to do.";
+    if (one.left_out) yield { ...about, level: "bad", text: leftOut };
     else if (!one.complete) yield { ...about, level: "bad", text: "It is not complete: it is being made." };
     else if (one.behind_bytes && one.behind_seconds >= GRACE_SECONDS) yield { ...about, level: "warn", text: `It is ${duration(one.behind_seconds)} behind.` };
   }
