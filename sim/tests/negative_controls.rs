@@ -61,7 +61,7 @@ const CONTROLS: [(Planted, &str, usize, &str); 45] = [
     (Planted::MergeRemovesNewestFirst, "merging", 1, "P8"),
     (Planted::JobReasonForgotten, "reason", 1, "P15"),
     (Planted::JobExpiresUnrecorded, "expire", 1, "P16"),
-    (Planted::JobRetryNotForced, "retry", 1, "P6"),
+    (Planted::JobRetryNotForced, "retry", 1, "P2"),
     (Planted::JobRetriedEverywhere, "retry", 1, "P15"),
 ];
 

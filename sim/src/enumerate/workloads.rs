@@ -103,6 +103,13 @@ fn deadly() -> Config {
     config
 }
 
+/// A retry is durable in time only if the broker asks for that.
+fn deadly_and_flushed_later() -> Config {
+    let mut config = deadly();
+    config.topic_defaults.set(Setting::FlushIntervalMs, Some(5));
+    config
+}
+
 /// A journal begins a new segment at nearly every operation.
 fn rotating() -> Config {
     Config { journal_bytes: 512, ..roomy() }
@@ -781,7 +788,7 @@ pub static WORKLOADS: [Workload; 49] = [
         depth: 1,
         // Five logs have a slot that is not forced. If each could tear, there would be too many disks to try.
         profile: &EXT4,
-        config: deadly,
+        config: deadly_and_flushed_later,
         sector_bytes: 4096,
         before: Some(&[
             Send(0, "CREATE @default.dead\nOPEN @default.dead redrive start\nPUB DURABLE m0\n"),
