@@ -358,7 +358,7 @@ impl Replication {
         }
     }
 
-    /// See [`Broker::replace_copy`](crate::broker::Broker::replace_copy).
+    /// Another directory is now at the path of this copy.
     pub(crate) fn replace(&mut self, cx: &mut Context, id: CopyId, found: Result<Location, String>) {
         self.give_up(cx, id);
         let mut copies = self.copies.borrow_mut();

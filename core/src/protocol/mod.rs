@@ -21,11 +21,11 @@ pub mod line;
 mod messages;
 mod partitioned;
 mod publish;
-pub(crate) mod queries;
+mod queries;
 pub mod redis;
 mod reply;
 mod request;
-pub(crate) mod script;
+mod script;
 mod watch;
 
 pub(crate) use crate::format::consumer_group::TopicIdPartition;
@@ -56,10 +56,11 @@ pub(crate) use partitioned::{
     FanOut, JobsRequest, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest,
 };
 pub use publish::{Attributes, Content, Publish, TopicRef};
+pub(crate) use queries::ResultSize;
 pub use reply::*;
 pub use request::*;
 pub use script::Script;
-pub(crate) use script::{Order, Step};
+pub(crate) use script::{Need, Order, Step};
 pub(crate) use watch::{Watch, WatchList, Watcher};
 
 use crate::effect::ConnectionId;

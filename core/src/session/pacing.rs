@@ -6,9 +6,7 @@ use crate::budget::memory::{Memory, Use};
 use crate::budget::permits::{Lane, Permit, Waiter};
 use crate::effect::ConnectionId;
 use crate::operation::Output;
-use crate::protocol::Reply;
-use crate::protocol::queries::ResultSize;
-use crate::protocol::script::Need;
+use crate::protocol::{Need, Reply, ResultSize};
 use core::mem;
 
 /// A reply of this size never needs a permit.
