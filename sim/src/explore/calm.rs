@@ -189,9 +189,17 @@ impl World {
         self.history.logs[log].cells.possible(cell, u64::MAX) != [NONE].into()
     }
 
+    /// If a crash has interrupted the creation of such a queue, the other partitions keep their jobs for it (P12).
+    fn is_queue_of_whole_topic(&self, log: usize, queue: Queue) -> bool {
+        self.history.topic_of(log).logs.iter().any(|other| {
+            let path = layout::log_toml(&layout::queue(&self.history.logs[*other].dir(), &queue.escaped()));
+            self.disk().read_file(&path).is_some_and(|toml| String::from_utf8_lossy(&toml).contains("\ntopic_begins"))
+        })
+    }
+
     /// A worker retries all dead letters, and confirms all that it gets.
     fn drain(&mut self, log: usize, queue: Queue) -> Flow {
-        if !self.may_exist(log, Cell::QueueExists(queue)) {
+        if !self.may_exist(log, Cell::QueueExists(queue)) && !self.is_queue_of_whole_topic(log, queue) {
             return Ok(());
         }
         let call = |op| Call::on_log(log, LogOp::Queue(queue, op));
