@@ -82,7 +82,7 @@ fn p24_a_reader_that_keeps_up_loses_nothing_to_drop_oldest() {
 
 #[test]
 fn the_lag_includes_what_waits_for_a_transaction() {
-    let (mut k, producer) = with_open_transaction(plain(), "");
+    let (mut k, producer) = with_open_transaction(plain(), "retain-consumed=yes");
     assert_eq!(k.commit(("t", 0), json!({"offset": 0})), 0);
     k.expect("PUB @t DURABLE a\nPUB @t DURABLE b\nFETCH @t own 9 0", "… | END 0");
     k.expect("GROUPS @t", "GROUP name=own … lag=3 … | GROUP name=kafka… lag=3 …");
