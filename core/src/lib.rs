@@ -4,7 +4,8 @@
 //! ([`event::Event`]). The broker answers with effects that the backend carries out ([`effect::Effect`]). This crate
 //! opens no file, no socket and no thread, reads no clock and draws no random numbers.
 //!
-//! The table in docs/architecture.md says which file takes which decision.
+//! The documented modules are the released interface, which every later version keeps. They only re-export and adapt
+//! what is in `engine`, which is internal.
 
 #![no_std]
 #![forbid(unsafe_code)]
@@ -13,39 +14,25 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+#[doc(hidden)]
+pub mod engine;
+
 pub mod access;
 pub mod broker;
-mod budget;
-mod commit_log;
 pub mod config;
-mod context;
-mod coordinator;
 pub mod copies;
 pub mod effect;
 pub mod error;
 pub mod event;
 pub mod format;
 pub mod group;
-mod heal;
-mod io;
-mod kafka_configs;
 pub mod log;
-mod maintenance;
 pub mod metric;
-mod operation;
-mod partition;
 pub mod protocol;
 pub mod queue_settings;
 pub mod recovery;
-mod scram;
 pub mod secret;
-mod session;
 pub mod settings;
-mod sorted_map;
-#[cfg(test)]
-mod testing;
-mod topic;
-mod units;
 
 // Released paths of what has moved.
 #[doc(hidden)]

@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 use std::mem;
 
 /// The work queue on the topic of dead letters.
-pub(crate) const GROUP: &str = plimsoll_core::protocol::REDRIVE_QUEUE;
+pub(crate) const GROUP: &str = plimsoll_core::engine::protocol::REDRIVE_QUEUE;
 /// How many letters are reserved and published at once.
 const AT_ONCE: u64 = 100;
 /// Letters that are not wanted stay reserved until the end, so that they are not delivered again. If this process is killed, the broker ends

@@ -2,9 +2,9 @@
 //! After a kill, the next start leaves such a log alone. It would not write again what may be only in the page cache (P10).
 
 use crate::promise::{Check, broken};
-use plimsoll_core::effect::Effect;
-use plimsoll_core::format::layout::{self, INDEX_SUFFIX, TMP};
-use plimsoll_core::format::watermark::Watermark;
+use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::engine::format::layout::{self, INDEX_SUFFIX, TMP};
+use plimsoll_core::engine::format::watermark::Watermark;
 
 /// To be called before an effect is executed. `path` tells what it is about, and `read` returns a file as the process sees it.
 pub(crate) fn check(
@@ -48,7 +48,7 @@ fn log_of(path: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use plimsoll_core::format::watermark::{SLOT_BYTES, Slot, encode, new_file};
+    use plimsoll_core::engine::format::watermark::{SLOT_BYTES, Slot, encode, new_file};
 
     #[test]
     fn only_changes_inside_a_clean_log_are_found() {

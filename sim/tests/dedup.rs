@@ -206,7 +206,7 @@ fn p7_the_broker_refuses_to_start_with_a_damaged_file_of_producers() {
     }
 }
 
-/// Crash story: *the segment that was divided* (`core/src/log/retention.rs`).
+/// Crash story: *the segment that was divided* (`core/src/engine/log/retention.rs`).
 #[test]
 fn p16_what_recovery_cuts_off_is_remembered() {
     let config = Config { copy_whole_bytes_max: 0, ..with(&[(Setting::FlushIntervalMs, 100_000)]) };

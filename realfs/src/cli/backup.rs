@@ -26,7 +26,7 @@ use crate::calls;
 use crate::owner::Owner;
 use indicatif::HumanBytes;
 use plimsoll_client::{Client, Options};
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::format::layout;
 use rustix::fd::AsFd;
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;

@@ -3,7 +3,7 @@
 use super::backup::{cannot, force_dir};
 use super::failure::{Failure, exit_code, output};
 use crate::server::address_of;
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::format::layout;
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};

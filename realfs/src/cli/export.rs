@@ -19,7 +19,7 @@ use indicatif::ProgressBar;
 use merge::{Line, Merge, Page};
 use offline::{Damage, Found, Range, Topic};
 use plimsoll_client::{Client, Code, Delivered, Position};
-use plimsoll_core::format::names;
+use plimsoll_core::engine::format::names;
 use serde_json::json;
 use spool::Spool;
 use std::io::{IsTerminal, Write};

@@ -9,7 +9,7 @@ use super::progress::{self, Unit};
 use super::scan::{Scan, Stop};
 use crate::exit;
 use plimsoll_client::{Delivered, Message};
-use plimsoll_core::format::producers::{Id, id_of_text};
+use plimsoll_core::engine::format::producers::{Id, id_of_text};
 use std::io::Write;
 use std::ops::ControlFlow;
 use std::time::{Duration, SystemTime};

@@ -8,8 +8,8 @@ use super::progress::{self, Unit};
 use super::verify::offline::{Access, Offline};
 use super::verify::shown_name;
 use crate::{escape, exit};
-use plimsoll_core::format::{layout, names};
-use plimsoll_core::recovery::repair::{
+use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::engine::recovery::repair::{
     Decisions, GroupOffset, Healed, Hurt, Losses, Options, Repair, RepairV2, RepairerV2,
 };
 use serde_json::{Value, json};

@@ -12,9 +12,9 @@ use super::topic_settings::{Flag, flags};
 use super::topics;
 use clap::{Arg, ArgMatches, Command, Subcommand};
 use plimsoll_client::{Cause, Client, Error};
-use plimsoll_core::format::layout;
-use plimsoll_core::protocol::REDRIVE_QUEUE;
-use plimsoll_core::settings::{DefinitionV2, SETTINGS, Setting, SettingV2, Settings};
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::protocol::REDRIVE_QUEUE;
+use plimsoll_core::engine::settings::{DefinitionV2, SETTINGS, Setting, SettingV2, Settings};
 use std::collections::BTreeSet;
 use std::io::Write;
 

@@ -4,7 +4,7 @@
 //! of their own.
 
 use super::values;
-use plimsoll_core::settings::{DefinitionV2, SETTINGS_V2, SettingV2, Settings};
+use plimsoll_core::engine::settings::{DefinitionV2, SETTINGS_V2, SettingV2, Settings};
 
 /// A flag. It sets one setting of the core's table, or several neighbours.
 #[derive(Clone, Copy, Debug)]

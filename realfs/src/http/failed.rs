@@ -7,7 +7,7 @@ use super::answer::{Asked, Done, Refusal};
 use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::{Gateway, body};
 use plimsoll_client::{Batch, Client, Delivered, Error, Failed, Message};
-use plimsoll_core::effect::FieldValue;
+use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Instant;

@@ -5,7 +5,7 @@ use super::messages::{self, FOUND_MAX, SEARCHING};
 use super::{Gateway, body};
 use crate::clock;
 use plimsoll_client::{Client, Code, Delivered, Error, PendingState, PendingStatus, Waiting};
-use plimsoll_core::effect::FieldValue;
+use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Instant;

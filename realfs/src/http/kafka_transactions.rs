@@ -2,7 +2,7 @@
 
 use super::answer::{Asked, Done, Refusal};
 use super::{Gateway, body};
-use plimsoll_core::effect::FieldValue;
+use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::json;
 

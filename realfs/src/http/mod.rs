@@ -58,7 +58,7 @@ use crate::server::{Connector, HttpAddress, LogFormat};
 use access::Access;
 use history::History;
 use measures::Measures;
-use plimsoll_core::effect::{FieldValue, Report};
+use plimsoll_core::engine::effect::{FieldValue, Report};
 use server::Site;
 use std::io;
 use std::net::TcpListener;

@@ -7,7 +7,7 @@ use super::{Gateway, body, jobs};
 use crate::letters::{self, Deed, Letter, Tally, Trouble, Wanted};
 use hyper::StatusCode;
 use plimsoll_client::{Client, Code, Error, Level, Nulls, Publication, SeekTo};
-use plimsoll_core::effect::FieldValue;
+use plimsoll_core::engine::effect::FieldValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::convert::Infallible;

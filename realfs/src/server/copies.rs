@@ -15,10 +15,10 @@ use super::{
     report::{LogFormat, shell_word},
 };
 use mio::Waker;
-use plimsoll_core::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
-use plimsoll_core::effect::{CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
-use plimsoll_core::event::Event;
-use plimsoll_core::recovery::Tool;
+use plimsoll_core::engine::copies::{Choice, Chooser, Given, GivenDirectory, GivenStore, Location, Standby};
+use plimsoll_core::engine::effect::{CopyId, Effect, EffectId, IoError, IoErrorKind, Report};
+use plimsoll_core::engine::event::Event;
+use plimsoll_core::engine::recovery::Tool;
 use std::collections::{BTreeMap, VecDeque};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};

@@ -1,6 +1,6 @@
 //! Carries out effects on files and directories. It decides where and when the work runs, and nothing else.
 //!
-//! The contract is described in [`plimsoll_core::effect`]. This is how the disk keeps it:
+//! The contract is described in [`plimsoll_core::engine::effect`]. This is how the disk keeps it:
 //!
 //! - Each file has a queue. Its writes run one after the other. A force starts when the writes before it are done. Later writes don't
 //!   wait for the force.
@@ -26,8 +26,8 @@ mod together;
 
 use crate::calls::{self, Reading, failure};
 use bytes::Bytes;
-use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome, ZEROED_BYTES_MAX};
+use plimsoll_core::engine::format::layout;
 use pool::{Class, Pool};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::io::Errno;

@@ -37,7 +37,7 @@
 
 use super::disk::{self, Completion};
 use crate::calls;
-use plimsoll_core::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind, Outcome};
 use rustix::fd::OwnedFd;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -6,7 +6,7 @@ use super::socket::Socket;
 use super::waiting::Turn;
 use bytes::{Buf, Bytes, BytesMut};
 use mio::event::Event;
-use plimsoll_core::event::RECEIVED_BYTES_MAX;
+use plimsoll_core::engine::event::RECEIVED_BYTES_MAX;
 use rustix::fd::OwnedFd;
 use rustix::net::sockopt;
 use std::collections::VecDeque;

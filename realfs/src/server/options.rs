@@ -2,9 +2,9 @@
 
 use super::report::LogFormat;
 use crate::http::Allowed;
-use plimsoll_core::config::{Config, ConfigV2};
-use plimsoll_core::copies::Needed;
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::config::{Config, ConfigV2};
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::settings::Setting;
 use std::path::PathBuf;
 
 /// The settings that [`serve`](super::serve) runs with.

@@ -5,7 +5,7 @@ use super::report::shell_word;
 use crate::text;
 use plimsoll_client::Error;
 use plimsoll_client::tls::{Pem, Tls, provider};
-use plimsoll_core::access::Users;
+use plimsoll_core::engine::access::Users;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;

@@ -14,7 +14,7 @@ pub(crate) fn is_address(text: &str) -> bool {
 #[cfg(not(feature = "store"))]
 mod not_built_in {
     use crate::server::disk::Completion;
-    use plimsoll_core::effect::{Effect, EffectId};
+    use plimsoll_core::engine::effect::{Effect, EffectId};
     use std::time::Duration;
 
     #[derive(Clone, Default)]

@@ -7,7 +7,7 @@ use crate::inventory::{Inventory, refuse_foreign};
 use crate::place::Place;
 use crate::verify::{READ_AHEAD_BYTES, snapshot_reader};
 use bytes::Bytes;
-use plimsoll_core::effect::IoError;
+use plimsoll_core::engine::effect::IoError;
 use slatedb::config::ScanOptions;
 use slatedb::db_cache::moka::{MokaCache, MokaCacheOptions};
 use slatedb::{DbReader, DbSnapshot, ErrorKind};

@@ -11,7 +11,7 @@ use crate::keys::{PIECE, hash_key, is_hash_of, key, number, page_key};
 use crate::place::Place;
 use crate::reading::{ReadError, Reading};
 use bytes::{Bytes, BytesMut};
-use plimsoll_core::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::effect::{DirEntry, Effect, FileId, IoError, IoErrorKind, Outcome};
 use ring::digest::{Context, SHA256};
 use slatedb::WriteBatch;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};

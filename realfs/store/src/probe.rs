@@ -6,7 +6,7 @@ use crate::objects::Backend;
 use crate::place::{Place, random_name};
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt, PutMode};
-use plimsoll_core::effect::IoError;
+use plimsoll_core::engine::effect::IoError;
 use std::time::{Duration, Instant};
 
 /// So many puts race for one name.

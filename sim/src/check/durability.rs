@@ -9,10 +9,10 @@ use crate::machine::Machine;
 use crate::promise::{Check, broken};
 use crate::stored::image::{self, LogImage};
 use crate::stored::{self, Journal, Layer};
-use plimsoll_core::effect::CopyId;
-use plimsoll_core::format::layout;
-use plimsoll_core::protocol::Level;
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::protocol::Level;
+use plimsoll_core::engine::settings::Setting;
 
 /// The disks of the broker that has answered.
 #[derive(Clone, Copy)]

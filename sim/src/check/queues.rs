@@ -12,7 +12,7 @@ use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
 use crate::stored::image::{Content, LogImage};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::format::{layout, names};
+use plimsoll_core::engine::format::{layout, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A message of a queue.

@@ -9,7 +9,7 @@ use crate::history::log::RecordRule;
 use crate::history::register::{Cell, NONE};
 use crate::history::{History, Sent};
 use crate::promise::{Check, broken};
-use plimsoll_core::protocol::Level;
+use plimsoll_core::engine::protocol::Level;
 
 pub(super) fn delivered(
     history: &mut History,

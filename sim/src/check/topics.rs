@@ -9,8 +9,8 @@ use crate::history::log::{Follower, Log, PARTITIONS_MAX};
 use crate::history::register::{Cell, YES};
 use crate::promise::{Check, broken};
 use crate::stored::image;
-use plimsoll_core::format::layout;
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::settings::Setting;
 use siphasher::sip128::SipHasher24;
 
 /// Returns how many partitions the topic says that it has. Fewer may exist.

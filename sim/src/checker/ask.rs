@@ -1,7 +1,7 @@
 //! What a client asks for, as far as that is needed to judge the reply.
 
 use super::reply::Shape;
-use plimsoll_core::error::Code;
+use plimsoll_core::engine::error::Code;
 
 /// A request.
 #[derive(Clone, PartialEq, Eq, Debug)]

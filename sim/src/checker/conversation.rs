@@ -6,7 +6,7 @@ use super::reply::{self, Seen};
 use crate::disk::SimDisk;
 use crate::model::{Log, OpenChange};
 use crate::promise::{Broken, Check, broken};
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::effect::ConnectionId;
 use std::collections::{BTreeMap, VecDeque};
 
 /// A request, with what was certain when it was sent.

@@ -7,8 +7,8 @@ use crate::disk::SimDisk;
 use crate::model::work_queue::Letter;
 use crate::promise::{Check, broken};
 use crate::stored::{self, Journal, Layer};
-use plimsoll_core::error::Code;
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::error::Code;
+use plimsoll_core::engine::format::layout;
 use std::collections::BTreeMap;
 
 impl Checker {

@@ -12,10 +12,10 @@ use crate::disk::SimDisk;
 use crate::model::{Log, OpenChange};
 use crate::promise::{Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::format::frame::LogId;
-use plimsoll_core::format::layout;
-use plimsoll_core::format::offset_file::parse_offset;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::format::frame::LogId;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::format::offset_file::parse_offset;
 
 impl Checker {
     /// The running process may have changed which log has the name of this topic. Now it is the one with this id.

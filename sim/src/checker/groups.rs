@@ -7,7 +7,7 @@ use super::reply::{Delivery, field};
 use crate::disk::SimDisk;
 use crate::promise::{Check, broken};
 use crate::stored::{self, Layer};
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::effect::ConnectionId;
 
 impl Checker {
     /// A request of this connection was answered, or never will be. If it can take a group from its holder, it has done so by now.

@@ -8,7 +8,7 @@ use crate::model::Attempt;
 use crate::model::work_queue::{JobSettings, Reply};
 use crate::promise::{Check, broken};
 use crate::stored::{self, Journal, Layer};
-use plimsoll_core::error::Code;
+use plimsoll_core::engine::error::Code;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What is known of jobs beyond the reference queues.

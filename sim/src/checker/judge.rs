@@ -8,8 +8,8 @@ use super::reply::Seen;
 use crate::disk::SimDisk;
 use crate::model::Level;
 use crate::promise::{Check, broken};
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::error::Code;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::error::Code;
 
 impl Checker {
     /// Judges a reply.

@@ -7,7 +7,7 @@ use crate::disk::SimDisk;
 use crate::model::{Level, Model};
 use crate::promise::{Broken, Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::format::frame::{self, Decoded, Kind, Salt};
+use plimsoll_core::engine::format::frame::{self, Decoded, Kind, Salt};
 
 /// How many batches the broker may write at the same time.
 const WRITES_MAX: u64 = 16;

@@ -8,7 +8,7 @@ use super::queues::name_of;
 use crate::disk::SimDisk;
 use crate::promise::{Check, broken};
 use crate::stored::{Journal, Layer, StoredLog};
-use plimsoll_core::settings::{Policy, Setting, Settings};
+use plimsoll_core::engine::settings::{Policy, Setting, Settings};
 
 impl Checker {
     /// The new file of a packed segment has taken the name of the old one.

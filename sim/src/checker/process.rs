@@ -7,8 +7,8 @@ use crate::model::End;
 use crate::notice::Notice;
 use crate::promise::{Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::effect::{Effect, Halt, HaltKind, IoError, IoErrorKind, Report};
-use plimsoll_core::error::Code;
+use plimsoll_core::engine::effect::{Effect, Halt, HaltKind, IoError, IoErrorKind, Report};
+use plimsoll_core::engine::error::Code;
 use std::collections::BTreeMap;
 
 /// What is known of the process that runs.

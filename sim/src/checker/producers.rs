@@ -2,8 +2,8 @@
 
 use super::Clock;
 use crate::model::Model;
-use plimsoll_core::config::Config;
-use plimsoll_core::settings::{Policy, Setting, Settings};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::settings::{Policy, Setting, Settings};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most memory that docs/memory.md gives for each.

@@ -9,10 +9,10 @@ use crate::model::End;
 use crate::model::work_queue::{JobSettings, Letter, Limits, Pending, Reply, Request, TopicState, WorkQueue};
 use crate::promise::{Check, broken};
 use crate::stored::{self, Journal, Layer};
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::error::Code;
-use plimsoll_core::format::layout;
-use plimsoll_core::settings::{Policy, Setting, Settings};
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::error::Code;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::settings::{Policy, Setting, Settings};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 

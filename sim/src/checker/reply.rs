@@ -2,7 +2,7 @@
 
 use crate::model::Level;
 use crate::promise::{Broken, Check, broken};
-use plimsoll_core::error::Code;
+use plimsoll_core::engine::error::Code;
 
 /// A delivered message.
 #[derive(Clone, PartialEq, Eq, Debug)]

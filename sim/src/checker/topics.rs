@@ -6,7 +6,7 @@ use super::conversation::Asked;
 use super::reply::field;
 use crate::disk::SimDisk;
 use crate::promise::{Broken, Check, broken};
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::format::layout;
 
 impl Checker {
     /// CREATED comes only after no power loss can take the topic.

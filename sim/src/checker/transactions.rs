@@ -9,7 +9,7 @@ use crate::disk::SimDisk;
 use crate::model::Level;
 use crate::promise::{Broken, Check, broken};
 use crate::stored::{self, Journal, Layer, StoredLog};
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::effect::ConnectionId;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Checker {

@@ -9,7 +9,7 @@ use super::{Search, topics, workload};
 use crate::check::format;
 use crate::promise::{Broken, broken};
 use crate::stored::Layer;
-use plimsoll_core::effect::HaltKind;
+use plimsoll_core::engine::effect::HaltKind;
 
 impl Search<'_> {
     /// Lets the broker recover, reads everything back, and returns it. `expected`: what the recovery must end with.

@@ -8,7 +8,7 @@ use super::ledger::Ledger;
 use super::machine::{Blind, Machine, Observer};
 use super::views::Views;
 use crate::promise::{Broken, broken};
-use plimsoll_core::format::names;
+use plimsoll_core::engine::format::names;
 
 /// Sends a request that leads to this view.
 pub(super) fn change(

@@ -6,7 +6,7 @@
 
 use super::kafka;
 use crate::disk::Profile;
-use plimsoll_core::config::Config;
+use plimsoll_core::engine::config::Config;
 
 /// A client. Its number is also that of its connection.
 pub(super) type ClientId = usize;

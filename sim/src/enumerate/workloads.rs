@@ -5,8 +5,8 @@ use super::transactions::Request as Txn;
 use super::workload::Step::{Begins, Compacted, Effects, Kafka, Ms, Quiet, Reboot, Restart, Send, Stop, Topic};
 use super::workload::{BESIDE, COMPACTED_MS, Fails, Keeps, LATER_MS, Step, Workload};
 use crate::disk::{BTRFS, EXT4, POSIX, POSIX_TORN};
-use plimsoll_core::config::Config;
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::settings::Setting;
 
 const PLAIN: Workload = Workload {
     name: "",

@@ -7,7 +7,7 @@ use crate::feature::Feature;
 use crate::history::call::{Call, LogOp, Outcome, Queue, QueueOp};
 use crate::kafka::wire::{self, Parts};
 use crate::stored::image::{Content, text};
-use plimsoll_core::access::Identity;
+use plimsoll_core::engine::access::Identity;
 use serde_json::json;
 
 impl World {

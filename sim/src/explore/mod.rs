@@ -41,7 +41,7 @@ use crate::mutant::Mutant;
 use crate::promise::{Broken, Counts, broken};
 use crate::tape::Decider;
 use crate::world::{Finished, Verdict};
-use plimsoll_core::config::Config;
+use plimsoll_core::engine::config::Config;
 use state::{End, Flow, World};
 use std::collections::BTreeMap;
 

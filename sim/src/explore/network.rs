@@ -8,8 +8,8 @@ use crate::kafka::scram;
 use crate::kafka::wire::{self, Parts};
 use crate::machine::Machine;
 use crate::trace::{Kind, Lane};
-use plimsoll_core::access::Identity;
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::access::Identity;
+use plimsoll_core::engine::effect::ConnectionId;
 use serde_json::{Value, json};
 
 /// How long a reply may take beyond the waits that the request and the settings name (P22).

@@ -7,9 +7,9 @@ use crate::history::Circumstances;
 use crate::history::call::Moment;
 use crate::machine::{Condition, Ended};
 use crate::trace::Lane;
-use plimsoll_core::copies::Needed;
-use plimsoll_core::effect::{FieldValue, HaltKind, Report};
-use plimsoll_core::protocol::Level;
+use plimsoll_core::engine::copies::Needed;
+use plimsoll_core::engine::effect::{FieldValue, HaltKind, Report};
+use plimsoll_core::engine::protocol::Level;
 
 /// Starts after so many in a row meet no faults.
 const DISTURBED_STARTS_MAX: usize = 4;

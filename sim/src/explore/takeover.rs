@@ -6,7 +6,7 @@ use crate::disk::Replay;
 use crate::feature::Hazard;
 use crate::history::call::Outcome;
 use crate::machine::{Condition, Machine};
-use plimsoll_core::protocol::Level;
+use plimsoll_core::engine::protocol::Level;
 
 /// How long a standby waits. Nothing but the clock tells it of starts that the store has missed.
 const TAKEOVER_AFTER_MS: u64 = 30_000;

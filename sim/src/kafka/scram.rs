@@ -2,7 +2,7 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac_sha256::{HMAC, Hash};
-use plimsoll_core::access::{User, Users};
+use plimsoll_core::engine::access::{User, Users};
 
 /// That of every simulated user.
 const PASSWORD: &str = "secret";

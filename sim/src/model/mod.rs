@@ -14,8 +14,8 @@ pub(crate) use attempt::{Attempt, AttemptFate, Repeats};
 pub(crate) use history::{History, OpenChange};
 
 use crate::promise::{Broken, Check, broken};
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::format::frame::LogId;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::format::frame::LogId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 

@@ -5,9 +5,9 @@ use super::{Flow, MILLIS, Part, SECONDS, Todo, Verdict, World};
 use crate::checker::{Ask, Seen};
 use crate::model::{Attempt, Level};
 use crate::promise::broken;
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::error::Code;
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::error::Code;
+use plimsoll_core::engine::format::layout;
 use std::collections::VecDeque;
 
 /// What happens after a round of reading.

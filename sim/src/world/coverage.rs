@@ -3,8 +3,8 @@
 use super::World;
 use crate::disk::EffectKind;
 use crate::paths;
-use plimsoll_core::effect::{Effect, IoError, IoErrorKind};
-use plimsoll_core::format::layout::LOG_SUFFIX;
+use plimsoll_core::engine::effect::{Effect, IoError, IoErrorKind};
+use plimsoll_core::engine::format::layout::LOG_SUFFIX;
 use std::collections::BTreeMap;
 
 /// How often each combination has happened.

@@ -11,8 +11,8 @@ use crate::promise::broken;
 use crate::stored::{Layer, StoredLog};
 use crate::tape::{Concern, Rate};
 use crate::trace::Lane;
-use plimsoll_core::format::layout;
-use plimsoll_core::format::offset_file::parse_offset;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::format::offset_file::parse_offset;
 use std::collections::BTreeMap;
 
 /// What is remembered of the disk, to judge a start after the damage.

@@ -8,9 +8,9 @@ use crate::mutant::Mutation;
 use crate::paths;
 use crate::tape::Concern;
 use crate::trace::{Kind, Lane};
-use plimsoll_core::effect::{Effect, EffectId, IoError, Outcome};
-use plimsoll_core::event::Event;
-use plimsoll_core::format::layout::INDEX_SUFFIX;
+use plimsoll_core::engine::effect::{Effect, EffectId, IoError, Outcome};
+use plimsoll_core::engine::event::Event;
+use plimsoll_core::engine::format::layout::INDEX_SUFFIX;
 use std::collections::BTreeMap;
 
 /// An effect that the disk has not carried out yet.

@@ -5,7 +5,7 @@ use super::coverage::Phase;
 use super::plan::Trouble;
 use crate::disk::{EffectKind, FailedForce, Fault};
 use crate::tape::Concern;
-use plimsoll_core::effect::{Effect, IoErrorKind};
+use plimsoll_core::engine::effect::{Effect, IoErrorKind};
 
 /// One way in which an effect may fail.
 struct Failure {

@@ -13,11 +13,11 @@ use crate::mutant::{Mutation, Tampering};
 use crate::notice::Notice;
 use crate::promise::{Check, broken};
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::broker::Broker;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, EffectId, FileId, Outcome};
-use plimsoll_core::event::{Event, Now};
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::broker::Broker;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, Outcome};
+use plimsoll_core::engine::event::{Event, Now};
+use plimsoll_core::engine::format::layout;
 use std::collections::BTreeMap;
 
 /// A recovery, and those that followed because the one before them was interrupted.

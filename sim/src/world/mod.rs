@@ -57,10 +57,10 @@ use damage::Evidence;
 use effects::EffectNames;
 use network::Connection;
 use plan::{Plan, Rates, Trouble};
-use plimsoll_core::access::Users;
-use plimsoll_core::broker::Broker;
-use plimsoll_core::effect::{ConnectionId, Effect, EffectId, IoError, Outcome};
-use plimsoll_core::event::{Event, Now};
+use plimsoll_core::engine::access::Users;
+use plimsoll_core::engine::broker::Broker;
+use plimsoll_core::engine::effect::{ConnectionId, Effect, EffectId, IoError, Outcome};
+use plimsoll_core::engine::event::{Event, Now};
 use process::Process;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,9 +6,9 @@ use crate::promise::broken;
 use crate::tape::{Concern, Rate};
 use crate::trace::{Kind, Lane};
 use bytes::Bytes;
-use plimsoll_core::access::Identity;
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::event::Event;
+use plimsoll_core::engine::access::Identity;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::event::Event;
 use std::collections::VecDeque;
 
 /// Who is at the other end of a connection.

@@ -4,7 +4,7 @@ use super::{Flow, SECONDS, World};
 use crate::disk::Vandal;
 use crate::tape::Concern;
 use crate::trace::Lane;
-use plimsoll_core::format::layout::INDEX_SUFFIX;
+use plimsoll_core::engine::format::layout::INDEX_SUFFIX;
 use std::fmt;
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -6,8 +6,8 @@
 use crate::disk::Profile;
 use crate::model::work_queue::JobSettings;
 use crate::tape::{Concern, Decider, Rate};
-use plimsoll_core::config::Config;
-use plimsoll_core::settings::{Setting, Settings};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::settings::{Setting, Settings};
 
 /// What a client does most of the time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -11,10 +11,10 @@ use crate::mutant::Tampering;
 use crate::notice::Notice;
 use crate::tape::{Concern, Loss, Rate};
 use crate::trace::{Kind, Lane};
-use plimsoll_core::broker::Broker;
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::{Effect, EffectId, FileId, Outcome, ReplyPart};
-use plimsoll_core::event::Event;
+use plimsoll_core::engine::broker::Broker;
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::{Effect, EffectId, FileId, Outcome, ReplyPart};
+use plimsoll_core::engine::event::Event;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

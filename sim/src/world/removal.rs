@@ -4,10 +4,10 @@ use super::{Flow, SECONDS, World};
 use crate::paths;
 use crate::promise::broken;
 use crate::stored::{self, Layer, StoredLog};
-use plimsoll_core::effect::Effect;
-use plimsoll_core::format::layout;
-use plimsoll_core::format::watermark::{self, Watermark};
-use plimsoll_core::settings::{Policy, Setting, Settings};
+use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::format::watermark::{self, Watermark};
+use plimsoll_core::engine::settings::{Policy, Setting, Settings};
 
 impl World {
     /// The broker emits an effect on the disk: remembers which roll or retention it belongs to, and what it will remove.

@@ -3,8 +3,8 @@
 use super::{Flow, Part, World};
 use crate::promise::broken;
 use crate::tape::{Concern, Rate};
-use plimsoll_core::effect::{Effect, Halt, IoError, IoErrorKind, Outcome};
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::effect::{Effect, Halt, IoError, IoErrorKind, Outcome};
+use plimsoll_core::engine::format::layout;
 
 impl World {
     /// A process is ready. After the first start the disk gets its size.

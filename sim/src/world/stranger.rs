@@ -4,9 +4,9 @@ use super::network::{Connection, Owner};
 use super::{Flow, Todo, World};
 use crate::promise::broken;
 use bytes::Bytes;
-use plimsoll_core::access::Identity;
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::event::Event;
+use plimsoll_core::engine::access::Identity;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::event::Event;
 
 /// The numbers of its connections begin here, so that those of the other clients don't depend on it.
 const FIRST: u64 = 1 << 40;

@@ -6,11 +6,11 @@ use crate::driver;
 use crate::harness::{Harness, NaiveDisk};
 use crate::promise::broken;
 use crate::stored::{Layer, StoredLog};
-use plimsoll_core::config::Config;
-use plimsoll_core::effect::Effect;
-use plimsoll_core::format::layout;
-use plimsoll_core::recovery::repair::{Options, Repairer};
-use plimsoll_core::recovery::{Inspector, Tool};
+use plimsoll_core::engine::config::Config;
+use plimsoll_core::engine::effect::Effect;
+use plimsoll_core::engine::format::layout;
+use plimsoll_core::engine::recovery::repair::{Options, Repairer};
+use plimsoll_core::engine::recovery::{Inspector, Tool};
 
 impl World {
     /// On copies of the disk: `verify` accepts it as it is, and refuses it with a flipped bit in the oldest closed segment of a topic.

@@ -4,7 +4,7 @@ use super::super::failure::Failure;
 use super::super::partitions;
 use super::super::positions::MessageName;
 use plimsoll_client::{Client, Error};
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::format::layout;
 use std::time::{Duration, Instant};
 
 /// See the module.

@@ -3,10 +3,10 @@
 use crate::cli::commit_log::records_in;
 use crate::cli::partitions::Log;
 use crate::cli::verify::offline::{Access, open_unused};
-use plimsoll_core::format::topic_file::TopicToml;
-use plimsoll_core::format::{layout, names};
-use plimsoll_core::recovery::repair::Records;
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::format::topic_file::TopicToml;
+use plimsoll_core::engine::format::{layout, names};
+use plimsoll_core::engine::recovery::repair::Records;
+use plimsoll_core::engine::settings::Setting;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 

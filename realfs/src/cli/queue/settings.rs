@@ -8,7 +8,7 @@ use super::super::table::Table;
 use super::super::{escape, partitions, values};
 use clap::{Arg, ArgMatches, Command};
 use plimsoll_client::{Client, Code, Error, SeekTo};
-use plimsoll_core::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
+use plimsoll_core::engine::queue_settings::{QUEUE_SETTINGS, QueueDefinition};
 use serde_json::{Map, Value, json};
 use std::io::Write;
 

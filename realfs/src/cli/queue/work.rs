@@ -15,7 +15,7 @@ use super::super::stdout;
 use super::super::values;
 use super::terms::{Settings, Terms};
 use plimsoll_client::{Client, Code, Delivered, Error, Options, SeekTo};
-use plimsoll_core::format::layout;
+use plimsoll_core::engine::format::layout;
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Write};
 use std::ops::ControlFlow;

@@ -11,7 +11,7 @@ use super::position::{Position, Target, Targets};
 use super::scope::{Scope, ScopeQuery};
 use crate::http::answer::Refusal;
 use plimsoll_client::{self as client, AsyncClient, Cause, Error, PendingState, PendingStatus, SeekTo, Transaction};
-use plimsoll_core::queue_settings::QUEUE_SETTINGS;
+use plimsoll_core::engine::queue_settings::QUEUE_SETTINGS;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

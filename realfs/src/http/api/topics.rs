@@ -10,7 +10,7 @@ use crate::http::answer::Refusal;
 use crate::http::body::Object;
 use hyper::StatusCode;
 use plimsoll_client::{Cause, Code, Error, TopicStatus, TopicSummary};
-use plimsoll_core::settings::{DefinitionV2, SETTINGS_V2};
+use plimsoll_core::engine::settings::{DefinitionV2, SETTINGS_V2};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;

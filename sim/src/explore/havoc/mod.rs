@@ -21,8 +21,8 @@ use crate::check::survival::Survival;
 use crate::clients::LINE;
 use crate::feature::{Feature, Hazard};
 use crate::machine::Condition;
-use plimsoll_core::format::names::escape;
-use plimsoll_core::protocol::Level;
+use plimsoll_core::engine::format::names::escape;
+use plimsoll_core::engine::protocol::Level;
 
 const HEALED: Survival = Survival { promise: Some("P20"), ..Survival::DURABLE };
 

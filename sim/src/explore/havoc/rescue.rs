@@ -7,8 +7,8 @@ use crate::explore::state::{Flow, World, fail};
 use crate::machine::Ended;
 use crate::stored::Layer;
 use crate::stored::image::LogImage;
-use plimsoll_core::effect::CopyId;
-use plimsoll_core::format::names::escape;
+use plimsoll_core::engine::effect::CopyId;
+use plimsoll_core::engine::format::names::escape;
 
 impl World {
     pub(super) fn the_operator_saves_the_rest(&mut self) -> Flow {

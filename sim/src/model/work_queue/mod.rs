@@ -19,7 +19,7 @@ pub(crate) use replies::Reply;
 
 use crate::model::End;
 
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::effect::ConnectionId;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A request about a work queue.

@@ -1,7 +1,7 @@
 //! What may be true of a work queue, given the requests that are not answered yet.
 
 use super::{Item, Lease, Limits, OpenRequest, Request, TopicState, WorkQueue};
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::effect::ConnectionId;
 
 impl WorkQueue {
     /// Open requests that name the message.

@@ -2,7 +2,7 @@
 
 use super::{Item, Lease, Letter, Limits, OpenRequest, Pending, Request, TopicState, WorkQueue};
 use crate::promise::{Check, broken};
-use plimsoll_core::effect::ConnectionId;
+use plimsoll_core::engine::effect::ConnectionId;
 
 /// The reply to a request about a work queue, with everything that is needed to judge it.
 #[derive(Clone, Copy)]

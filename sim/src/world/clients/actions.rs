@@ -10,7 +10,7 @@ use crate::tape::Concern;
 use crate::trace::Lane;
 use crate::world::network::Owner;
 use crate::world::{Flow, MILLIS, Todo};
-use plimsoll_core::error::Code;
+use plimsoll_core::engine::error::Code;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Action {

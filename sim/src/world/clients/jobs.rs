@@ -2,7 +2,7 @@
 
 use super::{Turn, World};
 use crate::checker::Ask;
-use plimsoll_core::settings::Setting;
+use plimsoll_core::engine::settings::Setting;
 
 /// An action in a world with jobs.
 #[derive(Clone, Copy, PartialEq, Eq)]

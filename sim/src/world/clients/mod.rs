@@ -14,8 +14,8 @@ use super::{Flow, MICROS, MILLIS, Part, Todo, World};
 use crate::checker::{Ask, Seen};
 use crate::tape::Concern;
 use crate::trace::Lane;
-use plimsoll_core::effect::ConnectionId;
-use plimsoll_core::error::Code;
+use plimsoll_core::engine::effect::ConnectionId;
+use plimsoll_core::engine::error::Code;
 use publishes::Publish;
 use std::collections::{BTreeMap, VecDeque};
 

@@ -4,7 +4,7 @@ use super::{InFlight, Turn, World};
 use crate::checker::Ask;
 use crate::model::{Attempt, Level, Repeats};
 use percent_encoding::{NON_ALPHANUMERIC, percent_encode};
-use plimsoll_core::format::frame::{self, Salt};
+use plimsoll_core::engine::format::frame::{self, Salt};
 use std::fmt::Write;
 
 /// What a client wants to publish.

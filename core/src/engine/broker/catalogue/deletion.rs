@@ -1,0 +1,155 @@
+//! Deletes a topic with all its partitions. The steps are in `partition/removal.rs`.
+
+use super::{Catalogue, Ended};
+use crate::engine::context::notice::Notice;
+use crate::engine::context::{Context, Phase};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::names;
+use crate::engine::io::PartitionId;
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::partition::{Closed, Partition, Partitions, Removed, no_topic};
+use crate::engine::protocol::Ticket;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// Partitions that have no names, and go together.
+pub(super) struct Deletion {
+    /// Partition 0 comes first. Empty once they are closed.
+    partitions: Vec<PartitionId>,
+    /// Those that have asked for it.
+    operations: Vec<Ticket>,
+}
+
+impl Catalogue {
+    pub(in crate::engine::broker) fn delete(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &str,
+    ) -> HandlerResult {
+        let key = &*names::folder(name);
+        if key == layout::DEFAULT_TOPIC {
+            let message = format!("topic {key} can't be deleted; PURGE @{key} takes its messages away");
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        if self.growths.contains_key(key) {
+            return partitions
+                .named(name)
+                .map(|_| Outcome::wait([Cause::Topic(key.into())]))
+                .ok_or_else(|| no_topic(key));
+        }
+        // A client that has not asked for partitions sees only the log of this name, so it deletes no other.
+        if op.knows_partitions
+            && layout::is_of_dead_letters(name)
+            && let Some(set) = partitions.log_set(name).filter(|set| !set.is_empty())
+        {
+            let logs: Vec<String> = set.names(partitions).into_iter().map(|log| log.name).collect();
+            return self.delete_dead_letters(cx, partitions, op.id, key, &logs);
+        }
+        if let Some(deletion) = self.deleting.get_mut(key) {
+            deletion.operations.push(op.id);
+            return Ok(Outcome::Pending);
+        }
+        partitions.check_undamaged(name)?;
+        partitions.named(name).ok_or_else(|| no_topic(key))?;
+        partitions.topic(name)?;
+        let ids = self.unname(cx, partitions, name, key);
+        self.begin_deletion(cx, partitions, key, ids, Some(op.id));
+        Ok(Outcome::Pending)
+    }
+
+    /// After a power loss each log is whole or gone, and a repeat deletes the rest.
+    fn delete_dead_letters(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        operation: Ticket,
+        key: &str,
+        logs: &[String],
+    ) -> HandlerResult {
+        if let Some(cause) = self.busy_with(key) {
+            return Ok(Outcome::wait([cause]));
+        }
+        for log in logs {
+            partitions.topic(log)?;
+        }
+        // There may be no log of this name.
+        self.reserved.insert(key.into(), key.into());
+        let mut ids = Vec::new();
+        for log in logs {
+            ids.extend(self.unname(cx, partitions, log, key));
+        }
+        self.begin_deletion(cx, partitions, key, ids, Some(operation));
+        Ok(Outcome::Pending)
+    }
+
+    /// Takes its name from a topic, and reserves its folders for the deletion `key`. Returns its partitions.
+    fn unname(&mut self, cx: &mut Context, partitions: &mut Partitions, name: &str, key: &str) -> Vec<PartitionId> {
+        let first = partitions.of_topic(name).next().expect("the caller has found it");
+        let groups = first.topic_groups().borrow().iter().cloned().collect();
+        cx.notify(Notice::TopicDeleted(first.topic_name().into(), groups));
+        for folder in partitions.of_topic(name).map(Partition::name) {
+            self.makers.remove(folder);
+            self.reserved.insert(folder.into(), key.into());
+        }
+        partitions.unname_topic(name)
+    }
+
+    pub(super) fn begin_deletion(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        key: &str,
+        ids: Vec<PartitionId>,
+        operation: Option<Ticket>,
+    ) {
+        for id in &ids {
+            partitions.get_mut(*id).expect("only a deletion removes it").retire(cx);
+        }
+        self.deleting.insert(key.into(), Deletion { partitions: ids, operations: Vec::from_iter(operation) });
+    }
+
+    /// A work queue of this partition has lost its name.
+    pub(in crate::engine::broker) fn queue_deleted(&mut self, partition: PartitionId) {
+        self.deleting_queues.insert(partition);
+    }
+
+    /// Begins to remove the files of a deleted topic or work queue on which nothing works any more. Returns false if
+    /// there is none.
+    #[inline]
+    pub(in crate::engine::broker) fn remove_next(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
+        if (self.deleting.is_empty() && self.deleting_queues.is_empty()) || cx.phase() > Phase::Stopping {
+            return false;
+        }
+        self.deleting_queues.retain(|id| partitions.get(*id).is_some_and(Partition::is_deleting_queue));
+        if self.deleting_queues.iter().any(|id| partitions.get_mut(*id).is_some_and(|it| it.remove_next_queue(cx))) {
+            return true;
+        }
+        let can_close = |id: &PartitionId| partitions.get(*id).is_some_and(Partition::can_close);
+        let is_ready =
+            |deletion: &Deletion| !deletion.partitions.is_empty() && deletion.partitions.iter().all(can_close);
+        let Some((key, deletion)) = self.deleting.iter_mut().find(|(_, it)| is_ready(it)) else { return false };
+        let mut closed = Closed::default();
+        for id in deletion.partitions.drain(..) {
+            partitions.remove(id).expect("just found").close(cx, &mut closed);
+        }
+        let remove = closed.remove(cx, LogName::topic(key));
+        self.tasks.spawn_later(cx, None, |io| async move { Ended::Removal(remove(io).await) });
+        cx.notify(Notice::TopicsChanged);
+        cx.notify(Notice::SpaceFreed);
+        true
+    }
+
+    pub(super) fn removed(&mut self, cx: &mut Context, removed: Removed) {
+        let key: &String = &removed.name.topic;
+        removed.answer(cx, &self.deleting.remove(key).expect("it was being deleted").operations);
+        // A growth that is being undone still has to refuse those who wait.
+        if !self.growths.contains_key(key) {
+            self.reserved.retain(|_, topic| topic != key);
+            cx.notify(Notice::Wake(Cause::Topic(removed.name.topic)));
+        }
+    }
+}

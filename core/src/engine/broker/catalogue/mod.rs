@@ -1,0 +1,424 @@
+//! The catalogue: which topics there are. Creates, changes and deletes them, within the limits. A topic has one such
+//! change at a time, and other requests for one wait.
+
+mod dead_letter_logs;
+mod dead_letters;
+mod deletion;
+mod growth;
+mod kafka;
+mod settings;
+
+use super::capacity;
+use crate::engine::budget::limits::Limit;
+use crate::engine::budget::memory::{Room, Use};
+use crate::engine::budget::meter;
+use crate::engine::budget::reserve::Addition;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::timers::Timer;
+use crate::engine::context::{Context, Phase};
+use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::names;
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::io::{Home, PartitionId, TaskId};
+use crate::engine::kafka_configs::TopicConfig;
+use crate::engine::log::admit::only_for_commits;
+use crate::engine::log::create::{self, new_log_id};
+use crate::engine::log::weight::NEW_LOG_BYTES;
+use crate::engine::log::{Log, Parts, Trouble};
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::partition::{Partition, Partitions, Removed, check_settings, not_created};
+use crate::engine::protocol::Reply;
+use crate::engine::settings::{Change, Setting, Settings};
+use crate::engine::topic::Description;
+use crate::engine::units::Instant;
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::RefCell;
+use dead_letters::DeadLetterChange;
+use deletion::Deletion;
+use growth::{Alter, Growth, NewPartition};
+
+/// The memory of a log counts only when it is complete. So many are created at the same time only if this much is free
+/// for each (P13).
+const CREATION_BYTES: u64 = 64 << 10;
+
+/// How many partitions are created, or store their settings, at the same time. The backend carries out their forces
+/// together, so more are faster.
+fn logs_at_once(cx: &Context) -> usize {
+    (cx.memory.left(Use::State) / CREATION_BYTES).clamp(32, 256) as usize
+}
+
+/// The changes to the table of partitions that are under way.
+pub(super) struct Catalogue {
+    /// The topics that clients have created since the start, or are creating, each with the client's address.
+    makers: BTreeMap<String, String>,
+    /// The folders of the logs that count for the limits, and are not in the table yet.
+    creating: BTreeSet<String>,
+    /// The folders that a growth or a deletion needs, each with that of its topic.
+    reserved: BTreeMap<String, String>,
+    growths: BTreeMap<String, Growth>,
+    dead_letter_changes: Vec<DeadLetterChange>,
+    /// The partitions that have to store the settings of their topic, and how many are doing that.
+    to_copy: BTreeSet<PartitionId>,
+    copying: usize,
+    deleting: BTreeMap<String, Deletion>,
+    /// The partitions in which a work queue is being deleted.
+    deleting_queues: BTreeSet<PartitionId>,
+    tasks: Tasks<Ended>,
+    /// When the age of messages and segments is checked next.
+    age_timer: Option<Instant>,
+}
+
+/// The result of a task.
+enum Ended {
+    Creation(String, Result<Box<(Log, TopicTomlV2)>, Trouble>),
+    Partition { topic: String, partition: Box<NewPartition>, result: Result<(), Trouble> },
+    Removal(Removed),
+}
+
+impl Catalogue {
+    pub(super) fn new() -> Catalogue {
+        Catalogue {
+            makers: BTreeMap::new(),
+            creating: BTreeSet::new(),
+            reserved: BTreeMap::new(),
+            growths: BTreeMap::new(),
+            dead_letter_changes: Vec::new(),
+            to_copy: BTreeSet::new(),
+            copying: 0,
+            deleting: BTreeMap::new(),
+            deleting_queues: BTreeSet::new(),
+            tasks: Tasks::new(Home::Catalogue),
+            age_timer: None,
+        }
+    }
+
+    /// Whether no change has another step.
+    pub(super) fn is_settled(&self) -> bool {
+        !self.is_deleting() && self.growths.is_empty() && self.dead_letter_changes.is_empty() && self.to_copy.is_empty()
+    }
+
+    pub(super) fn is_deleting(&self) -> bool {
+        !self.deleting.is_empty()
+    }
+
+    /// Takes the next step of a change that concerns several logs. Returns false if there is none now.
+    #[inline]
+    pub(super) fn advance(&mut self, cx: &mut Context, partitions: &mut Partitions) -> bool {
+        if self.is_settled() || cx.phase() > Phase::Stopping {
+            return false;
+        }
+        self.advance_growths(cx, partitions)
+            || self.advance_dead_letters(cx, partitions)
+            || self.copy_next(cx, partitions)
+    }
+
+    /// Continues one of its tasks.
+    pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
+        match self.tasks.resume(task) {
+            None => {}
+            Some(Ended::Creation(name, Ok(created))) => {
+                let (log, toml) = *created;
+                self.creating.remove(&name);
+                partitions.add(Partition::new(cx, Rc::new(RefCell::new(log)), toml, Vec::new()));
+                self.dead_letter_step_ended(cx, &name, Ok(()));
+                cx.notify(Notice::TopicCreated(name.clone()));
+                cx.notify(Notice::Wake(Cause::Topic(name)));
+                cx.notify(Notice::Room);
+            }
+            Some(Ended::Creation(name, Err(trouble))) => {
+                self.creating.remove(&name);
+                self.makers.remove(&name);
+                if let Some(error) = not_created(cx, &LogName::topic(&name), trouble) {
+                    // The first commit of a Kafka group may use the space of the ballast (P11).
+                    if name == layout::KAFKA_COMMITS && (cx.disk.can_release(&error) || cx.disk.is_probing) {
+                        return cx.notify(Notice::Wake(Cause::Topic(name)));
+                    }
+                    let refusal = RequestError::new(Code::DiskFull, format!("topic {name} could not be made: {error}"));
+                    self.dead_letter_step_ended(cx, &name, Err(refusal.clone()));
+                    cx.notify(Notice::RefuseWaiters(Cause::Topic(name), refusal));
+                }
+            }
+            Some(Ended::Partition { topic, partition, result }) => {
+                self.partition_created(cx, partitions, &topic, *partition, result)
+            }
+            Some(Ended::Removal(removed)) => self.removed(cx, removed),
+        }
+    }
+
+    // ---- creation ----
+
+    /// CREATE. A repeated one succeeds. One with other settings fails, because the topic does not have them.
+    pub(super) fn create(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        op: &Operation,
+        name: &str,
+        config: impl Into<TopicConfig>,
+    ) -> HandlerResult {
+        let config: TopicConfig = config.into();
+        let settings = config.settings;
+        check_settings(cx, name, &settings)?;
+        if let Some(wait) = self.settle_dead_letters(partitions, name)? {
+            return Ok(wait);
+        }
+        let are_its = |partition: &Partition| {
+            let [its, wanted] = [partition.toml().settings, settings];
+            let count = settings.get(Setting::Partitions).unwrap_or(partition.count().into());
+            its.with(Setting::Partitions, partition.count().into()) == wanted.with(Setting::Partitions, count)
+                && (config.kafka.is_empty() || config.kafka == partition.toml().kafka_configs)
+        };
+        match partitions.named(name) {
+            None if partitions.topics().with_dead_letters(name).is_some() => {
+                let mut change = Change::default();
+                for (row, value) in settings.iter_v2() {
+                    change.add(row.setting, Some(value));
+                }
+                let reply = Reply::Created { topic: name.into() };
+                self.change_dead_letters(cx, partitions, op, name, (change, Some(config.kafka)), reply)
+            }
+            None => self.begin_topic(cx, partitions, name, config, op.caller.address()),
+            Some(partition) if are_its(partition) || config == TopicConfig::default() => {
+                Ok(Outcome::Done(Reply::Created { topic: name.into() }))
+            }
+            Some(_) => Ok(Outcome::Refused(RequestErrorV2::new(
+                CodeV2::OtherSettings,
+                format!("topic {name} is there already, with other settings; see SETTINGS @{name}, and use ALTER"),
+            ))),
+        }
+    }
+
+    /// Starts the next step of creating a topic for a client, with all its partitions. Returns the wait for that.
+    pub(super) fn begin_topic(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        name: &str,
+        config: impl Into<TopicConfig>,
+        maker: &str,
+    ) -> HandlerResult {
+        let TopicConfig { settings, kafka } = config.into();
+        let settings = settings_of_new(cx, partitions, name, settings)?;
+        if settings.partitions() == 1 {
+            return self.begin_creation(cx, partitions, name, TopicConfig { settings, kafka }, maker);
+        }
+        let folder = &*names::folder(name);
+        if partitions.quarantined().contains_key(folder) {
+            return Err(partitions.missing(name));
+        }
+        if let Some(cause) = self.busy_with(folder) {
+            return Ok(Outcome::wait([cause]));
+        }
+        let id = new_log_id(&cx.io, &cx.config, folder);
+        let topic = Description { id, name: name.into(), settings, kafka_configs: kafka };
+        let obstacle = self.begin_growth(cx, partitions, topic, maker, None)?;
+        Ok(Outcome::wait([obstacle.unwrap_or_else(|| Cause::Topic(folder.into()))]))
+    }
+
+    /// ALTER. `None`: it changes only the file of the log with this name, so that partition runs it.
+    pub(super) fn alter(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &str,
+        change: &Change,
+    ) -> Result<Option<Outcome>, RequestError> {
+        if let Some(wait) = self.settle_dead_letters(partitions, name)? {
+            return Ok(Some(wait));
+        }
+        let (folder, told) = (&*names::folder(name), change.apply(Settings::NONE));
+        if partitions.topics().with_dead_letters(name).is_some() {
+            check_settings(cx, name, &told)?;
+            let reply = Reply::Altered { topic: folder.into() };
+            return self.change_dead_letters(cx, partitions, op, name, (*change, None), reply).map(Some);
+        }
+        let first = partitions.first_of(name)?;
+        check_settings(cx, name, &told)?;
+        if let Some(cause) = self.busy_with(folder) {
+            return Ok(Some(Outcome::wait([cause])));
+        }
+        let topic = Description { settings: change.apply(first.toml().settings), ..first.description() };
+        let count_before = first.count();
+        if topic.count() < count_before {
+            let message = format!(
+                "topic {name} has {count_before} partitions, and their number can only grow; nothing was changed"
+            );
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        if told.get(Setting::Partitions).is_none() || partitions.of_topic(name).count() == topic.count() as usize {
+            return Ok(None);
+        }
+        let alter = Alter { operation: op.id, change: *change, first: first.id(), count_before };
+        if let Some(obstacle) = self.begin_growth(cx, partitions, topic, op.caller.address(), Some(alter))? {
+            return Ok(Some(Outcome::wait([obstacle])));
+        }
+        partitions.set_growing(name, true);
+        Ok(Some(Outcome::BLOCKING))
+    }
+
+    /// What to wait for, if a change that is under way concerns this folder.
+    fn busy_with(&self, folder: &str) -> Option<Cause> {
+        self.reserved.get(folder).or(self.creating.get(folder)).cloned().map(Cause::Topic)
+    }
+
+    /// Starts to create a log, unless one of this name is being created or deleted. `maker` is the address of the client
+    /// that wants it, or empty. Returns the wait for that.
+    pub(super) fn begin_creation(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        name: &str,
+        config: impl Into<TopicConfig>,
+        maker: &str,
+    ) -> HandlerResult {
+        let (full_name, name) = (name, &*names::folder(name));
+        if partitions.quarantined().contains_key(name) {
+            return Err(partitions.missing(name));
+        }
+        if let Some(cause) = self.busy_with(name) {
+            return Ok(Outcome::wait([cause]));
+        }
+        // Kafka's groups must be able to make their first commit at these limits too, because consuming makes room
+        // (P11).
+        let is_limited = name != layout::KAFKA_COMMITS;
+        if !is_limited {
+            self.admit_logs(cx, partitions, 1)?;
+        } else if !self.make_room(cx, partitions, 1, maker)? {
+            return Ok(Outcome::wait([Cause::Capacity]));
+        }
+        let TopicConfig { settings, kafka } = config.into();
+        let toml = TopicTomlV2 { settings, kafka_configs: kafka, ..new_toml(cx, partitions, full_name) };
+        self.create_log(cx, name, toml, maker);
+        Ok(Outcome::wait([Cause::Topic(name.into())]))
+    }
+
+    fn create_log(&mut self, cx: &mut Context, name: &str, toml: TopicTomlV2, maker: &str) {
+        self.creating.insert(name.into());
+        self.makers.insert(name.into(), maker.into());
+        let (parts, name) = (Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml), name.into());
+        self.tasks.spawn(cx, None, |io| async move {
+            Ended::Creation(name, create::create(io, parts, toml.render()).await.map(|log| Box::new((log, toml))))
+        });
+    }
+
+    /// Fails if there may not be so many `new` logs. `false`: only when the oldest messages are removed, which has
+    /// begun.
+    fn make_room(
+        &self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        new: usize,
+        maker: &str,
+    ) -> Result<bool, RequestError> {
+        self.check_quotas(cx, partitions.len() + self.creating.len(), new, maker)?;
+        self.admit_logs(cx, partitions, new)?;
+        capacity::make_room_for_topic(cx, partitions, self.creating.len() + new - 1)
+    }
+
+    /// Fails if there is no memory to begin so many `new` logs. Outside the reserve, each is checked again in its turn.
+    fn admit_logs(&self, cx: &Context, partitions: &Partitions, new: usize) -> Result<Room, RequestError> {
+        let (bytes, added_bytes) =
+            (partitions.len() as u64 * NEW_LOG_BYTES, (self.creating.len() + new) as u64 * NEW_LOG_BYTES);
+        let admitted = cx.memory.admit(Addition { object: format_args!("topics"), bytes, added_bytes });
+        admitted.or_else(|_| cx.memory.check(Use::State).map(|()| Room::Share))
+    }
+
+    /// Fails if there may be no `new` topics beside these, or none of clients at this address.
+    /// Otherwise one client could use up `--max-topics`.
+    fn check_quotas(&self, cx: &Context, topics: usize, new: usize, maker: &str) -> Result<(), RequestError> {
+        let max = cx.config.topics_max as usize;
+        if topics + new > max {
+            let message = if topics >= max {
+                format!("there are {max} topics already, the most that --max-topics allows; DELETE some, or raise it")
+            } else {
+                format!(
+                    "{new} more partitions exceed the {max} topics that --max-topics allows; DELETE some, or raise it"
+                )
+            };
+            return Err(cx.over_quota(Limit::Topics, message));
+        }
+        let max = cx.config.topics_per_client_max as usize;
+        if maker.is_empty() || topics + new <= max {
+            return Ok(());
+        }
+        // Without this, clients that are refused again and again would stop all others for seconds (P13).
+        cx.io.spend(topics as u64 * meter::TOPIC);
+        if self.makers.values().filter(|other| *other == maker).count() + new <= max {
+            return Ok(());
+        }
+        let have = if new == 1 { "have created" } else { "would with these partitions have more than" };
+        let message = format!(
+            "clients at {maker} {have} {max} topics, the most that --max-topics-per-client allows; DELETE some, or \
+             raise it"
+        );
+        Err(cx.over_quota(Limit::Topics, message))
+    }
+
+    // ---- the age of messages ----
+
+    /// Sets the timer that checks the age of messages and segments. The topic with the shortest time limit decides: there
+    /// are eight checks within its limit. There is at least one check a minute, so that a change of the wall clock is
+    /// noticed.
+    pub(super) fn arm_age<'a>(&mut self, cx: &mut Context, partitions: impl Iterator<Item = &'a Partition>) {
+        const MIN_MS: u64 = 10;
+        const MAX_MS: u64 = 60_000;
+        let limit_ms = partitions.filter_map(|partition| partition.log().borrow().age_interval_ms()).min();
+        if let Some(limit_ms) = limit_ms.filter(|_| cx.is_serving()) {
+            cx.timers.advance(&mut self.age_timer, cx.now().after_ms((limit_ms / 8).clamp(MIN_MS, MAX_MS)), Timer::Age);
+        }
+    }
+
+    pub(super) fn age_timer(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.age_timer = None;
+        for log in partitions.iter().map(Partition::log) {
+            if cx.is_serving() && log.borrow().age_interval_ms().is_some() {
+                log.borrow_mut().age(cx.io.now());
+                cx.pump_soon(log.key());
+            }
+        }
+        self.arm_age(cx, partitions.iter());
+    }
+}
+
+/// The settings of a client's new topic, with its number of partitions. Fails if the name is not for clients.
+fn settings_of_new(
+    cx: &Context,
+    partitions: &Partitions,
+    name: &str,
+    mut settings: Settings,
+) -> Result<Settings, RequestError> {
+    if name == layout::KAFKA_COMMITS {
+        return Err(only_for_commits());
+    }
+    // Its messages must not begin anew by mistake, and nobody would read those behind the last partition.
+    if partitions.topics().addressed(name).is_some() {
+        return Err(partitions.missing(name));
+    }
+    let usual = cx.config.topic_defaults.partitions();
+    let is_plain = !layout::is_of_dead_letters(name) && names::split_partition(name).is_none();
+    if settings.get(Setting::Partitions).is_none() && usual > 1 && is_plain {
+        settings.set(Setting::Partitions, Some(usual.into()));
+    }
+    Ok(settings)
+}
+
+/// The file of a new log with this escaped name, without settings.
+fn new_toml(cx: &Context, partitions: &Partitions, name: &str) -> TopicTomlV2 {
+    // Dead letters that are older than a topic are not its own. That must hold if the clock was set back, too.
+    let created_ms = cx.io.now().wall_ms.max(newest_letter_ms(partitions, name).unwrap_or(i64::MIN));
+    TopicTomlV2::new(new_log_id(&cx.io, &cx.config, &names::folder(name)), created_ms, Settings::NONE).named(name)
+}
+
+/// The time of the newest dead letter that an earlier topic or partition of this name has left.
+fn newest_letter_ms(partitions: &Partitions, name: &str) -> Option<i64> {
+    let newest_of = |origin: &str| partitions.named(&layout::dead_letters(origin))?.log().borrow().newest_ms();
+    newest_of(name).max(newest_of(&names::partition(name, 0)))
+}

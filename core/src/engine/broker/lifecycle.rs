@@ -1,0 +1,284 @@
+//! Start, new settings, clean stop and halt of the broker. Recovery is in `recovery/`.
+
+use super::metrics::StartResult;
+use super::{Broker, Ended};
+use crate::engine::config::{ConfigV2, ReloadV2};
+use crate::engine::context::Phase;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::timers::Timer;
+use crate::engine::coordinator::Origin;
+use crate::engine::copies::start::start;
+use crate::engine::effect::{Effect, FieldValue, Halt, IoError, IoErrorKind};
+use crate::engine::format::copies_file::Membership;
+use crate::engine::heal::aside::next_folder;
+use crate::engine::io::{Io, Progress};
+use crate::engine::log::history::Recorder;
+use crate::engine::maintenance::replication::Replication;
+use crate::engine::partition::Partition;
+use crate::engine::protocol::Reply;
+use crate::engine::recovery::start::{Role, Started, StartedLog};
+use crate::engine::units::Instant;
+use alloc::boxed::Box;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// If a stop takes longer than this, the broker halts: for example because a full disk blocks its last writes. The
+/// final anchoring may take longer, as long as it makes progress.
+const STOP_MS_MAX: u64 = 5_000;
+
+/// How often a start says how far it is. Requests that arrive before the first time wait: most starts are shorter, and
+/// then clients don't notice them.
+const START_REPORT_MS: u64 = 1_000;
+
+/// The result of recovery.
+pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin), Halt>;
+
+/// A new configuration. See [`EventV2::Reconfigure`](crate::engine::event::EventV2::Reconfigure).
+pub(super) struct Wanted {
+    pub(super) config: ConfigV2,
+    pub(super) changed_elsewhere: Vec<&'static str>,
+    pub(super) kept_elsewhere: Vec<&'static str>,
+}
+
+/// The state of the start and of a stop.
+#[derive(Default)]
+pub(super) struct Lifecycle {
+    /// What `copies.toml` said at the start.
+    pub(super) membership: Membership,
+    /// The path of the directory that was chosen among copies.
+    pub(super) primary: String,
+    /// The name by which the history knows that directory, if it has no copies now.
+    pub(super) address: String,
+    /// See [`Origin::former_primary`].
+    pub(super) former_primary: Option<String>,
+    begun: Instant,
+    start_timer: Option<Instant>,
+    start_result: StartResult,
+    /// A configuration that arrived during the start. It is applied when the start has ended.
+    wanted_config: Option<Wanted>,
+    /// A stop was requested, perhaps before the start had ended.
+    wants_stop: bool,
+    /// A log was anchored since the stop's timer was set.
+    has_sealed: bool,
+}
+
+impl Lifecycle {
+    pub(super) fn start_result(&self) -> StartResult {
+        self.start_result
+    }
+
+    pub(super) fn sealed(&mut self) {
+        self.has_sealed = true;
+    }
+}
+
+impl Broker {
+    pub(super) fn start(&mut self) {
+        let Broker { cx, lifecycle, .. } = self;
+        if cx.phase() != Phase::New {
+            return;
+        }
+        cx.enter(Phase::Starting);
+        cx.io.set_threshold_divisor(cx.config.threshold_divisor);
+        lifecycle.begun = cx.now();
+        cx.timers.reset(&mut lifecycle.start_timer, Some(cx.now().after_ms(START_REPORT_MS)), Timer::Start);
+        let (config, indexes, membership) = (cx.config.clone(), cx.indexes.clone(), lifecycle.membership);
+        let copies = self.replication.as_ref().map(Replication::copies);
+        let primary = core::mem::take(&mut lifecycle.primary);
+        let address = core::mem::take(&mut lifecycle.address);
+        let former_primary = lifecycle.former_primary.take();
+        let recover = async move |io: Io| -> Recovery {
+            let (started, recorder) = start(io.clone(), config, indexes, membership, address, copies).await?;
+            let mut origin = Origin { former_primary, ..Origin::default() };
+            if membership.run > 0 {
+                (origin.set, origin.primary) = (membership.set, primary);
+            } else if started.has_damaged {
+                // A repair by another user can leave a folder that the broker may not read.
+                origin.next_repair = next_folder(&io).await.unwrap_or_else(|error| error.detail);
+            }
+            Ok((started, recorder, origin))
+        };
+        self.tasks.spawn(cx, None, |io| async move { Ended::Start(Box::new(recover(io).await)) });
+    }
+
+    /// The start's timer has fired: reports the progress, and answers the requests that have waited.
+    pub(super) fn start_takes_long(&mut self) {
+        let Broker { cx, lifecycle, .. } = self;
+        let Progress { topics, topics_read, bytes_read } = cx.io.progress();
+        let fields = [
+            ("topicsRead", topics_read),
+            ("topics", topics),
+            ("bytesRead", bytes_read),
+            ("elapsedMs", cx.now().ms_since(lifecycle.begun)),
+        ];
+        cx.report("STARTING", fields.map(|(name, number)| (name, FieldValue::Number(number))));
+        cx.timers.reset(&mut lifecycle.start_timer, Some(cx.now().after_ms(START_REPORT_MS)), Timer::Start);
+        self.sessions.serve_all();
+    }
+
+    pub(super) fn started(&mut self, recovery: Recovery) {
+        let Broker { cx, lifecycle, partitions, maintenance, replication, .. } = self;
+        let (started, origin);
+        (started, cx.recorder, origin) = match recovery {
+            Ok(recovered) => recovered,
+            Err(halt) => return cx.halt_with(halt),
+        };
+        cx.timers.reset(&mut lifecycle.start_timer, None, Timer::Start);
+        let Progress { topics, bytes_read, .. } = cx.io.progress();
+        let took_ns = cx.now().ns_since(lifecycle.begun);
+        lifecycle.start_result = StartResult { took_ns, topics, bytes_read, torn_tails: started.torn_tails };
+        cx.enter(Phase::Serving);
+        cx.report("READY", []);
+        started.quarantined.into_iter().for_each(|topic| partitions.quarantine(topic.topic, topic.damage));
+        let mut queues = Vec::new();
+        for StartedLog { log, topic, role, placeholders } in started.logs {
+            match role {
+                Role::Topic { toml, groups } => {
+                    let mut partition = Partition::new(cx, log, *toml, groups);
+                    partition.add_placeholders(cx, &placeholders);
+                    partitions.add(partition);
+                }
+                Role::Journal { group, toml, state } => queues.push((topic, group, log, (*toml, *state))),
+            }
+        }
+        // A queue looks at messages at once, so its partition must have the settings of the topic by then.
+        for topic in started.topics {
+            partitions.set_topic(cx, topic);
+        }
+        for (topic, group, journal, stored) in queues {
+            partitions.named_mut(&topic).expect("a journal has a topic").add_queue(cx, group, journal, stored);
+        }
+        partitions.find_missing_queues(cx);
+        partitions.all_mut().for_each(|partition| partition.started(cx));
+        self.commit_log.open(cx, partitions, started.kept);
+        self.coordinator.started(cx, partitions, &origin);
+        cx.notify(Notice::TopicsChanged);
+        let copies = replication.as_ref().map(Replication::copies);
+        maintenance.started(cx, partitions, copies, (started.ballast, started.reserve_bytes));
+        maintenance.watch_omitted_copies(cx, started.omitted_copies);
+        if let Some(replication) = replication {
+            replication.started(cx, partitions, maintenance.reserve_bytes(cx));
+        }
+        if let Some(wanted) = lifecycle.wanted_config.take() {
+            self.reconfigure(wanted);
+        }
+        self.sessions.serve_all();
+        if self.lifecycle.wants_stop {
+            self.stop();
+        }
+    }
+
+    /// Applies a new configuration, as far as that is possible without a restart. Work that has already started is
+    /// finished with the old one. A broker that stops ignores it.
+    pub(super) fn reconfigure(&mut self, wanted: Wanted) {
+        let Broker { cx, sessions, partitions, maintenance, .. } = self;
+        if cx.phase() < Phase::Serving {
+            self.lifecycle.wanted_config = Some(wanted);
+            return;
+        }
+        if !cx.is_serving() {
+            return;
+        }
+        let ReloadV2 { config, changed, kept } = cx.config.reload(&wanted.config);
+        let before = core::mem::replace(&mut cx.config, Rc::new(config));
+        cx.memory.set_budget(cx.config.memory_bytes);
+        cx.io.set_memory(cx.config.memory_bytes);
+        sessions.reconfigure(cx, before.users.as_ref());
+        partitions.all_mut().for_each(|partition| partition.reconfigure(cx));
+        maintenance.reconfigure(cx, partitions);
+        self.coordinator.reconfigure(cx);
+        cx.notify(Notice::TopicsChanged);
+        cx.notify(Notice::SpaceFreed);
+        let names = |names: &[&str]| FieldValue::Text(names.join(","));
+        let (changed, kept) = ([changed, wanted.changed_elsewhere].concat(), [kept, wanted.kept_elsewhere].concat());
+        match changed[..] {
+            [] => cx.report("CONFIG_UNCHANGED", []),
+            _ => cx.report("CONFIG_RELOADED", [("changed", names(&changed))]),
+        }
+        if !kept.is_empty() {
+            cx.report("CONFIG_NEEDS_RESTART", [("settings", names(&kept))]);
+        }
+    }
+
+    pub(super) fn stop(&mut self) {
+        self.lifecycle.wants_stop = true;
+        if !self.cx.is_serving() {
+            return;
+        }
+        self.cx.enter(Phase::Stopping);
+        self.arm_stop();
+        for id in self.waits.ids() {
+            let is_for_messages = self.unpark(id).is_some_and(|parked| parked.is_for_messages());
+            let reply = if is_for_messages { Reply::nothing() } else { Reply::Error(self.cx.refusal()) };
+            self.cx.outbox.answer(id, reply);
+        }
+        self.sessions.check_next_password(&mut self.cx);
+        self.sessions.serve_all();
+        self.partitions.logs().for_each(|log| log.wind_down(&mut self.cx));
+        self.maintenance.stop();
+        self.coordinator.stop(&mut self.cx, &self.partitions);
+        self.replication.iter_mut().for_each(|replication| replication.stop(&self.cx));
+    }
+
+    fn arm_stop(&mut self) {
+        self.lifecycle.has_sealed = false;
+        self.cx.timers.set(self.cx.now().after_ms(STOP_MS_MAX), Timer::Stop);
+    }
+
+    /// The stop's timer has fired: halts, unless some logs were anchored since the last time, or copies are waited for.
+    pub(super) fn stop_takes_long(&mut self) {
+        if self.lifecycle.has_sealed || !self.are_copies_up_to_date() {
+            return self.arm_stop();
+        }
+        let detail = "what was accepted could not be written in time".into();
+        self.cx.halt("stopping", &IoError { kind: IoErrorKind::Other, detail });
+    }
+
+    fn are_copies_up_to_date(&self) -> bool {
+        self.replication.as_ref().is_none_or(Replication::is_up_to_date)
+    }
+
+    /// Starts the next step of a stop, if possible. Returns whether it did.
+    #[inline]
+    pub(super) fn continue_stop(&mut self) -> bool {
+        match self.cx.phase() {
+            Phase::Stopping if self.is_settled() => {
+                self.cx.enter(Phase::Anchoring);
+                // All at once: a thousand logs one after the other would take too long.
+                self.partitions.all_mut().for_each(|partition| partition.seal(&mut self.cx));
+            }
+            Phase::Anchoring if !self.cx.has_tasks() && self.are_copies_up_to_date() => {
+                if !self.replication.as_mut().is_some_and(|replication| replication.end_run(&mut self.cx)) {
+                    self.stopped();
+                }
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// Whether all accepted work is finished and answered.
+    fn is_settled(&self) -> bool {
+        !self.cx.has_tasks()
+            && self.catalogue.is_settled()
+            && self.commit_log.is_settled()
+            && self.partitions.all().all(Partition::is_settled)
+    }
+
+    fn stopped(&mut self) {
+        self.cx.enter(Phase::Stopped);
+        // From here on there are no disk effects.
+        self.cx.timers.clear();
+        for id in self.sessions.callers().map(|caller| caller.connection()).collect::<Vec<_>>() {
+            self.serve(id);
+        }
+        self.cx.io.tell(Effect::Stopped);
+    }
+
+    /// Somebody has called [`Context::halt`](crate::engine::context::Context::halt).
+    pub(super) fn halted(&mut self) {
+        self.waits = Default::default();
+        self.sessions.halted(&self.cx);
+    }
+}

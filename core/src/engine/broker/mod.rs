@@ -1,0 +1,473 @@
+//! The broker's state machine: it receives events and emits effects. This file has the main type [`Broker`] and its
+//! loop.
+//!
+//! The broker itself keeps only the catalogue, the life cycle, the budgets and the routing. Connections belong to
+//! `session/`, messages and consumers to `partition/`, shared forces to `commit_log/`, and background work to
+//! `maintenance/`. None of them calls back: they leave results and notices, which `dispatch.rs` passes on. To find the
+//! code that runs a request, begin in `routing.rs`.
+
+mod budget;
+mod calls;
+mod capacity;
+mod catalogue;
+mod dead_letters;
+mod dispatch;
+mod lifecycle;
+mod listing;
+pub mod metrics;
+mod partitioned;
+mod reading;
+mod routing;
+mod waits;
+
+use crate::engine::commit_log::CommitLog;
+use crate::engine::config::{Config, ConfigV2};
+use crate::engine::context::Context;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::coordinator::Coordinator;
+use crate::engine::copies::{Choice, Location};
+use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, Outcome};
+use crate::engine::event::{Event, EventV2, Now};
+use crate::engine::format::compression::Decoders;
+use crate::engine::io::Home;
+use crate::engine::maintenance::Maintenance;
+use crate::engine::maintenance::replication::Replication;
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::{self, CodecFor};
+use crate::engine::session::Sessions;
+use alloc::boxed::Box;
+use alloc::string::String;
+use alloc::vec::Vec;
+use budget::Budget;
+use catalogue::Catalogue;
+use dead_letters::DeadLetters;
+use lifecycle::{Lifecycle, Recovery, Wanted};
+use listing::Listing;
+use waits::Waits;
+
+/// The broker.
+///
+/// It is deterministic (P17): the same events at the same times give the same effects, on any machine. Nothing here
+/// reads a clock, draws a random number or depends on the order of a hash map.
+///
+/// # How to drive it
+///
+/// 1. Call [`Broker::new`], then [`Broker::handle`] with [`Event::Start`]. Recovery begins. When it has ended, the
+///    broker reports `READY`.
+/// 2. Pass everything that happens to [`Broker::handle`]. Carry out the effects that it emits, in any order that their
+///    contract allows (see [`crate::engine::effect`]). Pass the result of each effect back as [`Event::Completed`].
+/// 3. Send [`Event::Wake`] at the time that [`Broker::next_wake`] returns, in `monotonic_ns`.
+/// 4. Send [`Event::Stop`] for a clean stop; it ends with [`Effect::Stopped`]. [`Effect::Halt`] can come at any time.
+///    After either, the broker may still emit replies to clients, but no disk effects.
+pub struct Broker {
+    cx: Context,
+    sessions: Sessions,
+    partitions: Partitions,
+    commit_log: CommitLog,
+    coordinator: Coordinator,
+    maintenance: Maintenance,
+    /// `None`: the broker has only one directory.
+    replication: Option<Replication>,
+    catalogue: Catalogue,
+    lifecycle: Lifecycle,
+    budget: Budget,
+    waits: Waits,
+    dead_letters: DeadLetters,
+    tasks: Tasks<Ended>,
+}
+
+/// The result of one of the broker's own tasks.
+enum Ended {
+    Start(Box<Recovery>),
+    /// A list has let others have their turns.
+    Pause(Box<Listing>),
+}
+
+impl Broker {
+    /// Creates a broker. It does nothing before [`Event::Start`].
+    ///
+    /// # Errors
+    /// Returns the error of [`Config::validate`].
+    pub fn new(config: Config) -> Result<Broker, String> {
+        Broker::new_v2(config.into())
+    }
+
+    /// As [`Broker::new`], with every setting.
+    ///
+    /// # Errors
+    /// Returns the error of [`ConfigV2::validate`].
+    pub fn new_v2(config: ConfigV2) -> Result<Broker, String> {
+        Broker::with_codecs(config, protocol::codec_for)
+    }
+
+    /// A broker whose connections get their codecs from this function.
+    pub(crate) fn with_codecs(config: ConfigV2, codec_for: CodecFor) -> Result<Broker, String> {
+        config.validate()?;
+        let cx = Context::new(config);
+        Ok(Broker {
+            coordinator: Coordinator::new(&cx),
+            cx,
+            sessions: Sessions::new(codec_for),
+            partitions: Partitions::default(),
+            commit_log: CommitLog::new(),
+            maintenance: Maintenance::new(),
+            replication: None,
+            catalogue: Catalogue::new(),
+            lifecycle: Lifecycle::default(),
+            budget: Budget::default(),
+            waits: Waits::default(),
+            dead_letters: DeadLetters::default(),
+            tasks: Tasks::new(Home::Broker),
+        })
+    }
+
+    /// Serves from the directory that was chosen, and uses the others as its copies. Call this before the first event.
+    pub fn serve_from(&mut self, choice: &Choice) {
+        self.cx.io.go_on_from(choice.last);
+        self.lifecycle.membership = choice.membership;
+        self.lifecycle.primary = choice.name.clone();
+        self.lifecycle.address = choice.name.clone();
+        let mut last_run = choice.copies.iter().filter(|copy| copy.membership.run == choice.membership.begun);
+        let former = last_run.find(|copy| copy.membership.first && copy.membership.clean && !copy.is_store);
+        self.lifecycle.former_primary = former.map(|copy| copy.name.clone());
+        self.replication = Replication::new(&mut self.cx, choice);
+    }
+
+    /// Says where all directories and the store are, by [`CopyId`]. Call this after
+    /// [`Broker::serve_from`].
+    pub fn locate_copies(&mut self, locations: Vec<Location>) {
+        if let Some(replication) = &mut self.replication {
+            replication.locate(locations);
+        } else if let Some(only) = locations.into_iter().next() {
+            self.lifecycle.address = only.address;
+        }
+    }
+
+    /// Says that the path of a copy no longer leads to the directory that it had. From now on its effects go to the one
+    /// that was `found`, or fail for this reason. Call this only after `READY`, and pass an [`Event::Wake`] next.
+    pub fn replace_copy(&mut self, copy: CopyId, found: Result<Location, String>) {
+        if let Some(replication) = self.replication.as_mut().filter(|_| !self.cx.has_ended()) {
+            replication.replace(&mut self.cx, copy, found);
+        }
+    }
+
+    /// Unpacks compressed batches with these decoders, which only changes how long that takes.
+    pub fn use_decoders(&mut self, decoders: Decoders) {
+        self.cx.io.set_decoders(decoders);
+    }
+
+    /// Handles one event and emits the effects that follow from it.
+    #[inline]
+    pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
+        self.handle_v2(now, event.into(), effects);
+    }
+
+    /// As [`Broker::handle`], for any event.
+    pub fn handle_v2(&mut self, now: Now, event: EventV2, effects: &mut dyn Effects) {
+        self.cx.io.set_now(now);
+        match event {
+            EventV2::V1(event) => self.apply(event),
+            EventV2::Reconfigure { config, changed_elsewhere, kept_elsewhere } => {
+                self.reconfigure(Wanted { config: *config, changed_elsewhere, kept_elsewhere });
+            }
+        }
+        self.dispatch();
+        if self.replication.is_some() || self.cx.io.next_deadline().is_some() {
+            self.replicate();
+        }
+        while let Some(timer) = self.cx.timers.take_due(self.cx.now()) {
+            self.timer_fired(timer);
+            self.dispatch();
+        }
+        self.settle();
+        match &mut self.replication {
+            Some(replication) => replication.drain(&mut self.cx, effects),
+            None => self.cx.io.drain(effects),
+        }
+        self.cx.io.drain_offers(effects);
+    }
+
+    /// The time of the next [`Event::Wake`], in `monotonic_ns`. `None` if no timer is set. If the last call of
+    /// [`Broker::handle`] has left work, this is the time of that call: pass on first what has happened meanwhile.
+    pub fn next_wake(&self) -> Option<u64> {
+        let next = || self.cx.timers.next().map(|at| at.0).into_iter().chain(self.cx.io.next_deadline()).min();
+        let permits = self.cx.memory.permits();
+        if self.has_turns() {
+            Some(self.cx.now().0)
+        } else if permits.have_waiters() {
+            permits.deadline().map(|at| at.0).into_iter().chain(next()).min()
+        } else {
+            next()
+        }
+    }
+
+    /// How many bytes of `--memory` are in use (P13).
+    pub fn memory_bytes(&self) -> u64 {
+        self.cx.memory.used()
+    }
+
+    /// Passes an event to the owner that it concerns.
+    #[inline]
+    fn apply(&mut self, event: Event) {
+        // While others wait for their turns, the event loop first passes on everything that has arrived. So a small
+        // request does not wait until all larger ones that arrived before it have had a turn.
+        if self.has_turns() && matches!(event, Event::Received { .. } | Event::Sent { .. }) {
+            self.cx.io.end_event();
+        }
+        let Broker { cx, sessions, .. } = self;
+        match event {
+            Event::Start => self.start(),
+            Event::Stop => self.stop(),
+            Event::Reconfigure { config, kept_elsewhere } => {
+                let mut wanted = ConfigV2::clone(&cx.config);
+                wanted.v1 = *config;
+                self.reconfigure(Wanted { config: wanted, changed_elsewhere: Vec::new(), kept_elsewhere });
+            }
+            Event::Wake => {}
+            Event::Completed { id, result } => self.completed(id, result),
+            Event::Connected { connection, peer, identity } => sessions.connected(cx, connection, peer, identity),
+            Event::Reached { connection, address } => sessions.reached(connection, address),
+            Event::Identified { connection, name } => sessions.identified(cx, connection, &name),
+            Event::Received { connection, bytes } => sessions.received(cx, connection, bytes),
+            Event::InputEnded { connection } => self.input_ended(connection),
+            Event::Sent { connection, bytes } => sessions.sent(cx, connection, bytes),
+            Event::Disconnected { connection } => self.disconnected(connection),
+        }
+    }
+
+    /// Whether a client or a task waits for its turn.
+    fn has_turns(&self) -> bool {
+        self.sessions.has_turns() || self.cx.io.has_given_way()
+    }
+
+    fn disconnected(&mut self, connection: ConnectionId) {
+        let caller = self.sessions.caller(connection).cloned();
+        let waiting = caller.as_ref().map(|caller| caller.waiting()).unwrap_or_default();
+        self.sessions.disconnected(&mut self.cx, connection);
+        let Some(caller) = caller else { return };
+        waiting.into_iter().for_each(|operation| drop(self.unpark(operation)));
+        self.partitions.disconnect(&mut self.cx, &caller);
+        self.coordinator.disconnected(&mut self.cx, &mut self.partitions, connection);
+        self.maintenance.disconnected(&mut self.cx, connection);
+    }
+
+    /// Does what has become possible for the copies. Any event can have changed that.
+    fn replicate(&mut self) {
+        while let Some(task) = self.cx.io.time_out() {
+            self.resume(task);
+            self.dispatch();
+        }
+        let Broker { cx, partitions, maintenance, replication: Some(replication), .. } = self else { return };
+        if !cx.has_ended() {
+            replication.advance(cx, partitions);
+            maintenance.copies_changed(cx, partitions);
+        }
+        // A copy that healing has just found to be lost must not count.
+        self.dispatch();
+        if let Some(replication) = self.replication.as_mut().filter(|_| !self.cx.has_ended()) {
+            replication.acknowledge(&mut self.cx, &mut self.partitions);
+            self.dispatch();
+        }
+    }
+
+    /// Runs the work that the event has made possible, until nothing is left or the event has had its share (see
+    /// `budget/meter.rs`).
+    fn settle(&mut self) {
+        // Logs write after the turns, so that one force is enough for what all of them have published.
+        while (!self.cx.io.is_event_over() && self.run_turns())
+            || self.pump_next()
+            || self.commit_log.advance(&mut self.cx, &mut self.partitions)
+            || self.catalogue.advance(&mut self.cx, &mut self.partitions)
+            || (!self.maintenance.needs_files() && self.catalogue.remove_next(&mut self.cx, &mut self.partitions))
+            || self.maintenance.begin_next(&mut self.cx, &self.partitions)
+            || self.budget.enforce(&mut self.cx, &mut self.sessions, &self.partitions)
+            || self.continue_stop()
+        {
+            self.dispatch();
+        }
+        while let Some(id) = self.cx.next_to_recount() {
+            self.in_partition(id, |partition, cx| partition.recount(cx));
+        }
+        self.maintenance.grow_ballast(&mut self.cx);
+        self.dispatch();
+        if let Some(halt) = self.cx.take_halt() {
+            self.cx.io.tell(Effect::Halt(halt));
+        }
+    }
+
+    /// Gives a turn to the next sessions and to the next task that has given way. Returns false if nobody waits for one.
+    fn run_turns(&mut self) -> bool {
+        let sessions = self.sessions.next_turns();
+        sessions.into_iter().flatten().for_each(|connection| self.serve(connection));
+        let task = self.cx.io.next_to_continue();
+        if let Some(id) = task {
+            self.cx.io.begin_turn();
+            self.completed(id, Ok(Outcome::Done));
+        }
+        task.is_some() || sessions != [None, None]
+    }
+
+    /// Runs the operations of a session, as far as flow control and its turn allow.
+    fn serve(&mut self, connection: ConnectionId) {
+        let Some(mut turn) = self.sessions.begin_turn(&self.cx, connection) else { return };
+        while let Some(op) = self.sessions.next_operation(&mut self.cx, &mut turn) {
+            self.run(&op, turn.request());
+            self.dispatch();
+        }
+    }
+
+    /// Lets the next log emit its effects. Returns false if none has any.
+    fn pump_next(&mut self) -> bool {
+        let Some(key) = self.cx.next_to_pump() else { return false };
+        self.partitions.pump(&mut self.cx, key);
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::access::Identity;
+    use crate::engine::effect::{EffectId, EffectV2, ReplyPart};
+    use crate::engine::io::{Owner, TaskId, poll};
+    use crate::engine::recovery::Tool;
+    use crate::engine::testing::Files;
+    use alloc::collections::VecDeque;
+    use core::pin::pin;
+
+    const NOW: Now = Now { monotonic_ns: 1, wall_ms: 1 };
+    const CLIENT: ConnectionId = ConnectionId(1);
+
+    /// A started broker with one client. Its backend implements only [`Effects::emit`].
+    struct Rig {
+        broker: Broker,
+        files: Files,
+    }
+
+    impl Rig {
+        fn start(config: ConfigV2, files: Files) -> Rig {
+            let mut rig = Rig { broker: Broker::new_v2(config).expect("a valid configuration"), files };
+            rig.handle(Event::Start);
+            rig.handle(Event::Connected { connection: CLIENT, peer: "test:1".into(), identity: Identity::Unknown });
+            rig
+        }
+
+        /// Runs until the broker is quiet, and returns what the client got.
+        fn handle(&mut self, event: impl Into<EventV2>) -> String {
+            let (mut events, mut replies) = (VecDeque::from([event.into()]), String::new());
+            while let Some(event) = events.pop_front() {
+                let mut effects: Vec<(EffectId, Effect)> = Vec::new();
+                self.broker.handle_v2(NOW, event, &mut effects);
+                for (id, effect) in effects {
+                    if let Some(result) = self.files.carry_out(&effect) {
+                        events.push_back(Event::Completed { id, result }.into());
+                    } else if let Effect::Reply { part: ReplyPart::Bytes(bytes), .. } = effect {
+                        replies.push_str(str::from_utf8(&bytes).expect("text"));
+                    }
+                }
+                if events.is_empty() && self.broker.next_wake().is_some_and(|at| at <= NOW.monotonic_ns) {
+                    events.push_back(Event::Wake.into());
+                }
+            }
+            replies
+        }
+
+        fn ask(&mut self, request: &'static str) -> String {
+            self.handle(Event::Received { connection: CLIENT, bytes: request.into() })
+        }
+
+        /// For a task that the test polls itself.
+        fn io(&self) -> crate::engine::io::Io {
+            self.broker.cx.io.owned_by(Owner::Task(TaskId { number: u64::MAX, home: Home::Broker }))
+        }
+    }
+
+    #[test]
+    fn an_added_setting_of_a_topic_is_taken_stored_and_listed() {
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        assert!(rig.ask("SETTINGS\n").contains("SETTING test-ms 7 default\n"));
+        assert_eq!(rig.ask("CREATE @t test-ms=5\n"), "CREATED t\n");
+        rig.handle(Event::Stop);
+        let mut rig = Rig::start(ConfigV2::default(), rig.files);
+        assert!(rig.ask("SETTINGS @t\n").contains("SETTING test-ms 5 topic\n"));
+    }
+
+    #[test]
+    fn only_a_complete_configuration_changes_an_added_setting_of_the_broker() {
+        let mut rig = Rig::start(ConfigV2 { test_ms: 5, ..ConfigV2::default() }, Files::default());
+        let config = Box::new(Config { topics_max: 3, ..Config::default() });
+        rig.handle(Event::Reconfigure { config, kept_elsewhere: Vec::new() });
+        assert_eq!((rig.broker.cx.config.topics_max, rig.broker.cx.config.test_ms), (3, 5));
+        rig.handle(EventV2::Reconfigure {
+            config: Box::default(),
+            changed_elsewhere: Vec::new(),
+            kept_elsewhere: Vec::new(),
+        });
+        assert_eq!(*rig.broker.cx.config, ConfigV2::default());
+    }
+
+    #[test]
+    fn a_client_gets_the_code_that_stands_for_an_added_one() {
+        use crate::engine::error::{CodeV2, RequestErrorV2};
+        use crate::engine::protocol::Ticket;
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        assert_eq!(rig.ask("FETCH group 1 1000\n"), "");
+        let error = RequestErrorV2::new(CodeV2::Test, "a sentence");
+        rig.broker.cx.outbox.refuse(Ticket { connection: CLIENT, request: 0 }, error);
+        assert_eq!(rig.handle(Event::Wake), "ERR NO_COPIES a sentence\n");
+    }
+
+    #[test]
+    fn p19_a_fenced_broker_names_that_cause() {
+        use crate::engine::effect::{Halt, HaltKind};
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        assert_eq!(rig.ask("ENABLE causes\nFETCH group 1 1000\n"), "ENABLED causes\n");
+        rig.broker.cx.halt_with(Halt { kind: HaltKind::Superseded, reason: "a takeover".into() });
+        for reply in [rig.handle(Event::Wake), rig.ask("PING\n"), rig.ask("FAILED * 0 1\n")] {
+            assert!(reply.starts_with("ERR HALTED;cause=fenced fenced: "), "{reply}");
+        }
+    }
+
+    #[test]
+    fn a_backend_that_has_not_opted_in_gets_no_added_effect_and_the_task_goes_on() {
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let io = rig.io();
+        let mut task = pin!(io.offer(EffectV2::Test));
+        assert_eq!(poll(task.as_mut()), None);
+        let mut effects: Vec<(EffectId, Effect)> = Vec::new();
+        rig.broker.handle(NOW, Event::Wake, &mut effects);
+        assert_eq!(rig.broker.next_wake(), Some(NOW.monotonic_ns));
+        rig.broker.handle(NOW, Event::Wake, &mut effects);
+        assert_eq!((poll(task), effects), (Some(None), Vec::new()));
+    }
+
+    #[test]
+    fn a_backend_that_has_opted_in_completes_an_added_effect() {
+        struct OptedIn(Vec<EffectId>);
+        impl Effects for OptedIn {
+            fn emit(&mut self, _: EffectId, effect: Effect) {
+                panic!("{effect:?}");
+            }
+
+            fn try_emit(&mut self, id: EffectId, effect: EffectV2) -> bool {
+                self.0.push(id);
+                effect == EffectV2::Test
+            }
+        }
+        let mut rig = Rig::start(ConfigV2::default(), Files::default());
+        let (io, mut backend) = (rig.io(), OptedIn(Vec::new()));
+        let mut task = pin!(io.offer(EffectV2::Test));
+        assert_eq!(poll(task.as_mut()), None);
+        rig.broker.handle(NOW, Event::Wake, &mut backend);
+        rig.handle(Event::Wake);
+        assert_eq!(poll(task.as_mut()), None, "it waits for the completion");
+        rig.handle(Event::Completed { id: backend.0[0], result: Ok(Outcome::Checked(true)) });
+        assert_eq!(poll(task), Some(Some(Ok(Outcome::Checked(true)))));
+    }
+
+    #[test]
+    fn a_tool_always_uses_the_fallback() {
+        let mut tool = Tool::running(|io| async move { Ok(io.offer(EffectV2::Test).await) });
+        assert_eq!(tool.handle(NOW, Event::Start, &mut Vec::new()), Some(Ok(None)));
+    }
+}

@@ -1,0 +1,254 @@
+//! The budget for memory, `--memory` (P13). It covers everything that clients can make grow.
+//!
+//! Whoever owns such memory has a [`Part`] of one of these accounts. Each account has a limit of its own. So a client that
+//! fills one of them does not stop what the others are for:
+//!
+//! - [`Use::State`] has half: topics, segments, groups, delivered messages of work queues, and remembered publishes.
+//!   At the limit, silent producers are forgotten, and what would add to it is refused unless `reserve.rs` has room.
+//! - [`Use::Clients`] has a quarter: requests that have not arrived completely, and replies that were not taken.
+//!   Large ones take turns (`permits.rs`). At the limit, the client that uses the most is disconnected.
+//! - [`Use::Messages`] has a quarter: messages that wait to be written. At the limit, publishes are refused.
+//! - [`Use::Caches`] has what the others leave: the newest messages, indexes, and unpacked batches. At the limit, they
+//!   are emptied.
+//!
+//! `broker/budget.rs` has what is done at a limit.
+
+use crate::engine::budget::account::{Account, Part};
+use crate::engine::budget::permits::Permits;
+use crate::engine::budget::reserve::{Addition, Reserve};
+use crate::engine::error::{Code, RequestError};
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use core::cell::{Cell, RefCell};
+
+/// What memory is used for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Use {
+    State,
+    Clients,
+    Messages,
+    Caches,
+}
+
+/// A row for each use: how many quarters of the budget it may take, and the words of a refusal.
+static USES: [(u64, &str, &str); 4] = [
+    (
+        2,
+        "topics, groups, reserved messages and remembered publishes",
+        "DELETE or CONFIRM what is not needed, remember fewer publishes (dedup-sequences), or raise --memory",
+    ),
+    (1, "requests and replies of clients", "try again, or raise --memory"),
+    (1, "messages that wait to be written", "try again, or raise --memory"),
+    (4, "caches", ""),
+];
+
+/// Who is charged for what the broker adds by itself, and for the clients of a broker without several users.
+const NO_USER: &str = "";
+
+/// Where an [`Addition`] has found room.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Room {
+    Share,
+    Reserve,
+}
+
+/// The budget and its accounts. All owners share them.
+#[derive(Clone, Debug)]
+pub(crate) struct Memory(Rc<Shared>);
+
+#[derive(Debug, Default)]
+struct Shared {
+    /// 0: there is no limit.
+    budget: Cell<u64>,
+    accounts: [Account; 4],
+    permits: Permits,
+    /// Its bytes are taken from the share of [`Use::Messages`].
+    reserve: RefCell<Reserve>,
+    limits: [Cell<u64>; 4],
+    /// Whose request runs. `None`: there are no other users to protect.
+    user: RefCell<Option<String>>,
+}
+
+impl Default for Memory {
+    fn default() -> Memory {
+        let memory = Memory(Rc::default());
+        memory.update_limits();
+        memory
+    }
+}
+
+impl Memory {
+    /// Changes the budget, in bytes. 0: there is no limit.
+    pub(crate) fn set_budget(&self, bytes: u64) {
+        self.0.budget.set(bytes);
+        self.0.user.take();
+        self.update_limits();
+    }
+
+    fn update_limits(&self) {
+        let budget = self.0.budget.get();
+        for (limit, (quarters, ..)) in self.0.limits.iter().zip(&USES) {
+            limit.set(if budget == 0 { u64::MAX } else { budget / 4 * quarters });
+        }
+        let lent_bytes = self.0.reserve.borrow().bytes().min(self.reserve_capacity());
+        self.0.limits[Use::Messages as usize].update(|limit| limit - lent_bytes);
+    }
+
+    /// A new part of an account.
+    pub(crate) fn part(&self, of: Use) -> Part {
+        let mut part = Part::default();
+        part.join(self.account(of));
+        part
+    }
+
+    /// The account for this use.
+    pub(crate) fn account(&self, of: Use) -> &Account {
+        &self.0.accounts[of as usize]
+    }
+
+    /// How many bytes this use may take.
+    pub(crate) fn limit(&self, of: Use) -> u64 {
+        self.0.limits[of as usize].get()
+    }
+
+    /// What all uses take together.
+    pub(crate) fn used(&self) -> u64 {
+        self.0.accounts.iter().map(Account::bytes).sum()
+    }
+
+    /// How many bytes are left for this use.
+    pub(crate) fn left(&self, of: Use) -> u64 {
+        self.limit(of).saturating_sub(self.account(of).bytes())
+    }
+
+    /// Whether nothing is left for this use.
+    pub(crate) fn is_full(&self, of: Use) -> bool {
+        self.left(of) == 0
+    }
+
+    /// Whether more than half of what this use may take is taken.
+    pub(crate) fn is_tight(&self, of: Use) -> bool {
+        self.account(of).bytes() > self.limit(of) / 2
+    }
+
+    /// Whether more than a quarter of what this use may take is taken.
+    pub(crate) fn is_crowded(&self, of: Use) -> bool {
+        self.account(of).bytes() > self.limit(of) / 4
+    }
+
+    /// How many bytes of the budget all uses but the caches leave.
+    pub(crate) fn left_for_caches(&self) -> u64 {
+        let others = [Use::State, Use::Clients, Use::Messages].map(|of| self.account(of).bytes());
+        self.limit(Use::Caches).saturating_sub(others.iter().sum())
+    }
+
+    pub(crate) fn permits(&self) -> &Permits {
+        &self.0.permits
+    }
+
+    /// How much must be left for clients before a reply of this size is built. Its buffer can have twice that size, and
+    /// other requests go on meanwhile.
+    pub(crate) fn room_for_reply(&self, bytes: u64) -> u64 {
+        let limit = self.limit(Use::Clients);
+        (4 * bytes + limit / 8).min(limit / 4 * 3)
+    }
+
+    /// The reply to a request for which there is no memory.
+    pub(crate) fn refusal(&self, of: Use) -> RequestError {
+        let (_, what, advice) = USES[of as usize];
+        let (used, limit) = (self.account(of).bytes(), self.limit(of));
+        let sentence = format!(
+            "{what} take {used} bytes of memory, and --memory leaves them {limit}; nothing of this request was done; {advice}"
+        );
+        RequestError::new(Code::OverMemory, sentence)
+    }
+
+    /// Fails if nothing is left for this use.
+    pub(crate) fn check(&self, of: Use) -> Result<(), RequestError> {
+        if self.is_full(of) { Err(self.refusal(of)) } else { Ok(()) }
+    }
+
+    // ---- new state ----
+
+    /// Fails if there is no room for more state, neither in its share nor in the reserve for the current user.
+    pub(crate) fn admit(&self, addition: Addition<'_>) -> Result<Room, RequestError> {
+        if addition.added_bytes <= self.left(Use::State) {
+            return Ok(Room::Share);
+        }
+        match self.0.user.borrow().as_deref() {
+            // The last addition may exceed the share, because it takes nothing from others.
+            None => self.check(Use::State).map(|()| Room::Share),
+            Some(user) if self.charge(user, addition) => Ok(Room::Reserve),
+            Some(_) => Err(self.refusal(Use::State)),
+        }
+    }
+
+    /// As [`Memory::admit`] for work that has begun, such as a rebalance. That uses the reserve of a lone user too.
+    pub(crate) fn admit_ongoing(&self, addition: Addition<'_>) -> Result<Room, RequestError> {
+        match self.admit(addition) {
+            Err(_) if self.0.user.borrow().is_none() && self.charge(NO_USER, addition) => Ok(Room::Reserve),
+            result => result,
+        }
+    }
+
+    #[cold]
+    fn charge(&self, user: &str, addition: Addition<'_>) -> bool {
+        // Each start forgets the charges, and the state that they were for stays.
+        let is_far_over = user != NO_USER && self.account(Use::State).bytes() > self.0.budget.get() / 4 * 3;
+        let is_charged = !is_far_over && self.0.reserve.borrow_mut().charge(user, addition, self.reserve_capacity());
+        self.update_limits();
+        is_charged
+    }
+
+    fn reserve_capacity(&self) -> u64 {
+        self.0.budget.get() / 16
+    }
+
+    /// The next additions are this user's. `None`: it is the only one.
+    #[cold]
+    pub(crate) fn set_user(&self, user: Option<&str>) {
+        if self.0.user.borrow().as_deref() != user {
+            self.0.user.replace(user.map(String::from));
+        }
+    }
+
+    /// The next additions are the broker's own, such as dead letters.
+    pub(crate) fn unset_user(&self) {
+        if let Some(user) = &mut *self.0.user.borrow_mut() {
+            *user = NO_USER.into();
+        }
+    }
+
+    /// Call this when all state fits into its share again.
+    pub(crate) fn forget_charges(&self) {
+        self.0.reserve.take();
+        self.update_limits();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn p13_each_use_has_its_share_and_the_caches_have_the_rest() {
+        let memory = Memory::default();
+        let mut parts = [Use::State, Use::Clients, Use::Messages].map(|of| memory.part(of));
+        parts[0].set(1 << 40);
+        assert!(!memory.is_full(Use::State), "there is no limit");
+        memory.set_budget(400);
+        assert!(memory.is_full(Use::State) && memory.left_for_caches() == 0);
+        parts[0].set(199);
+        assert_eq!([Use::State, Use::Clients, Use::Messages].map(|of| memory.left(of)), [1, 100, 100]);
+        parts[1].set(100);
+        assert_eq!((memory.is_full(Use::Clients), memory.left_for_caches()), (true, 101));
+        let refusal = memory.check(Use::Clients).unwrap_err();
+        assert_eq!(
+            format!("{refusal}"),
+            "OVER_MEMORY requests and replies of clients take 100 bytes of memory, and --memory leaves them 100; nothing of this request was done; try again, or raise --memory"
+        );
+        drop(parts);
+        assert_eq!(memory.left_for_caches(), 400);
+    }
+}

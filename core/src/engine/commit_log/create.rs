@@ -1,0 +1,102 @@
+//! Creates the commit log.
+//!
+//! What is on disk if the power fails:
+//!
+//! 1. The log is created like a topic, completely or not at all. It has no record, so an older version may ignore it.
+//! 2. `plimsoll.toml` names the feature, and the history names the log. From now on no older version starts, and a missing
+//!    commit log is damage (crash story: *the version that knew no commit log*).
+//!
+//! Only then does it get a record. A start that finds it without step 2 does that step.
+
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::topic_file::{self, TopicTomlV2};
+use crate::engine::io::{Home, Io, TaskId};
+use crate::engine::log::create::{self, new_log_id};
+use crate::engine::log::history::Recorder;
+use crate::engine::log::{Log, Parts, Trouble};
+use crate::engine::operation::Cause;
+use crate::engine::partition::{Partition, Partitions, not_created};
+use crate::engine::recovery::data_format::write_format;
+use crate::engine::settings::Settings;
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::vec::Vec;
+use core::cell::RefCell;
+
+/// So many forces must have met others. A directory in which that is rare needs no commit log.
+const MISSED_MIN: u64 = 64;
+
+/// What step 1 leaves.
+type Created = Box<(Log, TopicTomlV2)>;
+
+/// See the module.
+pub(super) struct Creation {
+    tasks: Tasks<(Option<Created>, Result<(), Trouble>)>,
+    /// The disk was too full for step 2.
+    unnamed: Option<Created>,
+}
+
+impl Creation {
+    pub(super) fn new() -> Creation {
+        Creation { tasks: Tasks::new(Home::CommitLog), unnamed: None }
+    }
+
+    /// Returns whether it has begun.
+    #[inline]
+    pub(super) fn begin_if_worthwhile(&mut self, cx: &mut Context) -> bool {
+        let is_worthwhile = cx.sharing.missed > 0 && cx.sharing.missed >= cx.io.scaled(MISSED_MIN);
+        is_worthwhile && cx.config.shares_forces() && self.begin(cx)
+    }
+
+    /// Returns whether it has begun now.
+    pub(super) fn begin(&mut self, cx: &mut Context) -> bool {
+        if !self.tasks.is_empty() || !cx.is_serving() || cx.disk.is_full {
+            return false;
+        }
+        let (name, unnamed, recorder) = (layout::COMMIT_LOG, self.unnamed.take(), cx.recorder.clone());
+        let toml = TopicTomlV2::new(new_log_id(&cx.io, &cx.config, name), cx.io.now().wall_ms, Settings::NONE);
+        let parts = Parts::of_topic(cx.io.clone(), &cx.config, &cx.indexes, name, &toml);
+        self.tasks.spawn(cx, None, |io| async move {
+            let created = match unnamed {
+                Some(created) => created,
+                None => match create::create(io.clone(), parts, toml.render()).await {
+                    Ok(log) => Box::new((log, toml)),
+                    Err(trouble) => return (None, Err(trouble)),
+                },
+            };
+            let named = name_feature(&io, &created.0, recorder.as_deref()).await;
+            (Some(created), named)
+        });
+        true
+    }
+
+    /// Continues the task. Returns whether the partitions have got the commit log.
+    pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) -> bool {
+        let Some((created, result)) = self.tasks.resume(task) else { return false };
+        if let Err(trouble) = result {
+            (self.unnamed, cx.sharing.missed) = (created, 0);
+            if let Some(error) = not_created(cx, &LogName::topic(layout::COMMIT_LOG), trouble) {
+                let sentence = format!("no room for the commit log: {error}; nothing of the transaction was done");
+                cx.notify(Notice::RefuseWaiters(Cause::CommitLog, RequestError::new(Code::DiskFull, sentence)));
+            }
+            return false;
+        }
+        let (log, toml) = *created.expect("it was created");
+        partitions.add(Partition::new(cx, Rc::new(RefCell::new(log)), toml, Vec::new()));
+        true
+    }
+}
+
+/// Step 2.
+async fn name_feature(io: &Io, log: &Log, recorder: Option<&Recorder>) -> Result<(), Trouble> {
+    let text = topic_file::render_format(recorder.is_some(), true);
+    write_format(io, text).await?;
+    let Some(recorder) = recorder else { return Ok(()) };
+    recorder.change(|history| history.add_log(log.id(), log.dir()));
+    recorder.save(io).await
+}

@@ -1,0 +1,100 @@
+//! Ends one of Kafka's transactions with one record: its markers, its offsets and its outcome (P24). The steps are
+//! those of `transaction.rs`.
+
+use super::transaction::carried_bytes;
+use super::{CommitLog, Record, make_room};
+use crate::engine::context::Context;
+use crate::engine::format::commit_record::FRAMES_HEAD_BYTES;
+use crate::engine::format::frame::{LENGTH_MAX, PREFIX_BYTES};
+use crate::engine::format::message::Batch;
+use crate::engine::format::transaction::{MARKER_BYTES, TransactionKey};
+use crate::engine::log::LogHandle;
+use crate::engine::log::admit::{Admission, BROKER, frame_bytes};
+use crate::engine::operation::Cause;
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::{Content, Level, Publish};
+use alloc::vec::Vec;
+
+/// What all markers of a transaction say.
+#[derive(Clone, Copy)]
+pub(crate) struct Decision {
+    pub(crate) transaction: TransactionKey,
+    pub(crate) producer_epoch: i16,
+    pub(crate) commits: bool,
+}
+
+/// Why there is no record. Nothing was stored.
+pub(crate) enum NoRecord {
+    Wait(Cause),
+    NoRoom,
+}
+
+impl CommitLog {
+    /// Begins to create the commit log, unless there is one.
+    pub(crate) fn prepare(&mut self, cx: &mut Context) {
+        if self.log.is_none() {
+            self.creation.begin(cx);
+        }
+    }
+
+    /// Appends a marker to each of `logs`, and `outcome` to the log of the coordinator. They become durable together.
+    pub(crate) fn end_transaction(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        decision: Decision,
+        logs: &[LogHandle],
+        coordinator: &LogHandle,
+        outcome: Batch,
+    ) -> Result<(), NoRecord> {
+        if cx.disk.is_full {
+            return Err(NoRecord::NoRoom);
+        }
+        self.prepare(cx);
+        let Some(own) = self.log.clone().filter(|_| !self.checkpoints.is_full(cx)) else {
+            return Err(NoRecord::Wait(Cause::CommitLog));
+        };
+        let outcome = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(outcome) };
+        let outcome_bytes = frame_bytes(&outcome);
+        let admission = coordinator.borrow_mut().make_room_for_parts(BROKER, 1, outcome_bytes);
+        let mut room = check_room(cx, coordinator, admission);
+        // All logs are asked before the first wait, so that thousands get their room at the same time.
+        for log in logs {
+            let admission = log.borrow_mut().make_room_for_marker();
+            room = check_room(cx, log, admission).and(room);
+        }
+        room?;
+
+        // The coordinator comes last, so that it replies when all others have heard of the force.
+        let sharers: Vec<&LogHandle> = logs.iter().chain([coordinator]).collect();
+        let (mut carried, mut barriers) = (0, Vec::with_capacity(sharers.len()));
+        for log in &sharers {
+            let before = carried_bytes(cx, &log.borrow(), carried);
+            carried += before.unwrap_or(0);
+            barriers.push((*log, before.is_some()));
+        }
+        let heads = sharers.len() as u64 * FRAMES_HEAD_BYTES;
+        let bytes = heads + carried + logs.len() as u64 * MARKER_BYTES + outcome_bytes;
+        if bytes + PREFIX_BYTES as u64 > u64::from(LENGTH_MAX) {
+            return Err(NoRecord::NoRoom);
+        }
+        check_room(cx, &own, make_room(&own, bytes))?;
+
+        self.set_barriers(cx, &own, barriers);
+        for log in logs {
+            log.borrow_mut().put_marker(decision.transaction, decision.producer_epoch, decision.commits);
+        }
+        coordinator.borrow_mut().put_publish(BROKER, &outcome, outcome_bytes);
+        self.append(partitions, &own, &sharers, Record { bytes, ..Record::default() });
+        Ok(())
+    }
+}
+
+fn check_room(cx: &mut Context, log: &LogHandle, admission: Option<Admission>) -> Result<(), NoRecord> {
+    cx.pump_soon(log.key());
+    match admission {
+        None => Ok(()),
+        Some(Admission::Wait) => Err(NoRecord::Wait(Cause::Room(log.key()))),
+        Some(_) => Err(NoRecord::NoRoom),
+    }
+}

@@ -1,0 +1,377 @@
+//! What every owner of state gets as an argument: the boundary, the settings, the budgets, and the places where it
+//! leaves results, timers and notices.
+//!
+//! Architecture invariant: nothing here knows a session, a partition or the broker.
+
+pub(crate) mod notice;
+pub(crate) mod sharing;
+pub(crate) mod statistics;
+pub(crate) mod tasks;
+pub(crate) mod timers;
+
+use crate::engine::access::RightV2;
+use crate::engine::budget::account::{Account, InUse};
+use crate::engine::budget::limits::{Limit, Limits};
+use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::config::ConfigV2;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::sharing::Sharing;
+use crate::engine::context::statistics::Statistics;
+use crate::engine::context::timers::Timers;
+use crate::engine::effect::{FieldValue, Halt, HaltKind, IoError, IoErrorKind, Report};
+use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::format::names;
+use crate::engine::io::{Io, LogKey, PartitionId, Progress};
+use crate::engine::log::Trouble;
+use crate::engine::log::history::Recorder;
+use crate::engine::log::sidecar::Indexes;
+use crate::engine::log::unpacked::UnpackedCache;
+use crate::engine::operation::{Caller, Outbox, ReplyAt};
+use crate::engine::protocol::Level;
+use crate::engine::units::Instant;
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// The phase of the broker's life.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Phase {
+    New,
+    Starting,
+    Serving,
+    /// Accepted requests are finished. New ones are refused.
+    Stopping,
+    /// Every log is being anchored for the last time.
+    Anchoring,
+    Stopped,
+    Halted,
+}
+
+/// See the module.
+pub(crate) struct Context {
+    pub(crate) io: Io,
+    pub(crate) config: Rc<ConfigV2>,
+    pub(crate) memory: Memory,
+    pub(crate) indexes: Indexes,
+    pub(crate) unpacked: UnpackedCache,
+    /// `None`: the directory keeps no history.
+    pub(crate) recorder: Option<Rc<Recorder>>,
+    /// Whether a message can reach the level `REPLICATED`.
+    pub(crate) has_copies: bool,
+    /// The largest message that any topic takes. Connections read no larger one.
+    pub(crate) message_bytes_max: u32,
+    pub(crate) disk: Disk,
+    pub(crate) sharing: Sharing,
+    pub(crate) statistics: Statistics,
+    pub(crate) limits: Limits,
+    pub(crate) timers: Timers,
+    pub(crate) outbox: Outbox,
+    /// The notices of the owner that runs now, in order.
+    new_notices: Vec<Notice>,
+    /// Earlier ones. The next one is last.
+    notices: Vec<Notice>,
+    /// Logs that may have effects to emit.
+    to_pump: BTreeSet<LogKey>,
+    /// Partitions whose groups or work queues may have changed.
+    to_recount: BTreeSet<PartitionId>,
+    phase: Phase,
+    /// Why the broker has halted, until the backend is told.
+    halt: Option<Halt>,
+    is_fenced: bool,
+    last_task: u64,
+    tasks: InUse,
+    next_log: u64,
+}
+
+/// The disk that all logs share.
+#[derive(Default)]
+pub(crate) struct Disk {
+    /// What all topics take.
+    pub(crate) used: Account,
+    /// The room that the `producers` files of all topics can need.
+    pub(crate) producers: Account,
+    /// How many such files that is.
+    pub(crate) producers_files: Account,
+    /// The number of logs.
+    pub(crate) logs: Account,
+    /// Space or file descriptors are missing. Only `maintenance/disk_full.rs` sets this and the following.
+    pub(crate) is_full: bool,
+    pub(crate) has_ballast: bool,
+    /// How often the broker has given space back: that of the ballast, or of a probe, which takes all for a moment.
+    pub(crate) releases: u64,
+    pub(crate) is_probing: bool,
+    pub(crate) is_removing_ballast: bool,
+}
+
+impl Disk {
+    /// Whether the broker is about to give space back.
+    pub(crate) fn is_releasing(&self) -> bool {
+        self.is_probing || self.is_removing_ballast
+    }
+
+    /// Whether the space of the ballast is yet to come, and helps against this error.
+    pub(crate) fn can_release(&self, error: &IoError) -> bool {
+        error.kind == IoErrorKind::NoSpace && (self.has_ballast || self.is_removing_ballast)
+    }
+}
+
+impl Context {
+    pub(crate) fn new(config: ConfigV2) -> Context {
+        let (io, memory) = (Io::new(), Memory::default());
+        memory.set_budget(config.memory_bytes);
+        io.set_memory(config.memory_bytes);
+        io.count_buffers_in(memory.account(Use::Caches));
+        Context {
+            io,
+            indexes: Indexes::new(config.index_stride_bytes, config.index_bytes, memory.part(Use::Caches)),
+            unpacked: UnpackedCache::new(memory.part(Use::Caches)),
+            message_bytes_max: config.payload_bytes_max,
+            config: Rc::new(config),
+            memory,
+            recorder: None,
+            has_copies: false,
+            disk: Disk::default(),
+            sharing: Sharing::default(),
+            statistics: Statistics::default(),
+            limits: Limits::default(),
+            timers: Timers::default(),
+            outbox: Outbox::default(),
+            new_notices: Vec::new(),
+            notices: Vec::new(),
+            to_pump: BTreeSet::new(),
+            to_recount: BTreeSet::new(),
+            phase: Phase::New,
+            halt: None,
+            is_fenced: false,
+            last_task: 0,
+            tasks: InUse::default(),
+            next_log: 0,
+        }
+    }
+
+    pub(crate) fn now(&self) -> Instant {
+        Instant(self.io.now().monotonic_ns)
+    }
+
+    /// Prints a line for the operator.
+    pub(crate) fn report(&self, name: &'static str, fields: impl Into<Vec<(&'static str, FieldValue)>>) {
+        self.io.report(Report { name, fields: fields.into() });
+    }
+
+    /// The error for a topic or a group beyond its quota. The operator is told too.
+    pub(crate) fn over_quota(&self, limit: Limit, message: String) -> RequestError {
+        self.limits.refused(&self.io, limit, &names::unescape_in_sentence(&message));
+        RequestError::new(Code::BadRequest, message)
+    }
+
+    // ---- notices, and work for later in this event ----
+
+    /// After a halt nothing may happen any more (P10), so the notice is dropped.
+    pub(crate) fn notify(&mut self, notice: Notice) {
+        if self.phase != Phase::Halted {
+            self.new_notices.push(notice);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn has_notices(&self) -> bool {
+        !self.new_notices.is_empty() || !self.notices.is_empty()
+    }
+
+    /// The next notice, depth first: all that follows from one is handled before the next. So a consumer that is woken has
+    /// its messages before the next one is woken, as with nested calls, but the stack does not grow (P13).
+    #[inline]
+    pub(crate) fn next_notice(&mut self) -> Option<Notice> {
+        while let Some(notice) = self.new_notices.pop() {
+            self.notices.push(notice);
+        }
+        self.notices.pop()
+    }
+
+    /// Whether anything was left for later in this event.
+    pub(crate) fn has_work(&self) -> bool {
+        self.has_notices() || !self.outbox.is_empty() || !self.to_pump.is_empty()
+    }
+
+    #[inline]
+    pub(crate) fn pump_soon(&mut self, log: LogKey) {
+        // Publishes come in rows for one log, and this check is cheaper than the insertion.
+        if self.to_pump.last() != Some(&log) {
+            self.to_pump.insert(log);
+        }
+    }
+
+    pub(crate) fn next_to_pump(&mut self) -> Option<LogKey> {
+        self.to_pump.pop_first()
+    }
+
+    pub(crate) fn recount_soon(&mut self, partition: PartitionId) {
+        self.to_recount.insert(partition);
+    }
+
+    /// Whether this partition was to be recounted. The caller does that now.
+    pub(crate) fn take_recount(&mut self, partition: PartitionId) -> bool {
+        self.to_recount.remove(&partition)
+    }
+
+    pub(crate) fn next_to_recount(&mut self) -> Option<PartitionId> {
+        self.to_recount.pop_first()
+    }
+
+    // ---- numbers ----
+
+    /// The number of a new task, and what it keeps until it has ended.
+    pub(crate) fn count_task(&mut self) -> (u64, InUse) {
+        self.last_task += 1;
+        (self.last_task, self.tasks.clone())
+    }
+
+    /// Whether any owner has a task.
+    pub(crate) fn has_tasks(&self) -> bool {
+        self.tasks.is_shared()
+    }
+
+    /// The key for a new log of this partition. `None`: for the first log of a new partition.
+    pub(crate) fn new_log_key(&mut self, partition: Option<PartitionId>) -> LogKey {
+        let number = self.next_log;
+        self.next_log += 1;
+        LogKey { number, partition: partition.unwrap_or(PartitionId(number)) }
+    }
+
+    /// The largest reply with messages that a client can get now. Until the reply is there, this counts as used: otherwise
+    /// a thousand clients that ask at the same moment would all get the last free memory.
+    pub(crate) fn reply_bytes_max(&self) -> u64 {
+        /// A reply for which there is nearly no memory has one message, or a few small ones.
+        const REPLY_BYTES_MIN: u64 = 1 << 10;
+        let left = self.memory.left(Use::Clients) / 8;
+        // The last quarter is given out in small parts, so that thousands of reads at once don't use it up.
+        let left = if left < self.memory.limit(Use::Clients) / 32 { left / 256 } else { left };
+        self.config.fetch_bytes_max.min(left.max(REPLY_BYTES_MIN))
+    }
+
+    /// Whether a client has a right. Without users everybody has.
+    pub(crate) fn allows(&self, caller: &Caller, right: impl Into<RightV2>, name: &str) -> bool {
+        self.config.users.is_none() || caller.may(right, name)
+    }
+
+    // ---- levels ----
+
+    /// Fails if a request asks for a level that can't be reached without copies.
+    #[inline]
+    pub(crate) fn can_reach(&self, level: Level) -> Result<(), RequestError> {
+        if !level.definition().needs_copies || self.has_copies { Ok(()) } else { Err(no_copies(level)) }
+    }
+
+    /// Answers an operation whose result is durable, as soon as it has the level that the request has named.
+    pub(crate) fn answer_at(&mut self, level: Option<Level>, reply: ReplyAt) {
+        if level.is_some_and(|level| level.definition().needs_copies) {
+            self.notify(Notice::Replicate(reply));
+        } else {
+            reply.answer(&mut self.outbox, level.map(|_| Level::Durable));
+        }
+    }
+
+    // ---- the life cycle ----
+
+    pub(crate) fn phase(&self) -> Phase {
+        self.phase
+    }
+
+    /// Only `broker/lifecycle.rs` calls this. A halt can come from anywhere: see [`Context::halt`].
+    pub(crate) fn enter(&mut self, phase: Phase) {
+        assert!(self.phase < phase && phase != Phase::Halted, "{phase:?} does not follow {:?}", self.phase);
+        self.phase = phase;
+    }
+
+    /// Whether the broker takes requests.
+    pub(crate) fn is_serving(&self) -> bool {
+        self.phase == Phase::Serving
+    }
+
+    /// Whether the broker has stopped or halted. It ignores the results of effects then (P10).
+    pub(crate) fn has_ended(&self) -> bool {
+        self.phase >= Phase::Stopped
+    }
+
+    /// Halts the broker after an I/O failure. Nothing is acknowledged any more (P10). All topics stop, because they
+    /// share the device.
+    pub(crate) fn halt(&mut self, during: &str, error: &IoError) {
+        self.halt_with(Halt { kind: HaltKind::IoFailure, reason: format!("{during}: {error}") });
+    }
+
+    /// For a step that may be left out on a full disk.
+    pub(crate) fn halt_if_failed(&mut self, during: &str, result: Result<(), Trouble>) {
+        if let Err(Trouble::Halt(error)) = result {
+            self.halt(during, &error);
+        }
+    }
+
+    pub(crate) fn halt_with(&mut self, halt: Halt) {
+        if self.has_ended() {
+            return;
+        }
+        self.phase = Phase::Halted;
+        let reason = || [("reason", FieldValue::Text(halt.reason.clone()))];
+        match halt.kind {
+            HaltKind::IoFailure | HaltKind::Superseded => self.report("HALTED", reason()),
+            HaltKind::Directory => self.report("REFUSE_START", reason()),
+            // The start has reported the damage of each topic.
+            HaltKind::Corrupt => {}
+        }
+        self.is_fenced = halt.kind == HaltKind::Superseded;
+        self.halt = Some(halt);
+        self.timers.clear();
+        self.to_pump.clear();
+        self.new_notices.clear();
+        self.notices = Vec::from([Notice::Halted]);
+    }
+
+    /// The halt of which the backend was not told yet.
+    pub(crate) fn take_halt(&mut self) -> Option<Halt> {
+        self.halt.take()
+    }
+
+    /// The error for a request that arrives while the broker starts or stops, or after it has halted.
+    pub(crate) fn refusal(&self) -> RequestError {
+        self.refusal_v2().to_v1()
+    }
+
+    /// The same with its cause.
+    pub(crate) fn refusal_v2(&self) -> RequestErrorV2 {
+        match self.phase {
+            // P19. A client that knows no better sees any halt, and so does not take the request for refused. Released
+            // clients look for the first word of the sentence.
+            Phase::Halted if self.is_fenced => RequestErrorV2::new(
+                CodeV2::Fenced,
+                "fenced: another broker has taken over, so connect to that one; what was not answered REPLICATED may or may not be there",
+            ),
+            Phase::Halted => RequestErrorV2::new(
+                Code::Halted,
+                "the broker has halted on an I/O failure; what was not answered before may or may not be stored",
+            ),
+            Phase::Starting => {
+                let Progress { topics, topics_read, bytes_read } = self.io.progress();
+                let message = format!(
+                    "the broker is starting: {topics_read} of {topics} topics and {} MiB are read; nothing of this request was done; try again",
+                    bytes_read >> 20
+                );
+                RequestErrorV2::new(Code::Starting, message)
+            }
+            _ => RequestErrorV2::new(
+                Code::Stopping,
+                "the broker is stopping; nothing of this request was done; try again after its restart",
+            ),
+        }
+    }
+}
+
+fn no_copies(level: Level) -> RequestError {
+    let message = format!(
+        "this broker has no copies of its data, so nothing can reach the level {}; start it with --copy and a directory on another disk, \
+         or ask for DURABLE",
+        level.as_str()
+    );
+    RequestError::new(Code::NoCopies, message)
+}

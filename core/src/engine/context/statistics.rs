@@ -1,0 +1,39 @@
+//! What is counted across all partitions while the broker runs. `broker/metrics.rs` shows it.
+
+use crate::engine::metric::Histogram;
+use crate::engine::protocol::{ByLevel, Level};
+
+/// The times of publishes and forces, and other counts.
+pub(crate) struct Statistics {
+    /// The time from a publish to its reply.
+    pub(crate) acknowledged: ByLevel<Histogram>,
+    pub(crate) forces: Histogram,
+    /// How many messages each force has made durable.
+    pub(crate) forced_messages: Histogram,
+    /// How many producers were forgotten because memory was short (P16).
+    pub(crate) forgotten_producers: u64,
+}
+
+impl Default for Statistics {
+    fn default() -> Statistics {
+        Statistics {
+            acknowledged: ByLevel::from_fn(|_| Histogram::of_times()),
+            forces: Histogram::of_times(),
+            forced_messages: Histogram::of_counts(),
+            forgotten_producers: 0,
+        }
+    }
+}
+
+impl Statistics {
+    /// A publish is answered.
+    pub(crate) fn acknowledged(&mut self, level: Level, took_ns: u64) {
+        self.acknowledged[level].observe(took_ns);
+    }
+
+    /// A force has ended, of a topic or of a journal.
+    pub(crate) fn forced(&mut self, took_ns: u64, messages: u64) {
+        self.forces.observe(took_ns);
+        self.forced_messages.observe(messages);
+    }
+}

@@ -1,0 +1,58 @@
+//! The lineage is a number that a restart keeps, and that changes whenever the logs may have lost what members have
+//! read or committed. A start takes only generations of its own lineage (P23). Other members join again, and so ask
+//! for their commits again.
+//!
+//! | after | this differs |
+//! |---|---|
+//! | a restore, a repair with copies, or the first start without them | the last break in the history |
+//! | a repair without copies, which keeps no history | the folder that the next repair would take |
+//! | a takeover from a store | the id of the set of copies |
+//! | a takeover by another directory | the path of the primary |
+//!
+//! All of these are durable before READY, so a crash can't bring back what a start has rejected.
+//!
+//! After a clean stop all copies are equal, and `--data` serves again in place of a copy that had taken over. That
+//! loses nothing, so this start also takes the generations of the former primary, and stores them again.
+//!
+//! Transactions survive a takeover, so they go by the [last break](last_break) alone (P24). The repair of a directory
+//! with transactions always records one.
+
+use crate::engine::context::Context;
+use crate::engine::format::frame::LogId;
+use alloc::string::String;
+use siphasher::sip::SipHasher24;
+
+/// What a start knows of its directory, beside the history.
+#[derive(Default)]
+pub(crate) struct Origin {
+    /// Both are empty if the directory never had copies.
+    pub(crate) set: LogId,
+    pub(crate) primary: String,
+    /// Another directory, which was the primary until a clean stop just before this start.
+    pub(crate) former_primary: Option<String>,
+    /// Empty with copies, and before the first repair.
+    pub(crate) next_repair: String,
+}
+
+/// Identifies the last restore or repair. 0: none is known.
+pub(super) fn last_break(cx: &Context) -> u64 {
+    let epoch = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break());
+    epoch.map_or(0, |epoch| SipHasher24::new_with_key(&epoch.id).hash(&epoch.number.to_be_bytes()).max(1))
+}
+
+impl Origin {
+    pub(super) fn lineage(&self, cx: &Context) -> u64 {
+        self.lineage_in(cx, &self.primary)
+    }
+
+    pub(super) fn former_lineage(&self, cx: &Context) -> Option<u64> {
+        self.former_primary.as_ref().map(|primary| self.lineage_in(cx, primary))
+    }
+
+    fn lineage_in(&self, cx: &Context, primary: &str) -> u64 {
+        let last_break = cx.recorder.as_ref().and_then(|recorder| recorder.get().last_break()).unwrap_or_default();
+        let number = last_break.number.to_be_bytes();
+        let parts = [&last_break.id[..], &number[..], &self.set[..], primary.as_bytes(), self.next_repair.as_bytes()];
+        SipHasher24::new().hash(&parts.concat())
+    }
+}

@@ -1,0 +1,511 @@
+//! The coordinator of Kafka's consumer groups and transactions.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | this one | finds the group of an operation, and keeps the time and the memory of all |
+//! | `group.rs` | the members of a classic group, and its rebalances |
+//! | `modern/` | the members of a group of the consumer protocol, or of a share group |
+//! | `members.rs`, `types.rs` | a group of any type, and which type it can get |
+//! | `views.rs` | lists and describes groups |
+//! | `records.rs` | the configs of groups, and the work queues that share groups use |
+//! | `share_sessions.rs` | passes the fetches and acknowledgements of share groups to their work queues |
+//! | `generations.rs` | writes the members, so that they survive a restart |
+//! | `changes.rs`, `member_log.rs` | which members of a group have changed, and the messages that store them |
+//! | `found_members.rs` | puts those messages together after a start |
+//! | `schedule.rs` | when members are written and restored, and who waits for that |
+//! | `lineage.rs` | tells a restart from a restore, a repair and a takeover |
+//! | `emptied.rs` | the groups that have just lost their last member |
+//! | `store.rs` | writes the commits, and gives them to the partitions |
+//! | `index.rs` | which commits each group has |
+//! | `load.rs` | reads the commits and the members after a start |
+//! | `upkeep.rs` | deletes the commits of deleted topics and of expired groups |
+//! | `transactions/` | transactional ids, which are stored beside the commits |
+//!
+//! Architecture invariant: nothing here knows a session or the broker. It gets the partitions and the commit log as
+//! arguments.
+
+mod changes;
+mod emptied;
+mod found_members;
+mod generations;
+mod group;
+mod index;
+mod lineage;
+mod load;
+mod member_log;
+mod members;
+mod modern;
+mod records;
+mod schedule;
+mod share_sessions;
+mod store;
+mod transactions;
+mod types;
+mod upkeep;
+mod views;
+
+pub(crate) use lineage::Origin;
+pub(crate) use transactions::{NotDone, Storage, TransactionStatus};
+
+use crate::engine::access::Right;
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::Use;
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::timers::Timer;
+use crate::engine::effect::ConnectionId;
+use crate::engine::format::layout::KAFKA_COMMITS;
+use crate::engine::format::names;
+use crate::engine::io::{LogKey, TaskId};
+use crate::engine::operation::{Cause, Operation, Outcome};
+use crate::engine::partition::{NotPublished, Partitions};
+use crate::engine::protocol::{
+    CommandResult, Commit, GroupCommand, GroupType, RecordChange, Refusal, TopicPartition, subscribed_topics,
+};
+use crate::engine::units::Instant;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::sync::Arc;
+use emptied::Emptied;
+use generations::Generations;
+use group::Group;
+use load::Load;
+use members::Members;
+use records::Records;
+use schedule::WRITE_SOON_MS;
+use share_sessions::{SessionCall, ShareSessions};
+use store::Store;
+use transactions::Transactions;
+use upkeep::Upkeep;
+
+/// For so long after READY, members wait until the groups are read. Some clients give up their id at any error.
+const LOAD_WAIT_MS: u64 = 3_000;
+
+/// See the module.
+pub(crate) struct Coordinator {
+    /// Those that have members, each with its entry in `deadlines` and its memory.
+    groups: BTreeMap<Arc<str>, (Members, Option<Instant>, u64)>,
+    deadlines: BTreeSet<(Instant, Arc<str>)>,
+    timer: Option<Instant>,
+    memory: Part,
+    /// The part of that which share groups take.
+    share_members_bytes: u64,
+    emptied: Emptied,
+    generations: Generations,
+    /// Another lineage whose members the start restores (`lineage.rs`).
+    former_lineage: Option<u64>,
+    store: Store,
+    records: Records,
+    share_sessions: ShareSessions,
+    /// Counts the changes to topics, work queues and rights. After each, subscriptions are resolved again.
+    version: u64,
+    load: Load,
+    load_wait_end: Instant,
+    upkeep: Upkeep,
+    transactions: Transactions,
+}
+
+impl Coordinator {
+    pub(crate) fn new(cx: &Context) -> Coordinator {
+        Coordinator {
+            groups: BTreeMap::new(),
+            deadlines: BTreeSet::new(),
+            timer: None,
+            memory: cx.memory.part(Use::State),
+            share_members_bytes: 0,
+            emptied: Emptied::new(cx),
+            generations: Generations::new(cx),
+            former_lineage: None,
+            store: Store::new(cx),
+            records: Records::new(cx),
+            share_sessions: ShareSessions::default(),
+            version: 0,
+            load: Load::new(),
+            load_wait_end: Instant::default(),
+            upkeep: Upkeep::default(),
+            transactions: Transactions::new(cx),
+        }
+    }
+
+    /// The broker is ready: begins to read the commits.
+    pub(crate) fn started(&mut self, cx: &mut Context, partitions: &mut Partitions, origin: &Origin) {
+        self.generations.lineage = origin.lineage(cx);
+        self.former_lineage = origin.former_lineage(cx);
+        self.load_wait_end = cx.now().after_ms(LOAD_WAIT_MS);
+        self.load.begin(cx, partitions);
+        self.upkeep.is_loading = partitions.awaits_commits();
+        self.transactions.last_break = lineage::last_break(cx);
+        if !partitions.awaits_commits() {
+            self.recover_transactions(cx, partitions);
+        }
+    }
+
+    pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
+        if let Some(losses) = self.load.resume(cx, partitions, &mut self.store, &mut self.records, task) {
+            self.upkeep.loaded(cx, &self.store, losses);
+            self.restore_members(cx, partitions);
+            self.recover_transactions(cx, partitions);
+            cx.notify(Notice::Wake(load_cause()));
+        }
+    }
+
+    /// The durable watermark of some log has moved.
+    #[inline]
+    pub(crate) fn durable_moved(&mut self, cx: &mut Context, partitions: &mut Partitions, log: LogKey) {
+        if self.store.durable_moved(cx, partitions, log) {
+            self.upkeep.arm(cx, &self.store);
+        }
+        self.continue_changes(cx, partitions, log);
+    }
+
+    /// A topic with these groups has lost its name.
+    pub(crate) fn topic_deleted(&mut self, cx: &mut Context, topic: &Arc<str>, groups: &[Arc<str>]) {
+        self.version += 1;
+        self.store.topic_deleted(cx, topic, groups);
+        self.upkeep.arm(cx, &self.store);
+    }
+
+    /// Some topic may be new.
+    pub(crate) fn topics_changed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.version += 1;
+        self.store.topics_changed(cx, partitions);
+        self.register_assigned(cx, partitions);
+        self.write_generations_in(cx, WRITE_SOON_MS);
+    }
+
+    /// Some topic may have other settings.
+    pub(crate) fn retention_changed(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.store.retention_changed(cx, partitions);
+    }
+
+    /// There may be room for the registrations that had to wait.
+    #[inline]
+    pub(crate) fn register_assigned(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        if self.store.has_unregistered() {
+            self.store.register_assigned(cx, partitions);
+        }
+    }
+
+    /// A work queue may be gone. A share group with members then creates it again.
+    pub(crate) fn queues_changed(&mut self) {
+        self.version += 1;
+    }
+
+    pub(crate) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
+        self.share_sessions.disconnected(cx, partitions, connection);
+    }
+
+    /// Whether a share session of this connection has jobs.
+    pub(crate) fn has_jobs(&self, partitions: &Partitions, connection: ConnectionId) -> bool {
+        self.share_sessions.has_jobs(partitions, connection)
+    }
+
+    /// The broker has new settings.
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
+        self.transactions.arm(cx);
+        self.upkeep.arm(cx, &self.store);
+    }
+
+    /// `is_deleting`: the deletion of some topic is not durable yet.
+    pub(crate) fn commits_timer(&mut self, cx: &mut Context, partitions: &mut Partitions, is_deleting: bool) {
+        self.upkeep.timer_fired(cx, partitions, &mut self.store, &self.groups, &self.generations, is_deleting);
+    }
+
+    /// The broker stops, so those who wait for other members, or for a queued marker, wait in vain.
+    pub(crate) fn stop(&mut self, cx: &mut Context, partitions: &Partitions) {
+        self.check_markers(cx, partitions);
+        let refusal = cx.refusal();
+        for group in self.groups.values_mut().filter_map(|(members, ..)| members.classic().ok()) {
+            group.refuse_waiting(cx, &refusal);
+        }
+    }
+
+    pub(crate) fn timer_fired(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.timer = None;
+        if partitions.awaits_commits() {
+            cx.notify(Notice::Wake(load_cause()));
+        }
+        while let Some((_, name)) = self.deadlines.first().filter(|(at, _)| *at <= cx.now()).cloned() {
+            self.change(cx, partitions, &name, |group, cx| group.expire(cx));
+        }
+        self.emptied.expire(cx);
+        let next = self.deadlines.first().map(|(at, _)| *at).into_iter().chain(self.emptied.deadline()).min();
+        cx.timers.reset(&mut self.timer, next, Timer::Members);
+        self.write_generations(cx, partitions);
+    }
+
+    pub(crate) fn run(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &Arc<str>,
+        command: &GroupCommand,
+    ) -> Result<Outcome, NotPublished> {
+        let refused = |refusal| Ok(Outcome::from_result(CommandResult::Refused(refusal)));
+        if !self.load.is_done(partitions).map_err(NotPublished::Refused)? {
+            if cx.now() < self.load_wait_end && is_of_member(command) {
+                cx.timers.advance(&mut self.timer, self.load_wait_end, Timer::Members);
+                return Ok(Outcome::wait([load_cause()]));
+            }
+            return refused(Refusal::Loading);
+        }
+        let result = match command {
+            _ if self.awaits_unknown_members(name, command) => Err(Refusal::Loading),
+            GroupCommand::MemberHeartbeat(heartbeat) => {
+                return self.member_heartbeat(cx, partitions, op, name, heartbeat).map_err(NotPublished::Refused);
+            }
+            GroupCommand::Session(member, command) => {
+                let call = SessionCall { op, group: name, member, record: self.records.get(name) };
+                return self.share_sessions.run(cx, partitions, &call, command).map_err(NotPublished::Refused);
+            }
+            GroupCommand::Record => Ok(Some(CommandResult::Record(self.records.current(cx, partitions, name)))),
+            GroupCommand::ChangeRecord(change) => return self.change_record(cx, partitions, op, name, change),
+            GroupCommand::QueueProgress(topic) => {
+                return Coordinator::queue_progress(cx, partitions, name, topic).map_err(NotPublished::Refused);
+            }
+            GroupCommand::ResetQueue { place, offset, validate_only } => {
+                let reset = self.reset_queue(cx, partitions, op, name, (place, *offset), *validate_only);
+                return reset.map_err(NotPublished::Refused);
+            }
+            GroupCommand::Forget(None) if self.has_lost_its_queues(cx, partitions, name) => {
+                return self.change_record(cx, partitions, op, name, &RecordChange::DeleteShareGroup);
+            }
+            GroupCommand::Commit(..) | GroupCommand::Reset(_) | GroupCommand::Forget(_) | GroupCommand::Report(_)
+                if self.is_share_group(name) =>
+            {
+                Err(Refusal::OtherType(GroupType::Share))
+            }
+            GroupCommand::CheckMember(who) => match self.members(name) {
+                Some(Members::Modern(group)) => group.check_commit(who, &[]).map(|()| Some(CommandResult::Done)),
+                None if self.without_members(name).group_type == GroupType::Consumer => Err(Refusal::UnknownMember),
+                _ => Ok(Some(CommandResult::Done)),
+            },
+            GroupCommand::Join(_) if self.fixed_type(name).is_some_and(|it| it != GroupType::Classic) => {
+                Err(Refusal::OtherProtocol)
+            }
+            GroupCommand::Join(join) => {
+                self.classic(name)
+                    .unwrap_or(&Group::default())
+                    .admit_join(cx, name, join)
+                    .map_err(NotPublished::Refused)?;
+                let is_restarted = join.who.member.is_empty() && join.who.instance.is_some();
+                let newest_ms = if is_restarted { self.store.newest_partition_ms(cx, partitions, name) } else { None };
+                self.change(cx, partitions, name, |group, cx| group.classic()?.join(cx, op, join, newest_ms))
+            }
+            GroupCommand::Sync { who, kind, protocol, assignments, topics } => {
+                if let Some(group) = self.classic(name) {
+                    let held_bytes =
+                        || (store::memory_of(name, &self.store.assigned_to(name)), store::memory_of(name, topics));
+                    group.admit_sync(cx, name, who, assignments, held_bytes).map_err(NotPublished::Refused)?;
+                }
+                let assigns = self.classic(name).is_some_and(|group| group.awaits_partitions_from(who));
+                let synced = self.change(cx, partitions, name, |group, cx| {
+                    let group = group.classic()?;
+                    group.check_protocol(who, kind.as_deref(), protocol.as_deref())?;
+                    group.sync(cx, op.id, who, assignments)
+                });
+                if assigns && synced.is_ok() {
+                    let mut topics = topics.clone();
+                    topics.retain(|topic, _| cx.allows(&op.caller, Right::Consume, topic));
+                    self.store.set_assigned(cx, partitions, name, topics);
+                }
+                synced
+            }
+            GroupCommand::Heartbeat(who) => {
+                self.change(cx, partitions, name, |group, cx| group.classic()?.heartbeat(cx, who))
+            }
+            GroupCommand::Leave(who) => self.change(cx, partitions, name, |members, cx| match members {
+                Members::Classic(group) => group.leave(cx, who),
+                Members::Modern(group) => group.evict(cx, who).map(|()| Some(CommandResult::Done)),
+            }),
+            GroupCommand::PendingVersion => {
+                Ok(Some(CommandResult::PendingVersion(self.generations.pending_version(name))))
+            }
+            GroupCommand::AwaitStored(wait) => {
+                return self.await_stored(cx, partitions, op, name, wait).map_err(NotPublished::Refused);
+            }
+            GroupCommand::Describe => Ok(Some(CommandResult::Group(self.describe(name)))),
+            GroupCommand::Report(topic) => {
+                let offsets = self.store.offsets(cx, partitions, op, name, topic.as_ref());
+                Ok(Some(CommandResult::GroupReport(self.describe(name), offsets)))
+            }
+            GroupCommand::Commit(who, commits) => {
+                match self.change(cx, partitions, name, |group, cx| group.check_commit(cx, who, commits)) {
+                    Ok(()) => return self.commit(cx, partitions, op, name, commits),
+                    Err(refusal) => Err(refusal),
+                }
+            }
+            GroupCommand::Settle => return Ok(self.store.settle(cx, op)),
+            GroupCommand::Committed => Ok(Some(self.store.committed(cx, partitions, op, name))),
+            GroupCommand::Reset(_) if self.members(name).is_some_and(Members::has_members) => Err(Refusal::HasMembers),
+            // The commit of that transaction would undo it.
+            GroupCommand::Reset(_) if self.store.is_unstable(name) => Err(Refusal::HasPendingOffsets),
+            GroupCommand::Forget(places) if self.store.is_unstable_in(name, places.as_deref()) => {
+                Err(Refusal::HasPendingOffsets)
+            }
+            GroupCommand::Reset(commits) => return self.commit(cx, partitions, op, name, commits),
+            GroupCommand::Forget(places) => return self.forget(cx, partitions, op, name, places.as_deref()),
+        };
+        result.map_or_else(refused, |result| Ok(result.map_or(Outcome::BLOCKING, Outcome::from_result)))
+    }
+
+    fn classic(&self, name: &str) -> Option<&Group> {
+        if let Members::Classic(group) = self.members(name)? { Some(group) } else { None }
+    }
+
+    fn members(&self, name: &str) -> Option<&Members> {
+        self.groups.get(name).map(|(group, ..)| group)
+    }
+
+    fn exists(&self, name: &str) -> bool {
+        self.groups.contains_key(name)
+            || self.store.index.active_ms(name).is_some()
+            || self.emptied.get(name).is_some()
+            || self.records.get(name).is_share_group
+    }
+
+    // ---- commits ----
+
+    fn commit(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &Arc<str>,
+        commits: &[Commit],
+    ) -> Result<Outcome, NotPublished> {
+        match self.revoke_outdated(cx, partitions, name)? {
+            Some(wait) => Ok(wait),
+            None => self.store.commit(cx, partitions, op, name, commits),
+        }
+    }
+
+    /// Deletes these commits, or the group.
+    fn forget(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        op: &Operation,
+        name: &Arc<str>,
+        places: Option<&[TopicPartition]>,
+    ) -> Result<Outcome, NotPublished> {
+        if !self.exists(name) {
+            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::NoGroup)));
+        }
+        if let Some(group) = self.members(name).filter(|group| group.has_members()) {
+            let Some(places) = places.filter(|_| self.classic(name).is_none_or(|group| group.kind() == "consumer"))
+            else {
+                return Ok(Outcome::from_result(CommandResult::Refused(Refusal::HasMembers)));
+            };
+            let subscribed = subscribed_among(cx, group, places);
+            if !subscribed.is_empty() {
+                return Ok(Outcome::from_result(CommandResult::Subscribed(subscribed)));
+            }
+        }
+        if let Some(wait) = self.revoke_outdated(cx, partitions, name)? {
+            return Ok(wait);
+        }
+        let outcome = self.store.forget(cx, partitions, op, name, places)?;
+        if places.is_none() && !matches!(outcome, Outcome::Wait(_)) {
+            // It can have ids with which nobody has joined yet.
+            self.change(cx, partitions, name, |group, _| *group = Members::default());
+            self.emptied.remove(name);
+        }
+        Ok(outcome)
+    }
+
+    // ---- groups ----
+
+    /// Calls `change` with a group, which may be new, and then counts it again.
+    fn change<T>(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        name: &Arc<str>,
+        change: impl FnOnce(&mut Members, &mut Context) -> T,
+    ) -> T {
+        let (group, deadline, memory) = self.groups.entry(name.clone()).or_default();
+        let had_members = group.has_members();
+        if group.group_type() == GroupType::Share {
+            self.share_members_bytes -= *memory;
+        }
+        let result = change(group, cx);
+        cx.io.spend(group.len() as u64 * meter::PENDING);
+        if let Some(before) = core::mem::replace(deadline, group.deadline()) {
+            self.deadlines.remove(&(before, name.clone()));
+        }
+        let before = core::mem::replace(memory, group.memory());
+        self.memory.set(self.memory.bytes() + *memory - before);
+        if group.group_type() == GroupType::Share {
+            self.share_members_bytes += *memory;
+        }
+        let (has_changed, is_emptied) = (group.take_change(), had_members && !group.has_members());
+        if has_changed {
+            self.generations.changed(cx, name, group.has_members());
+        }
+        if let Members::Modern(group) = group
+            && let Some(subscribed) = group.take_subscribed_partitions()
+        {
+            self.store.set_assigned(cx, partitions, name, subscribed);
+        }
+        if is_emptied {
+            self.emptied.insert(cx, name, &group.view(false));
+            self.store.set_assigned(cx, partitions, name, BTreeMap::new());
+        }
+        match *deadline {
+            Some(at) => {
+                self.deadlines.insert((at, name.clone()));
+                cx.timers.advance(&mut self.timer, at, Timer::Members);
+            }
+            None => {
+                self.groups.remove(name);
+            }
+        }
+        if let Some(at) = self.emptied.deadline() {
+            cx.timers.advance(&mut self.timer, at, Timer::Members);
+        }
+        if is_emptied {
+            self.store_end_of_members(cx, name);
+        }
+        if has_changed {
+            self.write_generations_in(cx, WRITE_SOON_MS);
+        }
+        result
+    }
+}
+
+fn load_cause() -> Cause {
+    Cause::Topic(KAFKA_COMMITS.into())
+}
+
+fn is_of_member(command: &GroupCommand) -> bool {
+    match command {
+        GroupCommand::Join(_) | GroupCommand::Sync { .. } | GroupCommand::Heartbeat(_) | GroupCommand::Leave(_) => true,
+        GroupCommand::MemberHeartbeat(_) | GroupCommand::Session(..) => true,
+        GroupCommand::Commit(who, _) => who.generation >= 0,
+        _ => false,
+    }
+}
+
+/// The topics of these partitions to which a member subscribes. A subscription that can't be read stands for all.
+fn subscribed_among(cx: &Context, members: &Members, places: &[TopicPartition]) -> BTreeSet<Arc<str>> {
+    let named: BTreeSet<Arc<str>> = places.iter().map(|place| place.topic.clone()).collect();
+    let group = match members {
+        Members::Classic(group) => group,
+        Members::Modern(group) => {
+            cx.io.spend((named.len() * group.len()) as u64 * meter::PENDING);
+            let matched = group.subscribed_partitions();
+            let is_subscribed =
+                |topic: &Arc<str>| matched.contains_key(topic) || group.names_topic(&names::unescape(topic));
+            return named.into_iter().filter(is_subscribed).collect();
+        }
+    };
+    let mut subscribed = BTreeSet::new();
+    for subscription in group.subscriptions() {
+        let Some(topics) = subscribed_topics(subscription) else { return named };
+        cx.io.spend(topics.len() as u64 * meter::TOPIC);
+        subscribed.extend(topics.iter().filter_map(|topic| named.get(&*names::escape(topic)).cloned()));
+    }
+    subscribed
+}

@@ -1,0 +1,133 @@
+//! The records of all groups: their configs, and the work queues of share groups (`format/group_record.rs`).
+//!
+//! A change is one message, so a crash leaves the old record or the new one. It holds from the moment it is appended.
+
+use super::store::{CommitBatch, Store};
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::Use;
+use crate::engine::budget::meter;
+use crate::engine::budget::reserve::Addition;
+use crate::engine::context::Context;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::group_record::{GroupRecord, UsedQueue};
+use crate::engine::kafka_configs::GroupConfig;
+use crate::engine::operation::{Operation, Outcome};
+use crate::engine::partition::{NotPublished, Partitions};
+use crate::engine::protocol::{CommandResult, RecordChange, Refusal};
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::sync::Arc;
+
+/// The most topics of a share group. Its record is one message.
+const QUEUES_MAX: usize = 1000;
+/// The memory for a record, and for each of its lines, beside their texts (P13).
+const RECORD_BYTES: usize = 1536;
+const LINE_BYTES: usize = 128;
+
+static NO_RECORD: GroupRecord =
+    GroupRecord { configs: BTreeMap::new(), is_share_group: false, queues: BTreeMap::new() };
+
+/// See the module.
+pub(super) struct Records {
+    by_group: BTreeMap<Arc<str>, GroupRecord>,
+    memory: Part,
+}
+
+impl Records {
+    pub(super) fn new(cx: &Context) -> Records {
+        Records { by_group: BTreeMap::new(), memory: cx.memory.part(Use::State) }
+    }
+
+    pub(super) fn get(&self, group: &str) -> &GroupRecord {
+        self.by_group.get(group).unwrap_or(&NO_RECORD)
+    }
+
+    pub(super) fn groups(&self) -> impl Iterator<Item = &str> {
+        self.by_group.keys().map(|name| &**name)
+    }
+
+    /// Without the queues of deleted topics.
+    pub(super) fn current(&self, cx: &Context, partitions: &Partitions, group: &str) -> GroupRecord {
+        let mut record = self.get(group).clone();
+        cx.io.spend(record.queues.len() as u64 * meter::TOPIC);
+        record.queues.retain(|topic_id, queue| topic_exists(partitions, *topic_id, queue));
+        record
+    }
+
+    pub(super) fn set(&mut self, group: Arc<str>, record: GroupRecord) {
+        self.memory.set(self.memory.bytes() + memory_of(&group, &record) - memory_of(&group, self.get(&group)));
+        if record == NO_RECORD {
+            self.by_group.remove(&group);
+        } else {
+            self.by_group.insert(group, record);
+        }
+    }
+
+    pub(super) fn change(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        store: &mut Store,
+        op: &Operation,
+        group: &Arc<str>,
+        change: &RecordChange,
+    ) -> Result<Outcome, NotPublished> {
+        let mut record = self.get(group).clone();
+        match change {
+            // The ballast is for commits (P11).
+            RecordChange::Configs(_) if cx.disk.is_full => {
+                let message = "no room to store the configs of the group; try again";
+                return Err(NotPublished::Refused(RequestError::new(Code::DiskFull, message)));
+            }
+            RecordChange::Configs(configs) => {
+                record.change_configs(configs);
+                let (lock, max) = (GroupConfig::LOCK, cx.config.lease_ms_max);
+                if lock.own(&record).is_some() && lock.number(&record) > max {
+                    let reason = format!("{} must be at most {max} (--max-lease)", lock.name);
+                    return Ok(Outcome::from_result(CommandResult::Refused(Refusal::InvalidConfig(reason))));
+                }
+            }
+            RecordChange::AddQueues(queues) => {
+                record.is_share_group = true;
+                for (topic_id, queue) in queues {
+                    record.queues.entry(*topic_id).or_insert_with(|| queue.clone()).is_own |= queue.is_own;
+                }
+            }
+            RecordChange::RemoveQueue { topic_id } => drop(record.queues.remove(topic_id)),
+            RecordChange::DeleteShareGroup => {
+                record = GroupRecord { configs: record.configs, ..GroupRecord::default() }
+            }
+        }
+        if record.queues.len() > QUEUES_MAX {
+            let message = format!("a share group can use {QUEUES_MAX} topics; delete its offsets in some");
+            return Err(NotPublished::Refused(RequestError::new(Code::BadRequest, message)));
+        }
+        let (object, bytes) = (format_args!("record {group}"), memory_of(group, self.get(group)));
+        let added_bytes = memory_of(group, &record).saturating_sub(bytes);
+        cx.memory.admit(Addition { object, bytes, added_bytes }).map_err(NotPublished::Refused)?;
+        let mut batch = CommitBatch::default();
+        record.push_to(&mut batch.batch, group);
+        let outcome = store.append(cx, partitions, op, batch)?;
+        if matches!(outcome, Outcome::Pending) {
+            self.set(group.clone(), record);
+        }
+        Ok(outcome)
+    }
+}
+
+/// A topic that is set aside still exists.
+pub(super) fn topic_exists(partitions: &Partitions, topic_id: u128, queue: &UsedQueue) -> bool {
+    match partitions.topic(&queue.topic) {
+        Ok(first) => first.kafka_topic_id() == topic_id,
+        Err(error) => error.code == Code::Corrupt,
+    }
+}
+
+fn memory_of(group: &str, record: &GroupRecord) -> u64 {
+    if *record == NO_RECORD {
+        return 0;
+    }
+    let configs = record.configs.iter().map(|(name, value)| name.len() + value.len());
+    let lines = configs.chain(record.queues.values().map(|queue| queue.topic.len()));
+    (RECORD_BYTES + group.len() + lines.map(|bytes| LINE_BYTES + bytes).sum::<usize>()) as u64
+}

@@ -1,0 +1,344 @@
+//! Share sessions: the partitions that a member of a share group fetches from, and the order of its requests.
+//!
+//! A member is a named consumer of the group's work queues. Its requests can come over any connection of its user. Its
+//! session ends with the connection that has opened it, and its jobs go to others then.
+
+use super::records::topic_exists;
+use crate::engine::access::Right;
+use crate::engine::budget::account::{Account, Part};
+use crate::engine::budget::limits::Limit;
+use crate::engine::budget::memory::Use;
+use crate::engine::budget::meter;
+use crate::engine::budget::reserve::Addition;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::effect::ConnectionId;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::group_record::GroupRecord;
+use crate::engine::format::names;
+use crate::engine::io::LogKey;
+use crate::engine::kafka_configs::GroupConfig;
+use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
+use crate::engine::partition::{Partition, Partitions};
+use crate::engine::protocol::{
+    Acknowledgement, AcquireLimits, Call, Command, CommandResult, GroupCommand, Refusal, Reply, Request,
+    SessionCommand, SessionView, Ticket, TopicIdPartition, TopicPartition, Verdict,
+};
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+/// Each fetch looks at all partitions of its session (P13).
+const PARTITIONS_MAX: usize = 1 << 14;
+/// A consumer has one. Kafka allows as many in a whole broker.
+const SESSIONS_PER_CONNECTION_MAX: usize = 2000;
+/// The memory for a session with the longest names, and for each partition and queue that it has.
+const SESSION_BYTES: usize = 2560;
+const ENTRY_BYTES: usize = 64;
+
+/// A group, and a member with its user.
+type SessionKey = (Arc<str>, Consumer);
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct ShareSessions {
+    sessions: BTreeMap<SessionKey, Session>,
+    by_connection: BTreeMap<ConnectionId, BTreeSet<SessionKey>>,
+    /// The memory of the sessions of each user.
+    by_user: BTreeMap<String, Account>,
+}
+
+struct Session {
+    connection: ConnectionId,
+    next_epoch: i32,
+    partitions: BTreeSet<TopicIdPartition>,
+    /// The search for jobs begins here, so that no partition starves.
+    next_partition: TopicIdPartition,
+    /// The journals of the queues from which it has got jobs.
+    queues: BTreeSet<LogKey>,
+    /// Its last operation that has waited for jobs.
+    waiting: Option<Ticket>,
+    memory: Part,
+    /// The same bytes in [`ShareSessions::by_user`].
+    user_memory: Part,
+}
+
+/// An operation of a member, whose caller consumes under the member's name.
+pub(super) struct SessionCall<'a> {
+    pub(super) op: &'a Operation,
+    pub(super) group: &'a Arc<str>,
+    pub(super) member: &'a Arc<str>,
+    pub(super) record: &'a GroupRecord,
+}
+
+impl ShareSessions {
+    pub(super) fn run(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        call: &SessionCall<'_>,
+        command: &SessionCommand,
+    ) -> HandlerResult {
+        let key = (call.group.clone(), call.op.caller.consumer());
+        let result = match command {
+            SessionCommand::Advance { epoch, added, forgotten } => {
+                let advanced = self.advance(cx, call.op, key, *epoch, added, forgotten);
+                advanced.map(|session| CommandResult::Session(session.view(cx, partitions, call)))
+            }
+            SessionCommand::Acknowledge(partition, acknowledgements) => {
+                return call.acknowledge(cx, partitions, *partition, acknowledgements);
+            }
+            SessionCommand::Acquire { limits, excluded } => match self.sessions.get_mut(&key) {
+                Some(session) => return Ok(session.acquire(cx, partitions, call, *limits, excluded)),
+                None => Err(Refusal::NoSession),
+            },
+            SessionCommand::Close => {
+                self.close(cx, partitions, &key);
+                Ok(CommandResult::Done)
+            }
+        };
+        Ok(Outcome::from_result(result.unwrap_or_else(CommandResult::Refused)))
+    }
+
+    pub(super) fn disconnected(&mut self, cx: &mut Context, partitions: &mut Partitions, connection: ConnectionId) {
+        for key in self.by_connection.remove(&connection).unwrap_or_default() {
+            self.close(cx, partitions, &key);
+        }
+    }
+
+    /// Whether a member would lose jobs if this connection were closed.
+    pub(super) fn has_jobs(&self, partitions: &Partitions, connection: ConnectionId) -> bool {
+        let mut keys = self.by_connection.get(&connection).into_iter().flatten();
+        keys.any(|key @ (_, consumer)| partitions.reserved_in(&self.sessions[key].queues, consumer) > 0)
+    }
+
+    fn advance(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        key: SessionKey,
+        epoch: i32,
+        added: &[TopicIdPartition],
+        forgotten: &[TopicIdPartition],
+    ) -> Result<&Session, Refusal> {
+        if epoch == SessionCommand::FIRST_EPOCH {
+            if added.len() > PARTITIONS_MAX {
+                return Err(Refusal::SessionLimit);
+            }
+            self.check_room(cx, op, usize::from(!self.sessions.contains_key(&key)), added.len())?;
+            self.open(cx, op, &key);
+        }
+        let session = self.sessions.get(&key).ok_or(Refusal::NoSession)?;
+        if epoch == SessionCommand::LAST_EPOCH {
+            return Ok(&self.sessions[&key]);
+        }
+        if epoch != session.next_epoch {
+            return Err(Refusal::OtherSessionEpoch);
+        }
+        let new = added.iter().filter(|partition| !session.partitions.contains(partition)).count();
+        if session.partitions.len() + new > PARTITIONS_MAX {
+            return Err(Refusal::SessionLimit);
+        }
+        if new > 0 && epoch != SessionCommand::FIRST_EPOCH {
+            self.check_room(cx, op, 0, new)?;
+        }
+        let session = self.sessions.get_mut(&key).expect("just found");
+        session.next_epoch = epoch.checked_add(1).unwrap_or(1);
+        session.partitions.extend(added);
+        for partition in forgotten {
+            session.partitions.remove(partition);
+        }
+        session.recount();
+        Ok(session)
+    }
+
+    /// Fails if the caller can't have so many more sessions and partitions (P13).
+    fn check_room(&self, cx: &Context, op: &Operation, sessions: usize, partitions: usize) -> Result<(), Refusal> {
+        let (principal, added_bytes) =
+            (op.caller.principal(), (sessions * SESSION_BYTES + partitions * ENTRY_BYTES) as u64);
+        let user = principal.name();
+        let bytes = self.by_user.get(user).map_or(0, Account::bytes);
+        let of_connection = self.by_connection.get(&op.id.connection).map_or(0, BTreeSet::len);
+        let error = if of_connection + sessions > SESSIONS_PER_CONNECTION_MAX {
+            format!("{} has {of_connection} share sessions, the most for a connection; close some", op.caller.peer())
+        } else if principal.is_among_others(cx.config.users.as_ref()) && bytes > cx.memory.limit(Use::State) / 4 {
+            format!("the share sessions of {user} take an eighth of --memory; close some, or raise --memory")
+        } else if self.by_user.values().map(Account::bytes).sum::<u64>() >= allowance(cx)
+            && let Err(error) = cx.memory.admit(Addition { object: format_args!("share sessions"), bytes, added_bytes })
+        {
+            error.sentence
+        } else {
+            return Ok(());
+        };
+        cx.limits.refused(&cx.io, Limit::Memory, &error);
+        Err(Refusal::SessionLimit)
+    }
+
+    /// A member that opens its session again keeps its jobs.
+    fn open(&mut self, cx: &mut Context, op: &Operation, key: &SessionKey) {
+        let (connection, mut user_memory) = (op.id.connection, Part::default());
+        user_memory.join(self.by_user.entry(op.caller.principal().name().into()).or_default());
+        let session = Session {
+            connection,
+            next_epoch: SessionCommand::FIRST_EPOCH,
+            partitions: BTreeSet::new(),
+            next_partition: TopicIdPartition { topic_id: 0, index: 0 },
+            queues: self.remove(cx, key).map(|before| before.queues).unwrap_or_default(),
+            waiting: None,
+            memory: cx.memory.part(Use::State),
+            user_memory,
+        };
+        self.sessions.insert(key.clone(), session);
+        self.by_connection.entry(connection).or_default().insert(key.clone());
+    }
+
+    fn close(&mut self, cx: &mut Context, partitions: &mut Partitions, key: &SessionKey) {
+        let (_, consumer) = key;
+        for journal in self.remove(cx, key).map(|session| session.queues).unwrap_or_default() {
+            if let Some(partition) = partitions.get_mut(journal.partition) {
+                partition.release_all(cx, journal, consumer);
+            }
+        }
+    }
+
+    fn remove(&mut self, cx: &mut Context, key: &SessionKey) -> Option<Session> {
+        let session = self.sessions.remove(key)?;
+        if let Some(keys) = self.by_connection.get_mut(&session.connection) {
+            keys.remove(key);
+        }
+        // Nobody would process the jobs that it gets.
+        if let Some(waiting) = session.waiting {
+            cx.notify(Notice::GiveUp(waiting));
+        }
+        Some(session)
+    }
+}
+
+impl Session {
+    fn recount(&mut self) {
+        self.memory.set((SESSION_BYTES + (self.partitions.len() + self.queues.len()) * ENTRY_BYTES) as u64);
+        self.user_memory.set(self.memory.bytes());
+    }
+
+    fn view(&self, cx: &Context, partitions: &mut Partitions, call: &SessionCall<'_>) -> SessionView {
+        let (queue, mut failures, mut lease_ms) = (call.queue(), Vec::new(), None);
+        for partition in &self.partitions {
+            match call.find(cx, partitions, *partition) {
+                Ok(found) => lease_ms = found.lease_ms_of(cx, &queue).into_iter().chain(lease_ms).min(),
+                Err(error) => failures.push((*partition, error)),
+            }
+        }
+        SessionView { lease_ms: lease_ms.unwrap_or_else(|| GroupConfig::LOCK.number(call.record)), failures }
+    }
+
+    /// Asks the queues and waits for them in one step, so it misses no job, and takes turns with other consumers.
+    fn acquire(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        call: &SessionCall<'_>,
+        limits: AcquireLimits,
+        excluded: &[TopicIdPartition],
+    ) -> Outcome {
+        // A client that has closed its sending side can't acknowledge.
+        if call.op.caller.has_ended() {
+            return Outcome::Done(Reply::nothing());
+        }
+        let (queue, mut causes) = (call.queue(), Vec::new());
+        let in_queue = |journal: &LogKey| partitions.get(journal.partition)?.holding(cx, *journal, &call.op.caller);
+        let holding = self.queues.iter().filter_map(in_queue).max().unwrap_or_default();
+        let in_turn = self.partitions.range(self.next_partition..).chain(self.partitions.range(..self.next_partition));
+        for &partition in in_turn.filter(|partition| !excluded.contains(partition)) {
+            let Ok(found) = call.find(cx, partitions, partition) else { continue };
+            if let Some(pause) = holding.pause(cx, call.op, found.is_lone_job_due(cx, &queue), limits.wait_ms) {
+                return pause;
+            }
+            match found.acquire(cx, call.op, &queue, partition, limits) {
+                None | Some((_, Outcome::Done(_))) => {}
+                Some((_, Outcome::Wait(wait))) => causes.extend(wait.causes),
+                Some((journal, delivery)) => {
+                    self.next_partition = TopicIdPartition { index: partition.index + 1, ..partition };
+                    self.queues.insert(journal);
+                    self.recount();
+                    return delivery;
+                }
+            }
+        }
+        if call.op.deadline.is_some_and(|deadline| deadline <= cx.now()) {
+            return Outcome::Done(Reply::nothing());
+        }
+        self.waiting = Some(call.op.id);
+        causes.push(Cause::Rotation);
+        Outcome::no_messages(&cx.config, cx.now(), causes, limits.wait_ms)
+    }
+}
+
+impl SessionCall<'_> {
+    fn queue(&self) -> String {
+        queue_of(self.group)
+    }
+
+    /// The error `None`: the group uses no topic with that id.
+    fn find<'p>(
+        &self,
+        cx: &Context,
+        partitions: &'p mut Partitions,
+        TopicIdPartition { topic_id, index }: TopicIdPartition,
+    ) -> Result<&'p mut Partition, Option<RequestError>> {
+        cx.io.spend(meter::REQUEST);
+        let queue = self.record.queues.get(&topic_id).ok_or(None)?;
+        if !cx.allows(&self.op.caller, Right::Consume, &queue.topic) {
+            let message = format!("{} may not consume this topic", self.op.caller.principal().name());
+            return Err(Some(RequestError::new(Code::Denied, message)));
+        }
+        if !topic_exists(partitions, topic_id, queue) {
+            return Err(None);
+        }
+        partitions.at(&TopicPartition { topic: queue.topic.clone(), index }).map_err(Some)
+    }
+
+    fn acknowledge(
+        &self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        partition: TopicIdPartition,
+        acknowledgements: &[Acknowledgement],
+    ) -> HandlerResult {
+        let found = match self.find(cx, partitions, partition) {
+            Ok(found) => found,
+            Err(Some(error)) => return Err(error),
+            Err(None) => return Ok(Outcome::from_result(CommandResult::Refused(Refusal::OtherTopicId))),
+        };
+        if acknowledgements.iter().any(|it| it.verdict == Verdict::Renew) && !GroupConfig::RENEW.is_true(self.record) {
+            let message = format!("the group has {}=false; nothing was acknowledged", GroupConfig::RENEW.name);
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        let queue = self.queue();
+        if !acknowledgements.is_empty()
+            && let Some(outcome) = found.acknowledge(cx, self.op, &queue, acknowledgements)?
+        {
+            return Ok(outcome);
+        }
+        let mut outcome = found.await_force(cx, self.op, &queue)?;
+        if let Outcome::Wait(wait) = &mut outcome {
+            let only_force =
+                GroupCommand::Session(self.member.clone(), SessionCommand::Acknowledge(partition, Vec::new()));
+            wait.request = Some(Box::new(Request::Call(Call::new(Command::Group(self.group.clone(), only_force)))));
+        }
+        Ok(outcome)
+    }
+}
+
+/// Members, and likewise sessions, may take so many bytes even if the memory is full. It may be full of jobs that only
+/// they can finish (P22).
+pub(super) fn allowance(cx: &Context) -> u64 {
+    (cx.memory.limit(Use::State) / 32).min(1 << 20)
+}
+
+/// The folder of the work queues of a share group.
+pub(super) fn queue_of(group: &str) -> String {
+    names::folder(&names::escape(group)).into()
+}

@@ -1,0 +1,170 @@
+//! What operators see of the transactions.
+
+use super::changes::ms_since;
+use super::{NotDone, Transactions, partitions_of};
+use crate::engine::access::{Right, RightV2};
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::coordinator::Coordinator;
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::group_commit::shown_name;
+use crate::engine::format::names;
+use crate::engine::format::transactional_id::{ProducerEpoch, Stage};
+use crate::engine::operation::{Caller, Outcome};
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::{CommandResult, Refusal, TopicPartition, TransactionState, TransactionView};
+use alloc::boxed::Box;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::ops::Bound;
+
+/// A page ends when so many ids, partitions and groups were looked at (P13).
+const PAGE_ITEMS: usize = 256;
+
+/// What the metrics show. The last three count since the start.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct TransactionStatus {
+    pub(crate) ids: u64,
+    pub(crate) open: u64,
+    pub(crate) oldest_open_ms: u64,
+    pub(crate) committed: u64,
+    /// With those that have timed out.
+    pub(crate) aborted: u64,
+    pub(crate) timed_out: u64,
+}
+
+impl Coordinator {
+    pub(crate) fn transaction_status(&self, cx: &Context) -> TransactionStatus {
+        let Transactions { ref ids, committed, aborted, timed_out, .. } = self.transactions;
+        TransactionStatus {
+            ids: ids.entries.len() as u64,
+            open: ids.unfinished.len() as u64,
+            oldest_open_ms: self.transactions.oldest(cx).map_or(0, |(began_ms, _)| ms_since(cx, began_ms)),
+            committed,
+            aborted,
+            timed_out,
+        }
+    }
+
+    /// The id to which [`TransactionStatus::oldest_open_ms`] belongs.
+    pub(crate) fn oldest_transaction(&self, cx: &Context) -> Option<Arc<str>> {
+        self.transactions.oldest(cx).map(|(_, id)| id.clone())
+    }
+
+    /// See [`Command::Transactions`](crate::engine::protocol::Command::Transactions).
+    pub(crate) fn list_transactions(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        caller: &Caller,
+        only_open: bool,
+        with_blockers: bool,
+        after: Option<&str>,
+    ) -> Result<Outcome, NotDone> {
+        // `plimsoll status` asks too, and need not wait for the groups of a broker that never had a transaction.
+        if cx.io.enabled_features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+            self.check_loaded(cx, partitions)?;
+        }
+        let (ids, range) =
+            (&self.transactions.ids, (after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+        let rest: Box<dyn Iterator<Item = &Arc<str>> + '_> = if only_open {
+            Box::new(ids.unfinished.range::<str, _>(range))
+        } else {
+            Box::new(ids.entries.range::<str, _>(range).map(|(id, _)| id))
+        };
+        let (mut page, mut next, mut items) = (Vec::new(), None, 0);
+        for id in rest {
+            cx.io.spend(meter::TOPIC);
+            items += 1;
+            let may_see =
+                cx.allows(caller, RightV2::Transact, &names::escape(id)) || cx.allows(caller, Right::Observe, "");
+            if (may_see || with_blockers)
+                && let Some(view) = self.transactions.view(cx, partitions, caller, id)
+            {
+                items += view.partitions.len() + view.groups.len();
+                let mut with_records = view.partitions.iter().filter(|(_, first_offset)| first_offset.is_some());
+                if may_see || with_records.any(|(place, _)| cx.allows(caller, Right::Consume, &place.topic)) {
+                    page.push(view);
+                }
+            }
+            if items >= PAGE_ITEMS {
+                next = Some(id.clone());
+                break;
+            }
+        }
+        Ok(Outcome::from_result(CommandResult::Transactions { page, next }))
+    }
+
+    /// See [`Command::TransactionIn`](crate::engine::protocol::Command::TransactionIn).
+    pub(crate) fn transaction_in(
+        &mut self,
+        cx: &mut Context,
+        partitions: &mut Partitions,
+        caller: &Caller,
+        place: &TopicPartition,
+        producer: ProducerEpoch,
+    ) -> Result<Outcome, NotDone> {
+        self.check_loaded(cx, partitions)?;
+        partitions.at(place)?;
+        let ids = &self.transactions.ids;
+        cx.io.spend(ids.unfinished.len() as u64 * meter::REQUEST);
+        let mut states = ids.unfinished.iter().map(|id| (id, &ids.entries[id].state));
+        let (id, state) = states
+            .find(|(_, state)| state.producer.id == producer.id && state.parts.has(&place.topic, place.index))
+            .ok_or(Refusal::InvalidTransactionState)?;
+        if state.producer != producer {
+            return Err(Refusal::OldProducerEpoch.into());
+        }
+        let view = self.transactions.view(cx, partitions, caller, id).expect("just found");
+        Ok(Outcome::from_result(CommandResult::Transaction(view)))
+    }
+}
+
+impl Transactions {
+    /// When the oldest unfinished transaction began, and its id.
+    fn oldest(&self, cx: &Context) -> Option<(i64, &Arc<str>)> {
+        cx.io.spend(self.ids.unfinished.len() as u64 * meter::REQUEST);
+        self.ids.unfinished.iter().filter_map(|id| Some((self.ids.get(id)?.unfinished()?.began_ms, id))).min()
+    }
+
+    pub(super) fn view(
+        &self,
+        cx: &Context,
+        partitions: &mut Partitions,
+        caller: &Caller,
+        id: &Arc<str>,
+    ) -> Option<TransactionView> {
+        let entry = self.ids.get(id)?;
+        let shown = entry.unfinished().unwrap_or(&entry.state);
+        let state = match entry.state.stage {
+            Stage::Open => TransactionState::Open,
+            Stage::Committed if shown.is_open() => TransactionState::Committing,
+            _ if shown.is_open() => TransactionState::Aborting,
+            Stage::Committed => TransactionState::Committed,
+            Stage::Aborted => TransactionState::Aborted,
+            Stage::Empty => TransactionState::Empty,
+        };
+        let mut places = Vec::new();
+        for place in partitions_of(&shown.parts) {
+            cx.io.spend(meter::TOPIC);
+            if cx.allows(caller, Right::Observe, &place.topic) {
+                let log = partitions.at(&place).ok().map(|partition| partition.log());
+                let open = log.and_then(|log| log.borrow().transactions().find_open(shown.transaction()));
+                places.push((place, open.map(|open| open.first_offset)));
+            }
+        }
+        let groups = shown.parts.groups.keys().filter(|group| cx.allows(caller, Right::Observe, &shown_name(group)));
+        let began_ms = (shown.stage != Stage::Empty).then_some(shown.began_ms);
+        Some(TransactionView {
+            id: id.clone(),
+            producer: shown.producer,
+            state,
+            timeout_ms: shown.timeout_ms,
+            serial: shown.serial,
+            began_ms,
+            age_ms: began_ms.map_or(0, |began_ms| ms_since(cx, began_ms)),
+            partitions: places,
+            groups: groups.cloned().collect(),
+        })
+    }
+}

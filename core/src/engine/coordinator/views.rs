@@ -1,0 +1,57 @@
+//! Lists and describes groups, also those without members.
+
+use super::Coordinator;
+use super::modern::ModernGroup;
+use crate::engine::access::Right;
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::format::group_commit::shown_name;
+use crate::engine::operation::{HandlerResult, Operation, Outcome};
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::{CommandResult, GroupState, GroupType, GroupView, Refusal};
+use alloc::collections::BTreeSet;
+use alloc::sync::Arc;
+
+impl Coordinator {
+    pub(super) fn without_members(&self, name: &str) -> GroupView {
+        let emptied = self.emptied.get(name);
+        let (group_type, kind) = match emptied {
+            _ if self.is_share_group(name) => (GroupType::Share, "share"),
+            Some(group) if group.group_type != GroupType::Share || self.store.index.active_ms(name).is_none() => {
+                (group.group_type, &group.kind[..])
+            }
+            _ => (GroupType::Classic, "consumer"),
+        };
+        let view = match group_type {
+            GroupType::Classic => GroupView::default(),
+            _ => ModernGroup::new(group_type, emptied.map_or(1, |group| group.epoch)).view(false),
+        };
+        GroupView { name: name.into(), state: GroupState::Empty, kind: kind.into(), ..view }
+    }
+
+    pub(super) fn describe(&self, name: &Arc<str>) -> GroupView {
+        match self.groups.get(name) {
+            Some((group, ..)) => GroupView { name: name.clone(), ..group.view(true) },
+            None if self.exists(name) => self.without_members(name),
+            None => GroupView { name: name.clone(), ..GroupView::default() },
+        }
+    }
+
+    /// All groups, as far as the client may see them. One that has only configs is `Dead`.
+    pub(crate) fn list(&self, cx: &Context, partitions: &Partitions, op: &Operation) -> HandlerResult {
+        if !self.load.is_done(partitions)? {
+            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::Loading)));
+        }
+        let mut names: BTreeSet<&str> = self.groups.keys().map(|name| &**name).collect();
+        names.extend(self.store.index.groups().chain(self.emptied.names()).map(|name| &**name));
+        names.extend(self.records.groups());
+        cx.io.spend(names.len() as u64 * meter::TOPIC);
+        names.retain(|name| cx.allows(&op.caller, Right::Observe, &shown_name(name)));
+        let view = |name: &str| match self.groups.get(name) {
+            Some((group, ..)) => GroupView { name: name.into(), ..group.view(false) },
+            None if self.exists(name) => self.without_members(name),
+            None => GroupView { name: name.into(), ..GroupView::default() },
+        };
+        Ok(Outcome::from_result(CommandResult::Groups(names.into_iter().map(view).collect())))
+    }
+}

@@ -1,0 +1,482 @@
+//! Chooses from which directory a broker serves, before it starts.
+//!
+//! Each directory says of which **run** it was a part, in the file `copies.toml`. A start takes one of the newest run: if possible the one from which
+//! that run was served, because it can have messages that were answered `DURABLE` and are nowhere else. Then a new run begins. The other directories
+//! are made anew while the broker serves.
+//!
+//! - A start needs so many directories that one of them must have every message that was answered `REPLICATED` (crash story: *the copy that was
+//!   alone*).
+//! - It first writes the new number into every directory that it sees, as one that was **tried** (crash story: *two runs with one number*).
+//! - A directory from which a broker has served is never written over when others have gone on without it. A person has to look at it first (crash
+//!   story: *the disk that came back*). Only after a clean stop it is certain that the others have everything.
+//! - A start from nothing needs every directory, and all of them must be empty (crash story: *the new disk and the slow one*).
+
+use super::membership::{self, MembershipError};
+use super::store;
+use super::take_over::take_over;
+use super::transfer::{Unmade, finish_exchange};
+use crate::engine::effect::CopyId;
+use crate::engine::format::copies_file::Membership;
+use crate::engine::format::frame::LogId;
+use crate::engine::format::layout;
+use crate::engine::heal::aside::{Aside, report};
+use crate::engine::io::{Io, Numbers};
+use crate::engine::log::ballast;
+use crate::engine::log::history;
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::Tool;
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+/// What to choose from.
+#[derive(Clone, Debug, Default)]
+pub struct Given {
+    /// All directories. Their places are the numbers in [`CopyId`]. The first one is `--data`.
+    pub directories: Vec<GivenDirectory>,
+    /// How many directories must have a message before it is answered `REPLICATED`.
+    pub needed: Needed,
+    /// Random bytes, for directories that become copies for the first time.
+    pub entropy: LogId,
+    /// A copy in an object store. Its [`CopyId`] follows those of the directories.
+    pub store: Option<GivenStore>,
+}
+
+/// An object store.
+#[derive(Clone, Debug)]
+pub struct GivenStore {
+    /// Its address, for messages.
+    pub name: String,
+    /// If there is nothing in the directories, take over from it.
+    pub take_over: bool,
+    /// The last sign of life that a standby has seen. If there is a newer one, it does not take over.
+    pub last_sign: Option<String>,
+}
+
+/// A directory to choose from.
+#[derive(Clone, Debug, Default)]
+pub struct GivenDirectory {
+    /// Its path, for messages.
+    pub name: String,
+    /// Why it can't be used, if so.
+    pub unusable: Option<String>,
+}
+
+/// How many directories are enough.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Needed {
+    /// More than half of them.
+    #[default]
+    Majority,
+    /// Every one.
+    All,
+    /// So many.
+    Number(u64),
+}
+
+impl Needed {
+    fn of(self, directories: u64) -> u64 {
+        match self {
+            Needed::Majority => directories / 2 + 1,
+            Needed::All => directories,
+            Needed::Number(number) => number.clamp(1, directories),
+        }
+    }
+}
+
+/// What was chosen.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Choice {
+    /// The directory from which the broker serves.
+    pub first: CopyId,
+    /// Its path.
+    pub name: String,
+    /// What that directory says from now on.
+    pub membership: Membership,
+    /// The other directories.
+    pub copies: Vec<StartOfCopy>,
+    /// The directory from which a broker has served last is missing, so messages that were only `DURABLE` can be missing.
+    pub instead: bool,
+    /// No effect of the broker may have a number that was used for the choice.
+    pub last: Numbers,
+}
+
+/// Another directory at the start.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct StartOfCopy {
+    /// Which.
+    pub copy: CopyId,
+    /// Its path.
+    pub name: String,
+    /// What it says.
+    pub membership: Membership,
+    /// It is in an object store.
+    pub is_store: bool,
+    /// Why it is not used, if so.
+    pub left_out: Option<String>,
+}
+
+/// Chooses, and begins a new run. All its effects are on copies ([`OnCopy`](crate::engine::effect::Effect::OnCopy)).
+pub type Chooser = Tool<Choice>;
+
+impl Chooser {
+    /// Creates a chooser. It begins with the event `Start`.
+    pub fn new(given: Given) -> Chooser {
+        Tool::running(|io| choose(io, given, false))
+    }
+
+    /// As [`Chooser::new`], but it refuses to begin without any data, as it would if no disk is mounted.
+    pub fn requiring_data(given: Given) -> Chooser {
+        Tool::running(|io| choose(io, given, true))
+    }
+}
+
+/// A directory that can be used.
+struct Found {
+    copy: CopyId,
+    name: String,
+    /// `None`: there is nothing in it.
+    membership: Option<Membership>,
+    /// It was repaired after a clean stop. The others may still have the damage, or expect a log that it has given up.
+    is_repaired: bool,
+}
+
+impl Found {
+    /// Its content, if it was ever complete.
+    fn data(&self) -> Option<Membership> {
+        self.membership.filter(Membership::has_messages)
+    }
+}
+
+/// Why there is no choice.
+enum Refused {
+    /// This directory has failed. The others may do.
+    Failed(CopyId, String),
+    /// A sentence for a person, who has to decide.
+    Unclear(String),
+}
+
+async fn choose(io: Io, mut given: Given, requires_data: bool) -> Result<Choice, String> {
+    // Each round leaves out a directory that has failed.
+    loop {
+        match try_to_choose(&io, &given, requires_data).await {
+            Ok(choice) => return Ok(choice),
+            Err(Refused::Failed(copy, reason)) if given.directories.len() > 1 => {
+                given.directories[copy.0 as usize].unusable = Some(reason);
+            }
+            Err(Refused::Failed(_, sentence) | Refused::Unclear(sentence)) => return Err(sentence),
+        }
+    }
+}
+
+async fn look_at_all(io: &Io, given: &Given) -> Result<Vec<Found>, Refused> {
+    let mut found = Vec::new();
+    for (copy, directory) in (0..).map(CopyId).zip(&given.directories) {
+        if directory.unusable.is_none() {
+            let membership = look(io, copy, &directory.name).await?;
+            let is_repaired = membership.is_some_and(|it| it.clean)
+                && matches!(history::read(&io.on_copy(copy)).await, Ok(Some(history)) if history.epoch().is_repair);
+            found.push(Found { copy, name: directory.name.clone(), membership, is_repaired });
+        }
+    }
+    Ok(found)
+}
+
+/// If there is a store: takes over from it if that is wanted, and checks whether the directories can go on with it. Returns what it says. `None`: it can't
+/// be reached, and there are messages here. So the broker serves, and asks again while it does.
+async fn ask_store(io: &Io, given: &Given, found: &mut Vec<Found>) -> Result<Option<Membership>, Refused> {
+    let Some(store) = &given.store else { return Ok(None) };
+    let id = CopyId(given.directories.len() as u32);
+    let there = store::look(&io.on_copy(id)).await;
+    let has_messages = found.iter().any(|found| found.data().is_some());
+    if has_messages {
+        return Ok(there.unwrap_or_default());
+    }
+    let name = &store.name;
+    let there = there.map_err(|error| {
+        Refused::Unclear(format!(
+            "there are no messages here, and it is unknown whether there are some in {name}: {error}"
+        ))
+    })?;
+    match (there.filter(|there| there.run > 0), store.take_over) {
+        (None, false) => Ok(there),
+        (None, true) => Err(Refused::Unclear(format!("there is nothing in {name} to take over"))),
+        (Some(_), false) => Err(Refused::Unclear(format!(
+            "there are messages in {name}, and none here; to take over from it, say --from {name} instead of --copy"
+        ))),
+        // A directory that can't be used now may have newer messages.
+        (Some(_), true) if found.len() < given.directories.len() => Err(Refused::Unclear(format!(
+            "there are messages in none of the directories that can be used{}",
+            reasons(given)
+        ))),
+        (Some(before), true) => {
+            let taken = take_over(io, id, before, given.entropy, store.last_sign.as_deref()).await;
+            taken.map_err(|unmade| match unmade {
+                Unmade::First(error) => Refused::Unclear(format!("{name} can't be taken over: {error}")),
+                Unmade::Copy(error) => {
+                    let into = &given.directories[0].name;
+                    Refused::Unclear(format!("{name} can't be taken over into {into}: {error}"))
+                }
+            })?;
+            *found = look_at_all(io, given).await?;
+            store::look(&io.on_copy(id)).await.map_err(|error| Refused::Unclear(error.to_string()))
+        }
+    }
+}
+
+async fn try_to_choose(io: &Io, given: &Given, requires_data: bool) -> Result<Choice, Refused> {
+    let mut found = look_at_all(io, given).await?;
+    let in_store = ask_store(io, given, &mut found).await?;
+    let chosen = pick(&found, given).map_err(Refused::Unclear)?;
+    if requires_data && chosen.data().is_none() {
+        let names: Vec<&str> = given.directories.iter().map(|directory| &directory.name[..]).collect();
+        return Err(Refused::Unclear(format!(
+            "there is no data in {}; mount the disks; or, to begin anew, start once with --require-data=off",
+            names.join(" or ")
+        )));
+    }
+    let before = chosen.data().unwrap_or_default();
+    let store_id = CopyId(given.directories.len() as u32);
+    if let Some(store) = &given.store {
+        let checked = store::check(&io.on_copy(store_id), &store.name, before, in_store).await;
+        checked.unwrap_or(Ok(())).map_err(Refused::Unclear)?;
+    }
+    let is_alone = given.directories.len() == 1 && given.store.is_none();
+    if is_alone && before.run == 0 {
+        // It is no copy, and there are none.
+        return Ok(Choice {
+            first: chosen.copy,
+            name: chosen.name.clone(),
+            membership: before,
+            copies: Vec::new(),
+            instead: false,
+            last: io.last_numbers(),
+        });
+    }
+    let membership = begin(io, given, &found, chosen).await?;
+    let is_last = before.run == 0 || (before.tried == before.run && (before.first || before.clean));
+    let copies = (0..).map(CopyId).zip(&given.directories).filter(|(copy, _)| *copy != chosen.copy);
+    let copies = copies.map(|(copy, directory)| {
+        let found = found.iter().find(|found| found.copy == copy);
+        let other = found.and_then(|found| found.membership).unwrap_or_default();
+        let is_ahead = other.first && !other.clean;
+        StartOfCopy {
+            copy,
+            name: directory.name.clone(),
+            membership: Membership { tried: membership.tried, ..other },
+            is_store: false,
+            left_out: directory.unusable.clone().or_else(|| is_ahead.then(is_ahead_of_others)),
+        }
+    });
+    let store = given.store.iter().map(|store| StartOfCopy {
+        copy: store_id,
+        name: store.name.clone(),
+        membership: in_store.unwrap_or_default(),
+        is_store: true,
+        left_out: None,
+    });
+    Ok(Choice {
+        first: chosen.copy,
+        name: chosen.name.clone(),
+        membership,
+        copies: copies.chain(store).collect(),
+        instead: !is_last && given.directories.len() > 1,
+        last: io.last_numbers(),
+    })
+}
+
+/// What a directory says that has got the path of a copy while the broker serves. An error is a sentence: a start would
+/// not write over it either.
+pub(super) async fn look_at_replacement(
+    io: &Io,
+    copy: CopyId,
+    name: &str,
+    own: Membership,
+) -> Result<Membership, String> {
+    let there = match look(io, copy, name).await {
+        Ok(there) => there.unwrap_or_default(),
+        Err(Refused::Failed(_, sentence) | Refused::Unclear(sentence)) => return Err(sentence),
+    };
+    if there.has_messages() && (there.set != own.set || there.run > own.run) {
+        return Err("it holds other or newer data than the primary; mount the right disk, or remove its files".into());
+    }
+    if there.first && !there.clean { Err(is_ahead_of_others()) } else { Ok(there) }
+}
+
+fn is_ahead_of_others() -> String {
+    "a broker has served from it, and later ones went on without it; it can have DURABLE messages that are nowhere else; see what is in it \
+     (plimsoll export --data), then remove its files"
+        .into()
+}
+
+/// Begins a new run with the chosen directory alone. The others join it when they have everything.
+async fn begin(io: &Io, given: &Given, found: &[Found], chosen: &Found) -> Result<Membership, Refused> {
+    let before = chosen.data().unwrap_or_default();
+    let known = || found.iter().filter_map(|found| found.membership.map(|membership| (found.copy, membership)));
+    let run = known().map(|(_, membership)| membership.run.max(membership.tried)).max().unwrap_or(0) + 1;
+    let write = async |copy, membership| match write(&io.on_copy(copy), membership).await {
+        // To serve from another one would lose what is only here.
+        Err(Trouble::Full(error)) if copy == chosen.copy => {
+            Err(Refused::Unclear(format!("{} has no room ({error}); make some, and start again", chosen.name)))
+        }
+        written => written.map_err(|why| failed(copy, why)),
+    };
+    for (copy, membership) in known().filter(|(_, membership)| membership.tried > 0) {
+        write(copy, Membership { tried: run, ..membership }).await?;
+    }
+    let directories = given.directories.len() as u64;
+    let membership = Membership {
+        set: if before.run == 0 { given.entropy } else { before.set },
+        run,
+        begun: before.served_run(),
+        tried: run,
+        first: true,
+        clean: false,
+        alone: before.run == 0 || before.alone || directories == 1,
+        stored: before.stored,
+        directories,
+        needed: given.needed.of(directories),
+    };
+    let serving = io.on_copy(chosen.copy);
+    write(chosen.copy, membership).await?;
+    for leftover in [layout::TOPICS_NEW, layout::TOPICS_OLD] {
+        files::remove_tree(&serving, leftover).await.map_err(|error| failed(chosen.copy, Trouble::Halt(error)))?;
+    }
+    Ok(membership)
+}
+
+fn failed(copy: CopyId, trouble: Trouble) -> Refused {
+    let (Trouble::Full(error) | Trouble::Halt(error)) = trouble;
+    Refused::Failed(copy, error.to_string())
+}
+
+/// Reads what a directory says, and finishes what a crash has interrupted.
+async fn look(io: &Io, copy: CopyId, name: &str) -> Result<Option<Membership>, Refused> {
+    let io = &io.on_copy(copy);
+    let entries = finish_exchange(io).await.map_err(|error| Refused::Failed(copy, error.detail))?;
+    let has = |name: &str| entries.iter().any(|entry| entry.name == name);
+    let main = membership::read_file(io, layout::COPIES).await;
+    if let Ok(Some(membership)) = main {
+        return Ok(Some(membership));
+    }
+    match membership::or_spare(io, main).await {
+        Ok(Some(spare)) => {
+            let kept = Aside::new(io).keep(layout::COPIES).await.unwrap_or_default();
+            match write(io, spare).await {
+                Err(Trouble::Full(_)) => return Ok(Some(spare)),
+                written => written.map_err(|why| failed(copy, why))?,
+            }
+            // Without topics, a crash has come between the first two writes.
+            if has(layout::TOPICS) {
+                report(io, "COPY_HEALED", layout::COPIES, kept.as_deref(), ("directory", name));
+            }
+            Ok(Some(spare))
+        }
+        // A broker without copies has served from it.
+        Ok(None) => {
+            Ok((has(layout::FORMAT) || has(layout::TOPICS))
+                .then(|| Membership { first: true, ..Membership::default() }))
+        }
+        Err(MembershipError::Io(error)) => Err(Refused::Failed(copy, error.detail)),
+        Err(MembershipError::Newer(what)) => {
+            Err(Refused::Unclear(format!("{name} {what}; use the version that wrote it")))
+        }
+        Err(MembershipError::Damaged(error)) => Err(Refused::Failed(
+            copy,
+            format!(
+                "its file {} can't be read ({error}), so it is unknown how new this copy is; to use it all the same, remove that file",
+                layout::COPIES
+            ),
+        )),
+    }
+}
+
+/// The directory from which the broker serves. An error is a sentence.
+fn pick<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
+    let data: Vec<(&Found, Membership)> = found.iter().filter_map(|found| Some((found, found.data()?))).collect();
+    let Some((one, known)) = data.first() else { return pick_empty(found, given) };
+    if let Some(((plain, _), (copy, _))) =
+        data.iter().find(|(_, it)| it.run == 0).zip(data.iter().find(|(_, it)| it.run > 0))
+    {
+        return Err(format!(
+            "{} has no {}, as after a restore, so it may lack newer messages that the copy {} has; compare them with plimsoll verify, and \
+             move away the one that is not to be served",
+            plain.name,
+            layout::COPIES,
+            copy.name
+        ));
+    }
+    if let Some((other, _)) = data[1..].iter().find(|(_, it)| it.run == 0 || it.set != known.set) {
+        return Err(format!(
+            "{} and {} hold different data, so neither is a copy of the other; remove the files of one of them, or start without it",
+            one.name, other.name
+        ));
+    }
+    let newest = data.iter().map(|(_, it)| it.run).max().unwrap_or(0);
+    let newest: Vec<&(&Found, Membership)> = data.iter().filter(|(_, it)| it.run == newest).collect();
+    let last = newest[0].1;
+    let directories = given.directories.len() as u64;
+    // Who names one directory alone wants that one. And a directory that is alone has everything.
+    if directories > 1 && last.run > 0 && !last.alone {
+        let wanted = Membership { directories, needed: given.needed.of(directories), ..last };
+        let enough = wanted.enough().max(last.enough());
+        // A copy that was never complete has no messages, but it knows which runs there were.
+        let known = || found.iter().filter_map(|found| found.membership);
+        let there = known().count() as u64;
+        if there < enough || known().any(|it| it.begun > last.run) {
+            return Err(format!(
+                "{there} of {} copies can be used, and a message that was answered REPLICATED can be in another one{}; make that available; \
+                 or give up what is missing: start once with --data {} and without --copy",
+                last.directories.max(directories),
+                reasons(given),
+                newest[0].0.name
+            ));
+        }
+    }
+    if let Some((found, _)) = newest.iter().filter(|(_, it)| it.clean).min_by_key(|(found, _)| !found.is_repaired) {
+        return Ok(found);
+    }
+    let mut served = newest.iter().filter(|(_, it)| it.first);
+    match (served.next(), served.next()) {
+        (Some((one, _)), Some((other, _))) => Err(format!(
+            "brokers have served from {} and from {}, each without the other, and both can have messages that the other lacks; start with \
+             one of them, and remove the files of the other one",
+            one.name, other.name
+        )),
+        (Some((one, _)), None) => Ok(one),
+        _ => Ok(newest[0].0),
+    }
+}
+
+/// The first start of all serves from `--data`.
+fn pick_empty<'a>(found: &'a [Found], given: &Given) -> Result<&'a Found, String> {
+    if let Some(unfinished) = found.iter().find(|found| found.membership.is_some()) {
+        return Err(format!(
+            "{} is a copy that was never complete, and no complete one can be used{}; to begin without any messages, remove its files",
+            unfinished.name,
+            reasons(given)
+        ));
+    }
+    match found.first() {
+        Some(first) if found.len() == given.directories.len() => Ok(first),
+        _ => Err(format!("there are messages in none of the directories that can be used{}", reasons(given))),
+    }
+}
+
+/// Why directories can't be used, in brackets.
+fn reasons(given: &Given) -> String {
+    let unusable = given.directories.iter().filter_map(|of| Some(format!("{}: {}", of.name, of.unusable.as_ref()?)));
+    let reasons = unusable.collect::<Vec<_>>().join("; ");
+    if reasons.is_empty() { reasons } else { format!(" ({reasons})") }
+}
+
+/// On a full disk this takes the space that is kept free for a start. The broker sets it aside again.
+async fn write(io: &Io, membership: Membership) -> Result<(), Trouble> {
+    match membership::write(io, membership).await {
+        Err(Trouble::Full(_)) => {
+            ballast::release(io).await?;
+            membership::write(io, membership).await
+        }
+        written => written,
+    }
+}

@@ -1,0 +1,392 @@
+//! Carries out the effects of the [stream](super::stream) in one copy.
+//!
+//! An effect begins only when everything has ended that had ended before it in the first directory. So at every moment the copy is in a state
+//! that a crash could have left there. An object store carries out effects in their order, and keeps a beginning of them. So there nothing has to wait.
+//!
+//! While the copy is being made, some of its files are missing. An effect on such a file is left out: the file is copied later, and then has
+//! what the effect did. Effects on a file that is being copied wait until it is complete. They are carried out even if the copied bytes have
+//! them already: to write the same bytes to the same places again, in the same order, changes nothing.
+//!
+//! An index is rebuilt only when a reader needs it, so one that has vanished from one directory stays in the others.
+//! The copy must not fail for that: it need not have an index that is removed, and one that only it has goes with its
+//! segment or before a new one.
+
+use super::names::Names;
+use super::stream::Entry;
+use crate::engine::budget::account::Part;
+use crate::engine::effect::{Effect, EffectId, FileId, IoError, IoErrorKind};
+use crate::engine::format::layout;
+use crate::engine::io::{Io, IoResult};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// If nobody waits for the copy in a store, effects are passed on together: after this time, or when they take this much memory. Otherwise each
+/// message would wake other threads, and each force would cost a request to the store.
+const TOGETHER_NS: u64 = 200_000_000;
+const TOGETHER_BYTES: u64 = 4 << 20;
+
+/// What an entry takes beside the bytes of its write.
+const ENTRY_BYTES: u64 = 200;
+
+/// An effect on the copy that has not ended.
+struct Running {
+    position: u64,
+    completed_ns: u64,
+    memory: u64,
+    /// It is no error if the path does not exist.
+    may_be_missing: bool,
+    /// The file, if this is a force on a disk.
+    forced: Option<FileId>,
+}
+
+/// What carries out the effects in one copy.
+pub(super) struct Follower {
+    /// Its effects are on the copy.
+    io: Io,
+    /// The directory of all topics: [`layout::TOPICS_NEW`], and [`layout::TOPICS`] when they are complete.
+    pub(super) root: &'static str,
+    /// The files that the broker has open, as they are called at this place of the stream.
+    names: Names,
+    /// Which of them are open in the copy.
+    open: BTreeSet<FileId>,
+    /// Files that are not copied yet.
+    missing: Names,
+    /// Those that are being copied.
+    filling: BTreeSet<String>,
+    /// Effects on them.
+    behind: VecDeque<Entry>,
+    queue: VecDeque<Entry>,
+    running: BTreeMap<EffectId, Running>,
+    /// Forces that began ahead of their place: their numbers in the first directory, and here.
+    ahead: BTreeMap<EffectId, EffectId>,
+    /// The positions of the running effects.
+    running_at: BTreeSet<(u64, EffectId)>,
+    /// The last position of the stream that was passed on.
+    seen: u64,
+    /// It is in an object store.
+    is_store: bool,
+    /// Effects for a store that are emitted as one. Their position is that of the first.
+    together: Option<(Running, Vec<Effect>)>,
+    /// Nothing more may begin.
+    pub(super) is_paused: bool,
+    memory: Part,
+    /// How much of it belongs to effects that are running.
+    running_bytes: u64,
+}
+
+impl Follower {
+    /// `names`: the files that the broker has open. `missing`: all files in the directory of topics, each with a number.
+    pub(super) fn new(
+        io: Io,
+        names: Names,
+        missing: Vec<(FileId, String)>,
+        position: u64,
+        memory: Part,
+        is_store: bool,
+    ) -> Follower {
+        let mut not_copied = Names::default();
+        missing.iter().for_each(|(file, path)| not_copied.add(*file, path));
+        Follower {
+            io,
+            root: layout::TOPICS_NEW,
+            names,
+            open: BTreeSet::new(),
+            missing: not_copied,
+            filling: BTreeSet::new(),
+            behind: VecDeque::new(),
+            queue: VecDeque::new(),
+            running: BTreeMap::new(),
+            ahead: BTreeMap::new(),
+            running_at: BTreeSet::new(),
+            seen: position,
+            is_store,
+            together: None,
+            is_paused: true,
+            memory,
+            running_bytes: 0,
+        }
+    }
+
+    pub(super) fn push(&mut self, entry: Entry) {
+        self.seen = entry.position;
+        self.memory.set(self.memory.bytes() + memory_of(&entry.effect));
+        self.queue.push_back(entry);
+    }
+
+    /// How much memory the effects take that were not carried out yet.
+    pub(super) fn waiting_bytes(&self) -> u64 {
+        self.memory.bytes()
+    }
+
+    /// Everything up to this position of the stream was carried out.
+    pub(super) fn applied(&self) -> u64 {
+        let running = self.running_at.first().map(|(position, _)| *position);
+        let waiting = [self.behind.front(), self.queue.front()].into_iter().flatten().map(|entry| entry.position);
+        waiting.chain(running).min().map_or(self.seen, |first| first - 1)
+    }
+
+    /// When the oldest effect that was not carried out yet has completed in the first directory.
+    pub(super) fn oldest_ns(&self) -> Option<u64> {
+        let running = self.running_at.first().map(|(_, id)| self.running[id].completed_ns);
+        let waiting = [self.behind.front(), self.queue.front()].into_iter().flatten().map(|entry| entry.completed_ns);
+        waiting.chain(running).min()
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.running.is_empty()
+    }
+
+    /// Whether effects wait that nothing in this copy holds up.
+    pub(super) fn is_gathering(&self) -> bool {
+        self.is_store && !self.queue.is_empty()
+    }
+
+    /// Emits the effects that can begin now. Somebody waits for everything up to the position `awaited`. The copy is given up if what waits takes more
+    /// than `bytes_max`.
+    pub(super) fn carry_out(&mut self, awaited: u64, now_ns: u64, bytes_max: u64) {
+        let can_wait = |first: &Entry| first.position > awaited && first.completed_ns + TOGETHER_NS > now_ns;
+        let has_room = self.waiting_bytes() - self.running_bytes < TOGETHER_BYTES.min(bytes_max / 4);
+        if self.is_store && has_room && self.queue.front().is_some_and(can_wait) {
+            return;
+        }
+        self.begin_queued();
+        self.emit_together();
+    }
+
+    fn begin_queued(&mut self) {
+        while !self.is_paused
+            && let Some(entry) = self.queue.pop_front()
+        {
+            let is_too_early = self.running_at.first().is_some_and(|(position, _)| *position <= entry.after);
+            if entry.is_ahead {
+                self.force_ahead(&entry);
+            } else if (is_too_early && !self.is_store) || !self.begin(&entry) {
+                self.queue.push_front(entry);
+                return;
+            }
+        }
+    }
+
+    /// Begins a force before its place in the sequence. That does no harm: a disk can write everything down at any time.
+    fn force_ahead(&mut self, entry: &Entry) {
+        self.memory.set(self.memory.bytes() - memory_of(&entry.effect));
+        if let Effect::Force { file } = entry.effect
+            && !self.is_store
+            && self.open.contains(&file)
+            && self.names.path(file).is_some_and(|path| !self.missing.has(path) && !self.filling.contains(path))
+        {
+            let id = self.io.start(entry.effect.clone());
+            let completed_ns = entry.completed_ns;
+            let running = Running { position: 0, completed_ns, memory: 0, may_be_missing: false, forced: Some(file) };
+            self.running.insert(id, running);
+            self.ahead.insert(entry.id, id);
+        }
+    }
+
+    /// Begins an effect. Returns false if it has to wait.
+    fn begin(&mut self, entry: &Entry) -> bool {
+        let memory = memory_of(&entry.effect);
+        if let Some(id) = self.ahead.remove(&entry.id) {
+            self.memory.set(self.memory.bytes() - memory);
+            if let Some(running) = self.running.get_mut(&id) {
+                running.position = entry.position;
+                self.running_at.insert((entry.position, id));
+            }
+            return true;
+        }
+        self.remove_stray_index(entry);
+        let is_filling = |path: &str| self.filling.contains(path);
+        let place = |path: &str| layout::in_copy(self.root, path);
+        let emitted = match &entry.effect {
+            Effect::Open { file, path } => {
+                self.names.add(*file, path);
+                None
+            }
+            Effect::Create { file, path } => {
+                let path_in_copy = place(path);
+                self.names.add(*file, path);
+                self.open.insert(*file);
+                Some((Effect::Create { file: *file, path: path_in_copy }, false))
+            }
+            Effect::MakeDir { path } => Some((Effect::MakeDir { path: place(path) }, false)),
+            Effect::RemoveDir { path } => Some((Effect::RemoveDir { path: place(path) }, false)),
+            Effect::ForceDir { dir } => Some((Effect::ForceDir { dir: place(dir) }, false)),
+            Effect::Remove { path } if is_filling(path) => return false,
+            Effect::Remove { path } => {
+                let was_missing = self.missing.has(path);
+                let path_in_copy = place(path);
+                self.names.removed(path);
+                self.missing.removed(path);
+                (!was_missing).then_some((Effect::Remove { path: path_in_copy }, path.ends_with(layout::INDEX_SUFFIX)))
+            }
+            // The file that is copied would get lost.
+            Effect::Rename { .. } if !self.filling.is_empty() => return false,
+            Effect::Rename { from, to } => {
+                let was_missing = self.missing.has(from);
+                let (from_in_copy, to_in_copy) = (place(from), place(to));
+                self.names.renamed(from, to);
+                self.missing.renamed(from, to);
+                // A missing file has taken the name of another one.
+                Some(match was_missing {
+                    true => (Effect::Remove { path: to_in_copy }, true),
+                    false => (Effect::Rename { from: from_in_copy, to: to_in_copy }, false),
+                })
+            }
+            Effect::Write { file, .. }
+            | Effect::Reserve { file, .. }
+            | Effect::Truncate { file, .. }
+            | Effect::Force { file }
+            | Effect::CloseFile { file } => {
+                let (file, path) = (*file, self.names.path(*file));
+                if path.is_some_and(is_filling) {
+                    self.behind.push_back(entry.clone());
+                    return true;
+                }
+                let is_close = matches!(entry.effect, Effect::CloseFile { .. });
+                let is_missing = path.is_none_or(|path| self.missing.has(path));
+                let path_in_copy = path.map(place);
+                if is_close {
+                    self.names.forget(file);
+                    self.open.remove(&file).then(|| (entry.effect.clone(), false))
+                } else if is_missing {
+                    None
+                } else if self.open.contains(&file) {
+                    Some((entry.effect.clone(), false))
+                } else if !self.running.is_empty() && !self.is_store {
+                    // A rename of a directory above it must have ended.
+                    return false;
+                } else {
+                    self.open.insert(file);
+                    let path = path_in_copy.expect("a file that is not missing has a path");
+                    self.emit(entry, 0, Effect::Open { file, path }, false);
+                    Some((entry.effect.clone(), false))
+                }
+            }
+            _ => None,
+        };
+        match emitted {
+            Some((effect, may_be_missing)) => self.emit(entry, memory, effect, may_be_missing),
+            None => self.memory.set(self.memory.bytes() - memory),
+        }
+        true
+    }
+
+    /// Removes an index that the first directory no longer has, if it would be in the way of this effect or be left
+    /// over.
+    fn remove_stray_index(&mut self, entry: &Entry) {
+        let index = match &entry.effect {
+            Effect::Create { path, .. } if path.ends_with(layout::INDEX_SUFFIX) => path.clone(),
+            Effect::Remove { path } if path.ends_with(layout::LOG_SUFFIX) && !self.filling.contains(path) => {
+                layout::index_of(path)
+            }
+            _ => return,
+        };
+        // One that is still to be copied is in the first directory.
+        if !self.missing.has(&index) {
+            self.emit(entry, 0, Effect::Remove { path: layout::in_copy(self.root, &index) }, true);
+        }
+    }
+
+    fn emit(&mut self, entry: &Entry, memory: u64, effect: Effect, may_be_missing: bool) {
+        let Entry { position, completed_ns, .. } = *entry;
+        let forced = match effect {
+            Effect::Force { file } if !self.is_store => Some(file),
+            _ => None,
+        };
+        let running = Running { position, completed_ns, memory, may_be_missing, forced };
+        if !self.is_store || may_be_missing || !self.missing.is_empty() {
+            self.emit_together();
+            return self.start(effect, running);
+        }
+        match &mut self.together {
+            Some((together, effects)) => {
+                together.memory += memory;
+                effects.push(effect);
+            }
+            None => self.together = Some((running, Vec::from([effect]))),
+        }
+    }
+
+    fn emit_together(&mut self) {
+        if let Some((running, effects)) = self.together.take() {
+            self.start(Effect::Together { effects }, running);
+        }
+    }
+
+    fn start(&mut self, effect: Effect, running: Running) {
+        let id = self.io.start(effect);
+        self.running_bytes += running.memory;
+        self.running_at.insert((running.position, id));
+        self.running.insert(id, running);
+    }
+
+    /// An effect on the copy has ended. After an error the copy can't be used any more.
+    pub(super) fn ended(&mut self, id: EffectId, result: IoResult<()>) -> Result<(), IoError> {
+        let Some(Running { position, memory, may_be_missing, forced, .. }) = self.running.remove(&id) else {
+            return Ok(());
+        };
+        self.running_at.remove(&(position, id));
+        self.memory.set(self.memory.bytes() - memory);
+        self.running_bytes -= memory;
+        // The primary does not wait for the scrub's force before it closes and removes a segment. So the removal can
+        // overtake that force here too.
+        let may_be_missing = may_be_missing || forced.is_some_and(|file| self.names.path(file).is_none());
+        match result {
+            Err(error) if !(may_be_missing && error.kind == IoErrorKind::NotFound) => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    /// The next files to copy: several small ones, or one segment. From now on effects on them wait. Empty: all files are there.
+    pub(super) fn begin_filling(&mut self) -> Vec<String> {
+        /// So many forces can run at the same time.
+        const AT_ONCE: usize = 16;
+        let is_segment = |path: &str| path.ends_with(layout::LOG_SUFFIX);
+        let mut paths = self.missing.paths().peekable();
+        let mut chosen = Vec::new();
+        while let Some(path) = paths.next_if(|path| chosen.is_empty() || !is_segment(path)) {
+            chosen.push(String::from(path));
+            if is_segment(path) || chosen.len() == AT_ONCE {
+                break;
+            }
+        }
+        self.filling.extend(chosen.iter().cloned());
+        chosen
+    }
+
+    /// Which of these files may have the content of another one: a name has changed that was not changed in the copy yet.
+    pub(super) fn doubtful(&self, copied: &[String], in_flight: &[Effect]) -> Vec<String> {
+        let changes = self.queue.iter().map(|entry| &entry.effect).chain(in_flight);
+        let changed: Vec<&str> = changes
+            .flat_map(|effect| match effect {
+                Effect::Rename { from, to } => [Some(from.as_str()), Some(to.as_str())],
+                Effect::Create { path, .. } | Effect::Remove { path } => [Some(path.as_str()), None],
+                _ => [None, None],
+            })
+            .flatten()
+            .collect();
+        copied.iter().filter(|path| changed.iter().any(|changed| layout::is_in(path, changed))).cloned().collect()
+    }
+
+    /// These files are copied. The others stay missing: the stream will tell what has become of them.
+    pub(super) fn end_filling(&mut self, copied: &[String]) {
+        copied.iter().for_each(|path| self.missing.removed(path));
+        self.filling.clear();
+        while let Some(entry) = self.behind.pop_back() {
+            self.queue.push_front(entry);
+        }
+    }
+
+    /// Closes all files, because the copy is not used any more.
+    pub(super) fn close(&mut self) {
+        core::mem::take(&mut self.open).into_iter().for_each(|file| self.io.close(file));
+    }
+}
+
+fn memory_of(effect: &Effect) -> u64 {
+    match effect {
+        Effect::Write { bytes, .. } => ENTRY_BYTES + bytes.len() as u64,
+        _ => ENTRY_BYTES,
+    }
+}

@@ -1,0 +1,92 @@
+//! Reads and writes `copies.toml`.
+//!
+//! No other copy can say what this file said, so a directory has it twice. The spare is written first: after a crash it
+//! is never the older one, and to use it is the same as to finish the write.
+
+use crate::engine::effect::IoError;
+use crate::engine::format::copies_file::Membership;
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::layout;
+use crate::engine::format::topic_file::{self, FileError};
+use crate::engine::io::Io;
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::reading::read_whole;
+use alloc::string::String;
+use bytes::Bytes;
+
+/// Why it is unknown what a copy is.
+#[derive(Debug)]
+pub(crate) enum MembershipError {
+    Io(IoError),
+    Damaged(String),
+    /// A newer version has written it. The text says what this one lacks.
+    Newer(String),
+}
+
+/// Reads one of the two files. `None`: there is none.
+pub(crate) async fn read_file(io: &Io, path: &str) -> Result<Option<Membership>, MembershipError> {
+    let Some(file) = read_whole(io, path).await.map_err(MembershipError::Io)? else { return Ok(None) };
+    io.add_features(FrameFeatures::listed_in(&file));
+    Membership::parse(&file).map(Some).map_err(|error| match error {
+        FileError::Damaged(reason) => MembershipError::Damaged(reason),
+        FileError::UnknownFormat(format) => MembershipError::Newer(topic_file::what_is_unknown(&file, format)),
+    })
+}
+
+/// Reads the file, or else its spare.
+pub(crate) async fn read(io: &Io) -> Result<Option<Membership>, MembershipError> {
+    or_spare(io, read_file(io, layout::COPIES).await).await
+}
+
+/// As [`read`], for a caller that has read the file already.
+pub(super) async fn or_spare(
+    io: &Io,
+    main: Result<Option<Membership>, MembershipError>,
+) -> Result<Option<Membership>, MembershipError> {
+    match main {
+        Ok(Some(membership)) => Ok(Some(membership)),
+        main => read_file(io, layout::COPIES_SPARE).await.unwrap_or_default().map_or(main, |spare| Ok(Some(spare))),
+    }
+}
+
+/// Writes both files of a directory.
+pub(crate) async fn write(io: &Io, membership: Membership) -> Result<(), Trouble> {
+    write_to(io, false, membership).await
+}
+
+/// As [`write()`]. A store has no spare: its database has checksums of its own, and the one file is the fence.
+pub(crate) async fn write_to(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
+    let _lock = io.lock(layout::COPIES).await;
+    replace_files(io, is_store, membership).await
+}
+
+/// Adds [`Io::features`] to the files. Where they are missing or damaged, no version takes the directory for a copy.
+pub(crate) async fn list_features(io: &Io, is_store: bool) -> Result<(), Trouble> {
+    let _lock = io.lock(layout::COPIES).await;
+    match read(io).await {
+        Ok(Some(membership)) => replace_files(io, is_store, membership).await,
+        // A failed read has changed nothing, so it is no reason to halt.
+        Err(MembershipError::Io(error)) => Err(Trouble::Full(error)),
+        _ => Ok(()),
+    }
+}
+
+/// On a full disk the spare gives its space to the other file (P11).
+async fn replace_files(io: &Io, is_store: bool, membership: Membership) -> Result<(), Trouble> {
+    let text = Bytes::from(membership.render_with(io.features()));
+    let replace = async |path| files::replace(io, layout::DATA, path, text.clone()).await;
+    if is_store {
+        return replace(layout::COPIES).await;
+    }
+    let both = async {
+        replace(layout::COPIES_SPARE).await?;
+        replace(layout::COPIES).await
+    };
+    match both.await {
+        Err(Trouble::Full(_)) if matches!(read_file(io, layout::COPIES).await, Ok(Some(_))) => {}
+        written => return written,
+    }
+    files::remove(io, layout::DATA, layout::COPIES_SPARE).await?;
+    replace(layout::COPIES).await?;
+    replace(layout::COPIES_SPARE).await.or_else(Trouble::unless_full)
+}

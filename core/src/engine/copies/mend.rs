@@ -1,0 +1,234 @@
+//! Heals one file while the broker serves (P20).
+//!
+//! Wherever the damage is, the file is written anew in the primary, from what is whole there and in the copies. The
+//! copies repeat that like any other change. So a new file gets its name only if it is complete and forced, and after a
+//! crash each directory has the old one or the new one.
+
+use super::scrub::RootDamage;
+use super::{SharedCopies, caught_up, open_sources, reader};
+use crate::engine::config::ConfigV2;
+use crate::engine::effect::CopyId;
+use crate::engine::format::frame::Salt;
+use crate::engine::format::{layout, topic_file};
+use crate::engine::heal::aside::{Aside, HealedFile, joined, report};
+use crate::engine::heal::merge::{Leaders, Merger, Writer};
+use crate::engine::heal::records::Records;
+use crate::engine::heal::small::SmallFile;
+use crate::engine::heal::source::Source;
+use crate::engine::io::Io;
+use crate::engine::log::mending::NewSegment;
+use crate::engine::log::{SharedLog, Trouble, clean, files};
+use crate::engine::recovery::data_format::write_format;
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+const COMPACTED_FURTHER: &str =
+    "the copy has compacted more, so earlier segments must change too; stop the broker and run plimsoll repair";
+
+/// The healing of one file.
+pub(crate) struct Mend {
+    pub(crate) io: Io,
+    pub(crate) copies: SharedCopies,
+    pub(crate) log: SharedLog,
+    /// Where it was found damaged. `None` is the primary.
+    pub(crate) damaged_in: BTreeSet<Option<CopyId>>,
+}
+
+/// How it has ended.
+pub(crate) enum Mended {
+    /// The file is whole, or is not needed any more.
+    Done,
+    /// The log has to use this file from now on.
+    Segment(NewSegment),
+    /// Nothing was changed, for this reason.
+    Failed(String),
+}
+
+/// The damaged files that were kept: the name of each copy, and where.
+type Kept = Vec<(Option<String>, Option<String>)>;
+
+impl Mend {
+    /// Heals the closed segment with these offsets. It must not be packed or removed meanwhile.
+    pub(crate) async fn segment(&self, offsets: Range<u64>) -> Result<Mended, Trouble> {
+        let Mend { io, copies, log, .. } = self;
+        let (dir, id, config) = (String::from(log.borrow().dir()), log.borrow().id(), log.borrow().config().clone());
+        let path = layout::segment(&dir, offsets.start);
+        caught_up(copies).await;
+        let sources = open_sources(io, copies, &config).await;
+        let (sources, history): (Vec<&Source>, _) =
+            (sources.iter().collect(), copies.borrow().recorder().get().clone());
+        let open_merger = async |leaders: Option<Leaders>| {
+            let mut merger = Merger::open(io, &config, &history, &sources, &dir, id).await;
+            (merger.leaders, merger.runs_end) = (leaders, log.borrow().end_of_runs().max(offsets.end));
+            merger.transactions = Some(log.borrow().transactions().clone());
+            // A checkpoint also writes into a file that was unlinked, and then frees the only other record of these frames.
+            let open = log.borrow().segment_of(offsets.start).map(|segment| (segment.file, segment.end));
+            if let Some((file, length)) = open {
+                merger.add_own("memory", Records::of_open_file(io, id, offsets.clone(), file, length));
+            }
+            merger
+        };
+        // First without writing: damage that can't be healed is met again and again.
+        let mut trial = open_merger(None).await;
+        let mut hole = trial.merge(offsets.clone(), None).await?.hole;
+        if hole.is_none() && !trial.needed_leaders.is_empty() {
+            trial = open_merger(Some(trial.needed_leaders)).await;
+            let first = log.borrow().segments()[0].base;
+            trial.merge(first..offsets.start, None).await?;
+            if trial.has_dropped_own {
+                return Ok(Mended::Failed(COMPACTED_FURTHER.into()));
+            }
+            hole = trial.merge(offsets.clone(), None).await?.hole;
+        }
+        if let Some(hole) = hole {
+            return Ok(no_copy(hole, &trial));
+        }
+        let leaders = trial.leaders.take().unwrap_or_default();
+        drop(trial);
+        clean::clear(io, log).await?;
+        let tmp = layout::healing(&path);
+        let salt = Salt::new(&id, offsets.start);
+        let index = log.borrow().new_index();
+        let replaced = async {
+            let mut out = Writer::create(io, &tmp, salt, index).await?;
+            let mut merger = open_merger(Some(leaders)).await;
+            let merged = merger.merge(offsets.clone(), Some(&mut out)).await?;
+            if let Some(hole) = merged.hole {
+                return Ok(no_copy(hole, &merger));
+            }
+            drop(merger);
+            for source in sources.iter().filter(|source| merged.sources.contains(&source.name)) {
+                if !source.is_unchanged().await {
+                    return Ok(Mended::Failed(format!("{} has changed meanwhile", source.name)));
+                }
+            }
+            out.finish().await?;
+            let kept = self.keep(&path, merged.first_fetched.is_some()).await?;
+            self.put_in_place(&tmp, &path).await?;
+            tell(io, &path, kept, &joined(merged.sources));
+            let Writer { file, length, index, removed, .. } = out;
+            Ok(Mended::Segment(NewSegment { base: offsets.start, file: file.keep_open(), end: length, index, removed }))
+        };
+        self.clean_up(&tmp, replaced.await).await
+    }
+
+    /// Heals a small file from the primary, from what is `known` of it, or else from a copy that has carried out everything.
+    pub(crate) async fn small(&self, file: &SmallFile, known: Option<String>) -> Result<Mended, Trouble> {
+        let Mend { io, copies, log, .. } = self;
+        let (dir, id, config) = (String::from(log.borrow().dir()), log.borrow().id(), log.borrow().config().clone());
+        let path = file.path(&dir);
+        if *file == SmallFile::Watermark {
+            let kept = self.keep(&path, false).await?;
+            log.borrow_mut().renew_watermark();
+            tell(io, &path, kept, "memory");
+            return Ok(Mended::Done);
+        }
+        copies.borrow_mut().watch(&path);
+        let mut found = file.whole(io, &dir, &id).await.map(|content| (content, joined([])));
+        found = found.or(known.map(|text| (text.into(), "memory".into())));
+        for copy in caught_up(copies).await {
+            if found.is_none() {
+                let name = copies.borrow_mut().get_mut(copy).name.clone();
+                found = file.whole(&reader(io, copy, &config), &dir, &id).await.map(|content| (content, name));
+            }
+        }
+        let is_removed = file.removal(id).is_some_and(|it| copies.borrow().recorder().get().is_removed(&it));
+        if is_removed || copies.borrow().has_watched_changed() {
+            return Ok(Mended::Done);
+        }
+        let Some((content, from)) = found else { return Ok(Mended::Failed("no current copy has it whole".into())) };
+        clean::clear(io, log).await?;
+        let tmp = layout::healing(&path);
+        let replaced = async {
+            let kept = self.keep(&path, false).await?;
+            io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            files::make(io, tmp.clone(), Bytes::from(content)).await?;
+            // An ACK or an ALTER has written a newer file, which must stay. One that comes later is renamed later.
+            if !copies.borrow().has_watched_changed() {
+                self.put_in_place(&tmp, &path).await?;
+                tell(io, &path, kept, &from);
+            }
+            Ok(Mended::Done)
+        };
+        self.clean_up(&tmp, replaced.await).await
+    }
+
+    /// Keeps the damaged files aside. Nobody could look at one in a store, or remove it, so there it is not kept.
+    async fn keep(&self, path: &str, is_primary_damaged: bool) -> Result<Kept, Trouble> {
+        let mut kept = Vec::new();
+        if is_primary_damaged || self.damaged_in.contains(&None) {
+            kept.push((None, Aside::new(&self.io).keep(path).await?));
+        }
+        for copy in self.damaged_in.iter().flatten() {
+            let (name, is_store) = self.copies.borrow_mut().get_mut(*copy).name_and_kind();
+            let io = reader(&self.io, *copy, self.log.borrow().config());
+            // A copy that fails here fails to follow too.
+            kept.push((Some(name), if is_store { None } else { Aside::new(&io).keep(path).await.unwrap_or_default() }));
+        }
+        Ok(kept)
+    }
+
+    async fn put_in_place(&self, tmp: &str, path: &str) -> Result<(), Trouble> {
+        self.io.rename(tmp, path).await.map_err(Trouble::Halt)?;
+        self.io.force_dir(layout::parent(path)).await.map_err(Trouble::Halt)
+    }
+
+    async fn clean_up(&self, tmp: &str, result: Result<Mended, Trouble>) -> Result<Mended, Trouble> {
+        if !matches!(result, Ok(Mended::Segment(_)) | Err(Trouble::Halt(_))) {
+            self.io.remove(tmp).await.map_err(Trouble::Halt)?;
+        }
+        result
+    }
+}
+
+/// Heals the files that belong to no log. The broker knows what they say.
+pub(crate) async fn mend_root(
+    io: Io,
+    copies: SharedCopies,
+    config: Rc<ConfigV2>,
+    damaged: Vec<RootDamage>,
+) -> Result<(), Trouble> {
+    let recorder = copies.borrow().recorder();
+    for (path, place) in damaged {
+        let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
+        let (name, is_store) = place.map(|copy| copies.borrow_mut().get_mut(copy).name_and_kind()).unzip();
+        let kept = if is_store == Some(true) { None } else { Aside::new(&on).keep(path).await.unwrap_or_default() };
+        match path {
+            layout::HISTORY | layout::HISTORY_SPARE => {
+                recorder.change(|_| {});
+                recorder.save(&io).await?;
+            }
+            layout::FORMAT => match write_format(&on, topic_file::render_format_with_history()).await {
+                Err(_) if place.is_some() => continue,
+                written => written?,
+            },
+            // Only a new run writes `copies.toml`.
+            _ => copies.borrow_mut().is_run_due = true,
+        }
+        tell(&io, path, Vec::from([(name, kept)]), "memory");
+    }
+    Ok(())
+}
+
+fn no_copy(hole: u64, merger: &Merger<'_>) -> Mended {
+    let except = match &merger.transactions {
+        _ if !merger.has_refused => "",
+        Some(index) if index.end() > 0 => ", except where a deleted value or an aborted record could come back",
+        _ => ", except where a deleted value could come back",
+    };
+    Mended::Failed(format!("no copy that can be read has offset {hole} whole{except}"))
+}
+
+fn tell(io: &Io, path: &str, kept: Kept, from: &str) {
+    for (copy, kept) in kept {
+        match copy {
+            None => HealedFile { file: path.into(), from: from.into(), kept }.report(io),
+            Some(name) => report(io, "COPY_HEALED", path, kept.as_deref(), ("directory", &name)),
+        }
+    }
+}

@@ -1,0 +1,761 @@
+//! Copies of the data directory on other disks, so that messages survive the loss of a disk (P18).
+//!
+//! The broker serves from one directory, the **first**. Every effect that has completed there is carried out in the copies too, in the same
+//! order (`stream.rs`). A message has reached the level `REPLICATED` when the force that made it durable, and the watermark that says so, were
+//! carried out in every copy that is answered for, and these are enough (`--copies-needed`).
+//!
+//! - `choose.rs`: which directory a start serves from.
+//! - `follower.rs` carries out the effects in one copy. `in_flight.rs` shows whether it hangs.
+//! - `make.rs` makes a copy while the broker serves. `location.rs` decides whether it may be there, `transfer.rs` copies the
+//!   files, and `supersede.rs` decides whether the old ones may go.
+//! - `start.rs` heals before the broker serves. `scrub.rs` finds damage later, and `mend.rs` heals it (P20).
+//! - `store.rs`: a copy in an object store. `take_over.rs`: another machine takes over from it.
+//! - `standby.rs` decides when to take over.
+//! - `omitted.rs` remembers the copies that a start was not given.
+//! - `run.rs` begins a new run when the copies that are answered for change.
+//!
+//! `maintenance/replication.rs` connects this with the rest of the broker.
+
+mod choose;
+mod follower;
+mod in_flight;
+mod location;
+mod make;
+pub(crate) mod membership;
+pub(crate) mod mend;
+mod names;
+pub(crate) mod omitted;
+mod run;
+pub(crate) mod scrub;
+mod standby;
+pub(crate) mod start;
+mod store;
+mod stream;
+mod supersede;
+mod take_over;
+mod transfer;
+
+pub use choose::{Choice, Chooser, Given, GivenDirectory, GivenStore, Needed, StartOfCopy};
+pub use location::Location;
+pub(crate) use make::make_copy;
+pub(crate) use run::{NotBegun, begin_run, end_run};
+pub use standby::Standby;
+pub(crate) use take_over::show_life;
+pub(crate) use transfer::Unmade;
+
+use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::config::Config;
+use crate::engine::effect::{CopyId, Effect, EffectId, Effects, FileId, IoError};
+use crate::engine::format::copies_file::Membership;
+use crate::engine::heal::small::Target;
+use crate::engine::heal::source::Source;
+use crate::engine::io::{Io, IoResult, LogKey, TaskId};
+use crate::engine::log::history::Recorder;
+use crate::engine::operation::ReplyAt;
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::RefCell;
+use core::future::poll_fn;
+use core::task::Poll;
+use follower::Follower;
+use in_flight::{InFlight, only_reads};
+use location::Locations;
+use stream::{Stream, changes_names, changes_open_file};
+
+/// If the effects that wait for a slow copy take more memory than this, the first directory waits too. So the slowest copy sets the pace, until
+/// it has made no progress for `--copy-timeout` and is given up.
+const WAITING_BYTES_MAX: u64 = 64 << 20;
+/// How many marks of one log are remembered that the copies have not reached yet. Later ones are joined.
+const MARKS_MAX: u32 = 16;
+
+/// The pause before a lost copy is made again: the first one, and the longest.
+const RETRY_NS: u64 = 1_000_000_000;
+const RETRY_NS_MAX: u64 = 60_000_000_000;
+/// A copy that waits for the operator is looked at this often.
+const HELD_NS: u64 = 2_000_000_000;
+/// Healing waits so many times `--copy-timeout` for a read from a copy, because the answer may save a message.
+const HEALING_PATIENCE: u64 = 6;
+/// A store is given up only after so many times `--copy-timeout`. Networks fail for seconds, and to make the copy again, the broker has to read all its
+/// messages. Nobody waits for a silent store meanwhile.
+const STORE_PATIENCE: u64 = 12;
+
+/// With an object store, `REPLICATED` is answered only in a run that is younger than this. So a directory that was put back from an older image has an
+/// older number than the store, and is not served from (crash story: *the image that was put back*). A new run begins after half of this time.
+const RUN_NS_MAX: u64 = 60_000_000_000;
+
+/// All copies, shared with the tasks that make them.
+pub(crate) type SharedCopies = Rc<RefCell<Copies>>;
+
+/// The state of one copy.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum State {
+    /// It can't be used before the next start, or before another directory has its path.
+    Unusable,
+    /// It was lost, or was never made. It is made from this time on.
+    Lost { again_ns: u64 },
+    /// It is being made.
+    Making,
+    /// It has everything, and follows. It is answered for in the next run.
+    Whole,
+    /// It is answered for.
+    Member,
+}
+
+/// One copy.
+pub(crate) struct Copy {
+    /// For messages to people: its path.
+    pub(crate) name: String,
+    pub(crate) state: State,
+    /// It is in an object store. `REPLICATED` always waits for it, and the first directory never does.
+    is_store: bool,
+    /// What its file `copies.toml` says.
+    membership: Membership,
+    follower: Option<Follower>,
+    /// The task that makes it.
+    pub(crate) task: Option<TaskId>,
+    /// It is being made, and needs all names in the first directory to stay as they are.
+    holds_names: bool,
+    in_flight: InFlight,
+    /// It is in a store that does not answer. The operator knows that.
+    is_silent: bool,
+    pause_ns: u64,
+    /// Why it was lost last, until it is answered for again. It is tried again and again, and the same reason is told once.
+    lost_because: String,
+    /// It is a store that this process has claimed, so it gets heartbeats.
+    is_claimed: bool,
+    /// It is a store that is being made, and what is written to some segments shows in its old topics too (see `make.rs`).
+    shares_segments: bool,
+    /// Another directory has got its path, and it is not known yet what is in it.
+    is_replaced: bool,
+    /// It waits until the primary is healed.
+    awaits_heal: bool,
+    /// Files in which the scrub has found damage. A store compares by the hashes of what was written, and would not see it.
+    damaged: BTreeSet<String>,
+}
+
+impl Copy {
+    /// Its name, and whether it is a store.
+    fn name_and_kind(&self) -> (String, bool) {
+        (self.name.clone(), self.is_store)
+    }
+
+    /// Whether the operator does not know yet that it was lost for this reason.
+    pub(crate) fn is_news(&mut self, reason: &str) -> bool {
+        core::mem::replace(&mut self.lost_because, reason.into()) != reason
+    }
+
+    /// Whether it has something to do and has made no progress for this long.
+    fn is_silent_for(&self, now_ns: u64, time_ns: u64) -> bool {
+        !matches!(self.state, State::Lost { .. } | State::Unusable)
+            && self.in_flight.stalled_since_ns().is_some_and(|since_ns| now_ns.saturating_sub(since_ns) >= time_ns)
+    }
+
+    /// Whether it has everything.
+    fn is_complete(&self) -> bool {
+        matches!(self.state, State::Whole | State::Member)
+    }
+}
+
+/// How far a copy is, for people who watch.
+#[derive(Default)]
+pub(crate) struct CopyStatus {
+    /// It is omitted, can't be used, or was lost and does not count again yet.
+    pub(crate) is_left_out: bool,
+    pub(crate) is_complete: bool,
+    pub(crate) behind_bytes: u64,
+    pub(crate) behind_ns: u64,
+}
+
+/// Effects on the first directory that are held back.
+#[derive(Default)]
+struct Held {
+    effects: Vec<(EffectId, Effect)>,
+    /// A copy that is being made needs all names to stay as they are.
+    names: bool,
+    /// The copies are far behind.
+    all: bool,
+}
+
+impl Held {
+    fn holds(&self, effect: &Effect) -> bool {
+        ((self.names || self.all) && changes_names(effect)) || (self.all && changes_open_file(effect))
+    }
+}
+
+/// The marks that the copies have not reached yet.
+#[derive(Default)]
+struct Marks {
+    /// By the position of the stream at which the durable watermark of a log has moved.
+    by_position: BTreeMap<(u64, LogKey), u64>,
+    waiting: BTreeMap<LogKey, Waiting>,
+}
+
+/// The marks of one log.
+#[derive(Debug, Default)]
+struct Waiting {
+    count: u32,
+    /// That of the last one.
+    position: u64,
+}
+
+impl Marks {
+    fn add(&mut self, position: u64, key: LogKey, mark: u64) {
+        let Waiting { count, position: latest } = self.waiting.entry(key).or_default();
+        // The commit log can overtake a force of the log's own file. The watermark of that force is then written from
+        // an earlier position, at which the copies lack the messages that the commit log has added to the mark (P18).
+        *latest = position.max(*latest);
+        let position = *latest;
+        if *count == MARKS_MAX {
+            // Joins the last two. The earlier one is reached a little later.
+            let last = self.by_position.keys().rfind(|(_, other)| *other == key).copied();
+            last.and_then(|last| self.by_position.remove(&last));
+            *count -= 1;
+        }
+        if self.by_position.insert((position, key), mark).is_none() {
+            *count += 1;
+        }
+    }
+
+    fn take(&mut self, position: u64) -> Option<(LogKey, u64)> {
+        let (&(reached, key), &mark) = self.by_position.first_key_value().filter(|((at, _), _)| *at <= position)?;
+        self.by_position.remove(&(reached, key));
+        if let Some(Waiting { count, .. }) = self.waiting.get_mut(&key) {
+            *count -= 1;
+            if *count == 0 {
+                self.waiting.remove(&key);
+            }
+        }
+        Some((key, mark))
+    }
+}
+
+/// A reply that waits until the copies have what it tells.
+struct HeldReply {
+    reply: ReplyAt,
+    since_ns: u64,
+    /// The position of the stream at which it was durable.
+    position: u64,
+}
+
+/// All copies, and what they have to carry out.
+pub(crate) struct Copies {
+    /// What the first directory says about itself.
+    membership: Membership,
+    copies: BTreeMap<CopyId, Copy>,
+    stream: Stream,
+    held: Held,
+    marks: Marks,
+    /// Somebody waits until the copies have everything up to this position.
+    awaited: u64,
+    /// In the order of their positions.
+    replies: VecDeque<HeldReply>,
+    /// Who gets the completion of an effect on a copy.
+    on_copy: BTreeMap<EffectId, CopyId>,
+    /// A copy that was answered for is lost, and no new run has begun without it. Until then nothing is answered: the next start could take the
+    /// lost copy for a good one.
+    is_unsettled: bool,
+    /// The task that begins a new run, or ends the last one.
+    pub(crate) run_task: Option<TaskId>,
+    /// When the last run began, and up to which position of the stream there were effects then.
+    run_begun: (u64, u64),
+    /// No new run begins before this time.
+    pub(crate) run_after_ns: u64,
+    /// The store was just claimed. Its standbys have heard nothing since the last process.
+    pub(crate) is_heartbeat_due: bool,
+    waiting_bytes_max: u64,
+    memory: Memory,
+    pub(crate) locations: Locations,
+    /// The history of the primary, from the end of the start on.
+    recorder: Option<Rc<Recorder>>,
+    /// A transaction was stored since the start.
+    pub(crate) has_transactions: bool,
+    /// The primary was a copy until this start.
+    is_takeover: bool,
+    /// A `copies.toml` is damaged. A new run writes it again.
+    is_run_due: bool,
+    /// What tasks have found, for the broker: the directory of a log, its file, and the copy. `None` is the primary.
+    damage: Vec<(String, Target, Option<CopyId>)>,
+    /// A file that is being healed, until something else replaces or removes it.
+    watched: Option<String>,
+}
+
+impl Copies {
+    /// `memory_bytes`: the budget (`--memory`). 0: there is none.
+    pub(crate) fn new(choice: &Choice, memory: &Memory, memory_bytes: u64) -> Copies {
+        let copies = choice.copies.iter().map(|start| {
+            let copy = Copy {
+                name: start.name.clone(),
+                state: if start.left_out.is_some() { State::Unusable } else { State::Lost { again_ns: 0 } },
+                is_store: start.is_store,
+                membership: start.membership,
+                follower: None,
+                task: None,
+                holds_names: false,
+                in_flight: InFlight::default(),
+                is_silent: false,
+                pause_ns: RETRY_NS,
+                lost_because: String::new(),
+                is_claimed: false,
+                shares_segments: false,
+                is_replaced: false,
+                awaits_heal: false,
+                damaged: BTreeSet::new(),
+            };
+            (start.copy, copy)
+        });
+        let mut names: Vec<&String> = choice.copies.iter().map(|start| &start.name).collect();
+        names.insert(choice.first.0 as usize, &choice.name);
+        let all = names.into_iter().map(|name| Location::new(name.clone(), None)).collect();
+        Copies {
+            locations: Locations { all, primary: choice.first },
+            recorder: None,
+            has_transactions: false,
+            is_takeover: choice.instead,
+            is_run_due: false,
+            damage: Vec::new(),
+            watched: None,
+            membership: choice.membership,
+            copies: copies.collect(),
+            stream: Stream::default(),
+            held: Held::default(),
+            marks: Marks::default(),
+            awaited: 0,
+            replies: VecDeque::new(),
+            on_copy: BTreeMap::new(),
+            is_unsettled: false,
+            run_task: None,
+            run_begun: (0, 0),
+            run_after_ns: 0,
+            is_heartbeat_due: false,
+            memory: memory.clone(),
+            waiting_bytes_max: if memory_bytes == 0 {
+                WAITING_BYTES_MAX
+            } else {
+                WAITING_BYTES_MAX.min(memory_bytes / 16)
+            },
+        }
+    }
+
+    /// The tasks that may wait for something else than an effect of their own.
+    pub(crate) fn tasks(&self) -> Vec<TaskId> {
+        self.copies.values().filter_map(|copy| copy.task).chain(self.run_task).collect()
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (CopyId, &Copy)> {
+        self.copies.iter().map(|(id, copy)| (*id, copy))
+    }
+
+    pub(crate) fn get_mut(&mut self, id: CopyId) -> &mut Copy {
+        self.copies.get_mut(&id).expect("a copy that was configured")
+    }
+
+    /// What follows on a copy that is being made.
+    fn making(&mut self, id: CopyId) -> &mut Follower {
+        self.get_mut(id).follower.as_mut().expect("it follows from the beginning until it is lost")
+    }
+
+    // ---- healing ----
+
+    /// The start has ended. Notes in the history where the copies are.
+    fn begin_epoch(&mut self, membership: Membership, recorder: &Rc<Recorder>) {
+        (self.membership, self.recorder) = (membership, Some(recorder.clone()));
+        let own_store = self.iter().find(|(_, copy)| copy.is_store && copy.membership.set == membership.set);
+        recorder.change(|history| {
+            self.locations.record(history);
+            history.stores.extend(own_store.map(|(id, _)| self.locations.of(id).key()));
+        });
+    }
+
+    fn recorder(&self) -> Rc<Recorder> {
+        self.recorder.clone().expect("the start has ended")
+    }
+
+    fn found_damage(&mut self, dir: String, target: Target, place: Option<CopyId>) {
+        if let Some(copy) = place {
+            self.get_mut(copy).damaged.insert(target.path(&dir));
+        }
+        self.damage.push((dir, target, place));
+    }
+
+    pub(crate) fn take_damage(&mut self) -> Vec<(String, Target, Option<CopyId>)> {
+        core::mem::take(&mut self.damage)
+    }
+
+    /// The primary has healed a file, so the copies that wait for that are tried again.
+    pub(crate) fn retry_soon(&mut self) {
+        for copy in self.copies.values_mut().filter(|copy| copy.awaits_heal) {
+            if let State::Lost { again_ns } = &mut copy.state {
+                (*again_ns, copy.pause_ns) = (0, RETRY_NS);
+            }
+        }
+    }
+
+    fn watch(&mut self, path: &str) {
+        let is_changing = self.stream.changes_of_names().iter().any(|effect| replaces(effect, path));
+        self.watched = (!is_changing).then(|| path.into());
+    }
+
+    fn has_watched_changed(&self) -> bool {
+        self.watched.is_none()
+    }
+
+    /// The copies that are answered for, except the store.
+    pub(crate) fn member_directories(&self) -> Vec<CopyId> {
+        self.iter().filter(|(_, copy)| copy.state == State::Member && !copy.is_store).map(|(id, _)| id).collect()
+    }
+
+    /// The copies that get what is written now, and whether each is a store.
+    pub(crate) fn following(&self) -> Vec<(CopyId, bool)> {
+        self.iter().filter(|(_, copy)| copy.follower.is_some()).map(|(id, copy)| (id, copy.is_store)).collect()
+    }
+
+    // ---- effects ----
+
+    /// Passes an effect to the backend, or holds it back.
+    fn emit(&mut self, now_ns: u64, id: EffectId, effect: Effect, to: &mut dyn Effects) {
+        if let Effect::OnCopy { copy, effect } = &effect {
+            let on = self.copies.get_mut(copy).expect("a copy that was configured");
+            // Healing and the scrub have timeouts of their own for their reads. The task that makes a copy has none.
+            on.in_flight.begin(now_ns, id, on.state == State::Making || !only_reads(effect));
+            self.on_copy.insert(id, *copy);
+        } else {
+            self.stream.emitted(now_ns, id, &effect);
+            self.pass_on();
+        }
+        to.emit(id, effect);
+    }
+
+    /// Passes on the effects that the broker has emitted.
+    pub(crate) fn drain(&mut self, io: &Io, to: &mut dyn Effects) {
+        let now_ns = io.now().monotonic_ns;
+        let mut emitted = core::mem::take(&mut self.held.effects);
+        io.drain(&mut emitted);
+        for (id, effect) in emitted {
+            self.watched.take_if(|path| replaces(&effect, path));
+            match self.held.holds(&effect) {
+                true => self.held.effects.push((id, effect)),
+                false => self.emit(now_ns, id, effect, to),
+            }
+        }
+    }
+
+    /// An effect has ended. The copies will carry it out too.
+    pub(crate) fn completed(&mut self, now_ns: u64, id: EffectId, succeeded: bool) {
+        if let Some(copy) = self.on_copy.remove(&id) {
+            self.get_mut(copy).in_flight.end(now_ns, id);
+        } else {
+            self.stream.completed(now_ns, id, succeeded);
+            self.pass_on();
+        }
+    }
+
+    /// Tells the copies what is new.
+    fn pass_on(&mut self) {
+        for entry in self.stream.take_new() {
+            self.copies
+                .values_mut()
+                .filter_map(|copy| copy.follower.as_mut())
+                .for_each(|follower| follower.push(entry.clone()));
+        }
+    }
+
+    /// An effect of a follower has ended.
+    pub(crate) fn followed(&mut self, copy: CopyId, id: EffectId, result: IoResult<()>) -> Result<(), IoError> {
+        self.get_mut(copy).follower.as_mut().map_or(Ok(()), |follower| follower.ended(id, result))
+    }
+
+    /// Emits what the copies can carry out now, and holds the first directory back if they are far behind. Returns a store that is: what it lacks would
+    /// take too much memory, so it is made again from the files.
+    pub(crate) fn go_on(&mut self, now_ns: u64) -> Option<CopyId> {
+        let waiting = |copy: &Copy| copy.follower.as_ref().map_or(0, Follower::waiting_bytes);
+        let directories = self.copies.values().filter(|copy| !copy.is_store).map(waiting).max().unwrap_or(0);
+        self.held.all = directories > if self.held.all { self.waiting_bytes_max / 2 } else { self.waiting_bytes_max };
+        for copy in self.copies.values_mut() {
+            let awaited = if copy.state == State::Member { self.awaited } else { u64::MAX };
+            copy.follower.iter_mut().for_each(|follower| follower.carry_out(awaited, now_ns, self.waiting_bytes_max));
+        }
+        let mut stores = self.copies.iter().filter(|(_, copy)| copy.is_store);
+        stores.find(|(_, copy)| waiting(copy) > self.waiting_bytes_max).map(|(id, _)| *id)
+    }
+
+    // ---- what is answered ----
+
+    /// Somebody waits until the copies have everything that is there now.
+    pub(crate) fn hurry(&mut self) {
+        self.awaited = self.awaited.max(self.stream.position);
+    }
+
+    /// The broker stops: it waits for the copies.
+    pub(crate) fn hurry_from_now_on(&mut self) {
+        self.awaited = u64::MAX;
+    }
+
+    /// The durable watermark of a log is here at the start.
+    pub(crate) fn durable_is(&mut self, key: LogKey, mark: u64) {
+        self.marks.add(self.stream.position, key, mark);
+    }
+
+    /// The durable watermark of a log has moved, because it was recorded in the first directory. That was the last effect.
+    ///
+    /// A copy needs what was forced before. It need not have the record: that is not forced, so the loss of a machine can take it anyway, and recovery finds
+    /// the messages without it.
+    pub(crate) fn durable_moved(&mut self, key: LogKey, mark: u64) {
+        self.marks.add(self.stream.before_last, key, mark);
+    }
+
+    /// Everything that is durable now has to be in enough copies before this reply.
+    pub(crate) fn hold_reply(&mut self, now_ns: u64, reply: ReplyAt) {
+        self.hurry();
+        let position = self.stream.position;
+        self.replies.push_back(HeldReply { reply, since_ns: now_ns, position });
+    }
+
+    /// The next mark that enough copies have reached.
+    pub(crate) fn next_mark(&mut self, now_ns: u64) -> Option<(LogKey, u64)> {
+        let position = self.answered_for(now_ns)?;
+        self.marks.take(position)
+    }
+
+    /// The next reply that has waited for enough copies.
+    pub(crate) fn next_reply(&mut self, now_ns: u64) -> Option<ReplyAt> {
+        let position = self.answered_for(now_ns)?;
+        self.replies.pop_front_if(|reply| reply.position <= position).map(|held| held.reply)
+    }
+
+    /// The next reply that has waited since this time or longer.
+    pub(crate) fn next_late_reply(&mut self, since_max_ns: u64) -> Option<ReplyAt> {
+        self.replies.pop_front_if(|reply| reply.since_ns <= since_max_ns).map(|held| held.reply)
+    }
+
+    /// What comes up to this position of the stream can be answered `REPLICATED`.
+    fn answered_for(&self, now_ns: u64) -> Option<u64> {
+        if self.has_old_run(now_ns, RUN_NS_MAX) { None } else { self.replicated() }
+    }
+
+    /// Everything up to this position of the stream is in enough copies. `None`: there are too few, or it is not settled which they are.
+    fn replicated(&self) -> Option<u64> {
+        let members = || self.copies.values().filter(|copy| copy.state == State::Member);
+        let has_enough = members().filter(|copy| !copy.is_store).count() as u64 + 1 >= self.membership.needed
+            && self.copies.values().all(|copy| !copy.is_store || copy.state == State::Member);
+        if self.is_unsettled || !has_enough {
+            return None;
+        }
+        // A copy that is about to join is waited for too: the next start may find that it is the only one in the new run.
+        let joining = self.copies.values().filter(|copy| copy.state == State::Whole && self.run_task.is_some());
+        let applied = members().chain(joining).filter_map(|copy| copy.follower.as_ref()).map(Follower::applied);
+        Some(applied.min().unwrap_or(self.stream.position))
+    }
+
+    /// Whether enough copies are answered for.
+    pub(crate) fn is_replicating(&self) -> bool {
+        self.replicated().is_some()
+    }
+
+    /// The store, if it is answered for.
+    fn store(&self) -> Option<CopyId> {
+        self.iter().find(|(_, copy)| copy.is_store && copy.state == State::Member).map(|(id, _)| id)
+    }
+
+    /// The store, if this process has claimed it. It may not be complete yet.
+    pub(crate) fn claimed_store(&self) -> Option<CopyId> {
+        self.iter().find(|(_, copy)| copy.is_claimed).map(|(id, _)| id)
+    }
+
+    /// Whether there is a store that is silent or not answered for. Then another broker can take over unnoticed.
+    pub(crate) fn is_detached(&self) -> bool {
+        self.copies.values().any(|copy| copy.is_store && (copy.is_silent || copy.state != State::Member))
+    }
+
+    /// How many directories have to have a message before it is answered `REPLICATED`.
+    pub(crate) fn needed(&self) -> u64 {
+        self.membership.needed
+    }
+
+    /// Whether the run can end as clean: all of its copies have the same.
+    pub(crate) fn can_end_clean(&self) -> bool {
+        !self.is_unsettled && self.copies.values().any(|copy| copy.state == State::Member)
+    }
+
+    /// Whether every copy that is answered for has everything. Copies that are being made don't count.
+    pub(crate) fn are_up_to_date(&self) -> bool {
+        let members = self.copies.values().filter(|copy| copy.state == State::Member);
+        self.run_task.is_none()
+            && members
+                .filter_map(|copy| copy.follower.as_ref())
+                .all(|follower| follower.applied() == self.stream.position)
+    }
+
+    // ---- changes of the copies ----
+
+    /// Whether a new run has to begin now, because other copies are answered for.
+    ///
+    /// Its number is used only if so many copies know it that every start meets one of them (crash story: *the same number on both sides*).
+    pub(crate) fn needs_run(&self, now_ns: u64) -> bool {
+        let there = self.complete_directories();
+        self.run_task.is_none()
+            && self.run_after_ns <= now_ns
+            && there >= self.membership.enough()
+            && (self.is_unsettled
+                || self.is_run_due
+                || self.has_old_run(now_ns, RUN_NS_MAX / 2)
+                || self.copies.values().any(|copy| copy.state == State::Whole))
+    }
+
+    fn complete_directories(&self) -> u64 {
+        self.copies.values().filter(|copy| copy.is_complete() && !copy.is_store).count() as u64 + 1
+    }
+
+    /// Whether a store is answered for, and something has changed in a run that is older than this.
+    fn has_old_run(&self, now_ns: u64, age_ns: u64) -> bool {
+        let (begun_ns, position) = self.run_begun;
+        let has_store = self.store().is_some();
+        has_store && position < self.stream.position && begun_ns + age_ns <= now_ns
+    }
+
+    /// A copy can't be used any more. Returns the task that was making it.
+    pub(crate) fn lose(&mut self, id: CopyId, now_ns: u64) -> Option<TaskId> {
+        let copy = self.copies.get_mut(&id).expect("a copy that was configured");
+        self.is_unsettled |= copy.state == State::Member || (copy.state == State::Whole && self.run_task.is_some());
+        copy.state = State::Lost { again_ns: now_ns + copy.pause_ns };
+        copy.pause_ns = (copy.pause_ns * 2).min(RETRY_NS_MAX);
+        if let Some(mut follower) = copy.follower.take() {
+            follower.close();
+        }
+        let task = copy.task.take();
+        (copy.is_claimed, copy.shares_segments) = (false, false);
+        // If no new run can begin, the lost copy keeps the number of this one while it falls behind.
+        let run = self.membership.run;
+        if self.is_unsettled
+            && self.complete_directories() < self.membership.enough()
+            && self.recorder().get().epoch().broken_run != run
+        {
+            self.recorder().change(|history| history.epoch_mut().broken_run = run);
+        }
+        self.hold_names(id, false);
+        task
+    }
+
+    /// The path of a copy that is lost leads to another directory now, or to none that can be used.
+    pub(crate) fn replace(&mut self, id: CopyId, location: Option<Location>) {
+        let copy = self.get_mut(id);
+        // The old disk may never answer.
+        copy.in_flight = InFlight::default();
+        (copy.state, copy.membership, copy.is_replaced) = (State::Unusable, Membership::default(), true);
+        self.locations.all[id.0 as usize].file_system = None;
+        if let Some(location) = location {
+            self.locations.all[id.0 as usize] = location;
+            self.recorder().change(|history| self.locations.record(history));
+            self.retry_now(id);
+        }
+    }
+
+    /// Sets whether this copy needs all names in the first directory to stay as they are.
+    fn hold_names(&mut self, id: CopyId, on: bool) {
+        self.get_mut(id).holds_names = on;
+        self.held.names = self.copies.values().any(|copy| copy.holds_names);
+    }
+
+    /// Whether something can become true that no event tells: a copy does not answer, or can be made again.
+    pub(crate) fn need_watching(&self) -> bool {
+        let is_idle =
+            |copy: &Copy| copy.in_flight.is_empty() && !copy.follower.as_ref().is_some_and(Follower::is_gathering);
+        let is_quiet = |copy: &Copy| copy.state == State::Unusable || (copy.state == State::Member && is_idle(copy));
+        self.is_unsettled || !self.copies.values().all(is_quiet)
+    }
+
+    /// The copies to give up, because they have not answered for so long. `is_serving`: the broker does not stop, so it can wait for a store.
+    pub(crate) fn too_silent(&self, now_ns: u64, timeout_ms: u64, is_serving: bool) -> Vec<(CopyId, u64)> {
+        let patience = |copy: &Copy| if copy.is_store && is_serving { STORE_PATIENCE } else { 1 };
+        let limits = self.iter().map(|(id, copy)| (id, copy, timeout_ms * patience(copy)));
+        let silent = limits.filter(|(_, copy, limit_ms)| copy.is_silent_for(now_ns, limit_ms * 1_000_000));
+        silent.map(|(id, _, limit_ms)| (id, limit_ms)).collect()
+    }
+
+    /// Whether there is a store that has not answered for this long. The second value is its name, if that is news.
+    pub(crate) fn silent_store(&mut self, now_ns: u64, timeout_ms: u64) -> (bool, Option<String>) {
+        let Some(store) = self.copies.values_mut().find(|copy| copy.is_store) else { return (false, None) };
+        let is_silent = store.is_silent_for(now_ns, timeout_ms * 1_000_000);
+        let is_news = is_silent && !store.is_silent;
+        store.is_silent = is_silent;
+        (is_silent, is_news.then(|| store.name.clone()))
+    }
+
+    /// A store whose old topics would get parts of transactions without the rest. It has to be made from the beginning.
+    pub(crate) fn unfit_for_transactions(&self) -> Option<CopyId> {
+        self.iter().find(|(_, copy)| self.has_transactions && copy.shares_segments).map(|(id, _)| id)
+    }
+
+    /// A copy that was given up without a fault is made again at once.
+    pub(crate) fn retry_now(&mut self, id: CopyId) {
+        let copy = self.get_mut(id);
+        (copy.state, copy.pause_ns) = (State::Lost { again_ns: 0 }, RETRY_NS);
+    }
+
+    /// The copies that can be made now. One that still has effects in flight would not answer.
+    pub(crate) fn to_make(&self, now_ns: u64) -> Vec<CopyId> {
+        let is_due = |copy: &Copy| {
+            matches!(copy.state, State::Lost { again_ns } if again_ns <= now_ns) && copy.in_flight.is_empty()
+        };
+        self.iter().filter(|(_, copy)| is_due(copy)).map(|(id, _)| id).collect()
+    }
+
+    /// How far each copy is, by its path.
+    pub(crate) fn status(&self, now_ns: u64) -> Vec<(String, CopyStatus)> {
+        let of = |copy: &Copy| CopyStatus {
+            is_left_out: copy.state == State::Unusable || !copy.lost_because.is_empty(),
+            is_complete: copy.state == State::Member,
+            behind_bytes: copy.follower.as_ref().map_or(0, Follower::waiting_bytes),
+            behind_ns: now_ns - copy.follower.as_ref().and_then(Follower::oldest_ns).unwrap_or(now_ns),
+        };
+        self.copies.values().map(|copy| (copy.name.clone(), of(copy))).collect()
+    }
+
+    /// Begins to follow on a copy that has no file yet.
+    fn follow(&mut self, id: CopyId, io: Io, missing: Vec<(FileId, String)>) {
+        let memory = self.memory.part(Use::Messages);
+        let is_store = self.get_mut(id).is_store;
+        let follower = Follower::new(io, self.stream.names.clone(), missing, self.stream.position, memory, is_store);
+        self.get_mut(id).follower = Some(follower);
+    }
+}
+
+/// Waits until something is true. The broker polls the tasks of copies after each event.
+async fn until(mut is_true: impl FnMut() -> bool) {
+    poll_fn(|_| if is_true() { Poll::Ready(()) } else { Poll::Pending }).await;
+}
+
+/// Waits until the copies that are answered for have everything that is there now, and returns them.
+async fn caught_up(copies: &SharedCopies) -> Vec<CopyId> {
+    let position = copies.borrow().stream.position;
+    copies.borrow_mut().hurry();
+    let is_behind = |copy: &Copy| copy.follower.as_ref().is_some_and(|follower| follower.applied() < position);
+    let is_awaited = |copy: &Copy| copy.state == State::Member && !copy.is_silent && is_behind(copy);
+    until(|| !copies.borrow().copies.values().any(is_awaited)).await;
+    copies
+        .borrow()
+        .iter()
+        .filter(|(_, copy)| copy.state == State::Member && !is_behind(copy))
+        .map(|(id, _)| id)
+        .collect()
+}
+
+/// An `Io` on a copy for a task that goes on when the copy is lost.
+pub(crate) fn reader(io: &Io, copy: CopyId, config: &Config) -> Io {
+    io.on_copy(copy).with_timeout(config.copy_timeout_ms.saturating_mul(HEALING_PATIENCE * 1_000_000))
+}
+
+/// All copies that have said to which data they belong, also those that are lost or left out.
+async fn open_sources(io: &Io, copies: &SharedCopies, config: &Config) -> Vec<Source> {
+    let known: Vec<_> = copies.borrow().iter().map(|(id, copy)| (id, copy.name.clone(), copy.membership)).collect();
+    let mut sources = Vec::new();
+    for (id, name, membership) in known.into_iter().filter(|(.., membership)| membership.set != [0; 16]) {
+        sources.push(Source::open(name, reader(io, id, config), membership).await);
+    }
+    sources
+}
+
+fn replaces(effect: &Effect, file: &str) -> bool {
+    matches!(effect, Effect::Rename { to: path, .. } | Effect::Remove { path } if path == file)
+}

@@ -1,0 +1,85 @@
+//! The copies that a directory has had, and that the broker was started without (P18).
+//!
+//! Such a start is how an operator goes on when too few disks are left, so it is allowed. But those copies may have
+//! messages that were answered `REPLICATED`. So the history keeps their addresses, and the broker names them, until
+//! they are back or given up.
+//!
+//! Each has a file in `held/`, which the operator renames to give it up. The renamed file stays until a history without
+//! the address is durable.
+
+use super::location::{Locations, quoted};
+use crate::engine::effect::{FieldValue, Report};
+use crate::engine::format::frame::LogId;
+use crate::engine::format::history::History;
+use crate::engine::format::layout::{self, address_key};
+use crate::engine::io::Io;
+use crate::engine::io::opened::Opened;
+use crate::engine::recovery::reading::list_or_nothing;
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// The addresses that the history has and this start lacks, unless they are given up. The new epoch has not begun yet.
+/// `with_data`: the addresses of this start that hold the data of `set`.
+pub(super) async fn find(
+    io: &Io,
+    history: &History,
+    set: LogId,
+    locations: &Locations,
+    with_data: &[String],
+) -> Vec<String> {
+    // After a takeover from a store they are the directories of another machine.
+    if history.epochs.iter().rev().nth(1).is_some_and(|epoch| ![set, [0; 16]].contains(&epoch.last_run.0)) {
+        return Vec::new();
+    }
+    let mut omitted = history.addresses.clone();
+    omitted.retain(|address| locations.all.iter().all(|location| location.key() != address_key(address)));
+    let omitted = remaining(io, omitted).await;
+    // A new address that has the data already is an old one that was moved. It is not known which.
+    let known: BTreeSet<u64> = history.addresses.iter().map(|address| address_key(address)).collect();
+    let moved = with_data.iter().filter(|address| !known.contains(&address_key(address))).count();
+    if moved >= omitted.len() { Vec::new() } else { omitted }
+}
+
+/// Those that the operator has not given up. Each gets its file. What fails is tried again by the next call.
+pub(crate) async fn remaining(io: &Io, mut omitted: Vec<String>) -> Vec<String> {
+    if omitted.is_empty() {
+        return omitted;
+    }
+    let files = held_files(io).await;
+    omitted.retain(|address| !files.contains(&layout::forgotten(address)));
+    for path in omitted.iter().map(|address| layout::omitted(address)).filter(|path| !files.contains(path)) {
+        if io.make_dir(layout::HELD).await.is_ok() && io.force_dir(layout::DATA).await.is_ok() {
+            let _ = Opened::create(io, path).await;
+        }
+    }
+    omitted
+}
+
+/// Removes the files of all other addresses, so that the operator's word counts once. The history must be durable.
+pub(super) async fn remove_outdated_files(io: &Io, omitted: &[String]) {
+    for path in held_files(io).await {
+        let is_current = |address: &String| path.starts_with(&layout::held(address));
+        if layout::is_of_omitted_copy(&path) && !omitted.iter().any(is_current) {
+            // The next start tries again.
+            let _ = io.remove(&path).await;
+        }
+    }
+}
+
+pub(super) fn report(io: &Io, address: &str, primary: &str) {
+    let reason = format!(
+        "the broker was started without this copy, which may have messages that were answered REPLICATED and are not \
+         here; restart with it in --copy; or, to give it up: plimsoll copy forget {} --data {}",
+        quoted(address),
+        quoted(primary)
+    );
+    let fields = Vec::from([("directory", FieldValue::Text(address.into())), ("reason", FieldValue::Text(reason))]);
+    io.report(Report { name: "COPY_LEFT_OUT", fields });
+}
+
+async fn held_files(io: &Io) -> Vec<String> {
+    let entries = list_or_nothing(io, layout::HELD).await.unwrap_or_default();
+    entries.iter().map(|entry| format!("{}/{}", layout::HELD, entry.name)).collect()
+}

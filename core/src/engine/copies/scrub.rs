@@ -1,0 +1,172 @@
+//! The second half of a scrub round, if there are copies: reads every file of every copy, and those files of the primary
+//! that the first half leaves out. It changes nothing; what it finds goes to `mend.rs`.
+
+use super::{SharedCopies, State, caught_up, membership, reader};
+use crate::engine::config::ConfigV2;
+use crate::engine::effect::{CopyId, Effect, IoErrorKind};
+use crate::engine::format::frame::{HEADER_BYTES, LogId};
+use crate::engine::format::watermark::Watermark;
+use crate::engine::format::{layout, topic_file};
+use crate::engine::heal::records::Records;
+use crate::engine::heal::small::{SmallFile, Target};
+use crate::engine::io::Io;
+use crate::engine::io::opened::Opened;
+use crate::engine::log::history;
+use crate::engine::log::{Log, SharedLog};
+use crate::engine::recovery::reading::read_whole;
+use alloc::rc::{Rc, Weak};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::{Cell, RefCell};
+use core::ops::Range;
+
+/// It pauses after so many bytes. A file counts as at least one page.
+const PIECE_BYTES: u64 = 1 << 20;
+const FILE_BYTES: u64 = 4096;
+
+/// What the task and the broker tell each other.
+#[derive(Default)]
+pub(crate) struct Pace {
+    /// Bytes a second.
+    pub(crate) rate: Cell<u64>,
+    pub(crate) checked_bytes: Cell<u64>,
+}
+
+/// A damaged file that belongs to no log, and where it is. `None` is the primary.
+pub(crate) type RootDamage = (&'static str, Option<CopyId>);
+
+/// Checks all these logs, each with its small files.
+pub(crate) async fn scrub_copies(
+    io: Io,
+    copies: SharedCopies,
+    config: Rc<ConfigV2>,
+    logs: Vec<(Weak<RefCell<Log>>, Vec<SmallFile>)>,
+    pace: Rc<Pace>,
+) -> Vec<RootDamage> {
+    let mut damaged = Vec::new();
+    for place in [None].into_iter().chain(caught_up(&copies).await.into_iter().map(Some)) {
+        let on = place.map_or_else(|| io.clone(), |copy| reader(&io, copy, &config));
+        let mut scrub = Scrub { io: on, place, copies: &copies, pace: &pace, unpaced: 0 };
+        for (log, small) in &logs {
+            if let Some(log) = log.upgrade() {
+                scrub.log(&log, small).await;
+            }
+        }
+        damaged.extend(scrub.root().await.into_iter().map(|path| (path, place)));
+    }
+    damaged
+}
+
+/// The scrub of one directory.
+struct Scrub<'a> {
+    io: Io,
+    place: Option<CopyId>,
+    copies: &'a SharedCopies,
+    pace: &'a Pace,
+    /// The bytes since the last pause.
+    unpaced: u64,
+}
+
+impl Scrub<'_> {
+    /// Whether the directory answers and follows. Otherwise what it lacks is no damage.
+    fn counts(&self) -> bool {
+        let is_member = |copy| self.copies.borrow_mut().get_mut(copy).state == State::Member;
+        !self.io.has_timed_out() && self.place.is_none_or(is_member)
+    }
+
+    async fn log(&mut self, log: &SharedLog, small: &[SmallFile]) {
+        let (dir, id) = (String::from(log.borrow().dir()), log.borrow().id());
+        let segments: Vec<_> = {
+            let log = log.borrow();
+            // Also what only the commit log has forced: a checkpoint frees that without reading the file.
+            let ends = log.segments().iter().skip(1).map(|next| next.base).chain([log.durable_in_file()]);
+            log.segments().iter().zip(ends).map(|(segment, end)| (segment.file, segment.base..end)).collect()
+        };
+        let (active, durable) = (log.borrow().active().base, log.borrow().durable());
+        caught_up(self.copies).await;
+        for file in small {
+            self.rest(FILE_BYTES).await;
+            if self.counts() && !(self.drop_cache(&file.path(&dir)).await && self.is_whole(file, &dir, &id).await) {
+                self.found(log, Target::Small(file.clone()));
+            }
+        }
+        for (file, offsets) in segments {
+            let (base, path) = (offsets.start, layout::segment(&dir, offsets.start));
+            // The first half has read these, but through open files, which may have lost their names.
+            let was_read = self.place.is_none() && base < active && layout::is_of_topic(&dir);
+            self.rest(FILE_BYTES).await;
+            let records = Records::of_segment(&self.io, &dir, id, base, None);
+            let has_unwritten = base == active && offsets.end.max(base) < durable;
+            let is_whole = async |scrub: &mut Self| was_read || scrub.has_all(records, offsets, has_unwritten).await;
+            if !self.counts() || (self.drop_cache(&path).await && is_whole(self).await) {
+                continue;
+            }
+            if log.borrow().segment_of(base).is_some_and(|segment| segment.file == file) {
+                self.found(log, Target::Segment(base));
+            }
+        }
+    }
+
+    /// A watermark needs both slots, because a power loss can tear one. A read can see a write half done, so it is repeated.
+    async fn is_whole(&self, file: &SmallFile, dir: &str, id: &LogId) -> bool {
+        let has_both =
+            |content: &[u8]| matches!(Watermark::read(content), Watermark { running: Some(_), anchored: Some(_) });
+        let read = async || {
+            file.whole(&self.io, dir, id).await.is_some_and(|it| *file != SmallFile::Watermark || has_both(&it))
+        };
+        read().await || read().await
+    }
+
+    /// Lets the next reads come from the device. Returns whether the file is there.
+    async fn drop_cache(&self, path: &str) -> bool {
+        let opened = match Opened::open(&self.io, path).await {
+            Ok(Some((opened, _))) => opened,
+            other => return other.is_err_and(|error| error.kind == IoErrorKind::TooManyFiles),
+        };
+        let _ = self.io.call(Effect::DropCache { file: opened.file }).await;
+        true
+    }
+
+    /// `has_unwritten`: more frames may follow. The commit log has them, but a start must be able to read their place.
+    async fn has_all(&mut self, mut records: Records, mut offsets: Range<u64>, has_unwritten: bool) -> bool {
+        while !offsets.is_empty() {
+            let Some(record) = records.seek(offsets.start).await.filter(|it| it.offsets.start == offsets.start) else {
+                return false;
+            };
+            offsets.start = record.offsets.end;
+            let bytes = (HEADER_BYTES + record.payload.len()) as u64;
+            self.pace.checked_bytes.update(|checked| checked + bytes);
+            self.rest(bytes).await;
+        }
+        records.flawed.is_empty() && !(has_unwritten && records.seek(u64::MAX).await.is_none() && records.has_failed)
+    }
+
+    async fn rest(&mut self, bytes: u64) {
+        self.unpaced += bytes;
+        if self.unpaced >= self.io.scaled(PIECE_BYTES) {
+            self.io.sleep(core::mem::take(&mut self.unpaced) * 1_000_000_000 / self.pace.rate.get().max(1)).await;
+        }
+    }
+
+    fn found(&self, log: &SharedLog, target: Target) {
+        if self.counts() && !log.borrow().is_retired() {
+            self.copies.borrow_mut().found_damage(log.borrow().dir().into(), target, self.place);
+        }
+    }
+
+    async fn root(&self) -> Vec<&'static str> {
+        let io = &self.io;
+        let is_store = self.place.is_some_and(|copy| self.copies.borrow_mut().get_mut(copy).is_store);
+        let has_membership = async |path| matches!(membership::read_file(io, path).await, Ok(Some(_)));
+        let has_history = async |path| matches!(history::read_file(io, path).await, Ok(Some(_)));
+        let format = read_whole(io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
+        let all = [
+            (layout::FORMAT, topic_file::check_data_format(&format).is_ok()),
+            (layout::HISTORY, has_history(layout::HISTORY).await),
+            (layout::HISTORY_SPARE, has_history(layout::HISTORY_SPARE).await),
+            (layout::COPIES, has_membership(layout::COPIES).await),
+            (layout::COPIES_SPARE, is_store || has_membership(layout::COPIES_SPARE).await),
+        ];
+        all.into_iter().filter(|(_, is_whole)| !is_whole && self.counts()).map(|(path, _)| path).collect()
+    }
+}

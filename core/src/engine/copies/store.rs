@@ -1,0 +1,100 @@
+//! A copy in an object store, from which another machine can take over (P18, P19).
+//!
+//! A store has the same files as any other copy. No broker serves from it, but all machines can reach it, and it outlives them. Its file `copies.toml`
+//! says to which data it belongs: it has the random id (`set`) of the directories whose broker uses it.
+//!
+//! To take over, a broker copies everything into an empty directory, and then writes a new id into the store. From that moment the old broker is
+//! **superseded**:
+//!
+//! - If it still runs, its next change of the store fails, because the store was claimed by another process. It halts, and has answered nothing
+//!   `REPLICATED` that the new broker lacks (crash story: *the broker that was only slow*).
+//! - If it starts again, it finds another id and does not serve (crash story: *the machine that came back*).
+//!
+//! A claim alone changes nothing: if the new broker fails before it has written the id, the old one can start again and go on.
+//!
+//! A directory that is older than the store is refused too (crash story: *the image that was put back*).
+
+use super::membership::{self, MembershipError};
+use crate::engine::effect::{Effect, IoError, IoErrorKind};
+use crate::engine::format::copies_file::Membership;
+use crate::engine::format::layout;
+use crate::engine::io::{Io, IoResult};
+use crate::engine::recovery::reading::read_whole;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// How many topics a sentence names.
+const NAMED_MAX: usize = 5;
+
+/// Reads what a store says about itself. `None`: it is empty.
+pub(super) async fn look(store: &Io) -> IoResult<Option<Membership>> {
+    membership::read_file(store, layout::COPIES).await.map_err(explain)
+}
+
+pub(super) fn explain(error: MembershipError) -> IoError {
+    let detail = match error {
+        MembershipError::Io(error) => return error,
+        MembershipError::Damaged(reason) => format!("{} can't be read: {reason}", layout::COPIES),
+        MembershipError::Newer(what) => format!("the store {what}; use the version that wrote it"),
+    };
+    IoError { kind: IoErrorKind::Other, detail }
+}
+
+/// Reads a small text. `None`: there is none.
+pub(super) async fn read_text(io: &Io, path: &str) -> IoResult<Option<String>> {
+    Ok(read_whole(io, path).await?.map(|file| String::from_utf8_lossy(&file).into_owned()))
+}
+
+/// Claims the store for a directory, if that can go on with it. `there`: what the store has just said about itself.
+pub(super) async fn claim(store: &Io, name: &str, own: Membership, there: Option<Membership>) -> IoResult<()> {
+    check(store, name, own, there).await?.map_err(|detail| IoError { kind: IoErrorKind::Superseded, detail })?;
+    store.call(Effect::Claim).await?;
+    Ok(())
+}
+
+/// Checks whether a directory can go on with a store. An error is a sentence for a person.
+pub(super) async fn check(
+    store: &Io,
+    name: &str,
+    own: Membership,
+    there: Option<Membership>,
+) -> IoResult<Result<(), String>> {
+    let Some(there) = there else { return Ok(Ok(())) };
+    if there.set == own.set && there.run <= own.stored {
+        return Ok(Ok(()));
+    }
+    if there.set == own.set {
+        return Ok(Err(format!(
+            "{name} has newer messages: this directory was put back from an image or a backup; to go on with what is in the store, start with an \
+             empty --data and --from {name}"
+        )));
+    }
+    if own.stored == 0 {
+        return Ok(Err(format!(
+            "{name} has the messages of another broker, or those from before this directory was restored; to go on with them, start with an empty \
+             --data and --from {name}; otherwise name another place with --copy"
+        )));
+    }
+    let taken = read_text(store, &layout::taken(&own.set)).await?;
+    let only_here = taken.map_or_else(String::new, |taken| only_here(&taken));
+    Ok(Err(format!("another broker has taken over from {name}{only_here}")))
+}
+
+/// What the other broker can't have.
+fn only_here(taken: &str) -> String {
+    let mut topics: Vec<String> = taken
+        .lines()
+        .filter_map(|line| line.split_once(' '))
+        .map(|(next, topic)| format!("{topic} from offset {next}"))
+        .collect();
+    let more = topics.len().saturating_sub(NAMED_MAX);
+    topics.truncate(NAMED_MAX);
+    if more > 0 {
+        topics.push(format!("{more} more topics"));
+    }
+    let topics = topics.join(", ");
+    format!(
+        "; messages that it lacks, if there are any, are only here: topic {topics}; see them with plimsoll export --data"
+    )
+}

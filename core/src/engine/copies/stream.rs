@@ -1,0 +1,146 @@
+//! The completed effects on the directory from which the broker serves, in the order of their completion. The copies carry them out
+//! too.
+//!
+//! A copy that has carried out a beginning of this sequence is in a state that a crash could have left in the first directory. Recovery
+//! from those states is what the whole project proves. So groups, work queues, settings and packing are copied without code of their own.
+
+use super::names::Names;
+use crate::engine::effect::{Effect, EffectId, FileId};
+use crate::engine::format::layout;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+
+/// What a copy has to carry out.
+#[derive(Clone, Debug)]
+pub(super) struct Entry {
+    /// The effect on the first directory.
+    pub(super) id: EffectId,
+    /// Its number in the sequence. The first is 1.
+    pub(super) position: u64,
+    /// Everything up to this position had completed when the effect was emitted. So a copy carries it out only after that.
+    pub(super) after: u64,
+    /// When it completed.
+    pub(super) completed_ns: u64,
+    pub(super) effect: Effect,
+    /// The effect is a force that has not completed yet, but everything that it has to cover has. A copy begins with it now, so that all disks
+    /// work at the same time. Its place in the sequence comes later.
+    pub(super) is_ahead: bool,
+}
+
+/// The sequence. It keeps only what is not completed yet.
+#[derive(Debug, Default)]
+pub(super) struct Stream {
+    /// How many effects have completed.
+    pub(super) position: u64,
+    /// How many had completed when the effect was emitted that has completed last.
+    pub(super) before_last: u64,
+    in_flight: BTreeMap<EffectId, (u64, Effect)>,
+    /// Forces that have not completed, and the writes that they have to cover and that have not completed either.
+    forces: BTreeMap<EffectId, BTreeSet<EffectId>>,
+    /// What the copies have not got yet.
+    new: Vec<Entry>,
+    /// The files that the broker has open.
+    pub(super) names: Names,
+}
+
+impl Stream {
+    pub(super) fn emitted(&mut self, now_ns: u64, id: EffectId, effect: &Effect) {
+        let is_copied = match effect {
+            Effect::MakeDir { path }
+            | Effect::Create { path, .. }
+            | Effect::Open { path, .. }
+            | Effect::ForceDir { dir: path }
+            | Effect::Rename { to: path, .. }
+            | Effect::Remove { path }
+            | Effect::RemoveDir { path } => layout::is_in(path, layout::TOPICS),
+            _ => changes_open_file(effect),
+        };
+        if !is_copied {
+            return;
+        }
+        self.in_flight.insert(id, (self.position, effect.clone()));
+        if let Effect::Force { file } = effect {
+            let is_covered = |effect: &Effect| changed_file(effect) == Some(*file);
+            let covered = self.in_flight.iter().filter(|(_, (_, effect))| is_covered(effect)).map(|(id, _)| *id);
+            self.forces.insert(id, covered.collect());
+            self.begin_forces(now_ns);
+        }
+    }
+
+    /// An effect has ended.
+    pub(super) fn completed(&mut self, now_ns: u64, id: EffectId, succeeded: bool) {
+        let Some((after, effect)) = self.in_flight.remove(&id) else { return };
+        self.forces.remove(&id);
+        if !succeeded {
+            return;
+        }
+        self.position += 1;
+        self.before_last = after;
+        match &effect {
+            Effect::Open { file, path } | Effect::Create { file, path } => self.names.add(*file, path),
+            Effect::CloseFile { file } => self.names.forget(*file),
+            Effect::Remove { path } => self.names.removed(path),
+            Effect::Rename { from, to } => self.names.renamed(from, to),
+            _ => {}
+        }
+        let was_write = changed_file(&effect).is_some();
+        self.new.push(Entry { id, position: self.position, after, completed_ns: now_ns, effect, is_ahead: false });
+        if was_write && !self.forces.is_empty() {
+            for covered in self.forces.values_mut() {
+                covered.remove(&id);
+            }
+            self.begin_forces(now_ns);
+        }
+    }
+
+    /// The copies can begin with forces whose writes have completed.
+    fn begin_forces(&mut self, now_ns: u64) {
+        let (position, in_flight) = (self.position, &self.in_flight);
+        let ready = self.forces.extract_if(.., |_, covered| covered.is_empty()).map(|(id, _)| Entry {
+            id,
+            position,
+            after: 0,
+            completed_ns: now_ns,
+            effect: in_flight[&id].1.clone(),
+            is_ahead: true,
+        });
+        self.new.extend(ready);
+    }
+
+    /// Takes what was added since the last call.
+    pub(super) fn take_new(&mut self) -> Vec<Entry> {
+        core::mem::take(&mut self.new)
+    }
+
+    /// The effects that change names and have not completed.
+    pub(super) fn changes_of_names(&self) -> Vec<Effect> {
+        self.in_flight.values().map(|(_, effect)| effect).filter(|effect| changes_names(effect)).cloned().collect()
+    }
+}
+
+/// The file whose content an effect changes.
+fn changed_file(effect: &Effect) -> Option<FileId> {
+    match effect {
+        Effect::Write { file, .. } | Effect::Reserve { file, .. } | Effect::Truncate { file, .. } => Some(*file),
+        _ => None,
+    }
+}
+
+/// Whether an effect is on an open file, and more than a read.
+pub(super) fn changes_open_file(effect: &Effect) -> bool {
+    changed_file(effect).is_some() || matches!(effect, Effect::Force { .. } | Effect::CloseFile { .. })
+}
+
+/// Whether an effect has its place in the order of the names of a directory, and can change them.
+pub(super) fn changes_names(effect: &Effect) -> bool {
+    matches!(
+        effect,
+        Effect::MakeDir { .. }
+            | Effect::Create { .. }
+            | Effect::ForceDir { .. }
+            | Effect::Rename { .. }
+            | Effect::Link { .. }
+            | Effect::Remove { .. }
+            | Effect::RemoveDir { .. }
+    )
+}

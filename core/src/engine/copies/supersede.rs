@@ -1,0 +1,346 @@
+//! Decides whether the old files of a copy may go, when new ones were made from the primary (P20; crash story: *the
+//! damage that was copied*).
+//!
+//! Each whole record in them must be whole in the primary too, or its removal must be recorded. Damage does not go away
+//! by itself, so what is whole in the primary now was whole when it was copied.
+//!
+//! | the copy has | the primary | so |
+//! |---|---|---|
+//! | anything | has the same, or has recorded its removal | it goes |
+//! | a whole record or small file | is damaged there | the copy stays as it is, until the primary is healed |
+//! | a value that may be deleted or aborted, so that healing refuses it | has given it up | the file is kept aside |
+//! | a log | lacks it, and would know of its removal | the same, unless the log names offsets that were used again |
+//! | anything else | has another message there, or nothing | the file is kept aside |
+//!
+//! That holds for the frames in its commit log too, which its segments may lack.
+
+use crate::engine::config::Config;
+use crate::engine::format::frame::{Frame, Kind, LogId};
+use crate::engine::format::history::Removal;
+use crate::engine::format::{layout, packed};
+use crate::engine::heal::deleted::{Missed, Verdict};
+use crate::engine::heal::freed::Freed;
+use crate::engine::heal::outcomes::{Fetch, Outcomes};
+use crate::engine::heal::records::{self, Record, Records};
+use crate::engine::heal::small::{self, SmallFile, Target, marks};
+use crate::engine::heal::source::{LogPair, Source};
+use crate::engine::io::{Io, IoResult, side_by_side};
+use crate::engine::log::history::Recorder;
+use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::recovery::redo::Pending;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+const TOPICS_AT_ONCE: usize = 8;
+
+/// Why an old file can't simply go.
+#[derive(PartialEq)]
+pub(super) enum Objection {
+    /// The primary lacks something of the log in this directory. `None`: all of it.
+    Lacks(String, Option<Target>),
+    /// It has something that the primary never had, or has given up.
+    Differs(String),
+    /// It is damaged.
+    Damaged(String),
+}
+
+/// What the primary has of the frames that the commit log of a copy has for one log.
+enum Frames {
+    Superseded,
+    /// The log in this directory has lost this offset.
+    Lacking(String, u64),
+    Different,
+}
+
+/// The comparison of one copy with the primary.
+#[derive(Clone)]
+pub(super) struct Comparison<'a> {
+    pub(super) primary: Io,
+    pub(super) copy: Io,
+    pub(super) source: &'a Source,
+    pub(super) is_store: bool,
+    pub(super) recorder: &'a Recorder,
+    /// The old files that are among the new ones.
+    pub(super) linked: &'a BTreeSet<String>,
+    /// The directories of logs, and the small files, that the broker knows to exist.
+    pub(super) expected: &'a BTreeSet<String>,
+    pub(super) config: &'a Config,
+}
+
+impl Comparison<'_> {
+    pub(super) async fn objections(&self) -> IoResult<Vec<Objection>> {
+        let topics = small::topic_dirs(&self.copy).await?;
+        let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
+            Comparison { copy: self.copy.beside(&lane), primary: lane, ..self.clone() }.topic(&topic).await
+        });
+        let mut objections: Vec<Objection> = all.await?.into_iter().flatten().collect();
+        // Last, because the primary frees more records meanwhile.
+        for objection in self.freed_records().await? {
+            objections.extend((!objections.contains(&objection)).then_some(objection));
+        }
+        Ok(objections)
+    }
+
+    /// Compares the records that the primary has freed with the logs that they were for.
+    async fn freed_records(&self) -> IoResult<Vec<Objection>> {
+        let shared_end = |log: &LogId| self.source.shared_end(&self.recorder.get(), log);
+        let Freed { redo, has_failed } = &Freed::read(&self.primary, &self.copy, shared_end).await;
+        if redo.logs().next().is_none() && !has_failed {
+            return Ok(Vec::new());
+        }
+        let topics = small::topic_dirs(&self.primary).await?;
+        let all = side_by_side(&self.primary, TOPICS_AT_ONCE, topics, |lane, topic| async move {
+            let mut compared = Vec::new();
+            for dir in small::queue_dirs(&lane, &topic).await?.into_iter().chain([topic]) {
+                let Some(id) = small::log_id(&lane, &dir).await else { continue };
+                if let Some(pending) = redo.get(&id) {
+                    let (primary, copy, config) = (&lane, &self.copy.beside(&lane), self.config);
+                    let is_current = self.source.is_current(&self.recorder.get(), &id);
+                    let pair =
+                        LogPair { primary, copy, config, dir: &dir, id, shared_end: shared_end(&id), is_current };
+                    compared.push((id, compare_frames(&pair, pending).await));
+                }
+            }
+            Ok(compared)
+        });
+        let mut compared: BTreeMap<LogId, Frames> = all.await?.into_iter().flatten().collect();
+        // What could not be read may be whole.
+        let (mut objections, mut differs) = (Vec::new(), *has_failed);
+        let is_removed = |id: &LogId| self.recorder.get().is_removed(&Removal::of_log(*id));
+        for id in redo.logs_with_frames().filter(|id| !is_removed(id)) {
+            match compared.remove(&id) {
+                Some(Frames::Superseded) => {}
+                Some(Frames::Lacking(dir, offset)) => {
+                    objections.push(Objection::Lacks(dir, Some(Target::Segment(offset))))
+                }
+                Some(Frames::Different) | None => differs = true,
+            }
+        }
+        if differs {
+            let dir = layout::topic(layout::COMMIT_LOG);
+            let bases = records::bases(&self.copy, &dir).await?;
+            objections.extend(bases.into_iter().map(|base| Objection::Differs(layout::segment(&dir, base))));
+        }
+        Ok(objections)
+    }
+
+    async fn topic(&self, topic: &str) -> IoResult<Vec<Objection>> {
+        let (mut objections, mut is_same_topic) = (Vec::new(), true);
+        for dir in [topic.into()].into_iter().chain(small::queue_dirs(&self.copy, topic).await?) {
+            let own = small::log_id(&self.primary, &dir).await;
+            let is_linked = self.linked.contains(&layout::log_toml(&dir)) && own.is_some();
+            let id = if is_linked { own } else { small::log_id(&self.copy, &dir).await.or(own) };
+            let is_there = own.is_some() || !list_or_nothing(&self.primary, &dir).await?.is_empty();
+            let is_same = is_there && own.is_none_or(|own| Some(own) == id);
+            is_same_topic &= is_same || dir != topic;
+            let of_topic = if is_there { None } else { small::topic_of_queue(&self.copy, &dir).await };
+            let has_missed_start = self.source.has_missed_start(&self.recorder.get());
+            let is_of_lost_growth =
+                !is_there && has_missed_start && small::is_of_lost_growth(&self.primary, &self.copy, &dir).await;
+            let is_missed = || {
+                let is_abandoned = self.source.names_reused_offsets(&self.recorder.get(), &dir, of_topic);
+                let is_abandoned = is_abandoned || is_of_lost_growth;
+                let would_know = self.source.has_known_removals(&self.recorder.get()) && id.is_some();
+                self.expected.contains(&dir) || (would_know && !is_abandoned && (is_same_topic || dir == topic))
+            };
+            let found = match id {
+                Some(id) if is_same => self.log(&dir, id).await?,
+                Some(id) if small::is_unfinished(&self.copy, &dir, &id).await => Vec::new(),
+                _ if !is_there && is_missed() => Vec::from([Objection::Lacks(dir.clone(), None)]),
+                _ => self.everything(&dir).await?,
+            };
+            // Asked last, because the log can be deleted while it is read.
+            match id.is_some_and(|id| self.recorder.get().is_removed(&Removal::of_log(id))) {
+                true if dir == topic => break,
+                true => {}
+                false => objections.extend(found),
+            }
+        }
+        Ok(objections)
+    }
+
+    async fn everything(&self, dir: &str) -> IoResult<Vec<Objection>> {
+        let small = SmallFile::list(&self.copy, dir).await?.into_iter().map(|file| file.path(dir));
+        let segments = records::bases(&self.copy, dir).await?.into_iter().map(|base| layout::segment(dir, base));
+        Ok(small.chain(segments).filter(|path| !self.linked.contains(path)).map(Objection::Differs).collect())
+    }
+
+    async fn log(&self, dir: &str, id: LogId) -> IoResult<Vec<Objection>> {
+        let mut objections = Vec::new();
+        for file in SmallFile::list(&self.copy, dir).await? {
+            objections.extend(self.small(dir, id, file).await?);
+        }
+        let bases = records::bases(&self.copy, dir).await?;
+        for (at, base) in bases.iter().enumerate() {
+            if !self.linked.contains(&layout::segment(dir, *base)) {
+                objections.extend(self.segment(dir, id, *base, bases.get(at + 1).copied()).await);
+            }
+        }
+        Ok(objections)
+    }
+
+    async fn small(&self, dir: &str, id: LogId, file: SmallFile) -> IoResult<Option<Objection>> {
+        let path = file.path(dir);
+        if self.linked.contains(&path) {
+            return Ok(None);
+        }
+        let is_removed = || file.removal(id).is_some_and(|removal| self.recorder.get().is_removed(&removal));
+        let is_superseded = is_removed() || file.whole(&self.primary, dir, &id).await.is_some() || is_removed();
+        if is_superseded && self.is_store {
+            return Ok(None);
+        }
+        Ok(match file.read(&self.copy, dir, &id).await {
+            Ok(Some(_)) if is_superseded => None,
+            _ if is_superseded => Some(Objection::Damaged(path)),
+            Ok(None) => Some(Objection::Differs(path)),
+            _ => {
+                let is_optional = matches!(file, SmallFile::Group(_) | SmallFile::Producers);
+                let is_there = SmallFile::list(&self.primary, dir).await?.contains(&file);
+                Some(match is_optional && !is_there && !self.expected.contains(&path) {
+                    true => Objection::Differs(path),
+                    false => Objection::Lacks(dir.into(), Some(Target::Small(file))),
+                })
+            }
+        })
+    }
+
+    async fn segment(&self, dir: &str, id: LogId, base: u64, next: Option<u64>) -> Option<Objection> {
+        let (path, marks) = (layout::segment(dir, base), async |io| marks(io, dir, &id).await);
+        let (mut start, line) = marks(&self.primary).await;
+        let shared_end = self.source.shared_end(&self.recorder.get(), &id);
+        let forced = match next {
+            Some(next) => next,
+            None => marks(&self.copy).await.1,
+        };
+        let is_current = self.source.is_current(&self.recorder.get(), &id);
+        let pair =
+            LogPair { primary: &self.primary, copy: &self.copy, config: self.config, dir, id, shared_end, is_current };
+        let (mut own, mut checks) = (Records::open(&self.primary, dir, id).await, HealChecks::default());
+        let mut old = Records::of_segment(&self.copy, dir, id, base, next);
+        let (mut offset, mut is_damaged, mut differs, mut is_torn) = (base.max(start), false, false, false);
+        if dir == layout::topic(layout::COMMIT_LOG) && shared_end < start {
+            // The primary has freed other records at these offsets. The old ones may be all there is of some messages (P18).
+            let mut unshared = Records::of_segment(&self.copy, dir, id, base, next);
+            differs = unshared.seek(shared_end.max(base).max(marks(&self.copy).await.0)).await.is_some();
+        }
+        if base < start && layout::is_of_topic(&path) && self.source.has_missed_repair(&self.recorder.get()) {
+            // A repair that finds no watermark lets the log start at its oldest segment. That is no record of a removal.
+            let first = base.max(marks(&self.copy).await.0);
+            let mut below = Records::of_segment(&self.copy, dir, id, base, next);
+            differs |= first < start && below.seek(first).await.is_some_and(|record| record.offsets.start < start);
+        }
+        while next.is_none_or(|next| offset < next) {
+            old.seek(offset).await;
+            let record = old.current().filter(|record| record.offsets.start <= offset);
+            if record.is_none() {
+                (is_damaged, is_torn) = (is_damaged || offset < forced, offset >= forced);
+                // If the primary is damaged there too, nothing is healed, and the bytes may be worth a look.
+                differs |= offset < forced
+                    && own.seek(offset).await.is_none_or(|it| it.offsets.start > offset || it.kind == Kind::LostRun);
+                // What could not be read may be whole, so the primary must have it.
+                if !old.has_failed || offset >= line {
+                    let Some(behind) = old.current() else { break };
+                    offset = behind.offsets.start;
+                    continue;
+                }
+            }
+            let ours = own.seek(offset).await.filter(|ours| ours.offsets.start <= offset);
+            // Only a start that has served the log has shown that a tail was torn. Watermarks can be lost.
+            let was_never_durable =
+                is_torn && offset >= shared_end && !self.source.has_missed_repair(&self.recorder.get());
+            let is_given_up = ours.is_some_and(|ours| ours.kind == Kind::LostRun);
+            let is_lacking = match (record, ours) {
+                (_, None) => offset < line,
+                (Some(record), Some(ours)) if is_given_up && !record.is_run() && offset < shared_end => {
+                    can_heal(&pair, &mut checks, &record.frame(), offset..ours.offsets.end).await
+                }
+                _ => false,
+            };
+            if is_lacking {
+                // Retention may have removed it meanwhile.
+                start = marks(&self.primary).await.0;
+                if start <= offset {
+                    return Some(Objection::Lacks(dir.into(), Some(Target::Segment(offset))));
+                }
+            } else if let Some(record) = record.filter(|record| !record.is_run() && !was_never_durable) {
+                differs |= ours.is_none_or(|ours| !supersedes(ours, &record.frame()));
+            }
+            offset = record.or(ours).map_or(offset + 1, |passed| passed.offsets.end).max(start);
+        }
+        if differs { Some(Objection::Differs(path)) } else { is_damaged.then_some(Objection::Damaged(path)) }
+    }
+}
+
+/// Whether the primary's record is this frame of the copy, or what a rewrite has made of it.
+fn supersedes(ours: &Record, frame: &Frame<'_>) -> bool {
+    ours.kind == Kind::RemovedRun
+        || (ours.has_gaps() && ours.frame().time_ms() == frame.time_ms())
+        || ours.payload == frame.payload
+        || packed::settled_payload(frame).is_some_and(|settled| settled == ours.payload)
+        || packed::settled_payload(&ours.frame()).is_some_and(|settled| settled == frame.payload)
+}
+
+/// What [`can_heal`] has found out about one log so far.
+#[derive(Default)]
+struct HealChecks {
+    missed: Option<Missed>,
+    outcomes: Outcomes,
+}
+
+/// Whether healing gets anything from a frame of the copy for these offsets, which a repair has given up. Calls with
+/// the same `checks` must ascend.
+async fn can_heal(pair: &LogPair<'_>, checks: &mut HealChecks, frame: &Frame<'_>, lost: Range<u64>) -> bool {
+    let HealChecks { missed, outcomes } = checks;
+    if let Fetch::Refused = outcomes.judge(pair, None, frame).await {
+        return false;
+    }
+    let record = Record::new(frame, Vec::new());
+    // Healing may have taken the messages of a batch, and refused its gaps.
+    if record.has_gaps() && record.rows(pair.primary, lost.clone()).await.is_none_or(|mut rows| rows.next().is_none()) {
+        return false;
+    }
+    if !packed::has_key(frame) {
+        return true;
+    }
+    if missed.is_none() {
+        *missed = Some(Missed::find(pair, lost.start..u64::MAX).await);
+    }
+    let (verdict, end) = missed.as_ref().expect("it was just set").judge(&record, lost.start).await;
+    verdict != Verdict::Unknown || end < lost.end.min(frame.offset + frame.count)
+}
+
+async fn compare_frames(pair: &LogPair<'_>, pending: &Pending) -> Frames {
+    let LogPair { primary, dir, id, shared_end, .. } = *pair;
+    let (mut start, line) = marks(primary, dir, &id).await;
+    let mut own = Records::open(primary, dir, id).await;
+    let (mut checks, mut found) = (HealChecks::default(), Frames::Superseded);
+    for frame in pending.frames() {
+        let offset = frame.offset.max(start);
+        if offset >= frame.offset + frame.count {
+            continue;
+        }
+        let ours = own.seek(offset).await.filter(|ours| ours.offsets.start <= offset);
+        if ours.is_some_and(|ours| supersedes(ours, &frame)) {
+            continue;
+        }
+        // Retention may have removed it meanwhile.
+        start = marks(primary, dir, &id).await.0;
+        if start >= frame.offset + frame.count {
+            continue;
+        }
+        let is_lacking = match ours {
+            _ if offset >= shared_end => false,
+            Some(ours) => {
+                ours.kind == Kind::LostRun && can_heal(pair, &mut checks, &frame, offset..ours.offsets.end).await
+            }
+            None => offset < line,
+        };
+        if is_lacking {
+            return Frames::Lacking(dir.into(), offset);
+        }
+        found = Frames::Different;
+    }
+    found
+}

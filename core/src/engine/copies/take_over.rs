@@ -1,0 +1,204 @@
+//! Takes over from another broker, which has a copy in an object store. `store.rs` says what that broker does then.
+
+use super::membership::{self, MembershipError};
+use super::store::read_text;
+use super::transfer::{Unmade, bring, closed_segments, copy, copy_failed, finish_exchange, force_names, list};
+use crate::engine::config::Config;
+use crate::engine::effect::{CopyId, Effect, IoError, IoErrorKind};
+use crate::engine::format::copies_file::Membership;
+use crate::engine::format::frame::LogId;
+use crate::engine::format::{layout, names, topic_file};
+use crate::engine::io::{Io, IoResult, side_by_side};
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::data_format::write_format;
+use crate::engine::recovery::inspect::inspect;
+use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::future::poll_fn;
+use core::pin::pin;
+use core::task::{Poll, ready};
+
+const COPIED_AT_ONCE: usize = 16;
+const HEARTBEAT_NS: u64 = 4_000_000_000;
+
+/// Copies closed segments from the store into the first directory, which is empty, while another broker uses the store. So a takeover has less to copy later.
+/// Returns how many were copied. What is there already is not looked at: [`take_over`] compares it.
+///
+/// What is on disk if this is interrupted: `topics.new`, which no start serves.
+pub(super) async fn copy_ahead(io: &Io, id: CopyId) -> Result<u64, Unmade> {
+    let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
+    let (dirs, paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
+    let closed: Vec<String> = closed_segments(&paths).into_iter().collect();
+    let there = keep_only(&to, &dirs, &closed).await.map_err(Unmade::Copy)?;
+    make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
+    let mut copied = 0;
+    // One after the other: a standby has time, and the broker that serves goes first.
+    for path in closed.iter().filter(|path| !there.contains(*path)) {
+        copied += u64::from(copy(&store, &to, path).await?);
+    }
+    Ok(copied)
+}
+
+/// Removes what was copied ahead and is not among these files and directories any more. Returns the files that are left, as the store calls them.
+///
+/// Crash story: *the topic that had been deleted*. A standby had copied a topic. Then the topic was deleted, and the machine was lost. The takeover kept the
+/// files, and the topic was there again.
+async fn keep_only(to: &Io, dirs: &[String], files: &[String]) -> IoResult<BTreeSet<String>> {
+    let in_store = |path: &str| format!("{}{}", layout::TOPICS, &path[layout::TOPICS_NEW.len()..]);
+    let (own_dirs, own_files) = match list(to, layout::TOPICS_NEW).await {
+        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(BTreeSet::new()),
+        listed => listed?,
+    };
+    let mut left = BTreeSet::new();
+    for path in own_files {
+        let name = in_store(&path);
+        if files.binary_search(&name).is_ok() {
+            left.insert(name);
+        } else {
+            to.remove(&path).await?;
+        }
+    }
+    let dirs: BTreeSet<&String> = dirs.iter().collect();
+    // Each comes after the one that contains it.
+    for dir in own_dirs.iter().rev().filter(|dir| !dirs.contains(&in_store(dir))) {
+        to.call(Effect::RemoveDir { path: dir.clone() }).await?;
+    }
+    Ok(left)
+}
+
+async fn make_dirs(to: &Io, dirs: &[String]) -> IoResult<()> {
+    for dir in dirs {
+        match to.make_dir(&layout::in_copy(layout::TOPICS_NEW, dir)).await {
+            Err(error) if error.kind == IoErrorKind::Exists => {}
+            made => made?,
+        }
+    }
+    Ok(())
+}
+
+/// Copies everything from the store into the first directory, which is empty, and makes the store its own.
+///
+/// What is on disk if this is interrupted: up to the new id in the store, the old broker can go on, and this directory counts as empty. After that,
+/// the store belongs to a directory that counts as empty, and the next attempt takes over from it.
+///
+/// `last_sign`: fails if there was another sign of life since this one.
+pub(super) async fn take_over(
+    io: &Io,
+    id: CopyId,
+    before: Membership,
+    set: LogId,
+    last_sign: Option<&str>,
+) -> Result<(), Unmade> {
+    let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
+    let unfinished = Membership { set, ..Membership::default() };
+    membership::write(&to, unfinished).await.map_err(copy_failed)?;
+    to.force_dir(layout::DATA_PARENT).await.map_err(Unmade::Copy)?;
+    files::remove_tree(&to, layout::TOPICS).await.map_err(Unmade::Copy)?;
+
+    // Crash story: two standbys took over at the same time. One read the last sign of life before the other had written its own, and then forced its own
+    // disk for seconds. Its claim shut out the other one, which was serving by then. So the sign is read in the last moment.
+    if last_sign.is_some() && last_sign != read_text(&store, layout::ALIVE).await.map_err(Unmade::First)?.as_deref() {
+        let detail = "a broker uses it again, so the standby does not take over".into();
+        return Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }));
+    }
+    store.call(Effect::Claim).await.map_err(Unmade::First)?;
+    // Other standbys see that somebody was faster.
+    show_life(store.clone()).await.map_err(Unmade::First)?;
+    with_heartbeats(&store, bring_topics(io, id, unfinished)).await?;
+
+    write_format(&to, topic_file::render_format_with_history()).await.map_err(copy_failed)?;
+    let taken = with_heartbeats(&store, async { ends(&to).await.map_err(Unmade::Copy) }).await?;
+
+    let run = before.run.max(before.tried) + 1;
+    store.make_dir(layout::TAKEN).await.map_err(Unmade::First)?;
+    replace(&store, &layout::taken(&before.set), Bytes::from(taken)).await.map_err(Unmade::First)?;
+    let owned = Membership { set, run, tried: run, ..before };
+    replace(&store, layout::COPIES, Bytes::from(owned.render_with(io.features()))).await.map_err(Unmade::First)?;
+
+    let complete =
+        Membership { run, tried: run, first: true, alone: true, stored: run, directories: 1, needed: 1, ..unfinished };
+    membership::write(&to, complete).await.map_err(copy_failed)
+}
+
+/// Makes `topics.new` in the first directory the same as the topics in the store, renames it, and forces it.
+async fn bring_topics(io: &Io, id: CopyId, unfinished: Membership) -> Result<(), Unmade> {
+    let (store, to) = (io.on_copy(id), io.on_copy(CopyId(0)));
+    finish_exchange(&store).await.map_err(Unmade::First)?;
+    let (dirs, mut paths) = list(&store, layout::TOPICS).await.map_err(Unmade::First)?;
+    paths.sort_unstable();
+    keep_only(&to, &dirs, &paths).await.map_err(Unmade::Copy)?;
+    make_dirs(&to, &dirs).await.map_err(Unmade::Copy)?;
+    let one = |io: Io, path: String| async move { bring(&io.on_copy(id), &io.on_copy(CopyId(0)), &path).await };
+    side_by_side(io, COPIED_AT_ONCE, paths, one).await?;
+    adopt_late_features(&store, &to, unfinished).await?;
+    // A force of a directory that has failed can't be repeated (P10). The next attempt removes what has this name.
+    to.rename(layout::TOPICS_NEW, layout::TOPICS).await.map_err(Unmade::Copy)?;
+    force_names(&to, layout::TOPICS).await.map_err(Unmade::Copy)
+}
+
+/// The old broker can have enabled a feature of the format after this process first read the store, up to the claim.
+async fn adopt_late_features(store: &Io, to: &Io, unfinished: Membership) -> Result<(), Unmade> {
+    let listed = to.features();
+    match membership::read_file(store, layout::COPIES).await {
+        Ok(_) if to.features() == listed => Ok(()),
+        Ok(_) => membership::write(to, unfinished).await.map_err(copy_failed),
+        Err(MembershipError::Io(error)) => Err(Unmade::First(error)),
+        Err(MembershipError::Damaged(reason) | MembershipError::Newer(reason)) => {
+            let detail = format!("{} has changed during the takeover: {reason}", layout::COPIES);
+            Err(Unmade::First(IoError { kind: IoErrorKind::Other, detail }))
+        }
+    }
+}
+
+/// Writes heartbeats while the work makes progress. Otherwise two standbys would interrupt each other's long takeovers for ever.
+async fn with_heartbeats<T>(store: &Io, work: impl Future<Output = Result<T, Unmade>>) -> Result<T, Unmade> {
+    let mut work = pin!(work);
+    let (mut result, mut heartbeat, mut last_ns) = (None, None, store.now().monotonic_ns);
+    poll_fn(|context| {
+        if result.is_none()
+            && let Poll::Ready(ended) = work.as_mut().poll(context)
+        {
+            result = Some(ended);
+        }
+        if heartbeat.is_none() && store.now().monotonic_ns - last_ns >= HEARTBEAT_NS {
+            heartbeat = Some(Box::pin(show_life(store.clone())));
+        }
+        if let Some(writing) = &mut heartbeat {
+            // After a failure the claim is lost, so the next change of the store fails too.
+            let _ = ready!(writing.as_mut().poll(context));
+            (heartbeat, last_ns) = (None, store.now().monotonic_ns);
+        }
+        result.take().map_or(Poll::Pending, Poll::Ready)
+    })
+    .await
+}
+
+/// Where each topic ends: a line `<offset> <topic>` each. Damage is left to the start, which refuses it: then the operator
+/// has a directory that can be repaired.
+async fn ends(io: &Io) -> IoResult<String> {
+    let found = inspect(io, &Config { check_before_ready_bytes: 1, ..Config::default() }).await?;
+    let mut lines = String::new();
+    for log in &found.topics {
+        // The folder of partition 0 would name the whole topic.
+        let is_first = log.toml.index() == 0 && log.toml.settings.partitions() > 1;
+        let name = if is_first { names::partition(log.toml.name_in(&log.name), 0) } else { log.name.clone() };
+        lines += &format!("{} {name}\n", log.end);
+    }
+    found.topics.into_iter().for_each(|topic| topic.close(io));
+    Ok(lines)
+}
+
+/// Writes a new sign of life into the store, for standbys. If another broker has taken over, this fails.
+pub(crate) async fn show_life(store: Io) -> IoResult<()> {
+    // The number alone could be that of another process.
+    let sign = format!("{} {}\n", store.now().wall_ms, store.unique());
+    replace(&store, layout::ALIVE, Bytes::from(sign)).await
+}
+
+async fn replace(io: &Io, path: &str, bytes: Bytes) -> IoResult<()> {
+    files::replace(io, layout::parent(path), path, bytes).await.map_err(Trouble::into_error)
+}

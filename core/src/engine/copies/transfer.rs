@@ -1,0 +1,230 @@
+//! Lists, compares and copies files from one directory into `topics.new` of another: to make a copy, and to take over.
+
+use crate::engine::effect::{DirEntry, Effect, IoError};
+use crate::engine::format::layout;
+use crate::engine::format::sidecar::FILE_BYTES_MAX;
+use crate::engine::io::opened::Opened;
+use crate::engine::io::{Io, IoResult, side_by_side};
+use crate::engine::log::Trouble;
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+const READ_BYTES: u64 = 256 << 10;
+/// So many reads of a file run at the same time, because a store takes long to answer.
+const READS_AT_ONCE: usize = 8;
+const DIRS_AT_ONCE: usize = 64;
+
+/// Why a copy was not made.
+#[derive(Debug)]
+pub(crate) enum Unmade {
+    /// The first directory can't be read.
+    First(IoError),
+    /// The copy can't be written.
+    Copy(IoError),
+}
+
+pub(super) fn copy_failed(trouble: Trouble) -> Unmade {
+    Unmade::Copy(trouble.into_error())
+}
+
+/// This directory and all below it, each after the one that contains it, and all files.
+pub(super) async fn list(first: &Io, root: &str) -> IoResult<(Vec<String>, Vec<String>)> {
+    let (mut dirs, mut paths) = (Vec::new(), Vec::new());
+    let mut level = Vec::from([String::from(root)]);
+    while !level.is_empty() {
+        let listed = side_by_side(first, DIRS_AT_ONCE, &level, |io, dir| async move { io.list(dir).await }).await?;
+        let mut below = Vec::new();
+        for (dir, entries) in level.iter().zip(listed) {
+            for entry in entries {
+                let path = format!("{dir}/{}", entry.name);
+                if entry.is_dir { &mut below } else { &mut paths }.push(path);
+            }
+        }
+        dirs.append(&mut level);
+        level = below;
+    }
+    Ok((dirs, paths))
+}
+
+/// All segments but the last one of each log.
+pub(super) fn closed_segments(paths: &[String]) -> BTreeSet<String> {
+    let mut last: BTreeMap<&str, &String> = BTreeMap::new();
+    let mut closed = BTreeSet::new();
+    for path in paths.iter().filter(|path| path.ends_with(layout::LOG_SUFFIX)) {
+        // Within a directory the paths are in order, and the names are numbers of the same length.
+        if let Some(before) = last.insert(layout::parent(path), path) {
+            closed.insert(before.clone());
+        }
+    }
+    closed
+}
+
+/// Copies a file as it is now, and forces it. Returns false if there is none of this name any more.
+pub(super) async fn copy(first: &Io, to: &Io, path: &str) -> Result<bool, Unmade> {
+    let place = layout::in_copy(layout::TOPICS_NEW, path);
+    let Some(copy) = copy_unforced(first, path, to, place).await? else { return Ok(false) };
+    to.force(copy.file).await.map_err(Unmade::Copy)?;
+    Ok(true)
+}
+
+/// Copies a file to this place. `None` if there is none of this name any more.
+pub(super) async fn copy_unforced(first: &Io, path: &str, to: &Io, place: String) -> Result<Option<Opened>, Unmade> {
+    let Some((from, length)) = Opened::open(first, path).await.map_err(Unmade::First)? else { return Ok(None) };
+    let copy = Opened::create(to, place).await.map_err(Unmade::Copy)?;
+    copy_range(&from, &copy, 0, length).await?;
+    Ok(Some(copy))
+}
+
+/// Copies a part of a file. Returns where it ends: earlier if the file was cut off meanwhile.
+async fn copy_range(from: &Opened, to: &Opened, mut position: u64, end: u64) -> Result<u64, Unmade> {
+    let (mut reads, mut next) = (VecDeque::new(), position);
+    let mut result = Ok(());
+    loop {
+        while result.is_ok() && next < end && reads.len() < READS_AT_ONCE {
+            let length = (end - next).min(from.io.scaled(READ_BYTES)) as u32;
+            reads.push_back((next, length, from.io.start(Effect::Read { file: from.file, position: next, length })));
+            next += u64::from(length);
+        }
+        let Some((at, length, read)) = reads.pop_front() else { return result.map(|()| position) };
+        // Also after an error: what was read takes memory until somebody takes it.
+        let read = match from.io.wait_read(read).await {
+            Err(error) if error.is_lost_content() => salvage(from, at, length).await,
+            read => read,
+        };
+        let read = read.map_err(Unmade::First);
+        result = match (result, read) {
+            (Ok(()), Ok(bytes)) if at == position && !bytes.is_empty() => {
+                position += bytes.len() as u64;
+                to.io.write(to.file, at, bytes).await.map_err(Unmade::Copy)
+            }
+            (Ok(()), Ok(_)) => Ok(()),
+            (Err(error), _) | (_, Err(error)) => Err(error),
+        };
+    }
+}
+
+/// Reads what a store still has of a range, with zeros for the rest. The checksums of the records then show what is lost (P7). Otherwise one
+/// damaged object would keep every other message in the store out of reach.
+async fn salvage(from: &Opened, position: u64, length: u32) -> IoResult<Bytes> {
+    /// A store has a checksum for so many bytes.
+    const PAGE: u32 = 4 << 10;
+    let mut bytes = Vec::new();
+    for at in (0..length).step_by(PAGE as usize) {
+        let wanted = PAGE.min(length - at);
+        match from.io.read(from.file, position + u64::from(at), wanted).await {
+            Err(error) if error.is_lost_content() => bytes.resize((at + wanted) as usize, 0),
+            read => bytes.extend_from_slice(&read?),
+        }
+    }
+    Ok(bytes.into())
+}
+
+/// As [`copy`], from a store into a file that was copied ahead. What has the same bytes stays. The store compares hashes, so nothing is fetched for that.
+pub(super) async fn bring(store: &Io, to: &Io, path: &str) -> Result<(), Unmade> {
+    let place = layout::in_copy(layout::TOPICS_NEW, path);
+    let Some((own, length)) = Opened::open(to, &place).await.map_err(Unmade::Copy)? else {
+        return copy(store, to, path).await.map(|_| ());
+    };
+    let Some((from, wanted)) = Opened::open(store, path).await.map_err(Unmade::First)? else { return Ok(()) };
+    // After a failed force the page cache has the right bytes and the disk has not, so read the disk (P10).
+    to.force(own.file).await.map_err(Unmade::Copy)?;
+    to.call(Effect::DropCache { file: own.file }).await.map_err(Unmade::Copy)?;
+    let mut position = 0;
+    while position < length.min(wanted) {
+        let bytes = to.read(own.file, position, to.scaled(READ_BYTES) as u32).await.map_err(Unmade::Copy)?;
+        let read = bytes.len() as u64;
+        let is_same = read > 0 && position + read <= wanted;
+        if !is_same || !store.compare(from.file, position, bytes).await.map_err(Unmade::First)? {
+            break;
+        }
+        position += read;
+    }
+    let end = copy_range(&from, &own, position, wanted).await?;
+    if end < length {
+        to.call(Effect::Truncate { file: own.file, length: end }).await.map_err(Unmade::Copy)?;
+    }
+    to.force(own.file).await.map_err(Unmade::Copy)
+}
+
+/// Takes a file over from the old files of the copy, if it has the same bytes. Then nothing has to be written.
+///
+/// The same bytes can be read from a file whose force has failed, although the disk does not have them. So a directory must have the index of a segment too: it was
+/// written after a force of the whole segment had succeeded there.
+pub(super) async fn link(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, Unmade> {
+    if !is_store {
+        let index = layout::index_of(path);
+        // A small segment has none. It is copied.
+        let Ok(Some(content)) = read(first, &index).await else { return Ok(false) };
+        if read(to, &index).await != Ok(Some(content)) {
+            return Ok(false);
+        }
+    }
+    if !is_same(first, to, is_store, path).await? {
+        return Ok(false);
+    }
+    let link = Effect::Link { from: path.into(), to: layout::in_copy(layout::TOPICS_NEW, path) };
+    to.call(link).await.map(|_| true).map_err(Unmade::Copy)
+}
+
+/// Whether a file has the same bytes in both directories. Then it is forced in the copy: a person may have copied it there a moment ago.
+async fn is_same(first: &Io, to: &Io, is_store: bool, path: &str) -> Result<bool, Unmade> {
+    let one = Opened::open(first, path).await.map_err(Unmade::First)?;
+    let other = Opened::open(to, path).await.map_err(Unmade::Copy)?;
+    let (Some((one, length)), Some((other, other_length))) = (one, other) else { return Ok(false) };
+    let mut position = 0;
+    while length == other_length && position < length {
+        let bytes = first.read(one.file, position, to.scaled(READ_BYTES) as u32).await.map_err(Unmade::First)?;
+        let read = bytes.len() as u64;
+        let is_same = match is_store {
+            true => to.compare(other.file, position, bytes).await,
+            false => to.read(other.file, position, to.scaled(READ_BYTES) as u32).await.map(|other| other == bytes),
+        };
+        // What the copy can't read is written anew.
+        if read == 0 || is_same != Ok(true) {
+            return Ok(false);
+        }
+        position += read;
+    }
+    if length == other_length && !is_store {
+        to.force(other.file).await.map_err(Unmade::Copy)?;
+    }
+    Ok(length == other_length)
+}
+
+/// Reads an index file.
+async fn read(io: &Io, path: &str) -> IoResult<Option<Bytes>> {
+    let Some((opened, length)) = Opened::open(io, path).await? else { return Ok(None) };
+    io.read(opened.file, 0, length.min(FILE_BYTES_MAX as u64) as u32).await.map(Some)
+}
+
+/// If new topics were about to take the place of the old ones, the old ones stay. Returns what is in the directory.
+pub(super) async fn finish_exchange(io: &Io) -> IoResult<Vec<DirEntry>> {
+    let entries = io.list(layout::DATA).await?;
+    let has = |name: &str| entries.iter().any(|entry| entry.name == name);
+    if !has(layout::TOPICS_OLD) || has(layout::TOPICS) {
+        return Ok(entries);
+    }
+    io.rename(layout::TOPICS_OLD, layout::TOPICS).await?;
+    io.force_dir(layout::DATA).await?;
+    io.list(layout::DATA).await
+}
+
+/// Forces the names in all directories of the new copy. Nothing changes them meanwhile.
+pub(super) async fn force_names(to: &Io, root: &str) -> IoResult<()> {
+    let mut level = Vec::from([String::from(root)]);
+    while !level.is_empty() {
+        let forced = side_by_side(to, DIRS_AT_ONCE, &level, |io, dir| async move {
+            let entries = io.list(dir).await?;
+            io.force_dir(dir).await?;
+            Ok::<_, IoError>(entries)
+        });
+        let below = level.iter().zip(forced.await?).flat_map(|(dir, entries)| {
+            entries.into_iter().filter(|entry| entry.is_dir).map(move |entry| format!("{dir}/{}", entry.name))
+        });
+        level = below.collect();
+    }
+    Ok(())
+}

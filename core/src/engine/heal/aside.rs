@@ -1,0 +1,93 @@
+//! Keeps a file in `damaged/` before it is replaced, and tells the operator.
+
+use crate::engine::effect::{Effect, FieldValue, IoErrorKind, Report};
+use crate::engine::format::layout;
+use crate::engine::io::{Io, IoResult};
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::reading::list_or_nothing;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// A new folder in `damaged/`. It is made for the first file.
+pub(crate) struct Aside {
+    io: Io,
+    folder: Option<String>,
+}
+
+/// The name of the next folder in `damaged/`.
+pub(crate) async fn next_folder(io: &Io) -> IoResult<String> {
+    let earlier = list_or_nothing(io, layout::DAMAGED).await?;
+    let last = earlier.iter().filter_map(|entry| entry.name.parse::<u64>().ok()).max().unwrap_or(0);
+    Ok(layout::damaged(last + 1))
+}
+
+impl Aside {
+    pub(crate) fn new(io: &Io) -> Aside {
+        Aside { io: io.clone(), folder: None }
+    }
+
+    /// Where this file is to be kept. The directories up to there exist, and are forced.
+    pub(crate) async fn place_for(&mut self, path: &str) -> Result<String, Trouble> {
+        let folder = match &self.folder {
+            Some(folder) => folder,
+            None => self.folder.insert(next_folder(&self.io).await.map_err(Trouble::Halt)?),
+        };
+        let place = format!("{folder}/{path}");
+        files::make_dirs(&self.io, layout::parent(&place)).await?;
+        Ok(place)
+    }
+
+    /// Gives a file a second, durable name, which takes no space. Returns it, or `None` if there is no such file.
+    pub(crate) async fn keep(&mut self, path: &str) -> Result<Option<String>, Trouble> {
+        let entries = list_or_nothing(&self.io, layout::parent(path)).await.map_err(Trouble::Halt)?;
+        if !entries.iter().any(|entry| path.rsplit('/').next() == Some(&entry.name)) {
+            return Ok(None);
+        }
+        loop {
+            let place = self.place_for(path).await?;
+            match self.io.call(Effect::Link { from: path.into(), to: place.clone() }).await {
+                Ok(_) => {
+                    self.io.force_dir(layout::parent(&place)).await.map_err(Trouble::Halt)?;
+                    return Ok(Some(place));
+                }
+                Err(error) if error.kind == IoErrorKind::Exists => self.folder = None,
+                Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
+                // Nothing has changed, so a file system without hard links is no reason to halt.
+                Err(error) => return Err(Trouble::Full(error)),
+            }
+        }
+    }
+}
+
+/// A file that was made whole again.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct HealedFile {
+    /// Its path in the data directory.
+    pub file: String,
+    /// Where its content has come from.
+    pub from: String,
+    /// Where the damaged file is now. `None`: it was missing, or only lacked its end.
+    pub kept: Option<String>,
+}
+
+impl HealedFile {
+    /// Prints the line `HEALED`, for a file of the primary.
+    pub(crate) fn report(&self, io: &Io) {
+        report(io, "HEALED", &self.file, self.kept.as_deref(), ("from", &self.from));
+    }
+}
+
+/// Prints a line about a file. Only the `last` field may contain spaces.
+pub(crate) fn report(io: &Io, name: &'static str, file: &str, kept: Option<&str>, last: (&'static str, &str)) {
+    let fields = [Some(("file", file)), kept.map(|kept| ("kept", kept)), Some(last)];
+    let fields: Vec<_> = fields.into_iter().flatten().map(|(key, text)| (key, FieldValue::Text(text.into()))).collect();
+    io.report(Report { name, fields });
+}
+
+/// The names of sources as one text.
+pub(crate) fn joined(names: impl IntoIterator<Item = String>) -> String {
+    let names: Vec<String> = names.into_iter().collect();
+    if names.is_empty() { "this directory".into() } else { names.join(" and ") }
+}

@@ -1,0 +1,609 @@
+//! Heals a data directory before it is served: finds the logs that lack something, and lets `log.rs` heal each.
+//!
+//! Recovery alone does not see all damage. A topic or a group can vanish without a trace, and a damaged last message can
+//! look like a torn tail. So every log is compared with the copies: their names, and what follows the end of the log.
+
+use super::aside::{Aside, HealedFile, report};
+use super::log::Suspect;
+use super::records;
+use super::small::{self, SmallFile};
+use super::source::Source;
+use super::stage::Stage;
+use crate::engine::config::Config;
+use crate::engine::effect::IoError;
+use crate::engine::format::copies_file::Membership;
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::frame::{HEADER_BYTES, LogId};
+use crate::engine::format::history::{Epoch, History, Removal};
+use crate::engine::format::topic_file::{self, FileError, TopicTomlV2};
+use crate::engine::format::watermark::SEQUENCE_UNFINISHED;
+use crate::engine::format::{layout, names};
+use crate::engine::io::opened::Opened;
+use crate::engine::io::{Io, IoResult, side_by_side};
+use crate::engine::log::create::new_log_id;
+use crate::engine::log::history;
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::inspect::{
+    Conclusion, DirectoryFindings, MISSING_GROUP, MISSING_LOG, PRODUCERS_UNREADABLE, TopicFindings, inspect,
+};
+use crate::engine::recovery::partitions::was_deleted;
+use crate::engine::recovery::reading::read_whole;
+use crate::engine::recovery::repair::marker::Marker;
+use crate::engine::recovery::tomls::read_toml;
+use crate::engine::settings::Setting;
+use crate::engine::topic::assembly::address;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+/// A healed watermark can show that a segment is damaged too, and a healed journal that its topic is.
+const ROUNDS_MAX: usize = 4;
+const COMPARED_AT_ONCE: usize = 32;
+
+/// The reason for a log that ends below what a copy knows to have been durable.
+const BELOW_COPY: &str = "below-copy";
+
+/// What to do with a log that the copies can't make whole.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mode {
+    /// Leave it as it is (P7).
+    Start,
+    /// Fetch what there is, for the repair that follows.
+    Repair,
+    /// Change no log at all, and only say what a repair would fetch.
+    Preview,
+}
+
+/// The healing of one directory.
+pub(crate) struct Healing {
+    io: Io,
+    mode: Mode,
+    sources: Vec<Source>,
+    /// Its last epoch has ended.
+    pub(crate) history: History,
+    /// It was served, and has no history that says which topics it had. So at least the default topic must be there.
+    needs_default: bool,
+    /// The directories of the only partitions to heal.
+    pub(crate) only: Option<BTreeSet<String>>,
+    /// The directory was a copy until this start, so others can be ahead of it.
+    pub(crate) is_takeover: bool,
+    /// The offsets after the end of a log that a copy has, and that there was no room for, by the log's directory.
+    pub(crate) unfetched: BTreeMap<String, Range<u64>>,
+    aside: Aside,
+    pub(crate) healed: Vec<HealedFile>,
+    /// A heal has failed that may have replaced a watermark first. The findings still have the old file open.
+    has_stale_findings: bool,
+    /// The directories of the logs that were taken whole from a copy, and so may lack the markers of transactions.
+    pub(super) outdated: BTreeSet<String>,
+    /// The logs that the last round has left damaged or missing, by their directories.
+    pub(crate) unhealed: BTreeMap<String, Unhealed>,
+}
+
+/// Why a log is not whole.
+pub(crate) enum Unhealed {
+    /// Recovery says why.
+    Corrupt,
+    Missing,
+    /// It lacks this durable offset, and recovery can't see that.
+    Short(u64),
+    /// The file of a group or `producers` is missing or too old, and recovery can't see that.
+    File {
+        path: String,
+        reason: &'static str,
+    },
+}
+
+/// What one round knows before it heals.
+struct Round<'a> {
+    /// The directories of the logs that may lack something, topic by topic.
+    suspects: Vec<Vec<String>>,
+    /// What recovery has found, by directory.
+    found: BTreeMap<String, &'a TopicFindings>,
+    leftovers: BTreeSet<&'a String>,
+    /// Recovery could read everything, so a log that it has not found is missing.
+    is_inspected: bool,
+}
+
+impl Healing {
+    /// Reads the history, and heals it if need be. `new_id`: random, for a directory without any.
+    pub(crate) async fn begin(
+        io: &Io,
+        mode: Mode,
+        own: Membership,
+        sources: Vec<Source>,
+        new_id: LogId,
+    ) -> Result<Healing, Trouble> {
+        let found = history::read_file(io, layout::HISTORY).await.unwrap_or_default();
+        let last_run = (own.set, own.served_run());
+        let fetched = if found.is_none() { fetch_history(io, &sources, last_run).await } else { None };
+        let (fetched, from) = fetched.unzip();
+        let had_copies = own.run > 0 && (!own.alone || own.stored > 0);
+        let mut healing = Healing {
+            needs_default: had_copies && found.is_none() && fetched.is_none(),
+            only: None,
+            is_takeover: false,
+            unfetched: BTreeMap::new(),
+            io: io.clone(),
+            mode,
+            sources,
+            history: found.or(fetched).unwrap_or_else(|| History::unknown(new_id)),
+            aside: Aside::new(io),
+            healed: Vec::new(),
+            has_stale_findings: false,
+            outdated: BTreeSet::new(),
+            unhealed: BTreeMap::new(),
+        };
+        if let Some(from) = from {
+            // A start writes the file again when its epoch begins, and has the reserve then.
+            healing.replace(layout::HISTORY, healing.history.render(), from).await.or_else(Trouble::unless_full)?;
+        }
+        healing.history.epoch_mut().last_run = last_run;
+        if had_copies {
+            healing.heal_root().await?;
+        }
+        Ok(healing)
+    }
+
+    /// The names of the copies that have no epoch in common with the directory.
+    pub(crate) fn strangers(&self) -> impl Iterator<Item = &String> {
+        self.sources.iter().filter(|source| source.common(&self.history).is_none()).map(|source| &source.name)
+    }
+
+    /// Without these two a start would take the directory for a new one. `copies.toml` has said which format it has.
+    async fn heal_root(&mut self) -> Result<(), Trouble> {
+        if self.mode != Mode::Preview {
+            files::make_dirs(&self.io, layout::TOPICS).await?;
+        }
+        let file = read_whole(&self.io, layout::FORMAT).await.unwrap_or_default().unwrap_or_default();
+        if let Err(FileError::Damaged(_)) = topic_file::check_data_format(&file) {
+            let text = topic_file::add_features(topic_file::render_format_with_history(), self.io.features());
+            self.replace(layout::FORMAT, text, layout::COPIES.into()).await?;
+        }
+        Ok(())
+    }
+
+    async fn replace(&mut self, path: &str, text: String, from: String) -> Result<(), Trouble> {
+        let mut healed = HealedFile { file: path.into(), from, kept: None };
+        if self.mode != Mode::Preview {
+            healed.kept = self.aside.keep(path).await?;
+            files::make_dirs(&self.io, layout::parent(path)).await?;
+            files::replace(&self.io, layout::parent(path), path, Bytes::from(text)).await?;
+        }
+        healed.report(&self.io);
+        self.healed.push(healed);
+        Ok(())
+    }
+
+    /// Heals what can be healed, and returns what recovery finds then, with the damage that only the copies show. The
+    /// inner error is that of a file that still can't be read.
+    pub(crate) async fn inspect(&mut self, config: &Config) -> Result<IoResult<DirectoryFindings>, Trouble> {
+        let mut findings = inspect(&self.io, config).await;
+        let logs = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
+        let whole: Vec<_> = logs.filter(|log| log.conclusion != Conclusion::Corrupt && !log.is_unfinished()).collect();
+        for source in &mut self.sources {
+            source.limit_if_compacted(&self.history, &whole).await;
+            source.limit_if_far_ahead(&self.history, &whole).await;
+        }
+        for _ in 0..ROUNDS_MAX {
+            let before = self.healed.len();
+            self.round(config, findings.as_ref().ok()).await.map_err(Trouble::Halt)?;
+            if let Some(found) = findings.as_ref().ok().filter(|_| self.mode == Mode::Start) {
+                self.heal_growth(found).await.or_else(Trouble::unless_full)?;
+            }
+            let has_healed = self.healed.len() > before && self.mode != Mode::Preview;
+            if core::mem::take(&mut self.has_stale_findings) || has_healed {
+                findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(&self.io));
+                findings = inspect(&self.io, config).await;
+            }
+            if !has_healed {
+                break;
+            }
+        }
+        let Ok(mut findings) = findings else { return Ok(findings) };
+        for (dir, unhealed) in &self.unhealed {
+            match unhealed {
+                Unhealed::Corrupt => {}
+                Unhealed::Missing => findings.condemn(dir, MISSING_LOG, 0),
+                Unhealed::Short(offset) => findings.condemn(dir, BELOW_COPY, *offset),
+                Unhealed::File { path, reason } => findings.condemn(path, reason, 0),
+            }
+        }
+        Ok(Ok(findings))
+    }
+
+    /// `findings`: `None` if the device could not read something. Then every log is read completely.
+    async fn round(&mut self, config: &Config, findings: Option<&DirectoryFindings>) -> IoResult<()> {
+        let all = findings.iter().flat_map(|found| &found.topics).flat_map(TopicFindings::with_queues);
+        let found: BTreeMap<String, &TopicFindings> = all.map(|log| (log.dir(), log)).collect();
+        let mut leftovers: BTreeSet<&String> = found.values().flat_map(|log| &log.leftovers).collect();
+        leftovers.extend(findings.iter().flat_map(|found| &found.leftovers));
+
+        let mut topics: BTreeSet<String> = small::topic_dirs(&self.io).await?.into_iter().collect();
+        topics.extend(self.history.logs.values().map(|log| log.dir.clone()).filter(|dir| !layout::is_queue(dir)));
+        topics.extend(self.needs_default.then(|| layout::topic(layout::DEFAULT_TOPIC)));
+        for source in &self.sources {
+            topics.extend(small::topic_dirs(&source.io).await.unwrap_or_default());
+        }
+        topics.retain(|topic| self.only.as_ref().is_none_or(|only| only.contains(topic)));
+        let listed: BTreeSet<&String> = self.history.logs.values().map(|log| &log.dir).collect();
+        let compare = |lane: Io, topic| self.suspects(lane, topic, &listed, &found);
+        let mut suspects = side_by_side(&self.io, COMPARED_AT_ONCE, topics, compare).await?;
+        // A journal must not say that a message is a dead letter before that is there.
+        suspects.sort_by_key(|dirs| dirs.first().map(|topic| !layout::is_of_dead_letters(topic)));
+
+        let round = Round { suspects, found, leftovers, is_inspected: findings.is_some() };
+        // If the force of a fetched name fails, only the stage tells the next start to renew that name.
+        let needs_stage = round.suspects.iter().any(|dirs| !dirs.is_empty());
+        if self.mode == Mode::Start && needs_stage {
+            match self.heal_staged(config, &round).await {
+                // One file after the other needs less room, because each frees the one that it replaces (P11).
+                Err(Trouble::Full(_)) => {}
+                result => return result.map_err(Trouble::into_error),
+            }
+        }
+        self.heal_suspects(config, &round, &mut Stage::Immediate).await.map_err(Trouble::into_error)
+    }
+
+    /// Heals all suspects in one step. On `Full` no log has changed.
+    async fn heal_staged(&mut self, config: &Config, round: &Round<'_>) -> Result<(), Trouble> {
+        let before = self.healed.len();
+        let mut readable: Vec<Io> = self.sources.iter().map(|source| source.io.clone()).collect();
+        remove_unreadable(&mut readable).await;
+        loop {
+            let mut stage = Stage::Deferred(Vec::new());
+            let mut result = self.heal_suspects(config, round, &mut stage).await;
+            // A copy that has failed meanwhile has given only some of its logs. Then the staging begins again.
+            if result.is_ok() && !remove_unreadable(&mut readable).await {
+                result = stage.commit(&self.io).await;
+                if result.is_ok() {
+                    self.healed[before..].iter().for_each(|healed| healed.report(&self.io));
+                    return Ok(());
+                }
+            }
+            if let Err(Trouble::Halt(_)) = result {
+                // The stage may be committed, so its files must stay.
+                return result;
+            }
+            self.healed.truncate(before);
+            stage.discard(&self.io).await.map_err(Trouble::Halt)?;
+            result?;
+        }
+    }
+
+    async fn heal_suspects(&mut self, config: &Config, round: &Round<'_>, stage: &mut Stage) -> Result<(), Trouble> {
+        self.unhealed.clear();
+        self.unfetched.clear();
+        for dirs in &round.suspects {
+            // Whether the topic is whole, and whether it has all that its copies have.
+            let (mut is_whole, mut has_all) = (true, true);
+            for dir in dirs {
+                let log = round.found.get(dir).copied().filter(|log| !log.is_unfinished());
+                let is_there = log.is_some() || (!round.is_inspected && self.io.list(dir).await.is_ok());
+                let is_leaving = round.leftovers.contains(&layout::tmp(dir));
+                if !layout::is_queue(dir) {
+                    has_all = self.heal(config, stage, dir, log, is_there, is_leaving).await?;
+                    is_whole = has_all || (is_there && (self.mode != Mode::Start || !self.unhealed.contains_key(dir)));
+                // A journal that is whole must not get ahead of its topic.
+                } else if has_all || (is_whole && log.is_none_or(|log| log.conclusion == Conclusion::Corrupt)) {
+                    self.heal(config, stage, dir, log, is_there, is_leaving).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Crash story: a topic had got another partition, and its disk was lost. The start fetched the messages of that partition from a
+    /// copy that was ahead, but not their new number. The partition became a topic of its own, and its name kept the topic from growing.
+    async fn heal_growth(&mut self, findings: &DirectoryFindings) -> Result<(), Trouble> {
+        let folders: BTreeSet<&str> =
+            findings.topics.iter().filter(|topic| !topic.is_unfinished()).map(|topic| &topic.name[..]).collect();
+        for topic in findings.topics.iter().filter(|it| it.conclusion != Conclusion::Corrupt && it.toml.index() == 0) {
+            let (dir, count) = (topic.dir(), topic.toml.settings.partitions());
+            let name = topic.toml.name.as_ref().unwrap_or(&topic.name);
+            // A start undoes an unfinished creation, so the number must not cover one.
+            let is_there = |index: &u32| folders.contains(&*names::folder(&names::partition(name, *index)));
+            let Some(last) = (count..).take_while(is_there).last() else { continue };
+            // The number only grows, so within an epoch the file with the highest one is the newest.
+            let (mut most, mut newest) = (count, None);
+            for source in self.sources.iter().filter(|it| it.ancestor(&self.history) == Some(self.history.epoch())) {
+                let file = SmallFile::Toml.whole(&source.io, &dir, &topic.toml.log_id).await.unwrap_or_default();
+                if let Some(mut toml) = TopicTomlV2::parse(&file).ok().filter(|toml| toml.settings.partitions() > most)
+                {
+                    most = toml.settings.partitions();
+                    toml.settings.set(Setting::Partitions, Some(most.min(last + 1).into()));
+                    newest = Some((toml.render(), source.name.clone()));
+                }
+            }
+            if let Some((text, from)) = newest {
+                self.replace(&layout::log_toml(&dir), text, from).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The logs of a topic that may lack something. If there are any, the topic's own log is the first.
+    async fn suspects(
+        &self,
+        lane: Io,
+        topic: String,
+        listed: &BTreeSet<&String>,
+        found: &BTreeMap<String, &TopicFindings>,
+    ) -> IoResult<Vec<String>> {
+        let mut queues: BTreeSet<String> = small::queue_dirs(&lane, &topic).await?.into_iter().collect();
+        let parent = layout::queues(&topic);
+        let inside = listed.range::<&String, _>(&parent..).take_while(|dir| layout::is_in(dir, &parent));
+        queues.extend(inside.map(|dir| (*dir).clone()));
+        for source in &self.sources {
+            queues.extend(small::queue_dirs(&source.io.beside(&lane), &topic).await.unwrap_or_default());
+        }
+        let mut suspects = Vec::new();
+        for queue in queues {
+            if self.is_suspect(&lane, found.get(&queue).copied()).await {
+                suspects.push(queue);
+            }
+        }
+        if !suspects.is_empty() || self.is_suspect(&lane, found.get(&topic).copied()).await {
+            suspects.insert(0, topic);
+        }
+        Ok(suspects)
+    }
+
+    async fn is_suspect(&self, lane: &Io, log: Option<&TopicFindings>) -> bool {
+        let Some(log) = log.filter(|log| log.conclusion == Conclusion::Ok && !log.is_unfinished()) else { return true };
+        let groups: BTreeSet<&String> = log.groups.iter().map(|(group, _)| group).collect();
+        let mut is_suspect = self.given_up_from(log).is_some()
+            || self.history.groups_of(&log.toml.log_id).any(|it| !groups.contains(it));
+        for source in self.sources.iter().filter(|source| source.shared_end(&self.history, &log.toml.log_id) > log.end)
+        {
+            is_suspect =
+                is_suspect || has_more(&source.io.beside(lane), source.membership.clean, log).await == Ok(true);
+        }
+        is_suspect
+    }
+
+    /// The first segment in which a repair may have given up messages since the last start.
+    fn given_up_from(&self, log: &TopicFindings) -> Option<u64> {
+        let epoch = self.history.epoch();
+        let may_be_repaired = epoch.is_repair || epoch.number == 0 || self.mode != Mode::Start;
+        log.segments.iter().find(|segment| may_be_repaired && segment.removed > 0).map(|segment| segment.base)
+    }
+
+    /// Heals one log. Returns whether it has everything that the copies have.
+    async fn heal(
+        &mut self,
+        config: &Config,
+        stage: &mut Stage,
+        dir: &str,
+        log: Option<&TopicFindings>,
+        is_there: bool,
+        is_leaving: bool,
+    ) -> Result<bool, Trouble> {
+        let own_id = if is_there { small::log_id(&self.io, dir).await } else { None };
+        let id = if own_id.is_some() { own_id } else { self.expected_id(stage, dir).await };
+        let Some(id) = id else {
+            if is_there || (self.needs_default && dir == layout::topic(layout::DEFAULT_TOPIC)) {
+                self.unhealed.insert(dir.into(), if is_there { Unhealed::Corrupt } else { Unhealed::Missing });
+            }
+            return Ok(false);
+        };
+        // A creation leaves the same name. Then a copy that was ahead has the log, perhaps with parts of transactions (P21).
+        let was_finished = async || {
+            let slot = small::slot(&self.io, &layout::tmp(dir), &id).await;
+            self.history.logs.contains_key(&id) || slot.is_some_and(|slot| slot.sequence > SEQUENCE_UNFINISHED)
+        };
+        if !is_there && is_leaving && was_finished().await {
+            // A deletion on a full disk has not got to its record.
+            let was_listed = self.history.logs.contains_key(&id);
+            self.history.forget(dir);
+            self.history.add_removal(Removal::of_log(id));
+            // Recovery removes the leftover, so after another crash only the history can tell of the deletion.
+            if was_listed && self.mode == Mode::Start {
+                history::write(&self.io, self.history.render()).await.or_else(Trouble::unless_full)?;
+            }
+            return Ok(false);
+        }
+        let end = log.filter(|log| log.conclusion != Conclusion::Corrupt).map(|log| log.end);
+        let check_from = log.map_or(0, |log| {
+            let damage = log.damage.as_ref().filter(|damage| damage.file.ends_with(layout::LOG_SUFFIX));
+            let rest = if self.mode == Mode::Start || end.is_some() { u64::MAX } else { 0 };
+            damage.map(|damage| damage.expected).into_iter().chain(self.given_up_from(log)).fold(rest, u64::min)
+        });
+        // Without a watermark and a segment nothing says where the log starts, so it is as good as missing.
+        let is_gone = async || {
+            small::slot(&self.io, dir, &id).await.is_none()
+                && records::bases(&self.io, dir).await.is_ok_and(|bases| bases.is_empty())
+        };
+        let is_takeover = self.is_takeover;
+        let takes_stale = match self.mode {
+            // A copy that has a log which has not arrived here was ahead, even if it did not count yet.
+            Mode::Start => is_takeover && !is_there && !self.history.logs.contains_key(&id),
+            Mode::Repair | Mode::Preview => !is_there || is_gone().await,
+        };
+        let forced_end = log.map_or(0, |log| log.pending.forced_end());
+        let mut consumed_end = log.and_then(|log| log.damage.as_ref()?.group.as_ref()).map_or(0, |(_, offset)| *offset);
+        // Recovery stops at the first damage, which can come before it looks at the groups.
+        if is_there && end.is_none() {
+            consumed_end = consumed_end.max(small::committed_max(&self.io, dir, &id).await);
+        }
+        let (io, history) = (&self.io, &self.history);
+        let suspect = Suspect {
+            io,
+            config,
+            history,
+            dir,
+            id,
+            end,
+            forced_end,
+            consumed_end,
+            check_from,
+            takes_stale,
+            is_takeover,
+        };
+        let plan = suspect.plan(&self.sources).await?;
+        let (files, before) = (plan.files(dir), self.healed.len());
+        let is_wanted = match self.mode {
+            Mode::Start => plan.is_complete() && !files.is_empty(),
+            Mode::Repair => {
+                !files.is_empty()
+                    || (is_there && !plan.missing_groups.is_empty())
+                    || (end.is_some() && plan.hole.is_some() && !plan.has_failed)
+            }
+            Mode::Preview => {
+                self.healed.extend(files);
+                false
+            }
+        };
+        if is_wanted && takes_stale && !is_takeover && io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+            // A stale copy can lack records of an open transaction, which must not commit then (P24). The epoch comes
+            // first, because afterwards the log looks whole.
+            let mut repaired = history.clone();
+            repaired.begin_repair(new_log_id(io, config, dir), io.now().wall_ms, Vec::new());
+            history::write(io, repaired.render()).await?;
+            self.outdated.insert(dir.into());
+            Marker::write_outdated(io, &self.outdated).await?;
+        }
+        let done =
+            if is_wanted { suspect.carry_out(&plan, stage, &mut self.aside, &mut self.healed).await } else { Ok(true) };
+        if !stage.is_deferred() {
+            self.healed[before..].iter().for_each(|healed| healed.report(&self.io));
+        }
+        let is_full = matches!(done, Err(Trouble::Full(_)));
+        let is_done = match done {
+            Ok(is_done) => is_done,
+            Err(Trouble::Full(IoError { detail, .. })) if self.mode == Mode::Start && !stage.is_deferred() => {
+                report(&self.io, "HEAL_FAILED", dir, None, ("reason", &detail));
+                false
+            }
+            Err(trouble) => return Err(trouble),
+        };
+        // Crash story: the disk had room for the watermark, and not for the segment. The log was served, and its new
+        // start went into the unlinked watermark. Then the segments that retention had removed counted as missing.
+        self.has_stale_findings |= !is_done && end.is_some();
+        let is_whole = is_done && plan.is_complete();
+        let group = |path: &str| Unhealed::File { path: path.into(), reason: MISSING_GROUP };
+        let unhealed = match end {
+            _ if is_whole => None,
+            _ if !is_there => Some(Unhealed::Missing),
+            None => Some(Unhealed::Corrupt),
+            _ if !plan.missing_groups.is_empty() => Some(group(&plan.missing_groups[0])),
+            // The disk was too full to fetch it, and the group would begin anew.
+            _ if !is_done && !plan.vanished_groups.is_empty() => Some(group(&plan.vanished_groups[0])),
+            _ if !is_done && plan.fetches_producers() && log.is_some_and(TopicFindings::may_lack_publishes) => {
+                Some(Unhealed::File { path: layout::producers(dir), reason: PRODUCERS_UNREADABLE })
+            }
+            // The disk was too full to fetch durable messages, and their offsets would go to others.
+            Some(end) if is_full && end < plan.evidence => Some(Unhealed::Short(end)),
+            // A copy that has failed counts as one that is not there.
+            Some(end) => plan.hole.filter(|hole| *hole >= end && !plan.has_failed).map(Unhealed::Short),
+        };
+        if let Some(end) = end.filter(|end| is_full && unhealed.is_none() && *end < plan.fetched_end()) {
+            self.unfetched.insert(dir.into(), end..plan.fetched_end());
+        }
+        self.unhealed.extend(unhealed.map(|unhealed| (dir.into(), unhealed)));
+        let has_all = is_whole && !plan.has_failed;
+        for index in plan.unconnected {
+            self.sources[index].unconnected.insert(dir.into());
+        }
+        Ok(has_all)
+    }
+
+    /// The log that should be in this directory. `None`: there was none, or its removal was recorded (crash story: *the
+    /// topic that was healed after its deletion*).
+    async fn expected_id(&self, stage: &Stage, dir: &str) -> Option<LogId> {
+        let history = &self.history;
+        let is_live = |id: &LogId| !history.is_removed(&Removal::of_log(*id));
+        if let Some((id, _)) = history.logs.iter().find(|(id, log)| log.dir == dir && is_live(id)) {
+            return Some(*id);
+        }
+        let own_dir = stage.in_staged_topic(dir).unwrap_or(dir.into());
+        for source in &self.sources {
+            let Some(id) = small::log_id(&source.io, dir).await.filter(is_live) else { continue };
+            let topic = small::topic_of_queue(&source.io, dir).await;
+            let is_of_last_epoch = source.ancestor(history) == Some(history.epoch()) && source.is_current(history, &id);
+            let knows_removals = (is_of_last_epoch && !source.may_lack_forgotten_removals(history))
+                || source.has_known_removals(history);
+            // Within an epoch `heal_growth` fetches the number of partitions too.
+            let is_of_lost_growth =
+                source.has_missed_start(history) && small::is_of_lost_growth(&self.io, &source.io, dir).await;
+            if knows_removals
+                && !source.names_reused_offsets(history, dir, topic)
+                && !is_of_lost_growth
+                && !small::is_unfinished(&source.io, dir, &id).await
+                && !self.is_being_deleted(source, dir).await
+                // A work queue may belong to another topic of the same name.
+                && small::topic_of_queue(&self.io, &own_dir).await.zip(topic).is_none_or(|(own, other)| own == other)
+            {
+                return Some(id);
+            }
+        }
+        None
+    }
+
+    /// Whether a copy has this partition only because it has not finished the deletion of a topic that is not here
+    /// either.
+    async fn is_being_deleted(&self, source: &Source, dir: &str) -> bool {
+        if layout::is_queue(dir) || !layout::may_be_of_partition(&layout::tmp(dir)) {
+            return false;
+        }
+        let Some(toml) = read_toml(&source.io, dir).await.filter(|toml| toml.index() > 0) else { return false };
+        let Some((topic, _)) = address(dir.rsplit('/').next().unwrap_or_default(), &toml) else { return false };
+        let first = names::folder(topic);
+        for io in [&self.io, &source.io] {
+            if read_toml(io, &layout::topic(&first)).await.is_some_and(|first| first.topic_id() == toml.topic_id()) {
+                return false;
+            }
+        }
+        self.history.is_removed(&Removal::of_log(toml.topic_id()))
+            || was_deleted(&source.io, &first, toml.topic_id()).await
+    }
+}
+
+/// The history for a directory whose own file is damaged, and where it comes from.
+///
+/// Crash story: a copy hung, a topic was deleted, and the broker was killed. The next start took the history of that
+/// copy, and so fetched the topic. So the spare comes first, unless a version that ignores it has started since.
+async fn fetch_history(io: &Io, sources: &[Source], last_run: (LogId, u64)) -> Option<(History, String)> {
+    let of_source = |source: &Source| Some((source.history.clone()?, source.name.clone()));
+    let of_copy = sources.iter().filter(|source| source.is_of(last_run)).find_map(of_source);
+    let Ok(Some(spare)) = history::read_file(io, layout::HISTORY_SPARE).await else { return of_copy };
+    let has_ended_earlier = |epoch: &Epoch| epoch.is(spare.epoch()) && (1..last_run.1).contains(&epoch.last_run.1);
+    let is_outdated = of_copy.as_ref().is_some_and(|(other, _)| other.epochs.iter().any(has_ended_earlier));
+    if is_outdated { of_copy } else { Some((spare, layout::HISTORY_SPARE.into())) }
+}
+
+/// Keeps the copies that still answer a read. Returns whether it has removed any.
+async fn remove_unreadable(copies: &mut Vec<Io>) -> bool {
+    let count = copies.len();
+    for copy in core::mem::take(copies) {
+        if read_whole(&copy, layout::HISTORY).await.is_ok() {
+            copies.push(copy);
+        }
+    }
+    copies.len() < count
+}
+
+/// Whether a copy of the same epoch has a file that a whole log lacks, or something behind its end. After a clean stop
+/// the watermark says exactly where the log ends, so nothing is read then.
+async fn has_more(io: &Io, is_clean: bool, log: &TopicFindings) -> IoResult<bool> {
+    let (dir, last) = (log.dir(), log.segments.last().expect("a whole log has a segment"));
+    let is_missing = |file: &SmallFile| match file {
+        SmallFile::Producers => !log.dedup.is_stored || log.may_lack_publishes(),
+        SmallFile::Group(name) => !log.groups.iter().any(|(group, _)| group == name),
+        SmallFile::Toml | SmallFile::Watermark => false,
+    };
+    if SmallFile::list(io, &dir).await?.iter().any(is_missing) {
+        return Ok(true);
+    }
+    let Some(base) = records::bases(io, &dir).await?.pop() else { return Ok(false) };
+    if base != last.base || (is_clean && log.slots.is_marked_clean()) {
+        return Ok(base != last.base);
+    }
+    match Opened::open(io, &layout::segment(&dir, base)).await? {
+        Some((file, length)) if length > last.end => {
+            Ok(io.read(file.file, last.end, HEADER_BYTES as u32).await?.iter().any(|byte| *byte != 0))
+        }
+        _ => Ok(false),
+    }
+}

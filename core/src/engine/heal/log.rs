@@ -1,0 +1,425 @@
+//! Heals one log that is not being served: first a plan that changes nothing, then the changes.
+//!
+//! What is on disk if the power fails:
+//!
+//! 1. The watermark is replaced by one without the clean mark. So the next start trusts no name that this one has made.
+//! 2. The segments are replaced, the oldest first. Each is written and forced under a temporary name, and the damaged
+//!    one gets a second name in `damaged/` before the rename. So each has at least the records that it had.
+//! 3. The small files follow, because neither a group's offset nor a remembered publish may be above the end of the log. If `producers`
+//!    is left older than compacted segments, the next start sees that.
+//!
+//! A log that is missing altogether is built under a temporary name, and then renamed. No copy is changed, so the next
+//! start can do the rest. A deferred [`Stage`] makes the same renames in the same order, but later.
+
+use super::aside::{Aside, HealedFile, joined};
+use super::merge::{Leaders, Merger, Writer};
+use super::records::Records;
+use super::small::{self, SmallFile};
+use super::source::Source;
+use super::stage::Stage;
+use crate::engine::config::Config;
+use crate::engine::format::frame::{LogId, Salt};
+use crate::engine::format::history::History;
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::engine::format::{layout, producers};
+use crate::engine::io::Io;
+use crate::engine::log::index::Index;
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::settings::Settings;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+/// A log that may need healing.
+pub(super) struct Suspect<'a> {
+    pub(super) io: &'a Io,
+    pub(super) config: &'a Config,
+    pub(super) history: &'a History,
+    pub(super) dir: &'a str,
+    pub(super) id: LogId,
+    /// Where recovery has found its end. `None`: it is corrupt or missing.
+    pub(super) end: Option<u64>,
+    /// The commit log shows that everything below this offset was forced in its files.
+    pub(super) forced_end: u64,
+    /// A group or work queue has had everything below this offset, if its file is right.
+    pub(super) consumed_end: u64,
+    /// Closed segments that end below this offset are not read.
+    pub(super) check_from: u64,
+    /// The whole log is missing, and any copy of it is better than none: in a repair, or if it has never arrived here.
+    pub(super) takes_stale: bool,
+    /// The directory was a copy until this start, so others can be ahead of it.
+    pub(super) is_takeover: bool,
+}
+
+/// What can be healed.
+pub(super) struct Plan<'a> {
+    sources: Vec<&'a Source>,
+    /// The indexes of the other sources, which are too far ahead.
+    pub(super) unconnected: Vec<usize>,
+    slot: Option<Slot>,
+    segments: Vec<NewSegment>,
+    /// As [`Merger::leaders`].
+    leaders: Option<Leaders>,
+    /// As [`Merger::has_dropped_own`].
+    drops_own: bool,
+    small: Vec<(SmallFile, Vec<u8>, &'a Source)>,
+    /// Where the watermark comes from, if the primary's is damaged.
+    slot_from: Option<&'a Source>,
+    /// The highest log start that a copy of this history has recorded.
+    start_in_copies: u64,
+    /// Everything below this offset is known to have been durable.
+    pub(super) evidence: u64,
+    /// The first durable offset that is whole nowhere.
+    pub(super) hole: Option<u64>,
+    /// A small file is damaged, and no current copy has it.
+    lacks_small: bool,
+    /// The files of groups that have vanished, and that no current copy has. Recovery would take the groups for new.
+    pub(super) missing_groups: Vec<String>,
+    /// Those that have vanished, and are fetched.
+    pub(super) vanished_groups: Vec<String>,
+    /// A copy could not be read.
+    pub(super) has_failed: bool,
+}
+
+struct NewSegment {
+    offsets: Range<u64>,
+    hole: Option<u64>,
+    from: String,
+    /// It lacks more than a crash can take.
+    is_damaged: bool,
+    /// As [`Merger::removed_below`].
+    removed_below: u64,
+}
+
+impl Plan<'_> {
+    /// Whether the log is whole afterwards.
+    pub(super) fn is_complete(&self) -> bool {
+        self.hole.is_none() && !self.lacks_small && self.missing_groups.is_empty()
+    }
+
+    /// The end of the last segment that it writes, or 0.
+    pub(super) fn fetched_end(&self) -> u64 {
+        self.segments.last().map_or(0, |last| last.offsets.end)
+    }
+
+    pub(super) fn fetches_producers(&self) -> bool {
+        self.small.iter().any(|(file, ..)| *file == SmallFile::Producers)
+    }
+
+    /// The files that it heals.
+    pub(super) fn files(&self, dir: &str) -> Vec<HealedFile> {
+        let slot = self.slot_from.map(|source| (layout::watermark(dir), &source.name));
+        let segments = self.segments.iter().map(|new| (layout::segment(dir, new.offsets.start), &new.from));
+        let small = self.small.iter().map(|(file, _, source)| (file.path(dir), &source.name));
+        let all = slot.into_iter().chain(segments).chain(small);
+        all.map(|(file, from)| HealedFile { file, from: from.clone(), kept: None }).collect()
+    }
+}
+
+impl<'a> Suspect<'a> {
+    pub(super) async fn plan(&self, sources: &'a [Source]) -> Result<Plan<'a>, Trouble> {
+        let Suspect { io, history, dir, id, .. } = *self;
+        let slot = small::slot(io, dir, &id).await;
+        let mut plan = Plan {
+            sources: Vec::new(),
+            unconnected: Vec::new(),
+            slot,
+            segments: Vec::new(),
+            leaders: None,
+            drops_own: false,
+            small: Vec::new(),
+            slot_from: None,
+            start_in_copies: 0,
+            evidence: slot.map_or(0, |slot| slot.durable).max(self.forced_end),
+            hole: None,
+            lacks_small: false,
+            missing_groups: Vec::new(),
+            vanished_groups: Vec::new(),
+            has_failed: false,
+        };
+        let mut current = Vec::new();
+        for (index, source) in sources.iter().enumerate() {
+            let other = small::slot(&source.io, dir, &id).await;
+            if other.zip(self.end).is_some_and(|(other, end)| other.start > end || source.is_far_ahead_in(dir)) {
+                // It was ahead, and has purged what would connect its messages with those of the primary.
+                plan.unconnected.push(index);
+                continue;
+            }
+            plan.sources.push(source);
+            let line = other.map_or(0, |other| other.durable);
+            plan.evidence = plan.evidence.max(line.min(source.shared_end(history, &id)));
+            let start = other.filter(|_| source.ancestor(history).is_some()).map_or(0, |other| other.start);
+            plan.start_in_copies = plan.start_in_copies.max(start);
+            let is_trusted =
+                source.is_current(history, &id) || (self.takes_stale && source.ancestor(history).is_some());
+            if is_trusted && (other.is_some() || small::log_id(&source.io, dir).await == Some(id)) {
+                current.push((other, source));
+            }
+        }
+        current.sort_by_key(|(slot, _)| core::cmp::Reverse(slot.map(|slot| (slot.start, slot.sequence))));
+        if let Some((Some(other), source)) = current.first() {
+            // A higher start is a recorded removal. What is below it may be gone from every copy.
+            if slot.is_none_or(|own| self.end.is_none() && own.start < other.start) {
+                let durable = slot.map_or(other.durable, |own| own.durable.max(other.start));
+                (plan.slot, plan.slot_from) = (Some(Slot { durable, ..*other }), Some(*source));
+            }
+        }
+        plan.lacks_small = plan.slot.is_none();
+        let leaders = self.plan_segments(&mut plan, self.check_from).await?;
+        if !leaders.is_empty() {
+            (plan.leaders, plan.segments, plan.hole) = (Some(leaders), Vec::new(), None);
+            self.plan_segments(&mut plan, 0).await?;
+        }
+        self.plan_small(&mut plan, current.into_iter().map(|(_, source)| source).collect()).await?;
+        Ok(plan)
+    }
+
+    /// Returns the leaders that the plan needs.
+    async fn plan_segments(&self, plan: &mut Plan<'a>, check_from: u64) -> Result<Leaders, Trouble> {
+        let mut merger = Merger::open(self.io, self.config, self.history, &plan.sources, self.dir, self.id).await;
+        let own = merger.own_bases().to_vec();
+        // Without its watermark the primary can't tell a segment that was removed from one that has vanished.
+        let in_copies = merger.first_base().map(|first| first.max(plan.start_in_copies));
+        let oldest = in_copies.into_iter().chain(own.first().copied()).min();
+        let Some(start) = plan.slot.map(|slot| slot.start).or(oldest) else { return Ok(Leaders::new()) };
+        let mut bases = self.undivided(merger.bases(start), &own).await;
+        if let [base] = &mut bases[..]
+            && *base < start
+            && !own.contains(base)
+        {
+            // An old copy has a segment that ends before the log starts. The last segment can't have a run in its place.
+            merger.removed_below = 0;
+            if merger.merge(*base..u64::MAX, None).await?.hole.is_some_and(|hole| hole < start) {
+                *base = start;
+            }
+            merger = Merger::open(self.io, self.config, self.history, &plan.sources, self.dir, self.id).await;
+        }
+        merger.leaders = plan.leaders.take();
+        for (at, &base) in bases.iter().enumerate() {
+            let next = bases.get(at + 1).copied();
+            let is_missing = own.binary_search(&base).is_err();
+            // Recovery takes a closed segment for forced, so one that is closed now is written again.
+            let is_closed_now = next.is_some() && own.last() == Some(&base);
+            if !is_missing && !is_closed_now && next.is_some_and(|next| next <= check_from) {
+                continue;
+            }
+            // Recovery can't judge a last segment that has a run.
+            let removed_below = if next.is_some() { start } else { 0 };
+            (merger.removed_below, merger.durable_end) = (removed_below, plan.evidence);
+            let merged = merger.merge(base..next.unwrap_or(u64::MAX), None).await?;
+            plan.evidence = plan.evidence.max(merged.evidence).max(next.unwrap_or(base));
+            if self.consumed_end <= merged.end {
+                plan.evidence = plan.evidence.max(self.consumed_end);
+            }
+            // Without a watermark nothing shows that a tail is torn.
+            if plan.slot.is_none() {
+                plan.evidence = plan.evidence.max(merged.end);
+            }
+            let hole = merged.hole.filter(|hole| *hole < plan.evidence);
+            plan.hole = plan.hole.or(hole);
+            // Behind a torn tail nothing was durable.
+            let end = next.unwrap_or(if hole.is_some() { merged.end } else { merged.hole.unwrap_or(merged.end) });
+            let gains = merged.first_fetched.is_some_and(|first| first < end);
+            let is_damaged = self.end.is_none() || (next.is_some() && !is_closed_now);
+            if gains || (hole.is_none() && (is_missing || is_closed_now || (merged.is_flawed && is_damaged))) {
+                let hole = hole.filter(|hole| *hole < end);
+                plan.segments.push(NewSegment {
+                    offsets: base..end,
+                    hole,
+                    from: joined(merged.sources),
+                    is_damaged,
+                    removed_below,
+                });
+            }
+        }
+        plan.has_failed = merger.has_failed();
+        (plan.leaders, plan.drops_own) = (merger.leaders, merger.has_dropped_own);
+        Ok(merger.needed_leaders)
+    }
+
+    /// Leaves out the segments of copies that begin inside a segment of the primary: a merge or a run can stand for
+    /// several.
+    ///
+    /// Crash story: the first part of a merged segment was written as the copy had it, and the power failed. The rest
+    /// was gone.
+    async fn undivided(&self, bases: Vec<u64>, own: &[u64]) -> Vec<u64> {
+        let (mut records, mut kept) = (Records::open(self.io, self.dir, self.id).await, Vec::new());
+        for base in bases {
+            let next = own.binary_search(&base).err().filter(|at| 0 < *at && *at < own.len());
+            match next {
+                Some(next) if records.seek(base).await.is_some_and(|record| record.offsets.start < own[next]) => {
+                    kept.extend(kept.is_empty().then_some(own[next - 1]));
+                }
+                _ => kept.push(base),
+            }
+        }
+        kept
+    }
+
+    async fn plan_small(&self, plan: &mut Plan<'a>, current: Vec<&'a Source>) -> Result<(), Trouble> {
+        let Suspect { io, history, dir, id, .. } = *self;
+        let own = SmallFile::list(io, dir).await.map_err(Trouble::Halt)?;
+        let mut all: BTreeSet<SmallFile> = own.iter().cloned().chain([SmallFile::Toml]).collect();
+        all.extend(history.groups_of(&id).cloned().map(SmallFile::Group));
+        // A copy that was lost since the last start can't say what a file has, but that there was one.
+        let mut witnesses = current.clone();
+        for source in plan.sources.iter().filter(|source| source.ancestor(history) == Some(history.epoch())) {
+            if source.has_known_removals(history)
+                && !self.is_takeover
+                && !source.is_current(history, &id)
+                && small::log_id(&source.io, dir).await == Some(id)
+            {
+                witnesses.push(source);
+            }
+        }
+        for source in witnesses {
+            let may_be_removed = source.may_lack_forgotten_removals(history);
+            let is_wanted =
+                |file: &SmallFile| file.removal(id).is_none_or(|it| !may_be_removed && !history.is_removed(&it));
+            all.extend(SmallFile::list(&source.io, dir).await.unwrap_or_default().into_iter().filter(is_wanted));
+        }
+        all.remove(&SmallFile::Watermark);
+        'files: for file in all {
+            if let Some(own) = file.whole(io, dir, &id).await {
+                if file == SmallFile::Producers {
+                    self.plan_newer_producers(plan, &current, &own).await;
+                }
+                continue;
+            }
+            for source in &current {
+                let read = file.read(&source.io, dir, &id).await;
+                plan.has_failed |= read.is_err();
+                if let Ok(Some(content)) = read {
+                    if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {
+                        plan.vanished_groups.push(file.path(dir));
+                    }
+                    plan.small.push((file, content, source));
+                    continue 'files;
+                }
+            }
+            // That of the commit log has no settings, and the watermark has its id.
+            let is_derived =
+                file == SmallFile::Toml && dir == layout::topic(layout::COMMIT_LOG) && !own.contains(&file);
+            if let Some(source) = current.first().filter(|_| is_derived && plan.slot.is_some()) {
+                plan.small.push((file, TopicTomlV2::new(id, io.now().wall_ms, Settings::NONE).render().into(), source));
+                continue;
+            }
+            plan.lacks_small |= file == SmallFile::Toml || own.contains(&file);
+            if matches!(file, SmallFile::Group(_)) && !own.contains(&file) {
+                plan.missing_groups.push(file.path(dir));
+            }
+        }
+        Ok(())
+    }
+
+    /// Crash story: segments came from a copy that was ahead, and had compacted them. Only its file `producers` knew the batches that
+    /// were gone from them. The primary kept its older file, and stored a repeat of such a batch again (P16).
+    async fn plan_newer_producers(&self, plan: &mut Plan<'a>, current: &[&'a Source], own: &[u8]) {
+        let below = |file: &[u8]| producers::parse(file, &self.id).map_or(0, |it| it.below);
+        let (end, mut most, mut newest) = (plan.fetched_end().max(self.end.unwrap_or(0)), below(own), None);
+        for source in current {
+            let file = SmallFile::Producers.whole(&source.io, self.dir, &self.id).await.unwrap_or_default();
+            if (most + 1..=end).contains(&below(&file)) {
+                (most, newest) = (below(&file), Some((SmallFile::Producers, file, *source)));
+            }
+        }
+        plan.small.extend(newest);
+    }
+
+    /// Changes the files, and adds them to `healed`. Returns false if a copy no longer has what it had for the plan.
+    pub(super) async fn carry_out(
+        &self,
+        plan: &Plan<'_>,
+        stage: &mut Stage,
+        aside: &mut Aside,
+        healed: &mut Vec<HealedFile>,
+    ) -> Result<bool, Trouble> {
+        let Suspect { io, dir, .. } = *self;
+        if !list_or_nothing(io, dir).await.map_err(Trouble::Halt)?.is_empty() {
+            return self.write(plan, dir, stage, aside, healed).await;
+        }
+        let (target, stage) = match stage.in_staged_topic(dir) {
+            Some(target) => (target, &mut Stage::Immediate),
+            None => (dir.into(), stage),
+        };
+        let (tmp, mut new) = (layout::healing(&target), Vec::new());
+        files::remove_tree(io, &tmp).await.map_err(Trouble::Halt)?;
+        let written = self.write(plan, &tmp, &mut Stage::Immediate, aside, &mut new).await;
+        if matches!(written, Ok(false) | Err(Trouble::Full(_))) {
+            // Other logs may need the space.
+            files::remove_tree(io, &tmp).await.map_err(Trouble::Halt)?;
+        }
+        if !written? {
+            return Ok(false);
+        }
+        files::remove_tree(io, &target).await.map_err(Trouble::Halt)?;
+        stage.add(io, &target).await.map_err(Trouble::Halt)?;
+        healed.append(&mut new);
+        Ok(true)
+    }
+
+    /// `into`: the directory of the log, or its temporary name.
+    async fn write(
+        &self,
+        plan: &Plan<'_>,
+        into: &str,
+        stage: &mut Stage,
+        aside: &mut Aside,
+        healed: &mut Vec<HealedFile>,
+    ) -> Result<bool, Trouble> {
+        let Suspect { io, config, history, dir, id, .. } = *self;
+        for inner in layout::inner_dirs(into) {
+            files::make_dirs(io, &inner).await?;
+        }
+        if let Some(slot) = plan.slot {
+            let file = layout::watermark(dir);
+            let kept = if plan.slot_from.is_some() { aside.keep(&file).await? } else { None };
+            // The repair that follows must know which of the missing messages were durable. So must a start
+            // after a crash, if messages go before those that have replaced them are here.
+            let durable = if plan.hole.is_some() || plan.drops_own { plan.evidence } else { slot.durable };
+            let slot = Slot { sequence: slot.sequence.max(SEQUENCE_UNFINISHED) + 1, durable, clean: false, ..slot };
+            stage.replace(io, &layout::watermark(into), watermark::new_file(&slot).into()).await?;
+            healed.extend(plan.slot_from.map(|source| HealedFile { file, from: source.name.clone(), kept }));
+        }
+        let mut merger = Merger::open(io, config, history, &plan.sources, dir, id).await;
+        merger.leaders = Some(plan.leaders.clone().unwrap_or_default());
+        for NewSegment { offsets, hole, from, is_damaged, removed_below } in &plan.segments {
+            merger.removed_below = *removed_below;
+            let (file, path) = (layout::segment(dir, offsets.start), layout::segment(into, offsets.start));
+            let tmp = layout::healing(&path);
+            let written = async {
+                let mut out = Writer::create(io, &tmp, Salt::new(&id, offsets.start), Index::new(1 << 30)).await?;
+                let merged = merger.merge(offsets.clone(), Some(&mut out)).await?;
+                out.finish().await?;
+                Ok(merged.hole == *hole)
+            };
+            let written = written.await;
+            if written != Ok(true) {
+                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+                return written;
+            }
+            let kept = if *is_damaged { aside.keep(&file).await? } else { None };
+            stage.add(io, &path).await.map_err(Trouble::Halt)?;
+            healed.push(HealedFile { file, from: from.clone(), kept });
+        }
+        for (small, content, source) in &plan.small {
+            let (file, path) = (small.path(dir), small.path(into));
+            let kept = aside.keep(&file).await?;
+            // The copy may have settled other transactions than these segments have, so the start reads the outcomes
+            // from the frames (P24). But a repair needs them where markers are lost, and then does the same.
+            let is_rebuilt = *small == SmallFile::Producers && plan.hole.is_none();
+            let rebuilt = if is_rebuilt { producers::without_transactions(content, &id) } else { None };
+            stage.replace(io, &path, Bytes::from(rebuilt.unwrap_or_else(|| content.clone()))).await?;
+            healed.push(HealedFile { file, from: source.name.clone(), kept });
+        }
+        // The repair that follows finds them damaged, and asks where these groups continue.
+        for file in &plan.missing_groups {
+            stage.replace(io, &file.replacen(dir, into, 1), Bytes::new()).await?;
+        }
+        Ok(true)
+    }
+}

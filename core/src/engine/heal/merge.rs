@@ -1,0 +1,566 @@
+//! Builds a segment from the whole records of the primary and of its copies. Each can be damaged in another place.
+//!
+//! No deleted value may come back (P20). `deleted.rs` judges the values that are fetched. A run that may stand for a
+//! tombstone is the opposite hazard: the primary may be behind, and still have the value. So the copy that gives such a
+//! run becomes a *leader*, and the log is merged again from its start: what the leader has removed before that run goes
+//! in the primary too. If the leader is damaged where the primary has a key, its later runs of this kind are not used.
+//!
+//! The gaps in a batch count as runs. Where they can't be used, its messages are fetched row by row.
+//!
+//! A run that may stand for a transaction's marker makes a leader too, because the primary may still have records that
+//! depend on it. They are settled as the leader has them. `outcomes.rs` judges such records when they are fetched.
+
+use super::deleted::{Missed, Verdict};
+use super::freed::Freed;
+use super::outcomes::{self, Fetch, Outcomes};
+use super::records::{Record, Records};
+use super::small;
+use super::source::{LogPair, Source};
+use crate::engine::config::Config;
+use crate::engine::effect::{IoError, IoErrorKind};
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::frame::{self, Kind, LogId, Salt};
+use crate::engine::format::history::History;
+use crate::engine::format::layout;
+use crate::engine::format::packed::{self, RemovedRun};
+use crate::engine::format::piece::Piece;
+use crate::engine::format::transaction_index::TransactionIndex;
+use crate::engine::io::Io;
+use crate::engine::io::opened::Opened;
+use crate::engine::log::Trouble;
+use crate::engine::log::index::Index;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+const WRITE_BYTES: u64 = 256 << 10;
+
+/// The leaders, by their names.
+pub(crate) type Leaders = BTreeMap<String, Lead>;
+
+/// How far a copy leads.
+#[derive(Clone, Copy)]
+pub(crate) struct Lead {
+    /// Below this offset the log follows it, so all its runs can be used.
+    end: u64,
+    /// From there to this offset no record depends on a marker, so its runs without tombstones can be used.
+    markers_end: u64,
+}
+
+/// The records of one log in the primary and in its copies. Segments are merged in ascending order.
+pub(crate) struct Merger<'a> {
+    io: &'a Io,
+    config: &'a Config,
+    history: &'a History,
+    dir: String,
+    id: LogId,
+    /// The copies whose commit logs are no donors yet. Such a log is large, so it is read only if a record is missed.
+    unread: Vec<&'a Source>,
+    /// A record below this offset is missed even if nothing follows it.
+    pub(super) durable_end: u64,
+    /// The primary first. A copy is read only where those before it have nothing.
+    donors: Vec<Donor<'a>>,
+    /// A run takes the place of what nobody has below this offset, the log start. A start reads these records too, and would
+    /// refuse a log that lacks nothing.
+    pub(super) removed_below: u64,
+    /// The primary has no run from this offset on.
+    pub(crate) runs_end: u64,
+    /// `None`: this merge only finds out which are needed, and must not be written.
+    pub(crate) leaders: Option<Leaders>,
+    pub(crate) needed_leaders: Leaders,
+    /// A leader has removed a message that the primary has.
+    pub(crate) has_dropped_own: bool,
+    /// A whole record was not used, because a deleted value or an aborted record could have come back.
+    pub(crate) has_refused: bool,
+    /// Those of the log, if it is being served.
+    pub(crate) transactions: Option<TransactionIndex>,
+}
+
+/// What takes the place of an offset. The numbers are those of donors.
+#[derive(Clone, Copy)]
+enum Found {
+    /// The record that the donor has found last.
+    Record(usize),
+    /// A new run, because the donor shows that the messages were removed.
+    Removed(usize),
+    Nothing,
+}
+
+struct Donor<'a> {
+    name: String,
+    /// `None`: it is the primary.
+    copy: Option<&'a Source>,
+    /// It is found out when the first value is wanted.
+    missed: Option<Missed>,
+    outcomes: Outcomes,
+    records: Records,
+    /// Only its records below this offset are the right ones.
+    shared_end: u64,
+    /// It has not gone its own way, so what it has packed or given up is gone for the primary too.
+    is_ancestor: bool,
+}
+
+impl<'a> Donor<'a> {
+    fn own(name: &str, records: Records) -> Self {
+        Donor {
+            name: name.into(),
+            copy: None,
+            missed: None,
+            outcomes: Outcomes::default(),
+            records,
+            shared_end: u64::MAX,
+            is_ancestor: true,
+        }
+    }
+
+    fn of_copy(source: &'a Source, records: Records, shared_end: u64, is_ancestor: bool) -> Self {
+        Donor {
+            name: source.name.clone(),
+            copy: Some(source),
+            missed: None,
+            outcomes: Outcomes::default(),
+            records,
+            shared_end,
+            is_ancestor,
+        }
+    }
+}
+
+/// What a merge has found.
+#[derive(Default)]
+pub(crate) struct Merged {
+    /// Where the last record ends.
+    pub(crate) end: u64,
+    /// The first offset that nobody has. Without an end of the range, there is one.
+    pub(crate) hole: Option<u64>,
+    /// The first offset that came from a copy, and the copies that have given something.
+    pub(crate) first_fetched: Option<u64>,
+    pub(crate) sources: BTreeSet<String>,
+    /// The file of the primary has something between its records that is no frame, or can't be read completely.
+    pub(crate) is_flawed: bool,
+    /// The records prove that everything below this offset was durable.
+    pub(crate) evidence: u64,
+}
+
+impl<'a> Merger<'a> {
+    pub(crate) async fn open(
+        io: &'a Io,
+        config: &'a Config,
+        history: &'a History,
+        sources: &[&'a Source],
+        dir: &str,
+        id: LogId,
+    ) -> Self {
+        let records = Records::open(io, dir, id).await;
+        let mut donors = Vec::from([Donor::own("", records)]);
+        for source in sources {
+            let (shared_end, is_ancestor) = (source.shared_end(history, &id), source.ancestor(history).is_some());
+            // It can have an earlier log of the same name.
+            let has_log = async || match small::log_id(&source.io, dir).await {
+                Some(other) => other == id,
+                None => Records::open(&source.io, dir, id).await.seek(0).await.is_some(),
+            };
+            if shared_end > 0 && has_log().await {
+                let records = Records::open(&source.io, dir, id).await;
+                donors.push(Donor::of_copy(source, records, shared_end, is_ancestor));
+            }
+        }
+        // The newest copy knows best what was packed. Among equals the store stays last, because it is slow.
+        donors.sort_by_key(|donor| core::cmp::Reverse(donor.shared_end));
+        let unread = if dir == layout::topic(layout::COMMIT_LOG) { Vec::new() } else { sources.to_vec() };
+        let removed_below = small::marks(io, dir, &id).await.0;
+        Merger {
+            io,
+            config,
+            history,
+            dir: dir.into(),
+            id,
+            unread,
+            durable_end: 0,
+            donors,
+            removed_below,
+            runs_end: u64::MAX,
+            leaders: None,
+            needed_leaders: Leaders::new(),
+            has_dropped_own: false,
+            has_refused: false,
+            transactions: None,
+        }
+    }
+
+    /// Adds records that the primary has outside of its directory. They are used where no copy has any.
+    pub(crate) fn add_own(&mut self, name: &str, records: Records) {
+        self.donors.push(Donor::own(name, records));
+    }
+
+    async fn add_commit_logs(&mut self) {
+        for source in core::mem::take(&mut self.unread) {
+            let shared_end = |log: &LogId| source.shared_end(self.history, log);
+            let Freed { redo, has_failed } = Freed::read(self.io, &source.io, shared_end).await;
+            let records = Records::of_freed(&source.io, self.id, &redo, has_failed);
+            self.donors.push(Donor::of_copy(source, records, shared_end(&self.id), false));
+        }
+    }
+
+    /// The base offsets of the primary's segments.
+    pub(crate) fn own_bases(&self) -> &[u64] {
+        &self.donors[0].records.bases
+    }
+
+    /// The base offset of the oldest segment in any directory that has not gone its own way.
+    pub(super) fn first_base(&self) -> Option<u64> {
+        self.donors
+            .iter()
+            .filter(|donor| donor.is_ancestor)
+            .filter_map(|donor| donor.records.bases.first().copied())
+            .min()
+    }
+
+    /// The base offsets of all segments that the primary should have, from the one that contains `start`.
+    pub(crate) fn bases(&self, start: u64) -> Vec<u64> {
+        let ancestors = self.donors.iter().filter(|donor| donor.is_ancestor);
+        let all = ancestors.flat_map(|donor| donor.records.bases.iter().filter(|base| **base < donor.shared_end));
+        let all: BTreeSet<u64> = all.copied().collect();
+        let first = all.range(..=start).next_back().copied().unwrap_or(start);
+        [first].into_iter().chain(all.range(first + 1..).copied()).collect()
+    }
+
+    /// Whether a copy may have records that could not be read.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.donors[1..].iter().any(|donor| donor.records.has_failed)
+    }
+
+    /// Goes through the offsets of one segment, and gives their records to `out`. For the last segment the range ends at
+    /// `u64::MAX`.
+    pub(crate) async fn merge(&mut self, offsets: Range<u64>, mut out: Option<&mut Writer>) -> Result<Merged, Trouble> {
+        let mut merged = Merged { end: offsets.start, ..Merged::default() };
+        let mut offset = offsets.start;
+        self.donors[0].records.has_failed = false;
+        while offset < offsets.end {
+            let (found, end) = match self.find(offset..offsets.end).await {
+                (Found::Record(donor), end) => self.follow_leaders(donor, offset..end).await,
+                other => other,
+            };
+            let donor = match found {
+                Found::Record(donor) => Some(donor),
+                Found::Nothing => None,
+                Found::Removed(donor) => {
+                    merged.first_fetched.get_or_insert(offset);
+                    merged.sources.insert(self.donors[donor].name.clone());
+                    if let Some(out) = &mut out {
+                        out.mark_hole(offset - merged.end);
+                        let replaced = self.donors[donor].records.current().filter(|record| record.has_gaps());
+                        out.push_removed(offset..end, replaced.is_some_and(Record::may_hide_tombstone)).await?;
+                    }
+                    (offset, merged.end) = (end, end);
+                    continue;
+                }
+            };
+            let is_missed = match donor {
+                Some(donor) => self.donors[donor].records.current().is_some_and(|it| it.kind == Kind::LostRun),
+                None => offset >= self.removed_below && (end < u64::MAX || offset < self.durable_end),
+            };
+            if is_missed && !self.unread.is_empty() {
+                self.add_commit_logs().await;
+                continue;
+            }
+            if donor.is_none() && offset < self.removed_below {
+                let removed = offset..end.min(self.removed_below);
+                if let Some(out) = &mut out {
+                    out.push_removed(removed.clone(), false).await?;
+                }
+                (offset, merged.end) = (removed.end, removed.end);
+                continue;
+            }
+            let Some(donor) = donor else {
+                merged.hole.get_or_insert(offset);
+                offset = end;
+                continue;
+            };
+            let Donor { name, records, .. } = &self.donors[donor];
+            let record = records.current().expect("it was just found");
+            if donor > 0 {
+                merged.first_fetched.get_or_insert(offset);
+                merged.sources.extend((!merged.sources.contains(name)).then(|| name.clone()));
+            }
+            if let Some(out) = &mut out {
+                out.mark_hole(offset - merged.end);
+                out.push(record, offset..end).await?;
+            }
+            merged.evidence = merged.evidence.max(record.evidence);
+            (offset, merged.end) = (end, end);
+        }
+        let own = &self.donors[0].records;
+        merged.is_flawed = own.has_failed || own.flawed.contains(&offsets.start);
+        Ok(merged)
+    }
+
+    /// Who has the first of these offsets, and up to where that record is used. If nobody has it: where to look next.
+    async fn find(&mut self, offsets: Range<u64>) -> (Found, u64) {
+        let (mut lost, mut split, mut end) = (None, None, offsets.end);
+        for at in 0..self.donors.len() {
+            let Donor { records, shared_end, is_ancestor, .. } = &mut self.donors[at];
+            if offsets.start >= *shared_end {
+                continue;
+            }
+            let Some(record) = records.seek(offsets.start).await else { continue };
+            let (Range { start: first, end: behind }, kind) = (record.offsets.clone(), record.kind);
+            let is_whole = first == offsets.start && !record.is_run() && behind <= offsets.end.min(*shared_end);
+            // Compaction has split this batch elsewhere.
+            let is_split = kind == Kind::Batch && first < offsets.start && behind <= *shared_end;
+            end = end.min(if first > offsets.start { first } else { behind.min(*shared_end) });
+            // Recovery can't judge a last segment that has a run.
+            let may_be_run = first <= offsets.start && (at == 0 || (*is_ancestor && offsets.end < u64::MAX));
+            let has_gaps = record.has_gaps();
+            if is_whole || is_split {
+                let mut usable_end = behind;
+                if has_gaps && !(may_be_run && self.may_remove(at, offsets.start..behind).await) {
+                    let record = self.donors[at].records.current().expect("it was just found");
+                    let row = record.rows(self.io, offsets.start..behind).await.and_then(|mut rows| rows.next());
+                    let row = row.unwrap_or(behind..behind);
+                    if row.start > offsets.start {
+                        end = end.min(row.start);
+                        continue;
+                    }
+                    (usable_end, end) = (row.end, end.min(row.end));
+                }
+                match self.judge(at, offsets.start).await {
+                    (Verdict::Safe, to) if is_whole => return (Found::Record(at), to.min(usable_end)),
+                    (Verdict::Safe, to) => (split, end) = (split.or(Some(at)), end.min(to)),
+                    (Verdict::Deleted, to) => return (Found::Removed(at), end.min(to)),
+                    (Verdict::Unknown, to) => (self.has_refused, end) = (true, end.min(to)),
+                }
+            } else if may_be_run && kind == Kind::LostRun {
+                // A repair has given these messages up, but another copy may have them.
+                lost = lost.or(Some(at));
+            } else if may_be_run && kind == Kind::RemovedRun && self.may_remove(at, offsets.start..end).await {
+                return (Found::Record(at), end);
+            }
+        }
+        (split.or(lost).map_or(Found::Nothing, Found::Record), end)
+    }
+
+    /// Whether the run or the gaps that a donor has just found hold for these offsets. That may make it a leader.
+    async fn may_remove(&mut self, at: usize, Range { start, end }: Range<u64>) -> bool {
+        let Donor { name, records, .. } = &self.donors[at];
+        let record = records.current().expect("it was just found");
+        let hides_tombstone = record.may_hide_tombstone();
+        if at == 0 || !(hides_tombstone || record.may_hide_marker()) {
+            return true;
+        }
+        let leads = |lead: &Lead| start < if hides_tombstone { lead.end } else { lead.markers_end };
+        let is_leader = self.leaders.as_ref().is_none_or(|leaders| leaders.get(name).is_some_and(leads));
+        if is_leader && self.may_lead(at).await {
+            self.needed_leaders.insert(self.donors[at].name.clone(), Lead { end, markers_end: end });
+            return true;
+        }
+        self.has_refused = true;
+        false
+    }
+
+    /// A copy can't lead if it may have settled records that the primary has aborted, or let them replace others (P24).
+    async fn may_lead(&mut self, at: usize) -> bool {
+        let has_transactions = self.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
+        let Donor { copy, shared_end, outcomes, .. } = &mut self.donors[at];
+        let Some(copy) = copy.filter(|_| has_transactions) else { return true };
+        outcomes.doubtful_from(&copy.io, &self.dir, self.id, *shared_end).await >= *shared_end
+    }
+
+    /// Judges the record that a donor has just found, from this offset on.
+    async fn judge(&mut self, at: usize, offset: u64) -> (Verdict, u64) {
+        let Donor { records, copy, shared_end, missed, outcomes, .. } = &mut self.donors[at];
+        let record = records.current().expect("it was just found");
+        let end = record.offsets.end;
+        let Some(copy) = copy.filter(|_| has_key(record) || outcomes::concerns(&record.frame())) else {
+            return (Verdict::Safe, end);
+        };
+        let (primary, config, dir, id) = (self.io, self.config, &self.dir[..], self.id);
+        let (copy, shared_end, is_current) = (&copy.io, *shared_end, copy.is_current(self.history, &id));
+        let pair = LogPair { primary, copy, config, dir, id, shared_end, is_current };
+        let fetch = outcomes.judge(&pair, self.transactions.as_ref(), &record.frame()).await;
+        match fetch {
+            Fetch::Unchanged => {}
+            Fetch::As(payload) => records.replace_current(&payload),
+            Fetch::Refused => return (Verdict::Unknown, end),
+        }
+        let Some(record) = records.current().filter(|record| has_key(record)) else { return (Verdict::Safe, end) };
+        if missed.is_none() {
+            *missed = Some(Missed::find(&pair, offset..self.runs_end).await);
+        }
+        missed.as_ref().expect("it was just set").judge(record, offset).await
+    }
+
+    /// Asks the leaders about the record that [`Merger::find`] has chosen for these offsets.
+    async fn follow_leaders(&mut self, chosen: usize, mut offsets: Range<u64>) -> (Found, u64) {
+        let record = self.donors[chosen].records.current().expect("it was just found");
+        let needs_marker = packed::needs_marker(&record.frame());
+        let is_concerned = |leaders: &&mut Leaders| {
+            leaders.values().any(|lead| offsets.start < lead.markers_end) && (needs_marker || has_key(record))
+        };
+        let Some(leaders) = self.leaders.as_mut().filter(is_concerned) else {
+            return (Found::Record(chosen), offsets.end);
+        };
+        let is_newer =
+            |record: &Record| record.kind == Kind::RemovedRun || (needs_marker && packed::is_settled(&record.frame()));
+        for (at, donor) in self.donors.iter_mut().enumerate().filter(|(at, it)| *at != chosen && it.is_ancestor) {
+            let Some(lead) = leaders.get_mut(&donor.name) else { continue };
+            if offsets.start >= lead.end {
+                lead.end_at(offsets.start, needs_marker);
+                continue;
+            }
+            let Some(copy) = donor.copy else {
+                // It has only one segment, and the others are the primary's.
+                if let Some(newer) = donor.records.seek(offsets.start).await.filter(|it| is_newer(it))
+                    && newer.offsets.start <= offsets.start
+                {
+                    return (Found::Record(at), offsets.end.min(newer.offsets.end));
+                }
+                continue;
+            };
+            let removed = match donor.records.seek(offsets.start).await.filter(|it| it.offsets.start <= offsets.start) {
+                Some(newer) if is_newer(newer) => (Found::Record(at), newer.offsets.end),
+                Some(record) if !record.is_run() => {
+                    offsets.end = offsets.end.min(record.offsets.end);
+                    continue;
+                }
+                _ => match small::slot(&copy.io, &self.dir, &self.id).await.filter(|slot| offsets.start < slot.start) {
+                    Some(purged) => (Found::Removed(at), purged.start),
+                    None => {
+                        lead.end_at(offsets.start, needs_marker);
+                        continue;
+                    }
+                },
+            };
+            self.has_dropped_own |= chosen == 0;
+            return (removed.0, offsets.end.min(removed.1));
+        }
+        self.follow_gaps(chosen, offsets).await
+    }
+
+    /// Prefers the batch of a leader that has gaps where the chosen one has messages. Each may have removed what the
+    /// other still has, so the result holds only up to there.
+    async fn follow_gaps(&mut self, mut chosen: usize, mut offsets: Range<u64>) -> (Found, u64) {
+        for (at, donor) in self.donors.iter().enumerate().filter(|(_, donor)| donor.is_ancestor) {
+            let lead = self.leaders.as_mut().and_then(|leaders| leaders.get_mut(&donor.name));
+            let Some(lead) = lead.filter(|lead| at != chosen && offsets.start < lead.end) else { continue };
+            let newer = donor.records.current().filter(|it| it.has_gaps() && it.offsets.contains(&offsets.start));
+            let Some(newer) = newer else { continue };
+            let record = self.donors[chosen].records.current().expect("it was just found");
+            offsets.end = offsets.end.min(newer.offsets.end);
+            let chosen_end = record.first_removed_in(self.io, newer, offsets.clone()).await;
+            let newer_end = newer.first_removed_in(self.io, record, offsets.clone()).await;
+            let Some((chosen_end, newer_end)) = chosen_end.zip(newer_end) else {
+                lead.end_at(offsets.start, false);
+                continue;
+            };
+            if newer_end > chosen_end {
+                self.has_dropped_own |= chosen == 0;
+                chosen = at;
+            }
+            offsets.end = chosen_end.max(newer_end);
+        }
+        (Found::Record(chosen), offsets.end)
+    }
+}
+
+impl Lead {
+    /// The record at this offset stays, whatever the leader has done with it.
+    fn end_at(&mut self, offset: u64, needs_marker: bool) {
+        self.end = self.end.min(offset);
+        if needs_marker {
+            self.markers_end = self.markers_end.min(offset);
+        }
+    }
+}
+
+fn has_key(record: &Record) -> bool {
+    packed::has_key(&record.frame())
+}
+
+/// The payload of a frame for these offsets of a batch.
+async fn piece_of(io: &Io, record: &Record, offsets: Range<u64>) -> Result<Vec<u8>, Trouble> {
+    let Some(messages) = record.unpacked(io).await.and_then(|plain| plain.messages()) else {
+        // As on a full disk, this heal fails and the broker continues.
+        let detail = format!("the batch at offset {} can't be unpacked", record.offsets.start);
+        return Err(Trouble::Full(IoError { kind: IoErrorKind::Other, detail }));
+    };
+    let mut piece = Piece::new(offsets.start, record.may_hide_tombstone());
+    for (offset, message) in messages.take_while(|(offset, _)| *offset < offsets.end) {
+        if offset >= offsets.start {
+            piece.push(offset, &message);
+        }
+    }
+    if piece.is_empty() {
+        return Ok(RemovedRun::of_messages(offsets, record.may_hide_tombstone()).payload(io.now().wall_ms));
+    }
+    Ok(piece.payload(&record.frame(), offsets.end, io.decoders(), &async |work, _| io.work(work).await).await)
+}
+
+/// Writes a new segment under a temporary name.
+pub(crate) struct Writer {
+    pub(crate) file: Opened,
+    salt: Salt,
+    pending: Vec<u8>,
+    pub(crate) length: u64,
+    pub(crate) index: Index,
+    /// How many offsets its runs and gaps stand for.
+    pub(crate) removed: u64,
+}
+
+impl Writer {
+    pub(crate) async fn create(io: &Io, tmp: &str, salt: Salt, index: Index) -> Result<Writer, Trouble> {
+        io.remove(tmp).await.map_err(Trouble::Halt)?;
+        let file = Opened::create(io, tmp.into()).await.map_err(Trouble::full_or_halt)?;
+        Ok(Writer { file, salt, pending: Vec::new(), length: 0, index, removed: 0 })
+    }
+
+    /// Leaves zeros for missing messages. The search behind damage believes an offset only if there is room for those
+    /// before it.
+    fn mark_hole(&mut self, messages: u64) {
+        let bytes = messages.saturating_mul(frame::OVERHEAD_BYTES as u64).min(u64::from(frame::LENGTH_MAX));
+        self.pending.resize(self.pending.len() + bytes as usize, 0);
+    }
+
+    /// Appends a record. Of a run or a batch only `offsets` are used.
+    async fn push(&mut self, record: &Record, offsets: Range<u64>) -> Result<(), Trouble> {
+        let at = self.pending.len();
+        if record.is_run() {
+            let count = offsets.end - offsets.start;
+            let payload = [&record.payload[..frame::PREFIX_BYTES], &count.to_be_bytes()].concat();
+            frame::seal(&mut self.pending, self.salt, offsets.start, &payload);
+        } else if record.offsets != offsets {
+            let piece = piece_of(&self.file.io, record, offsets.clone()).await?;
+            frame::seal(&mut self.pending, self.salt, offsets.start, &piece);
+        } else {
+            frame::seal(&mut self.pending, self.salt, offsets.start, &record.payload);
+        }
+        let frame = frame::decoded_before(&self.pending[at..]).expect("it was just sealed");
+        self.removed += frame.removed_offsets();
+        self.index.note_frame(self.length + at as u64, &frame);
+        if (self.pending.len() as u64) < self.file.io.scaled(WRITE_BYTES) { Ok(()) } else { self.flush().await }
+    }
+
+    async fn push_removed(&mut self, offsets: Range<u64>, may_hide_tombstone: bool) -> Result<(), Trouble> {
+        let run = RemovedRun::of_messages(offsets.clone(), may_hide_tombstone);
+        let payload = run.payload(self.file.io.now().wall_ms);
+        let frame = frame::outline(offsets.start, &payload).expect("the run is not empty");
+        self.push(&Record::new(&frame, Vec::new()), offsets).await
+    }
+
+    async fn flush(&mut self) -> Result<(), Trouble> {
+        let (bytes, position) = (Bytes::from(core::mem::take(&mut self.pending)), self.length);
+        self.length += bytes.len() as u64;
+        self.file.io.write(self.file.file, position, bytes).await.map_err(Trouble::full_or_halt)
+    }
+
+    /// Writes the rest and forces the file. Only then may it get its name (crash story: *the heal that was not there yet*).
+    pub(crate) async fn finish(&mut self) -> Result<(), Trouble> {
+        if !self.pending.is_empty() {
+            self.flush().await?;
+        }
+        self.file.io.force(self.file.file).await.map_err(Trouble::Halt)
+    }
+}

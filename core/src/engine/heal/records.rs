@@ -1,0 +1,260 @@
+//! Reads the whole records of a log by their offsets, in any directory, and passes over damage.
+//!
+//! Two copies can have a record at different positions or in different segments: recovery divides segments, and
+//! packing shortens them.
+
+use crate::engine::budget::account::Part;
+use crate::engine::effect::FileId;
+use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
+use crate::engine::format::packed::{self, RemovedRun};
+use crate::engine::format::{layout, message};
+use crate::engine::io::opened::Opened;
+use crate::engine::io::{Io, IoResult};
+use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::recovery::redo::Redo;
+use crate::engine::recovery::salvage::{Piece, Salvage, Unreadable};
+use alloc::borrow::ToOwned;
+use alloc::collections::{BTreeSet, VecDeque};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::{OnceCell, RefCell};
+use core::ops::Range;
+
+const READ_BYTES: u64 = 256 << 10;
+
+/// A valid frame other than padding.
+pub(crate) struct Record {
+    pub(crate) offsets: Range<u64>,
+    pub(crate) kind: Kind,
+    pub(crate) payload: Vec<u8>,
+    /// Everything below this offset was durable when it was written.
+    pub(crate) evidence: u64,
+    /// See [`Record::unpacked`].
+    plain_payload: OnceCell<(Vec<u8>, Part)>,
+}
+
+impl Record {
+    /// `payload`: a buffer to use again.
+    pub(crate) fn new(frame: &Frame<'_>, mut payload: Vec<u8>) -> Record {
+        frame.payload.clone_into(&mut payload);
+        let (offsets, evidence) = (frame.offset..frame.offset + frame.count, frame.evidence().unwrap_or(0));
+        Record { offsets, kind: frame.kind, payload, evidence, plain_payload: OnceCell::new() }
+    }
+
+    pub(crate) fn frame(&self) -> Frame<'_> {
+        frame::outline(self.offsets.start, &self.payload).expect("it was a valid frame")
+    }
+
+    /// As [`Frame::unpack`]. A batch can be split into many pieces, and is unpacked only once.
+    pub(crate) async fn unpacked(&self, io: &Io) -> Option<Frame<'_>> {
+        let frame = self.frame();
+        if frame.record_batch().is_none() {
+            return Some(frame);
+        }
+        let (mut buffer, memory) = (Vec::new(), RefCell::new(io.count_buffer()));
+        if self.plain_payload.get().is_none() {
+            let pause = async |work, bytes: usize| {
+                memory.borrow_mut().set(bytes as u64);
+                io.work(work).await;
+            };
+            frame.unpack_in_steps(&mut buffer, io.decoders(), &pause).await?;
+            memory.borrow_mut().set(buffer.capacity() as u64);
+        }
+        let (payload, _) = self.plain_payload.get_or_init(|| (buffer, memory.into_inner()));
+        Some(Frame { payload, ..frame })
+    }
+
+    /// The ranges within these offsets in which a batch has messages. `None`: it is no batch, or does not unpack.
+    pub(crate) async fn rows(&self, io: &Io, within: Range<u64>) -> Option<impl Iterator<Item = Range<u64>>> {
+        let chunks = message::chunks(self.unpacked(io).await?.plain_batch()?, self.offsets.start, usize::MAX);
+        let rows = chunks.map(move |(row, _)| row.start.max(within.start)..row.end.min(within.end));
+        Some(rows.filter(|row| !row.is_empty()))
+    }
+
+    /// The first of these offsets at which this batch has a message, and the other one a gap. If there is none, their
+    /// end. `None`: as for [`Record::rows`].
+    pub(super) async fn first_removed_in(&self, io: &Io, other: &Record, offsets: Range<u64>) -> Option<u64> {
+        let mut other_rows = other.rows(io, offsets.clone()).await?.peekable();
+        for row in self.rows(io, offsets.clone()).await? {
+            while other_rows.next_if(|other| other.end <= row.start).is_some() {}
+            let other_end = other_rows.peek().filter(|other| other.start <= row.start).map_or(row.start, |it| it.end);
+            if other_end < row.end {
+                return Some(other_end);
+            }
+        }
+        Some(offsets.end)
+    }
+
+    /// Whether it is a batch from which compaction has removed messages.
+    pub(crate) fn has_gaps(&self) -> bool {
+        self.frame().gaps().is_some()
+    }
+
+    /// As [`packed::may_hide_tombstone`].
+    pub(crate) fn may_hide_tombstone(&self) -> bool {
+        packed::may_hide_tombstone(&self.frame())
+    }
+
+    /// As [`RemovedRun::may_hide_marker`].
+    pub(crate) fn may_hide_marker(&self) -> bool {
+        RemovedRun::of(&self.frame()).is_some_and(|run| run.may_hide_marker)
+    }
+
+    /// Whether it only stands for messages that are gone.
+    pub(crate) fn is_run(&self) -> bool {
+        matches!(self.kind, Kind::LostRun | Kind::RemovedRun)
+    }
+}
+
+/// The segment that is being read.
+enum File {
+    Own(Opened),
+    /// A log has opened it, and closes it.
+    Lent(FileId),
+}
+
+/// A cursor that moves forward through one log. Its memory is that of one read and a few frames.
+pub(crate) struct Records {
+    io: Io,
+    dir: String,
+    id: LogId,
+    /// The base offsets of the segments, in order.
+    pub(crate) bases: Vec<u64>,
+    /// They come from a listing of the directory.
+    is_listed: bool,
+    /// Where the last of them ends, if it is closed.
+    end: Option<u64>,
+    /// Which of them is being read.
+    at: usize,
+    reading: Option<(File, u64, Salvage)>,
+    record: Option<Record>,
+    /// What follows behind the segments.
+    in_memory: VecDeque<Record>,
+    /// The segments in which it has passed over something that is no frame.
+    pub(crate) flawed: BTreeSet<u64>,
+    /// An effect has failed, so there may be records that it has not seen.
+    pub(crate) has_failed: bool,
+}
+
+/// The base offsets of the segments of a log, in order.
+pub(crate) async fn bases(io: &Io, dir: &str) -> IoResult<Vec<u64>> {
+    let entries = list_or_nothing(io, &layout::log(dir)).await?;
+    Ok(entries.iter().filter_map(|entry| layout::parse_segment(&entry.name)).collect())
+}
+
+impl Records {
+    pub(crate) async fn open(io: &Io, dir: &str, id: LogId) -> Records {
+        let listed = bases(io, dir).await;
+        let none = Records::of_segment(io, dir, id, 0, None);
+        Records { has_failed: listed.is_err(), bases: listed.unwrap_or_default(), is_listed: true, ..none }
+    }
+
+    /// Reads one segment alone. `end`: the base offset of the next one.
+    pub(crate) fn of_segment(io: &Io, dir: &str, id: LogId, base: u64, end: Option<u64>) -> Records {
+        Records {
+            io: io.clone(),
+            dir: dir.into(),
+            id,
+            has_failed: false,
+            bases: Vec::from([base]),
+            is_listed: false,
+            end,
+            at: 0,
+            reading: None,
+            record: None,
+            in_memory: VecDeque::new(),
+            flawed: BTreeSet::new(),
+        }
+    }
+
+    /// Reads a closed segment with these offsets through the file that a log has open. It may have lost its name.
+    pub(crate) fn of_open_file(io: &Io, id: LogId, offsets: Range<u64>, file: FileId, length: u64) -> Records {
+        let Range { start: base, end } = offsets;
+        let reading = Some((File::Lent(file), length, Salvage::new(Salt::new(&id, base), base, Some(end))));
+        Records { reading, ..Records::of_segment(io, "", id, base, Some(end)) }
+    }
+
+    /// The frames of a log in the commit log of a copy. These are all in memory.
+    pub(super) fn of_freed(io: &Io, id: LogId, redo: &Redo, has_failed: bool) -> Records {
+        let frames = redo.get(&id).into_iter().flat_map(|pending| pending.frames());
+        let in_memory = frames.map(|frame| Record::new(&frame, Vec::new())).collect();
+        Records { bases: Vec::new(), in_memory, has_failed, ..Records::of_segment(io, "", id, 0, None) }
+    }
+
+    /// The record with this offset, or else the next whole one. The offset must not go back between calls.
+    pub(crate) async fn seek(&mut self, offset: u64) -> Option<&Record> {
+        while self.bases.get(self.at + 1).is_some_and(|next| *next <= offset) {
+            self.next_segment();
+        }
+        while self.record.as_ref().is_none_or(|record| record.offsets.end <= offset) {
+            match self.bases.get(self.at) {
+                Some(&base) => self.step(base).await,
+                None => self.record = Some(self.in_memory.pop_front()?),
+            }
+        }
+        self.record.as_ref()
+    }
+
+    /// What the last [`Records::seek`] has returned.
+    pub(crate) fn current(&self) -> Option<&Record> {
+        self.record.as_ref()
+    }
+
+    /// Gives the current record another payload, for the same offsets.
+    pub(super) fn replace_current(&mut self, payload: &[u8]) {
+        let old = self.record.take().expect("it was just found");
+        let frame = frame::outline(old.offsets.start, payload).expect("it is a valid frame");
+        self.record = Some(Record { evidence: old.evidence, ..Record::new(&frame, Vec::new()) });
+    }
+
+    fn next_segment(&mut self) {
+        (self.at, self.reading, self.record) = (self.at + 1, None, None);
+    }
+
+    /// A merge may have moved the records of this segment into an earlier one. Returns whether it goes on elsewhere.
+    async fn list_again(&mut self, base: u64) -> bool {
+        let Some(bases) = bases(&self.io, &self.dir).await.ok().filter(|bases| !bases.contains(&base)) else {
+            return false;
+        };
+        (self.at, self.record) = (bases.partition_point(|other| *other < base).saturating_sub(1), None);
+        self.bases = bases;
+        true
+    }
+
+    async fn step(&mut self, base: u64) {
+        let next_base = self.bases.get(self.at + 1).copied().or(self.end);
+        let Some((file, length, salvage)) = &mut self.reading else {
+            let opened = Opened::open(&self.io, &layout::segment(&self.dir, base)).await;
+            self.has_failed |= opened.is_err();
+            if matches!(opened, Ok(None)) && self.is_listed && self.list_again(base).await {
+                return;
+            }
+            let Ok(Some((file, length))) = opened else { return self.next_segment() };
+            let salvage = Salvage::new(Salt::new(&self.id, base), base, next_base).with_features(self.io.features());
+            self.reading = Some((File::Own(file), length, salvage));
+            return;
+        };
+        match salvage.next() {
+            Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
+            Piece::Frame { frame, .. } => {
+                let payload = self.record.take().map_or_else(Vec::new, |record| record.payload);
+                self.record = Some(Record::new(&frame, payload));
+            }
+            Piece::Unreadable(Unreadable { next, .. }) => self.flawed.extend(next.map(|_| base)),
+            Piece::NeedBytes { position } => {
+                let end = (*length).min(position + self.io.scaled(READ_BYTES));
+                let (bytes, has_failed) = match file {
+                    File::Own(file) => file.read_around_errors(position..end).await,
+                    File::Lent(_) if position >= end => Default::default(),
+                    File::Lent(file) => match self.io.read(*file, position, (end - position) as u32).await {
+                        Ok(bytes) => (bytes, false),
+                        Err(_) => (Default::default(), true),
+                    },
+                };
+                self.has_failed |= has_failed;
+                salvage.push(&bytes);
+            }
+            Piece::End(_) => self.next_segment(),
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! The files of a log other than its segments, in any directory.
+
+use crate::engine::format::frame::LogId;
+use crate::engine::format::history::Removal;
+pub(crate) use crate::engine::format::log_file::{SmallFile, Target};
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::watermark::{SEQUENCE_UNFINISHED, Slot, Watermark};
+use crate::engine::format::{layout, names, offset_file, producers};
+use crate::engine::io::{Io, IoResult};
+use crate::engine::recovery::inspect::slots_of;
+use crate::engine::recovery::reading::{list_or_nothing, read_whole, read_with_retry};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+impl Target {
+    /// The file with this path, and the directory of its log.
+    pub(crate) fn at(path: &str) -> Option<(&str, Target)> {
+        let (dir, name) = path.rsplit_once('/')?;
+        let group = layout::parse_group_offset(name).map(|group| Target::Small(SmallFile::Group(group.into())));
+        if let Some(target) = group.or(layout::parse_segment(name).map(Target::Segment)) {
+            return Some((layout::parent(dir), target));
+        }
+        SmallFile::SINGLE.into_iter().find(|file| file.path(dir) == path).map(|file| (dir, Target::Small(file)))
+    }
+
+    pub(crate) fn path(&self, dir: &str) -> String {
+        match self {
+            Target::Small(file) => file.path(dir),
+            Target::Segment(base) => layout::segment(dir, *base),
+        }
+    }
+}
+
+impl SmallFile {
+    /// Those of which a log has at most one.
+    const SINGLE: [SmallFile; 3] = [SmallFile::Producers, SmallFile::Toml, SmallFile::Watermark];
+
+    /// The record that says that it was removed from this log, if it can be.
+    pub(crate) fn removal(&self, log: LogId) -> Option<Removal> {
+        let SmallFile::Group(group) = self else { return None };
+        Some(Removal::of_group(log, group))
+    }
+
+    pub(crate) fn path(&self, dir: &str) -> String {
+        match self {
+            SmallFile::Producers => layout::producers(dir),
+            SmallFile::Group(group) => layout::group_offset(dir, group),
+            SmallFile::Toml => layout::log_toml(dir),
+            SmallFile::Watermark => layout::watermark(dir),
+        }
+    }
+
+    /// Its content. `None`: it is missing or damaged, or belongs to another log.
+    pub(crate) async fn read(&self, io: &Io, dir: &str, id: &LogId) -> IoResult<Option<Vec<u8>>> {
+        Ok(read_with_retry(io, &self.path(dir)).await?.filter(|file| match self {
+            SmallFile::Producers => producers::parse(file, id).is_some(),
+            SmallFile::Group(_) => offset_file::parse_offset(file).is_some(),
+            SmallFile::Toml => TopicTomlV2::parse(file).is_ok_and(|toml| toml.log_id == *id),
+            SmallFile::Watermark => slots_of(file, id).current().is_some(),
+        }))
+    }
+
+    /// As [`SmallFile::read`]. What the device can't read counts as damaged.
+    pub(crate) async fn whole(&self, io: &Io, dir: &str, id: &LogId) -> Option<Vec<u8>> {
+        self.read(io, dir, id).await.unwrap_or_default()
+    }
+
+    /// Those that exist in the directory of a log.
+    pub(crate) async fn list(io: &Io, dir: &str) -> IoResult<Vec<SmallFile>> {
+        let entries = list_or_nothing(io, dir).await?;
+        let has = |path: String| entries.iter().any(|entry| path[dir.len() + 1..] == entry.name);
+        let mut files = Vec::from(SmallFile::SINGLE);
+        files.retain(|file| has(file.path(dir)));
+        if has(layout::groups(dir)) {
+            let groups = list_or_nothing(io, &layout::groups(dir)).await?;
+            let names = groups.iter().filter_map(|entry| layout::parse_group_offset(&entry.name));
+            files.extend(names.map(|name| SmallFile::Group(name.into())));
+        }
+        Ok(files)
+    }
+}
+
+/// The highest offset in the whole files of a log's groups.
+pub(super) async fn committed_max(io: &Io, dir: &str, id: &LogId) -> u64 {
+    let mut highest = 0;
+    for file in SmallFile::list(io, dir).await.unwrap_or_default() {
+        if let SmallFile::Group(_) = file
+            && let Some(content) = file.whole(io, dir, id).await
+        {
+            highest = highest.max(offset_file::parse_offset(&content).unwrap_or(0));
+        }
+    }
+    highest
+}
+
+/// The id of the log in this directory, from any file that still has it.
+pub(crate) async fn log_id(io: &Io, dir: &str) -> Option<LogId> {
+    let read = async |path: String| read_with_retry(io, &path).await.unwrap_or_default().unwrap_or_default();
+    match TopicTomlV2::parse(&read(layout::log_toml(dir)).await) {
+        Ok(toml) => Some(toml.log_id),
+        Err(_) => Watermark::read(&read(layout::watermark(dir)).await).current().map(|slot| slot.log_id),
+    }
+}
+
+/// The id of the topic, if this directory is that of one of its work queues.
+pub(crate) async fn topic_of_queue(io: &Io, dir: &str) -> Option<LogId> {
+    if layout::is_queue(dir) { log_id(io, layout::parent(layout::parent(dir))).await } else { None }
+}
+
+/// Whether this directory is a partition in the copy, and its topic in the primary has not grown so far.
+///
+/// Crash story: a topic grew, and a copy took over that had not seen that. When the first disk was back, the new
+/// partition was fetched from it. It became a topic of its own, and its name kept the topic from growing.
+pub(crate) async fn is_of_lost_growth(primary: &Io, copy: &Io, dir: &str) -> bool {
+    let folder = dir.rsplit('/').next().filter(|_| !layout::is_queue(dir));
+    let Some(folder) = folder else { return false };
+    // A shortened folder does not show the index.
+    let file = read_whole(copy, &layout::log_toml(dir)).await.unwrap_or_default().unwrap_or_default();
+    let long_name = TopicTomlV2::parse(&file).ok().and_then(|toml| toml.name);
+    let Some((topic, index)) = names::split_partition(long_name.as_deref().unwrap_or(folder)) else { return false };
+    let path = layout::log_toml(&layout::topic(&names::folder(topic)));
+    let has_partition = async |io: &Io| {
+        let file = read_whole(io, &path).await.ok()??;
+        Some(index < TopicTomlV2::parse(&file).ok()?.settings.partitions())
+    };
+    has_partition(primary).await == Some(false) && has_partition(copy).await == Some(true)
+}
+
+/// The start and the persisted line of a log.
+pub(crate) async fn slot(io: &Io, dir: &str, id: &LogId) -> Option<Slot> {
+    slots_of(&SmallFile::Watermark.whole(io, dir, id).await?, id).current()
+}
+
+/// The same as two offsets, which are 0 if the watermark file is missing or damaged.
+pub(crate) async fn marks(io: &Io, dir: &str, id: &LogId) -> (u64, u64) {
+    slot(io, dir, id).await.map_or((0, 0), |slot| (slot.start, slot.durable))
+}
+
+/// Whether the creation of a log was interrupted. No client knows of it, so it can vanish without a record.
+pub(crate) async fn is_unfinished(io: &Io, dir: &str, id: &LogId) -> bool {
+    let file = SmallFile::Watermark.whole(io, dir, id).await.unwrap_or_default();
+    slots_of(&file, id).anchored.is_some_and(|slot| slot.sequence == SEQUENCE_UNFINISHED)
+}
+
+/// The directories of all topics, and that of the commit log.
+pub(crate) async fn topic_dirs(io: &Io) -> IoResult<Vec<String>> {
+    dirs_in(io, layout::TOPICS, layout::is_log_name).await
+}
+
+/// The directories of the work queues of a topic.
+pub(crate) async fn queue_dirs(io: &Io, topic: &str) -> IoResult<Vec<String>> {
+    dirs_in(io, &layout::queues(topic), layout::is_group_name).await
+}
+
+async fn dirs_in(io: &Io, parent: &str, is_name: fn(&str) -> bool) -> IoResult<Vec<String>> {
+    let entries = list_or_nothing(io, parent).await?.into_iter();
+    Ok(entries.filter(|it| it.is_dir && is_name(&it.name)).map(|it| format!("{parent}/{}", it.name)).collect())
+}

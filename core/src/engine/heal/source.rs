@@ -1,0 +1,218 @@
+//! A copy as a source for healing, and how its history relates to that of the primary.
+
+use super::records::Records;
+use super::{early_backup, small};
+use crate::engine::config::Config;
+use crate::engine::format::copies_file::Membership;
+use crate::engine::format::frame::LogId;
+use crate::engine::format::history::{Epoch, History};
+use crate::engine::format::layout;
+use crate::engine::io::Io;
+use crate::engine::log::history;
+use crate::engine::recovery::inspect::TopicFindings;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use core::ops::Range;
+
+/// A copy that can be read.
+#[derive(Clone)]
+pub(crate) struct Source {
+    pub(crate) name: String,
+    pub(crate) io: Io,
+    pub(crate) membership: Membership,
+    /// `None`: it is from before format 2, or the file is damaged.
+    pub(crate) history: Option<History>,
+    /// Its records from these offsets on are not used, although they are of shared history.
+    limits: BTreeMap<LogId, u64>,
+    /// See [`Source::relate_if_early_backup`].
+    is_early_backup: bool,
+    /// See [`Source::limit_if_far_ahead`].
+    is_far_ahead: bool,
+    /// The directories of the logs that start there after their end here.
+    pub(super) unconnected: BTreeSet<String>,
+}
+
+/// One log in the primary and in a copy.
+pub(crate) struct LogPair<'a> {
+    pub(crate) primary: &'a Io,
+    pub(crate) copy: &'a Io,
+    pub(crate) config: &'a Config,
+    pub(crate) dir: &'a str,
+    pub(crate) id: LogId,
+    /// As [`Source::shared_end`].
+    pub(crate) shared_end: u64,
+    /// As [`Source::is_current`].
+    pub(crate) is_current: bool,
+}
+
+impl Source {
+    pub(crate) async fn open(name: String, io: Io, membership: Membership) -> Source {
+        let history = history::read(&io).await.unwrap_or_default();
+        Source {
+            name,
+            io,
+            membership,
+            history,
+            limits: BTreeMap::new(),
+            is_early_backup: false,
+            is_far_ahead: false,
+            unconnected: BTreeSet::new(),
+        }
+    }
+
+    /// If it has neither a history nor copies, it counts as of epoch 0 as far as its records agree with the primary's.
+    pub(super) async fn relate_if_early_backup(&mut self, primary: &Io) {
+        if self.history.is_none() && self.membership.run == 0 {
+            self.limits = early_backup::shared_ends(primary, &self.io).await;
+            self.is_early_backup = !self.limits.is_empty();
+        }
+    }
+
+    /// Whether it is still in the same epoch. Another broker can rewrite a store that this one has not claimed.
+    pub(crate) async fn is_unchanged(&self) -> bool {
+        let epoch = |history: &Option<History>| history.as_ref().map(|history| history.epoch().id);
+        epoch(&history::read(&self.io).await.unwrap_or_default()) == epoch(&self.history)
+    }
+
+    /// Whether it was a part of this run.
+    pub(crate) fn is_of(&self, run: (LogId, u64)) -> bool {
+        self.membership.run > 0 && (self.membership.set, self.membership.served_run()) == run
+    }
+
+    /// The last epoch that it has in common with the primary.
+    pub(super) fn common<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
+        match &self.history {
+            Some(other) => own.epochs.iter().rfind(|epoch| other.epochs.iter().rev().any(|it| it.is(epoch))),
+            None if self.is_early_backup => own.epochs.first().filter(|epoch| epoch.number == 0),
+            None => own.epochs.iter().find(|epoch| self.is_of(epoch.last_run)),
+        }
+    }
+
+    /// Its epoch, if the primary has been there too. `None`: it has gone its own way, or nothing is known.
+    pub(crate) fn ancestor<'a>(&self, own: &'a History) -> Option<&'a Epoch> {
+        self.common(own).filter(|common| self.history.as_ref().is_none_or(|other| other.epoch().is(common)))
+    }
+
+    /// Below this offset it has the same messages as the primary (crash story: *the other message at the same offset*).
+    pub(crate) fn shared_end(&self, own: &History, log: &LogId) -> u64 {
+        let Some(common) = self.common(own) else { return 0 };
+        let histories = [own].into_iter().chain(&self.history);
+        let firsts = histories.filter_map(|history| history.first_offset_after(log, common.number));
+        firsts.chain(self.limits.get(log).copied()).min().unwrap_or(u64::MAX)
+    }
+
+    /// If it has seen a later start, and has removed messages after the end of one of these whole logs, it extends none
+    /// of them.
+    ///
+    /// Crash story: a copy was made again after a restart, and the primary was lost before a run began with it. Another
+    /// copy took over, which was behind. The first one knew more offsets as durable, but had compacted them, so the
+    /// start was refused.
+    ///
+    /// Its runs can't be taken: the messages that have replaced them may be of the later epoch, which is not fetched.
+    /// Nor can the other logs be extended alone, because commits and transactions tie them together (P21). None of this
+    /// was answered `REPLICATED`, and the copy's files are kept aside when it is made again.
+    pub(super) async fn limit_if_compacted(&mut self, own: &History, logs: &[&TopicFindings]) {
+        let Some(common) = self.common(own).filter(|_| self.ancestor(own).is_none()) else { return };
+        let (mut limits, mut has_gap) = (BTreeMap::new(), false);
+        for log in logs {
+            let id = log.toml.log_id;
+            // What the primary has served since, it must still have.
+            let end = log.end.max(own.first_offset_after(&id, common.number).unwrap_or(0));
+            limits.insert(id, end);
+            has_gap = has_gap || self.has_run(&log.dir(), id, end..self.shared_end(own, &id)).await;
+        }
+        if has_gap {
+            self.limits = limits;
+        }
+    }
+
+    /// It extends none of these whole logs if its commit log is ahead, and one of them starts there after its end here.
+    ///
+    /// Crash story: the primary was lost, and a copy took over that was a checkpoint behind another one. It could not
+    /// fetch that one's commit log, but fetched a journal which spoke of messages in it. The start was refused.
+    pub(super) async fn limit_if_far_ahead(&mut self, own: &History, logs: &[&TopicFindings]) {
+        let dir = layout::topic(layout::COMMIT_LOG);
+        let Some(id) = small::log_id(&self.io, &dir).await else { return };
+        let own_end = logs.iter().find(|log| log.toml.log_id == id).map(|log| log.end);
+        // One that the primary has had and that is not whole is damaged, and not behind.
+        let Some(own_end) = own_end.or((!own.logs.contains_key(&id)).then_some(0)) else { return };
+        if small::marks(&self.io, &dir, &id).await.1.min(self.shared_end(own, &id)) <= own_end {
+            return;
+        }
+        for log in logs {
+            self.is_far_ahead |= small::marks(&self.io, &log.dir(), &log.toml.log_id).await.0 > log.end;
+        }
+    }
+
+    /// Whether its log in this directory can speak of messages that the primary can't fetch, as a journal does of those
+    /// of its topic.
+    pub(super) fn is_far_ahead_in(&self, dir: &str) -> bool {
+        let is_topic_unconnected = || self.unconnected.contains(layout::parent(layout::parent(dir)));
+        self.is_far_ahead || (layout::is_queue(dir) && is_topic_unconnected())
+    }
+
+    /// Whether a run or a batch with gaps stands for any of these offsets.
+    async fn has_run(&self, dir: &str, id: LogId, mut offsets: Range<u64>) -> bool {
+        if offsets.is_empty() {
+            return false;
+        }
+        let mut records = Records::open(&self.io, dir, id).await;
+        while !offsets.is_empty()
+            && let Some(record) = records.seek(offsets.start).await
+        {
+            if (record.is_run() || record.has_gaps()) && record.offsets.start < offsets.end {
+                return true;
+            }
+            offsets.start = record.offsets.end;
+        }
+        false
+    }
+
+    /// Whether it followed the primary for as long as this log was served. Only then are its small files the right ones
+    /// (crash story: *the group that went back*).
+    pub(crate) fn is_current(&self, own: &History, log: &LogId) -> bool {
+        self.ancestor(own).is_some_and(|epoch| {
+            let has_followed = self.is_of(epoch.last_run) && epoch.broken_run != epoch.last_run.1;
+            has_followed && own.first_offset_after(log, epoch.number).is_none()
+        })
+    }
+
+    /// Whether a log that the primary lacks speaks of offsets of other logs, which are served without it.
+    /// `topic`: see [`super::small::topic_of_queue`].
+    ///
+    /// Crash story: a broker created a work queue, the commit log or the log of Kafka's commits, and its disk went missing before a copy
+    /// had that. A copy took over and gave the offsets to other messages. When the disk was back, the log was fetched from it.
+    pub(crate) fn names_reused_offsets(&self, own: &History, dir: &str, topic: Option<LogId>) -> bool {
+        let Some(epoch) = self.ancestor(own) else { return false };
+
+        let is_far_ahead = self.is_far_ahead_in(dir);
+        (self.has_missed_start(own) || is_far_ahead)
+            && match topic {
+                Some(topic) => is_far_ahead || own.first_offset_after(&topic, epoch.number).is_some(),
+                None => [layout::COMMIT_LOG, layout::KAFKA_COMMITS].iter().any(|name| dir == layout::topic(name)),
+            }
+    }
+
+    /// Whether the primary was served in a later epoch than this copy's.
+    pub(crate) fn has_missed_start(&self, own: &History) -> bool {
+        let Some(epoch) = self.ancestor(own) else { return false };
+        own.epochs.iter().any(|later| later.number > epoch.number && !later.is_repair)
+    }
+
+    /// Whether the primary was repaired since they had the same epoch.
+    pub(crate) fn has_missed_repair(&self, own: &History) -> bool {
+        let common = self.common(own).map_or(0, |epoch| epoch.number);
+        own.epochs.iter().any(|epoch| epoch.is_repair && epoch.number > common)
+    }
+
+    /// Whether it may lag by more removals than the primary remembers, although it is current.
+    pub(super) fn may_lack_forgotten_removals(&self, own: &History) -> bool {
+        let Some(last) = own.last_removal_if_overflowed() else { return false };
+        !self.history.as_ref().is_some_and(|history| history.is_removed(last))
+    }
+
+    /// Whether the primary has a record of every removal that this copy can have missed.
+    pub(crate) fn has_known_removals(&self, own: &History) -> bool {
+        self.ancestor(own).is_some_and(|epoch| epoch.number >= own.removals_since)
+    }
+}

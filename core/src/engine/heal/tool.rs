@@ -1,0 +1,175 @@
+//! The first half of `plimsoll repair`: fetches from the copies what they have, so that less is given up.
+
+use super::aside::HealedFile;
+use super::directory::{Healing, Mode, Unhealed};
+use super::source::{LogPair, Source};
+use super::{deleted, small, stage};
+use crate::engine::config::Config;
+use crate::engine::copies::membership;
+use crate::engine::effect::CopyId;
+use crate::engine::format::history::History;
+use crate::engine::format::layout;
+use crate::engine::io::Io;
+use crate::engine::log::Trouble;
+use crate::engine::log::create::new_log_id;
+use crate::engine::log::history::Recorder;
+use crate::engine::recovery::Tool;
+use crate::engine::recovery::data_format::{adopt_features, may_heal};
+use crate::engine::recovery::partitions::folders_of;
+use crate::engine::recovery::repair::marker::Marker;
+use crate::engine::settings::Setting;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// What the copies have given, or would give.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Healed {
+    /// The files that have gained something.
+    pub files: Vec<HealedFile>,
+    /// The directories of the topics and work queues that the copies can't make whole.
+    pub damaged: Vec<String>,
+    /// What is gone without a trace that the repair would see, and can't be fetched. No start expects it afterwards.
+    pub missing: Vec<String>,
+    /// The copies that could not be asked, each with the reason.
+    pub unreached: Vec<String>,
+    /// The copies that are not used, because nothing shows that they share the history of the directory.
+    pub unrelated: Vec<String>,
+    /// What a person has to say before anything is fetched.
+    pub questions: Vec<String>,
+}
+
+/// Heals a data directory that no broker uses. Effects on the copies only read.
+pub type Healer = Tool<Healed>;
+
+impl Healer {
+    /// `copies` are their names, by [`CopyId`]. Without `in_place` nothing is changed. `entropy`: random bytes.
+    pub fn new(copies: Vec<String>, topic: Option<String>, in_place: bool, entropy: [u8; 16]) -> Healer {
+        Healer::with_compaction(copies, topic, in_place, entropy, Some(false))
+    }
+
+    /// As [`Healer::new`]. `compacts`: whether the broker compacts the topics that have no such setting of their own.
+    /// `None` makes that a question if it matters.
+    pub fn with_compaction(
+        copies: Vec<String>,
+        topic: Option<String>,
+        in_place: bool,
+        entropy: [u8; 16],
+        compacts: Option<bool>,
+    ) -> Healer {
+        let mode = if in_place { Mode::Repair } else { Mode::Preview };
+        Tool::running(move |io| async move {
+            heal(&io, copies, topic, mode, entropy, compacts).await.map_err(|trouble| trouble.into_error().detail)
+        })
+    }
+
+    /// Where the directories and the store were at the last start, from the content of [`layout::HISTORY`].
+    pub fn addresses(history: &[u8]) -> Vec<String> {
+        History::parse(history).map_or_else(Vec::new, |history| history.addresses)
+    }
+}
+
+async fn heal(
+    io: &Io,
+    copies: Vec<String>,
+    topic: Option<String>,
+    mode: Mode,
+    entropy: [u8; 16],
+    compacts: Option<bool>,
+) -> Result<Healed, Trouble> {
+    let mut healed = Healed::default();
+    let mut interrupted = Marker::default();
+    if !may_heal(io).await {
+        match Marker::read(io).await {
+            Ok(Some(marker)) if marker.is_healing() => interrupted = marker,
+            _ => return Ok(healed),
+        }
+    }
+    let listed = io.features();
+    if mode == Mode::Repair {
+        stage::finish(io).await?;
+    }
+    let mut sources = Vec::new();
+    for (copy, name) in (0..).map(CopyId).zip(copies) {
+        let io = io.on_copy(copy);
+        match io.list(layout::TOPICS).await {
+            Ok(_) if may_heal(&io).await => {
+                let membership = membership::read(&io).await.unwrap_or_default().unwrap_or_default();
+                sources.push(Source::open(name, io, membership).await);
+            }
+            Ok(_) => healed.unreached.push(format!("{name}: it is being repaired, or has a newer format")),
+            Err(error) => healed.unreached.push(format!("{name}: {error}")),
+        }
+    }
+    for source in &mut sources {
+        source.relate_if_early_backup(io).await;
+    }
+    let own = membership::read(io).await.unwrap_or_default().unwrap_or_default();
+    let mut healing = Healing::begin(io, mode, own, sources.clone(), entropy).await?;
+    healing.outdated = interrupted.outdated();
+    if mode == Mode::Repair {
+        adopt_features(io, listed).await?;
+    }
+    healed.unrelated.extend(healing.strangers().cloned());
+    if let Some(topic) = topic {
+        healing.only = Some(folders_of(io, &topic).await.iter().chain([&topic]).map(|it| layout::topic(it)).collect());
+    }
+    let mut config = Config { entropy, check_before_ready_bytes: 0, ..Config::default() };
+    config.topic_defaults.set(Setting::Compact, compacts.map(u64::from));
+    if compacts.is_none()
+        && let Some(question) = ask_about_compaction(io, &config, &healing, &sources).await
+    {
+        return Ok(Healed { questions: Vec::from([question]), files: healing.healed, ..healed });
+    }
+    // What the device can't read is left to the repair.
+    let findings = healing.inspect(&config).await?;
+    findings.into_iter().flat_map(|found| found.topics).for_each(|topic| topic.close(io));
+    for (dir, unhealed) in core::mem::take(&mut healing.unhealed) {
+        match unhealed {
+            Unhealed::Missing => {
+                healing.history.forget(&dir);
+                healed.missing.push(dir);
+            }
+            Unhealed::File { path, .. } if mode == Mode::Preview => healed.missing.push(path),
+            Unhealed::Short(offset) if mode == Mode::Preview => healed.missing.push(format!("{dir}, offset {offset}")),
+            _ => healed.damaged.push(dir),
+        }
+    }
+    healed.files = healing.healed;
+    if mode == Mode::Preview {
+        return Ok(healed);
+    }
+    let mut history = healing.history;
+    if let Some(dir) = healed.missing.first() {
+        // The other directories still expect these logs, and only the epoch of a repair makes a start prefer this one (P20).
+        // It is in the same write: if the power failed between two, the next repair would find nothing missing, and begin none.
+        history.begin_repair(new_log_id(io, &config, dir), io.now().wall_ms, Vec::new());
+        Recorder::new(history).save(io).await?;
+    } else if history.epoch().is_repair {
+        // A repair that was killed may have renamed the history, and not forced its name.
+        io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
+    }
+    Ok(healed)
+}
+
+/// A wrong guess would either bring deleted values back, or give up whole ones (P20).
+async fn ask_about_compaction(primary: &Io, config: &Config, healing: &Healing, sources: &[Source]) -> Option<String> {
+    let (dirs, history) = (small::topic_dirs(primary).await.ok()?, &healing.history);
+    for dir in dirs.iter().filter(|dir| healing.only.as_ref().is_none_or(|only| only.contains(*dir))) {
+        let Some(id) = small::log_id(primary, dir).await else { continue };
+        let (start, _) = small::marks(primary, dir, &id).await;
+        for source in sources {
+            let (shared_end, is_current) = (source.shared_end(history, &id), source.is_current(history, &id));
+            let pair = LogPair { primary, copy: &source.io, config, dir, id, shared_end, is_current };
+            if deleted::depends_on_default(&pair, start).await {
+                return Some(format!(
+                    "Say whether the broker runs with --compact. Then {} may have values of {dir} that were deleted \
+                     since. Add --compact yes (they are given up) or --compact no (they are fetched).",
+                    source.name
+                ));
+            }
+        }
+    }
+    None
+}

@@ -1,0 +1,144 @@
+//! Anchoring: writes and forces both slots of the watermark file, one after the other. So at every moment one of them
+//! is complete on the device. A power loss can tear one slot, but never both.
+//!
+//! The order of the two writes prevents two crash stories:
+//!
+//! - *Both slots torn*: a slot that may be torn already is written first. That is possible during recovery, or if the
+//!   disk was too full to write a slot. While the anchored slot may be torn, nothing is written to the running slot.
+//! - *The start that went back*: otherwise the running slot gets the current values before the anchored slot is
+//!   touched.
+
+use crate::engine::effect::FileId;
+use crate::engine::format::layout;
+use crate::engine::format::watermark::{self, Slot};
+use crate::engine::io::Io;
+use crate::engine::log::{CleanMark, Log, Roll, SharedLog, Trouble};
+use bytes::Bytes;
+
+/// One of the two slots in the watermark file. Their roles are explained in [`watermark`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum SlotRole {
+    Running,
+    Anchored,
+}
+
+impl Log {
+    /// Whether an anchoring may begin: nothing else writes to the watermark file. A roll anchors too.
+    #[inline]
+    pub(super) fn can_anchor(&self) -> bool {
+        !self.anchoring && self.roll != Roll::Running && !self.commit.is_slot_in_flight()
+    }
+
+    /// Wakes the tasks that wait to write to the watermark file.
+    pub(super) fn release_watermark(&mut self, io: &Io) {
+        for parked in self.mending.awaiting_watermark.drain(..) {
+            io.unpark(parked);
+        }
+    }
+}
+
+/// Writes and forces both slots with the log's current values. `first` is written first, unless it is known that a slot
+/// may be torn.
+pub(crate) async fn anchor(io: &Io, log: &SharedLog, first: SlotRole) -> Result<(), Trouble> {
+    log.borrow_mut().anchoring = true;
+    let result = write_both(io, log, first).await;
+    log.borrow_mut().anchoring = false;
+    log.borrow_mut().release_watermark(io);
+    result
+}
+
+async fn write_both(io: &Io, log: &SharedLog, first: SlotRole) -> Result<(), Trouble> {
+    if log.borrow().mending.renews_watermark {
+        // Another task may be forcing the old file. That fails if the file loses its name meanwhile.
+        while log.borrow().clean == CleanMark::Clearing {
+            let parked = io.park();
+            log.borrow_mut().mending.awaiting_watermark.push(parked);
+            // This is no effect, and can't fail.
+            let _ = io.wait(parked).await;
+        }
+        renew_watermark(io, log).await?;
+        log.borrow_mut().mending.renews_watermark = false;
+    }
+    let first = log.borrow().torn.unwrap_or(first);
+    let order = match first {
+        SlotRole::Running => [SlotRole::Running, SlotRole::Anchored],
+        SlotRole::Anchored => [SlotRole::Anchored, SlotRole::Running],
+    };
+    let (start, durable) = (log.borrow().retention.recorded, log.borrow().own_durable());
+    for place in order {
+        let file = log.borrow().watermark;
+        let slot = log.borrow_mut().next_slot(false);
+        let written = write_slot(io, file, place, &slot).await;
+        if written.is_err() {
+            log.borrow_mut().torn = Some(place);
+        }
+        written?;
+        io.force(file).await.map_err(Trouble::Halt)?;
+        let mut log = log.borrow_mut();
+        log.torn.take_if(|torn| *torn == place);
+        if place == SlotRole::Running {
+            log.clean = CleanMark::Absent;
+        }
+    }
+    let mut log = log.borrow_mut();
+    debug_assert!(start >= log.start, "the start of a log never goes back (P12)");
+    log.anchored = durable;
+    // Readers see the new start only now, because only now it can't go back. From now on the segments below it may be
+    // removed (P12).
+    log.start = start;
+    log.resize(0, 0);
+    Ok(())
+}
+
+/// Writes a slot into a watermark file, and does not force it.
+pub(crate) async fn write_slot(io: &Io, file: FileId, place: SlotRole, slot: &Slot) -> Result<(), Trouble> {
+    let position = match place {
+        SlotRole::Running => watermark::RUNNING_POSITION,
+        SlotRole::Anchored => watermark::ANCHORED_POSITION,
+    };
+    io.write(file, position, Bytes::copy_from_slice(&watermark::encode(slot))).await.map_err(Trouble::full_or_halt)
+}
+
+/// Anchors if the slots have different starts: a new file with both slots replaces the old one.
+///
+/// Crash story: *the slot that was too old*.
+///
+/// 1. Power is lost while a slot is overwritten. The slot comes back in a version that is older than the one that was
+///    forced, with an old log start. The segments at that start are gone.
+/// 2. Recovery overwrites the other slot first, and this write is torn. Only the old start is left.
+///
+/// To overwrite the old slot first is not safe either: after a process crash the newer slot may be only in the page
+/// cache, and both could be torn. Recovery can't know which of the two has happened.
+///
+/// The name of the new file can be lost too (crash story: *the soft directory force*). The force of the directory
+/// fails. The next process finds the new file, and removes the segments below its start. A power loss brings back the
+/// old file with the old start. So if nothing was written to a watermark file since it was created, it is replaced once
+/// more.
+pub(crate) async fn renew_watermark(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+    let (dir, slot) = {
+        let mut log = log.borrow_mut();
+        (log.dir.clone(), log.next_slot(false))
+    };
+    let path = layout::watermark(&dir);
+    let tmp = layout::tmp(&path);
+    io.remove(&tmp).await.map_err(Trouble::Halt)?;
+    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+    let bytes = Bytes::copy_from_slice(&watermark::encode(&slot));
+    for position in [watermark::RUNNING_POSITION, watermark::ANCHORED_POSITION] {
+        if let Err(error) = io.write(file, position, bytes.clone()).await {
+            io.close(file);
+            let trouble = Trouble::full_or_halt(error);
+            if let Trouble::Full(_) = trouble {
+                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            }
+            return Err(trouble);
+        }
+    }
+    io.force(file).await.map_err(Trouble::Halt)?;
+    io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
+    io.force_dir(&dir).await.map_err(Trouble::Halt)?;
+    let mut log = log.borrow_mut();
+    io.close(core::mem::replace(&mut log.watermark, file));
+    log.anchored = log.own_durable();
+    Ok(())
+}

@@ -1,0 +1,184 @@
+//! Checks a closed segment: reads all of its frames, and compares them with what the log says about it.
+//!
+//! A start does not read every closed segment. The rest is checked while the broker serves: when a reader needs an index,
+//! or by the scrubber (`maintenance/scrub.rs`).
+
+use super::index::{Index, Places};
+use super::walk::{self, READ_BYTES_MAX, Walked};
+use super::{Checked, Log, SharedLog};
+use crate::engine::effect::FileId;
+use crate::engine::format::frame::Salt;
+use crate::engine::io::Io;
+use alloc::rc::Rc;
+use alloc::string::{String, ToString};
+
+/// The check of one segment. It reads one piece at a time, so that the caller can pause.
+pub(crate) struct Check {
+    base: u64,
+    file: FileId,
+    salt: Salt,
+    /// The base offset of the next segment.
+    next_base: u64,
+    /// Where the frames end.
+    end: u64,
+    /// Where the next frame begins, and the offset that it must have.
+    position: u64,
+    expected: u64,
+    /// How much is read at once. More than usual for a long frame.
+    length: u64,
+    index: Index,
+    removed: u64,
+}
+
+/// What one piece has shown.
+pub(crate) enum Progress {
+    /// The piece is valid, and there is more to read.
+    More,
+    /// The whole segment is valid. This is its index.
+    Whole(Rc<Places>),
+    /// There is damage.
+    Damaged(Damage),
+    /// The segment was packed or removed in the meantime.
+    Gone,
+}
+
+/// Damage in a segment.
+pub(crate) struct Damage {
+    /// The first offset that can't be read.
+    pub(crate) offset: u64,
+    pub(crate) position: u64,
+    pub(crate) reason: String,
+}
+
+impl Check {
+    /// `None`: there is no closed segment at `base`.
+    pub(crate) fn begin(log: &Log, base: u64) -> Option<Check> {
+        let at = log.segments.partition_point(|segment| segment.base < base);
+        let (segment, next) = (log.segments.get(at).filter(|segment| segment.base == base)?, log.segments.get(at + 1)?);
+        Some(Check {
+            base,
+            file: segment.file,
+            salt: segment.salt,
+            next_base: next.base,
+            end: segment.end,
+            position: 0,
+            expected: base,
+            length: log.io.scaled(READ_BYTES_MAX),
+            index: log.indexes.new_index(),
+            removed: 0,
+        })
+    }
+
+    pub(crate) fn base(&self) -> u64 {
+        self.base
+    }
+
+    pub(crate) fn file(&self) -> FileId {
+        self.file
+    }
+
+    /// Everything before this position is checked.
+    pub(crate) fn position(&self) -> u64 {
+        self.position
+    }
+
+    /// The index up to the place that was reached.
+    pub(crate) fn into_places(mut self) -> Rc<Places> {
+        Rc::new(self.index.close())
+    }
+
+    /// Reads the next piece. At the end of the segment, notes the result in the log.
+    pub(crate) async fn read_on(&mut self, io: &Io, log: &SharedLog) -> Progress {
+        if self.position < self.end {
+            if !self.is_there(log) {
+                return Progress::Gone;
+            }
+            let asked = self.length.min(self.end - self.position) as u32;
+            let read = io.read(self.file, self.position, asked).await;
+            if !self.is_there(log) {
+                return Progress::Gone;
+            }
+            let walked = read.map(|bytes| (bytes.len() < asked as usize, self.walk(io, &bytes)));
+            let has_all = self.expected == self.next_base;
+            let (position, reason) = match walked {
+                Err(error) => (self.position, error.detail),
+                Ok((_, Walked::Stopped)) => (self.position, "a record is missing".to_string()),
+                Ok((_, Walked::Damaged(position)) | (true, Walked::NeedBytes { position, .. })) if has_all => {
+                    return self.finish_at(log, position);
+                }
+                Ok((_, Walked::NeedBytes { position, bytes })) if has_all && position + bytes > self.end => {
+                    return self.finish_at(log, position);
+                }
+                Ok((_, Walked::Damaged(position))) => (position, "a damaged record".to_string()),
+                Ok((true, Walked::NeedBytes { position, .. })) => (position, "the file is too short".to_string()),
+                Ok((_, Walked::NeedBytes { position, bytes }))
+                    if position < self.end && position + bytes > self.end =>
+                {
+                    (position, "a record that does not end".to_string())
+                }
+                Ok((_, Walked::NeedBytes { position, bytes })) => {
+                    (self.position, self.length) = (position, io.scaled(READ_BYTES_MAX).max(bytes));
+                    if position < self.end {
+                        return Progress::More;
+                    }
+                    return self.finish(log);
+                }
+            };
+            return self.damaged(log, position, reason);
+        }
+        self.finish(log)
+    }
+
+    /// Walks over the frames. Stops at a frame with another offset than expected.
+    fn walk(&mut self, io: &Io, bytes: &[u8]) -> Walked {
+        let Check { expected, index, removed, salt, position, .. } = self;
+        walk::frames(io, bytes, *salt, *position, |position, frame| {
+            if frame.offset != *expected {
+                return false;
+            }
+            *removed += frame.removed_offsets();
+            index.note_frame(position, &frame);
+            *expected += frame.count;
+            true
+        })
+    }
+
+    /// Only padding can follow. If that is damaged, the segment ends before it, as it does for a start.
+    fn finish_at(&mut self, shared: &SharedLog, position: u64) -> Progress {
+        self.position = position;
+        let mut log = shared.borrow_mut();
+        if let Some(segment) = log.segments.iter_mut().find(|it| it.file == self.file && position < it.end) {
+            let before = core::mem::replace(&mut segment.end, position);
+            log.resize(position, before);
+        }
+        drop(log);
+        self.finish(shared)
+    }
+
+    /// The end of the frames was reached. If they are all there, the log learns what it did not know about the segment.
+    fn finish(&mut self, log: &SharedLog) -> Progress {
+        if self.expected != self.next_base {
+            return self.damaged(log, self.position, "the segment ends too early".to_string());
+        }
+        let places = Rc::new(self.index.close());
+        let mut log = log.borrow_mut();
+        let Some(segment) = log.segments.iter_mut().find(|segment| segment.file == self.file) else {
+            return Progress::Gone;
+        };
+        (segment.index, segment.removed, segment.checked) = (self.index.clone(), self.removed, Checked::Whole);
+        Progress::Whole(places)
+    }
+
+    fn damaged(&self, log: &SharedLog, position: u64, reason: String) -> Progress {
+        let mut log = log.borrow_mut();
+        if let Some(segment) = log.segments.iter_mut().find(|segment| segment.file == self.file) {
+            segment.checked = Checked::Damaged;
+        }
+        Progress::Damaged(Damage { offset: self.expected, position, reason })
+    }
+
+    /// Whether the log still has this file. Otherwise it may be closed.
+    pub(crate) fn is_there(&self, log: &SharedLog) -> bool {
+        log.borrow().segment_of(self.base).is_some_and(|segment| segment.file == self.file)
+    }
+}

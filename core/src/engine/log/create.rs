@@ -1,0 +1,159 @@
+//! Creates the log of a topic or of a work queue: completely, or not at all.
+//!
+//! Everything is created and forced inside `<name>.tmp/`, which is then renamed to `<name>`. So a topic that has its
+//! name is complete. Two crash stories could still happen after the rename:
+//!
+//! - *The topic that was a tmp*: the topic is used before the force of the parent directory, and a power loss undoes
+//!   the rename. So the parent directory is forced first.
+//! - *The topic without a name*: the force of the parent directory fails. After a restart the topic is there, but
+//!   forcing the parent directory again does nothing. A message becomes durable, and a power loss takes the name away.
+//!   So a topic is finished only when the parent directory was forced, and then both slots of the watermark file were
+//!   written a second time and forced. No client was told of an unfinished topic, so the next start removes it.
+
+use super::files::{make, remove_tree};
+use super::{Log, Parts, Trouble};
+use crate::engine::config::Config;
+use crate::engine::effect::{Effect, FileId, IoErrorKind};
+use crate::engine::format::frame::LogId;
+use crate::engine::format::layout;
+use crate::engine::format::watermark::{self, Slot};
+use crate::engine::io::Io;
+use alloc::string::String;
+use bytes::Bytes;
+use core::hash::Hasher;
+use siphasher::sip::SipHasher24;
+
+/// Creates the log in its directory. `toml` is the text of its `topic.toml` or `queue.toml`. On `Full` the files that
+/// were created are removed, as far as possible. The next start removes the rest.
+pub(crate) async fn create(io: Io, parts: Parts, toml: String) -> Result<Log, Trouble> {
+    create_with(io, parts, toml, true).await
+}
+
+/// The same, and a partition gets the directory for work queues only if `has_queues`.
+pub(crate) async fn create_with(io: Io, parts: Parts, toml: String, has_queues: bool) -> Result<Log, Trouble> {
+    let dir = parts.dir.clone();
+    let tmp = layout::tmp(&dir);
+    forget_name(&io, &tmp).await?;
+    remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
+    if let Err(trouble) = fill(&io, &tmp, parts.id, toml, has_queues).await {
+        if let Trouble::Full(_) = trouble {
+            remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
+        }
+        return Err(trouble);
+    }
+    io.rename(&tmp, &dir).await.map_err(Trouble::Halt)?;
+    io.force_dir(layout::parent(&dir)).await.map_err(Trouble::Halt)?;
+    match open_first(&io, &dir, parts.id).await {
+        Ok((watermark, segment)) => {
+            let mut log = Log::new(parts, watermark);
+            log.sequence = watermark::SEQUENCE_UNFINISHED + 2;
+            log.push_segment(segment, 0);
+            Ok(log)
+        }
+        Err(trouble) => {
+            // The next attempt needs the name.
+            if let Trouble::Full(_) = trouble {
+                unname(&io, &dir).await?;
+                remove_tree(&io, &tmp).await.map_err(Trouble::Halt)?;
+            }
+            Err(trouble)
+        }
+    }
+}
+
+/// Takes the name of a log's directory away for good, by renaming it to `<name>.tmp`, which is returned. The caller
+/// then removes that directory. If it were emptied under its own name, a power loss could leave half a topic, and the
+/// next start would refuse it.
+pub(crate) async fn unname(io: &Io, dir: &str) -> Result<String, Trouble> {
+    let tmp = layout::tmp(dir);
+    remove_tree(io, &tmp).await.map_err(Trouble::Halt)?;
+    io.rename(dir, &tmp).await.map_err(Trouble::Halt)?;
+    io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)?;
+    Ok(tmp)
+}
+
+/// Makes sure that `<name>.tmp` never gets its name back. Must be called before the directory is emptied.
+///
+/// Crash story: *the name that came back*.
+///
+/// 1. The force in [`unname`] fails.
+/// 2. After the restart there is `<name>.tmp`. Forcing the parent directory again does nothing for the rename.
+/// 3. The directory is emptied, and power is lost. Half a topic has its name back.
+///
+/// So the name is removed once more: an empty directory is created with this name and removed again, and that is
+/// forced. After a power loss in between there may be the empty directory. It counts as an unfinished topic.
+pub(crate) async fn forget_name(io: &Io, tmp: &str) -> Result<(), Trouble> {
+    let Some(dir) = layout::left_behind(tmp) else { return Ok(()) };
+    if io.list(tmp).await.is_err() {
+        return Ok(());
+    }
+    match io.call(Effect::MakeDir { path: dir.into() }).await {
+        // The name belongs to another topic now.
+        Err(error) if error.kind == IoErrorKind::Exists => return Ok(()),
+        made => made.map_err(Trouble::full_or_halt)?,
+    };
+    io.call(Effect::RemoveDir { path: dir.into() }).await.map_err(Trouble::Halt)?;
+    io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)
+}
+
+/// Opens the files of a log that has its name, and marks the log as finished.
+async fn open_first(io: &Io, dir: &str, log_id: LogId) -> Result<(FileId, FileId), Trouble> {
+    let (watermark, _) = io.open(layout::watermark(dir)).await.map_err(Trouble::full_or_halt)?;
+    let segment = match io.open(layout::segment(dir, 0)).await {
+        Ok((segment, _)) => segment,
+        Err(error) => {
+            io.close(watermark);
+            return Err(Trouble::full_or_halt(error));
+        }
+    };
+    // Write both slots. A later power loss can bring back an old version of a slot that is being written. If the other
+    // slot still had its first version, the topic would count as unfinished, although clients know of it.
+    for (position, sequence) in [(watermark::RUNNING_POSITION, 1), (watermark::ANCHORED_POSITION, 2)] {
+        let slot = Slot { sequence: watermark::SEQUENCE_UNFINISHED + sequence, ..first_slot(log_id) };
+        let bytes = Bytes::copy_from_slice(&watermark::encode(&slot));
+        // A copy-on-write file system needs space even for this.
+        if let Err(error) = io.write(watermark, position, bytes).await {
+            io.close(watermark);
+            io.close(segment);
+            return Err(Trouble::full_or_halt(error));
+        }
+        io.force(watermark).await.map_err(Trouble::Halt)?;
+    }
+    Ok((watermark, segment))
+}
+
+async fn fill(io: &Io, dir: &str, log_id: LogId, toml: String, has_queues: bool) -> Result<(), Trouble> {
+    let inner = layout::inner_dirs_with(dir, has_queues);
+    io.call(Effect::MakeDir { path: dir.into() }).await.map_err(Trouble::full_or_halt)?;
+    for path in &inner {
+        io.call(Effect::MakeDir { path: path.clone() }).await.map_err(Trouble::full_or_halt)?;
+    }
+    make(io, layout::log_toml(dir), Bytes::from(toml)).await?;
+    // Both slots are valid from the beginning. So if no slot can be read later, it is damage and not a crash.
+    make(io, layout::watermark(dir), Bytes::from(watermark::new_file(&first_slot(log_id)))).await?;
+    make(io, layout::segment(dir, 0), Bytes::new()).await?;
+    for path in inner.iter().map(String::as_str).chain([dir]) {
+        io.force_dir(path).await.map_err(Trouble::Halt)?;
+    }
+    Ok(())
+}
+
+fn first_slot(log_id: LogId) -> Slot {
+    Slot { log_id, sequence: watermark::SEQUENCE_UNFINISHED, start: 0, durable: 0, clean: false }
+}
+
+/// The id of a new log. It is unique if the entropy or the time is different.
+pub(crate) fn new_log_id(io: &Io, config: &Config, name: &str) -> LogId {
+    let mut id = [0; 16];
+    let wall_ms = io.now().wall_ms;
+    for (half, chunk) in id.chunks_mut(8).enumerate() {
+        let mut hasher = SipHasher24::new_with_key(&config.entropy);
+        hasher.write(&wall_ms.to_be_bytes());
+        // A topic that is created again in the same millisecond gets another id.
+        hasher.write(&io.unique().to_be_bytes());
+        hasher.write(&[half as u8]);
+        hasher.write(name.as_bytes());
+        chunk.copy_from_slice(&hasher.finish().to_be_bytes());
+    }
+    id
+}

@@ -1,0 +1,365 @@
+//! Drives one log: starts its writes, forces, rolls, anchorings and removals, and handles their results.
+
+use super::anchor::{self, SlotRole};
+use super::commit::Answer;
+use super::handle::LogHandle;
+use super::index::Places;
+use super::retention::{self, Step};
+use super::{Roll, SharedLog, Trouble, clean, dedup, roll, sidecar};
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::timers::Timer;
+use crate::engine::context::{Context, Phase};
+use crate::engine::effect::{EffectId, FileId};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::io::{Home, IoResult, LogKey, TaskId, Work};
+use crate::engine::operation::{Output, ReplyAt};
+use crate::engine::protocol::{Level, Reply};
+use crate::engine::units::{Instant, Offset};
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::vec::Vec;
+use core::mem;
+
+/// A log and the tasks that keep it up.
+pub(crate) struct Driver {
+    log: LogHandle,
+    tasks: Tasks<Ended>,
+    is_idle_timer_set: bool,
+}
+
+/// The result of a task.
+enum Ended {
+    Anchoring(Result<(), Trouble>),
+    Roll(Result<Rc<Places>, Trouble>),
+    Sidecar,
+    /// The publishes below this offset were to be stored.
+    Preparation(Offset, Result<(), Trouble>),
+    Removal(Result<(), Trouble>),
+    CleanMark(Result<(), Trouble>),
+    Seal(Result<(), Trouble>),
+}
+
+/// What the owner of the log has to act on, in this order.
+#[derive(Clone, Copy, Default)]
+#[must_use]
+pub(crate) struct Progress {
+    /// There is a new active segment.
+    pub(crate) has_rolled: bool,
+    /// The log may take more.
+    pub(crate) has_room: bool,
+    /// The mark of this level may have moved.
+    pub(crate) moved: Option<Level>,
+}
+
+impl Progress {
+    /// For trying again what waits for room.
+    pub(crate) const ROOM: Progress = Progress { has_rolled: false, has_room: true, moved: None };
+}
+
+impl Driver {
+    pub(crate) fn new(cx: &Context, key: LogKey, log: SharedLog) -> Driver {
+        Driver { log: LogHandle::new(cx, key, log), tasks: Tasks::new(Home::Log(key)), is_idle_timer_set: false }
+    }
+
+    pub(crate) fn log(&self) -> &LogHandle {
+        &self.log
+    }
+
+    /// Starts everything that can begin now.
+    pub(crate) fn pump(&mut self, cx: &mut Context) {
+        if self.log.borrow().has_transactions() {
+            self.watch_transactions(cx);
+        }
+        let pumped = self.log.borrow_mut().pump(&mut cx.sharing);
+        if let Some(wake_ns) = pumped.wake_ns {
+            cx.timers.set(Instant(wake_ns), Timer::Pump(self.log.key()));
+        }
+        if pumped.repair {
+            self.anchor(cx, SlotRole::Anchored);
+        }
+        if pumped.roll {
+            self.log.borrow_mut().roll = Roll::Running;
+            let log = self.log.shared();
+            self.tasks.spawn(cx, self.log.in_use(), |io| async move { Ended::Roll(roll::roll(io, log).await) });
+        }
+        self.retain(cx);
+        if self.log.borrow_mut().begin_wanted_anchor() {
+            self.anchor(cx, SlotRole::Running);
+        }
+        self.arm_idle(cx);
+    }
+
+    /// An effect that the log has started without a task has ended.
+    pub(crate) fn completed(&mut self, cx: &mut Context, work: Work, id: EffectId, result: IoResult<()>) -> Progress {
+        let mut log = self.log.borrow_mut();
+        let (doing, ended, moved) = match work {
+            Work::Write => ("writing", log.write_ended(id, result), Some(Level::Written)),
+            Work::Force => {
+                let ended = log.force_ended(result);
+                if let Ok(Some(forced)) = &ended {
+                    let is_shared = cx.sharing.log == Some(log.key);
+                    let messages = if is_shared { mem::take(&mut cx.sharing.messages) } else { forced.messages };
+                    cx.statistics.forced(forced.took_ns, messages);
+                }
+                ("forcing", ended.map(|_| ()), None)
+            }
+            Work::Slot => ("recording the line of", log.slot_ended(result), Some(Level::Durable)),
+            Work::Reserve => ("making room in", log.reserved(result), None),
+        };
+        drop(log);
+        Progress { moved, ..self.step_ended(cx, doing, ended) }
+    }
+
+    /// Continues a task. `None`: it has not ended, or belongs to somebody else.
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) -> Option<Progress> {
+        Some(match self.tasks.resume(task)? {
+            Ended::Anchoring(result) => {
+                self.log.borrow_mut().retention.blocked |= matches!(result, Err(Trouble::Full(_)));
+                let progress = self.step_ended(cx, "anchoring", result);
+                cx.notify(Notice::SpaceFreed);
+                progress
+            }
+            Ended::Roll(result) => self.rolled(cx, result),
+            Ended::Sidecar => Progress::default(),
+            Ended::Preparation(start, result) => {
+                self.log.borrow_mut().retention.prepare_ended(start.0, result.is_ok());
+                if matches!(result, Err(Trouble::Full(_))) && !cx.disk.has_ballast {
+                    self.refuse_purges(cx);
+                }
+                self.step_ended(cx, "moving the start of", result)
+            }
+            Ended::Removal(result) => {
+                self.log.borrow_mut().retention.remove_ended();
+                let first_base = self.log.borrow().segments[0].base;
+                self.log.borrow_mut().forget_transactions_below(first_base);
+                self.log.borrow_mut().regain_abort_room();
+                let progress = self.step_ended(cx, "removing segments of", result);
+                cx.notify(Notice::SpaceFreed);
+                progress
+            }
+            Ended::CleanMark(result) => self.step_ended(cx, "marking", result),
+            Ended::Seal(result) => {
+                match result {
+                    Ok(()) => cx.notify(Notice::Sealed),
+                    Err(error) => cx.halt("recording the line at the stop", &error.into_error()),
+                }
+                Progress::default()
+            }
+        })
+    }
+
+    fn step_ended(&self, cx: &mut Context, doing: &str, result: Result<(), Trouble>) -> Progress {
+        let has_room = result.is_ok();
+        match result {
+            Ok(()) => {}
+            Err(Trouble::Full(error)) => {
+                if cx.disk.is_probing {
+                    self.log.borrow_mut().met_probe();
+                } else if cx.disk.can_release(&error) && cx.is_serving() {
+                    self.log.borrow_mut().met_ballast();
+                }
+                // Whether the waiters are refused depends on what maintenance can free, so they are retried after that.
+                cx.notify(Notice::DiskFull(error, Some(self.log.key())));
+            }
+            Err(Trouble::Halt(error)) => cx.halt(&format!("{doing} topic {}", self.log.borrow().name), &error),
+        }
+        cx.pump_soon(self.log.key());
+        Progress { has_room, ..Progress::default() }
+    }
+
+    /// Answers the operations that wait for this level, as far as their messages are below `mark` (P3).
+    pub(crate) fn answer_below(&self, cx: &mut Context, level: Level, mark: Offset) {
+        self.answer(cx, level, level, mark, Instant::NEVER);
+    }
+
+    /// There are too few copies: a publish that has waited for them since `latest` or longer is answered `DURABLE`.
+    pub(crate) fn stop_waiting_for_copies(&self, cx: &mut Context, latest: Instant) {
+        self.answer(cx, Level::Replicated, Level::Durable, self.log.durable(), latest);
+    }
+
+    fn answer(&self, cx: &mut Context, wanted: Level, level: Level, mark: Offset, latest: Instant) {
+        let now = cx.now();
+        // A batch is one frame, so all its messages pass the mark together.
+        while let Some(waiter) = self.log.pop_waiter(wanted, mark, latest) {
+            match waiter.answer {
+                Answer::Published { batch, since } => {
+                    cx.statistics.acknowledged(level, now.ns_since(since));
+                    cx.outbox.push(waiter.ticket, Output::Published { offset: Offset(waiter.offset), level, batch });
+                }
+                Answer::Confirmed { count } => {
+                    cx.notify(Notice::Replicate(ReplyAt::confirmed(waiter.ticket, count)));
+                }
+                Answer::Held => cx.outbox.push(waiter.ticket, Output::Release),
+            }
+        }
+    }
+
+    /// Writes the durable watermark and the log start into both slots of the watermark file.
+    fn anchor(&mut self, cx: &mut Context, first: SlotRole) {
+        let log = self.log.shared();
+        let anchor = |io| async move { Ended::Anchoring(anchor::anchor(&io, &log, first).await) };
+        self.tasks.spawn(cx, self.log.in_use(), anchor);
+    }
+
+    fn rolled(&mut self, cx: &mut Context, result: Result<Rc<Places>, Trouble>) -> Progress {
+        let mut log = self.log.borrow_mut();
+        log.retention.rolls = false;
+        if matches!(result, Err(Trouble::Full(_))) {
+            // A broker that stops needs no new segment.
+            log.roll = if cx.is_serving() { Roll::Wanted } else { Roll::No };
+            log.space.full = true;
+        }
+        log.regain_abort_room();
+        // Journals have no index files, because nothing searches them.
+        let closed = log.segments.iter().rev().nth(1).filter(|_| log.has_publishers()).map(|closed| closed.base);
+        drop(log);
+        if let (Ok(places), Some(base)) = (&result, closed) {
+            let (log, places) = (self.log.shared(), places.clone());
+            self.tasks.spawn(cx, self.log.in_use(), |io| async move {
+                sidecar::write(io, log, base, places).await;
+                Ended::Sidecar
+            });
+            cx.notify(Notice::Rolled);
+        }
+        Progress { has_rolled: result.is_ok(), ..self.step_ended(cx, "rolling", result.map(|_| ())) }
+    }
+
+    // ---- retention: `retention.rs` decides which messages are removed ----
+
+    /// Has the transactions aborted that lose records, and delays the removal for the readers that wait for them.
+    #[inline(never)]
+    fn watch_transactions(&self, cx: &mut Context) {
+        let mut log = self.log.borrow_mut();
+        log.retention.end_reprieve_if_over(cx.now());
+        let Some(first) = log.take_cut_transaction() else { return };
+        cx.notify(Notice::RecordsLost(self.log.key()));
+        if log.holds_others_back(first)
+            && let Some(end) = log.retention.begin_reprieve(first, cx.now())
+        {
+            cx.timers.set(end, Timer::Pump(self.log.key()));
+        }
+    }
+
+    /// Starts the steps that are possible now to move the log start, and answers the PURGEs that are done.
+    fn retain(&mut self, cx: &mut Context) {
+        loop {
+            let Some(step) = self.log.borrow_mut().begin_retention() else { break };
+            let log = self.log.shared();
+            match step {
+                Step::Prepare(start) => {
+                    self.tasks.spawn(cx, self.log.in_use(), |io| async move {
+                        Ended::Preparation(Offset(start), dedup::store_below(&io, &log, start).await)
+                    });
+                }
+                Step::Anchor => self.anchor(cx, SlotRole::Running),
+                Step::Remove => {
+                    let gone = log.borrow_mut().take_removable();
+                    let files: Vec<FileId> = gone.iter().map(|segment| segment.file).collect();
+                    files.iter().for_each(|file| cx.indexes.forget(*file));
+                    cx.notify(Notice::CloseFiles(files));
+                    let bases = gone.iter().map(|segment| segment.base).collect();
+                    let remove = |io| async move { Ended::Removal(retention::remove(&io, &log, bases).await) };
+                    self.tasks.spawn_later(cx, self.log.in_use(), remove);
+                }
+            }
+        }
+        let mut log = self.log.borrow_mut();
+        for purge in log.purges_done() {
+            cx.outbox.answer(purge, Reply::Purged { start: log.start });
+        }
+    }
+
+    /// The disk is too full to prepare a removal, even without the ballast. Nobody knows how long that lasts (P11).
+    fn refuse_purges(&self, cx: &mut Context) {
+        let mut log = self.log.borrow_mut();
+        let message = format!(
+            "no room to remove messages of topic {}: the ids of their publishes must be stored first; they are removed as soon as there is room",
+            log.name
+        );
+        for (_, purge) in mem::take(&mut log.retention.purges) {
+            cx.outbox.refuse(purge, RequestError::new(Code::DiskFull, message.clone()));
+        }
+    }
+
+    // ---- a quiet log is anchored, and then marked as clean ----
+
+    fn is_anchored_and_clean(&self) -> bool {
+        let log = self.log.borrow();
+        log.is_clean() && log.anchored == log.next()
+    }
+
+    fn arm_idle(&mut self, cx: &mut Context) {
+        if !self.is_idle_timer_set && !self.log.borrow().deleting && !self.is_anchored_and_clean() {
+            self.is_idle_timer_set = true;
+            cx.timers.set(next_idle_check(cx), Timer::Idle(self.log.key()));
+        }
+    }
+
+    /// The idle timer has fired. `is_altering`, `is_committing`: the owner is replacing the settings, or the file of a
+    /// group, in the log's directory.
+    pub(crate) fn idle(&mut self, cx: &mut Context, is_altering: bool, is_committing: bool) {
+        self.is_idle_timer_set = false;
+        if cx.phase() != Phase::Serving || self.log.is_retired() {
+            return;
+        }
+        // The timer can have been set while the mark was being written.
+        if self.is_anchored_and_clean() {
+            return;
+        }
+        let shared = self.log.shared();
+        let mut log = shared.borrow_mut();
+        let is_quiet = cx.now().ms_since(Instant(log.last_change_ns)) >= cx.config.idle_anchor_ms;
+        let is_settled = is_quiet && log.is_settled() && !is_altering;
+        let is_changing = log.torn.is_some() || log.is_moving_start() || log.is_removable() || log.users.is_shared();
+        if is_settled && log.anchored != log.durable() {
+            // From here on nothing else may write to the watermark file.
+            log.anchoring = true;
+            drop(log);
+            self.anchor(cx, SlotRole::Running);
+        } else if is_settled && !is_changing && !is_committing {
+            drop(log);
+            let mark = |io| async move { Ended::CleanMark(clean::mark(&io, &shared).await) };
+            self.tasks.spawn(cx, self.log.in_use(), mark);
+        } else {
+            if is_quiet && !mem::replace(&mut log.commit.flush_now, true) {
+                cx.pump_soon(self.log.key());
+            }
+            drop(log);
+            self.arm_idle(cx);
+        }
+    }
+
+    /// Whether a stop has to wait for nothing in this log.
+    pub(crate) fn is_settled(&self) -> bool {
+        let log = self.log.borrow();
+        log.is_settled() && !log.is_moving_start()
+    }
+
+    /// The broker stops: records the final durable watermark, and marks the log as clean.
+    pub(crate) fn seal(&mut self, cx: &mut Context) {
+        assert!(self.is_settled(), "only a log that is forced may be marked as clean");
+        let log = self.log.shared();
+        if log.borrow().is_clean() {
+            return;
+        }
+        self.tasks.spawn(cx, self.log.in_use(), |io| async move {
+            let sealing = async {
+                anchor::anchor(&io, &log, SlotRole::Running).await?;
+                clean::mark(&io, &log).await
+            };
+            Ended::Seal(sealing.await)
+        });
+    }
+}
+
+/// When a log looks again whether it is idle. With many logs, all look at the same times, so that the backend can carry
+/// out their forces together.
+fn next_idle_check(cx: &Context) -> Instant {
+    const MANY_LOGS: u64 = 256;
+    let at = cx.now().after_ms(cx.config.idle_anchor_ms);
+    if cx.disk.logs.bytes() < MANY_LOGS {
+        return at;
+    }
+    Instant(at.0 - at.0 % at.ns_since(cx.now()).max(1))
+}

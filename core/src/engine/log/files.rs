@@ -1,0 +1,101 @@
+//! Creates, replaces and removes small files and directories, so that no crash leaves half a file under its final name.
+
+use super::Trouble;
+use crate::engine::effect::{Effect, IoError, IoErrorKind};
+use crate::engine::format::layout;
+use crate::engine::io::Io;
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::string::String;
+use bytes::Bytes;
+use core::pin::Pin;
+
+/// Creates a file and forces it. Its directory is not forced.
+pub(crate) async fn make(io: &Io, path: String, bytes: Bytes) -> Result<(), Trouble> {
+    let file = io.create(path).await.map_err(Trouble::full_or_halt)?;
+    let result = async {
+        if !bytes.is_empty() {
+            io.write(file, 0, bytes).await.map_err(Trouble::full_or_halt)?;
+        }
+        io.force(file).await.map_err(Trouble::Halt)
+    }
+    .await;
+    io.close(file);
+    result
+}
+
+/// Replaces a file: write `<path>.tmp`, force it, rename it, force the directory. On `Full` the old file is unchanged.
+pub(crate) async fn replace(io: &Io, dir: &str, path: &str, bytes: Bytes) -> Result<(), Trouble> {
+    let tmp = layout::tmp(path);
+    let mut made = make(io, tmp.clone(), bytes.clone()).await;
+    if matches!(&made, Err(Trouble::Halt(error)) if error.kind == IoErrorKind::Exists) {
+        // A crash has left this file.
+        io.remove(&tmp).await.map_err(Trouble::Halt)?;
+        made = make(io, tmp.clone(), bytes).await;
+    }
+    if let Err(trouble) = made {
+        if let Trouble::Full(_) = trouble {
+            io.remove(&tmp).await.map_err(Trouble::Halt)?;
+        }
+        return Err(trouble);
+    }
+    io.rename(&tmp, path).await.map_err(Trouble::Halt)?;
+    io.force_dir(dir).await.map_err(Trouble::Halt)
+}
+
+/// Removes a file and forces the directory, so that no power loss can bring the file back.
+pub(crate) async fn remove(io: &Io, dir: &str, path: &str) -> Result<(), Trouble> {
+    io.remove(path).await.map_err(Trouble::Halt)?;
+    io.force_dir(dir).await.map_err(Trouble::Halt)
+}
+
+/// Removes a directory and everything in it. It is no error if there is none.
+pub(crate) fn remove_tree<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), IoError>> + 'a>> {
+    Box::pin(async move {
+        if !empty_dir(io, dir).await? {
+            return Ok(());
+        }
+        match io.call(Effect::RemoveDir { path: dir.into() }).await {
+            Err(error) if error.kind != IoErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        }
+    })
+}
+
+/// Removes everything in a directory. Returns whether that exists.
+pub(crate) async fn empty_dir(io: &Io, dir: &str) -> Result<bool, IoError> {
+    let entries = match io.list(dir).await {
+        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(false),
+        entries => entries?,
+    };
+    for entry in entries {
+        let path = format!("{dir}/{}", entry.name);
+        if entry.is_dir {
+            remove_tree(io, &path).await?;
+        } else {
+            io.remove(&path).await?;
+        }
+    }
+    Ok(true)
+}
+
+/// Forces a file that is not open.
+pub(crate) async fn force(io: &Io, path: String) -> Result<(), Trouble> {
+    let (file, _) = io.open(path).await.map_err(Trouble::full_or_halt)?;
+    let forced = io.force(file).await.map_err(Trouble::Halt);
+    io.close(file);
+    forced
+}
+
+/// Creates a directory with its parents, and forces their names.
+pub(crate) fn make_dirs<'a>(io: &'a Io, dir: &'a str) -> Pin<Box<dyn Future<Output = Result<(), Trouble>> + 'a>> {
+    Box::pin(async move {
+        match io.list(dir).await {
+            Err(error) if error.kind == IoErrorKind::NotFound => {}
+            listed => return listed.map(|_| ()).map_err(Trouble::Halt),
+        }
+        make_dirs(io, layout::parent(dir)).await?;
+        io.make_dir(dir).await.map_err(Trouble::full_or_halt)?;
+        io.force_dir(layout::parent(dir)).await.map_err(Trouble::Halt)
+    })
+}

@@ -1,0 +1,364 @@
+//! A log as everybody outside this folder sees it.
+
+use super::commit::{Answer, Waiter};
+use super::rules::Rules;
+use super::{Boundary, Roll, SharedLog};
+use crate::engine::budget::account::InUse;
+use crate::engine::context::Context;
+use crate::engine::effect::FileId;
+use crate::engine::format::{frame, layout};
+use crate::engine::io::LogKey;
+use crate::engine::protocol::{Level, Ticket, TopicStatus};
+use crate::engine::units::{Instant, Offset};
+use alloc::vec::Vec;
+use core::mem;
+use core::ops::Deref;
+
+/// A log that the broker serves. It derefs to the shared log, which tasks take.
+#[derive(Clone)]
+pub(crate) struct LogHandle {
+    key: LogKey,
+    log: SharedLog,
+}
+
+impl Deref for LogHandle {
+    type Target = SharedLog;
+
+    fn deref(&self) -> &SharedLog {
+        &self.log
+    }
+}
+
+impl LogHandle {
+    /// Gives a log its key, and counts it in the budgets from now on.
+    pub(super) fn new(cx: &Context, key: LogKey, shared: SharedLog) -> LogHandle {
+        let mut log = shared.borrow_mut();
+        log.key = key;
+        log.unpacked = cx.unpacked.clone();
+        log.join_memory(&cx.memory);
+        if log.name != layout::COMMIT_LOG {
+            log.size.join(&cx.disk.used);
+        }
+        log.counted.join(&cx.disk.logs);
+        log.counted.set(1);
+        if key.is_of_topic() {
+            log.dedup.room.join(&cx.disk.producers);
+            log.dedup.needs_room.join(&cx.disk.producers_files);
+        }
+        drop(log);
+        LogHandle { key, log: shared }
+    }
+
+    pub(crate) fn key(&self) -> LogKey {
+        self.key
+    }
+
+    pub(crate) fn shared(&self) -> SharedLog {
+        self.log.clone()
+    }
+
+    /// For a task that works on the log. The log is not deleted, and not marked as clean, while the task has this.
+    pub(crate) fn in_use(&self) -> Option<InUse> {
+        Some(self.borrow().users.clone())
+    }
+
+    /// The active segment may have got a compressed batch.
+    pub(crate) fn note_compressed(&self) {
+        self.borrow_mut().active_mut().index.note_compressed();
+    }
+
+    // ---- marks ----
+
+    /// The log start offset.
+    pub(crate) fn start(&self) -> Offset {
+        Offset(self.borrow().start)
+    }
+
+    /// All messages below this offset have reached the level.
+    pub(crate) fn mark(&self, level: Level) -> Offset {
+        Offset(self.borrow().mark(level))
+    }
+
+    /// The offset that the next message gets.
+    pub(crate) fn next(&self) -> Offset {
+        self.mark(Level::Accepted)
+    }
+
+    /// The durable watermark.
+    pub(crate) fn durable(&self) -> Offset {
+        self.mark(Level::Durable)
+    }
+
+    /// Consumers get the messages below this offset.
+    pub(crate) fn visible(&self) -> Offset {
+        Offset(self.borrow().visible())
+    }
+
+    /// The last stable offset: readers of committed messages get those below it.
+    #[inline]
+    pub(crate) fn stable(&self) -> Offset {
+        Offset(self.borrow().stable())
+    }
+
+    /// The level that a message needs before consumers get it.
+    pub(crate) fn visible_level(&self) -> Level {
+        self.borrow().rules.visible
+    }
+
+    /// The base offset of the active segment.
+    #[inline]
+    pub(crate) fn scheduled_end(&self) -> Offset {
+        Offset(self.borrow().scheduled_end)
+    }
+
+    pub(crate) fn active_base(&self) -> Offset {
+        Offset(self.borrow().active().base)
+    }
+
+    /// Enough copies have the messages below this offset.
+    pub(crate) fn set_replicated(&self, mark: Offset) {
+        assert!(mark <= self.durable(), "a copy follows the primary");
+        debug_assert!(mark <= self.durable(), "only durable messages are replicated (P18)");
+        self.borrow_mut().set_mark(Level::Replicated, mark.0);
+    }
+
+    // ---- operations that wait for a mark ----
+
+    /// Lets an operation wait until the message at this offset has reached the level.
+    #[inline]
+    pub(crate) fn wait(&self, level: Level, offset: Offset, ticket: Ticket, answer: Answer) {
+        self.borrow_mut().commit.wait(level, Waiter { offset: offset.0, ticket, answer });
+    }
+
+    pub(crate) fn has_waiters(&self, level: Level) -> bool {
+        !self.borrow().commit.waiting[level].is_empty()
+    }
+
+    /// Removes the first waiter for this level, if its message is below `mark` and it has waited since `latest` or longer.
+    #[inline]
+    pub(crate) fn pop_waiter(&self, level: Level, mark: Offset, latest: Instant) -> Option<Waiter> {
+        let is_due = |waiter: &mut Waiter| {
+            waiter.offset < mark.0 && !matches!(waiter.answer, Answer::Published { since, .. } if since > latest)
+        };
+        let waiting = &mut self.borrow_mut().commit.waiting[level];
+        if waiting.is_empty() {
+            // Otherwise each log would keep the memory for its largest burst, which nobody counts (P13).
+            const WAITERS_KEPT: usize = 64;
+            waiting.shrink_to(WAITERS_KEPT);
+        }
+        waiting.pop_front_if(is_due)
+    }
+
+    /// Asks for a force of all messages up to and including this offset, though no client waits for it.
+    pub(crate) fn want_durable(&self, cx: &mut Context, offset: Offset) {
+        self.borrow_mut().commit.want_durable(offset.0);
+        cx.pump_soon(self.key);
+    }
+
+    /// Counts a connection that waits for the next force (see `gather.rs`).
+    pub(crate) fn gather(&self, cx: &mut Context, batch: &mut Option<super::Mark>) {
+        let mut log = self.borrow_mut();
+        if log.is_sharing() { cx.sharing.expect(batch) } else { log.commit.gather.count(self.key, batch) }
+    }
+
+    /// Forces what is there at once, whatever the flush policy says.
+    pub(crate) fn flush(&self) {
+        self.borrow_mut().commit.flush_now = true;
+    }
+
+    // ---- the commit log (see `share.rs`) ----
+
+    /// Puts it on the list for the next round.
+    pub(crate) fn list(&self, cx: &mut Context) {
+        self.borrow_mut().list(&mut cx.sharing);
+    }
+
+    /// Takes it off the list for the next round.
+    pub(crate) fn unlist(&self) {
+        self.borrow_mut().commit.share.is_listed = false;
+    }
+
+    /// It forces its own file again, until it meets the force of another log.
+    pub(crate) fn stop_sharing(&self, cx: &mut Context) {
+        self.borrow_mut().commit.share.is_on = false;
+        cx.pump_soon(self.key);
+    }
+
+    /// The commit log has made everything before `end` durable. The partition has to be told of the progress.
+    pub(crate) fn committed(&self, cx: &mut Context, end: Boundary) {
+        if self.borrow_mut().committed(end) {
+            cx.pump_soon(self.key);
+        }
+    }
+
+    /// Everything below this offset is forced in its own file.
+    pub(crate) fn forced(&self) -> Offset {
+        Offset(self.borrow().commit.forced)
+    }
+
+    /// Asks for a force of its own file that covers everything below `end`, and for an anchoring after it.
+    pub(crate) fn want_own_force(&self, cx: &mut Context, end: Offset) {
+        let share = &mut self.borrow_mut().commit.share;
+        share.own_wanted = share.own_wanted.max(end.0);
+        share.anchor_wanted = share.anchor_wanted.max(end.0);
+        cx.pump_soon(self.key);
+    }
+
+    pub(crate) fn owes_anchor(&self) -> bool {
+        self.borrow().owes_anchor()
+    }
+
+    // ---- retention and settings ----
+
+    /// Asks for a new log start. `purge` is answered when the messages below it are removed.
+    pub(crate) fn want_start(&self, cx: &mut Context, start: Offset, purge: Option<Ticket>) {
+        let mut log = self.borrow_mut();
+        log.retention.purges.extend(purge.map(|ticket| (start.0, ticket)));
+        log.want_start(start.0);
+        cx.pump_soon(self.key);
+    }
+
+    /// Every group and work queue has acknowledged everything below this offset. `None`: there are none.
+    pub(crate) fn set_consumed(&self, consumed: Option<Offset>) {
+        self.borrow_mut().retention.consumed = consumed.map(|offset| offset.0);
+    }
+
+    /// Lets the retention policies look again.
+    pub(crate) fn check_retention(&self, cx: &mut Context) {
+        self.borrow_mut().retention.due = true;
+        cx.pump_soon(self.key);
+    }
+
+    /// Sets whether the files of removed segments are kept, because a snapshot links them.
+    pub(crate) fn keep_files(&self, cx: &mut Context, keeps: bool) {
+        self.borrow_mut().retention.keeps_files = keeps;
+        cx.pump_soon(self.key);
+    }
+
+    /// Applies new rules, and the broker's current settings.
+    pub(crate) fn set_rules(&self, cx: &Context, rules: Rules) {
+        let mut log = self.borrow_mut();
+        log.config = cx.config.clone();
+        if mem::replace(&mut log.rules, rules).dedup != rules.dedup {
+            log.forget_publishes();
+        }
+    }
+
+    /// Limits the memory for the newest messages.
+    pub(crate) fn set_cache_bytes(&self, bytes_max: u64) {
+        self.borrow_mut().commit.recent.set_bytes_max(bytes_max);
+    }
+
+    // ---- a full disk (P11) ----
+
+    /// Sets whether publishes that need more space are refused.
+    pub(crate) fn set_full(&self, is_full: bool) {
+        self.borrow_mut().space.full = is_full;
+    }
+
+    /// Sets whether space is being freed, so that whoever finds the disk full waits.
+    pub(crate) fn set_freeing(&self, is_freeing: bool) {
+        self.borrow_mut().space.freeing = is_freeing;
+    }
+
+    /// A probe for free space has ended. Returns whether the log has waited for that.
+    pub(crate) fn probe_ended(&self) -> bool {
+        core::mem::take(&mut self.borrow_mut().space.awaits_probe)
+    }
+
+    /// Whether it can take more, now or soon.
+    pub(crate) fn has_space(&self) -> bool {
+        let log = self.borrow();
+        log.expects_space() || (!log.space.full && !log.commit.write_blocked())
+    }
+
+    /// Tries everything again that a full disk has stopped. A message that has an offset is never dropped.
+    pub(crate) fn retry(&self, cx: &mut Context) {
+        let mut log = self.borrow_mut();
+        log.retention.blocked = false;
+        log.abort_room.has_asked = false;
+        log.regain_abort_room();
+        // If everything was purged, the space of the active segment is freed by a roll. That may have failed too.
+        if cx.is_serving() && !log.deleting {
+            let wanted = log.retention.wanted();
+            log.want_start(wanted);
+        }
+        // The progress of consumers may use the space of the ballast.
+        if log.stores_progress() {
+            log.space.full = false;
+            log.space.pace.is_scarce = cx.disk.is_full;
+        }
+        if log.commit.write_blocked() {
+            log.retry_writes();
+        }
+        cx.pump_soon(self.key);
+    }
+
+    // ---- the end ----
+
+    /// For a stop or a deletion: forces the rest at once, and begins no roll and no pack.
+    pub(crate) fn wind_down(&self, cx: &mut Context) {
+        let mut log = self.borrow_mut();
+        (log.commit.flush_now, log.packing.cancelled, log.is_winding_down) = (true, true, true);
+        if log.roll == Roll::Wanted {
+            log.roll = Roll::No;
+        }
+        cx.pump_soon(self.key);
+    }
+
+    /// The log is deleted. It finishes its work, and begins none.
+    pub(crate) fn retire(&self, cx: &mut Context) {
+        self.borrow_mut().deleting = true;
+        self.wind_down(cx);
+    }
+
+    pub(crate) fn is_retired(&self) -> bool {
+        self.borrow().is_retired()
+    }
+
+    /// Whether its files can be removed. Writes that wait for disk space don't count: perhaps only the removal frees it.
+    pub(crate) fn can_close(&self) -> bool {
+        let log = self.borrow();
+        (log.is_settled() || (log.commit.is_stuck() && log.space.coming.is_none())) && !log.users.is_shared()
+    }
+
+    /// Takes it out of the budgets. Returns its open files, and the operations that were still waiting.
+    pub(crate) fn close(&self) -> (Vec<FileId>, Vec<Ticket>) {
+        assert!(self.can_close(), "a log that something works on is never deleted");
+        let mut log = self.borrow_mut();
+        log.size.leave();
+        log.dedup.room.leave();
+        log.dedup.needs_room.leave();
+        log.counted.leave();
+        let waiters = Level::ALL.map(|level| mem::take(&mut log.commit.waiting[level]));
+        let mut orphans: Vec<Ticket> = waiters.into_iter().flatten().map(|waiter| waiter.ticket).collect();
+        orphans.extend(mem::take(&mut log.retention.purges).into_iter().map(|(_, ticket)| ticket));
+        let files = log.files();
+        files.iter().for_each(|file| log.indexes.forget(*file));
+        (files, orphans)
+    }
+
+    /// What the log itself knows of `STATUS`.
+    pub(crate) fn status(&self) -> TopicStatus {
+        let log = self.borrow();
+        TopicStatus {
+            topic: log.name.clone(),
+            log: frame::log_number(&log.id),
+            start: log.start,
+            marks: log.marks(),
+            segments: log.segments.len() as u64,
+            bytes: log.size.bytes(),
+            forces: log.commit.forces,
+            force_mean_us: log.commit.force_mean_ns / 1000,
+            force_total_ms: log.commit.force_total_ns / 1_000_000,
+            packed: log.packing.packed,
+            packed_bytes: log.packing.saved_bytes,
+            pack_failures: log.packing.failed,
+            unforced_max: log.commit.unforced_max,
+            unforced_ms_max: log.commit.unforced_ns_max / 1_000_000,
+            unchecked_bytes: log.unchecked_bytes(),
+            damaged_segments: log.damaged_files(),
+            ..TopicStatus::default()
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Keeps the file `topics/.history` up to date while the broker serves. `format/history.rs` says what is in it.
+//!
+//! A copy that lags lacks the last removals, so a directory has the file twice (P20). The spare is written first: after
+//! a crash it is never the older one, and to use it is the same as to finish the write.
+
+use crate::engine::effect::EffectId;
+use crate::engine::format::history::{History, Removal};
+use crate::engine::format::layout;
+use crate::engine::io::{Io, IoResult};
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::reading::read_with_retry;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::cell::{Cell, Ref, RefCell};
+
+/// Reads the history of a directory, or else its spare. `None`: both are missing or damaged.
+pub(crate) async fn read(io: &Io) -> IoResult<Option<History>> {
+    match read_file(io, layout::HISTORY).await {
+        Ok(Some(history)) => Ok(Some(history)),
+        main => read_file(io, layout::HISTORY_SPARE).await.unwrap_or_default().map_or(main, |spare| Ok(Some(spare))),
+    }
+}
+
+/// Reads one of the two files. `None`: it is missing or damaged.
+pub(crate) async fn read_file(io: &Io, path: &str) -> IoResult<Option<History>> {
+    Ok(read_with_retry(io, path).await?.and_then(|file| History::parse(&file)))
+}
+
+/// Replaces both files.
+pub(crate) async fn write(io: &Io, text: String) -> Result<(), Trouble> {
+    let text = Bytes::from(text);
+    files::replace(io, layout::TOPICS, layout::HISTORY_SPARE, text.clone()).await?;
+    files::replace(io, layout::TOPICS, layout::HISTORY, text).await
+}
+
+/// For a start on a full disk: one of the two files gives its space to the new text. A whole one stays meanwhile.
+pub(crate) async fn write_without_spare(io: &Io, text: String) -> Result<(), Trouble> {
+    let is_whole = matches!(read_file(io, layout::HISTORY).await, Ok(Some(_)));
+    files::remove(io, layout::TOPICS, if is_whole { layout::HISTORY_SPARE } else { layout::HISTORY }).await?;
+    files::replace(io, layout::TOPICS, layout::HISTORY, text.into()).await?;
+    files::remove(io, layout::TOPICS, layout::HISTORY_SPARE).await
+}
+
+/// The history of the primary, shared by the tasks that change it.
+pub(crate) struct Recorder {
+    history: RefCell<History>,
+    /// How many changes there were, and how many of them are in the file.
+    changes: Cell<u64>,
+    saved: Cell<u64>,
+    /// While one task writes the file: the others that wait for it. The next write has all their changes.
+    waiting: RefCell<Option<Vec<EffectId>>>,
+}
+
+impl Recorder {
+    /// The history counts as not saved yet.
+    pub(crate) fn new(history: History) -> Recorder {
+        Recorder { history: history.into(), changes: 1.into(), saved: 0.into(), waiting: None.into() }
+    }
+
+    pub(crate) fn get(&self) -> Ref<'_, History> {
+        self.history.borrow()
+    }
+
+    pub(crate) fn change(&self, change: impl FnOnce(&mut History)) {
+        change(&mut self.history.borrow_mut());
+        self.changes.set(self.changes.get() + 1);
+    }
+
+    pub(crate) fn is_saved(&self) -> bool {
+        self.saved == self.changes
+    }
+
+    /// Whether there are changes that nobody is saving.
+    pub(crate) fn needs_saving(&self) -> bool {
+        !self.is_saved() && self.waiting.borrow().is_none()
+    }
+
+    /// Returns when all changes so far are durable. A crash leaves the old file or the new one. The task must not be
+    /// dropped meanwhile, because others may wait for it.
+    pub(crate) async fn save(&self, io: &Io) -> Result<(), Trouble> {
+        let wanted = self.changes.get();
+        while self.saved.get() < wanted {
+            let parked = self.waiting.borrow_mut().as_mut().map(|waiting| {
+                waiting.push(io.park());
+                waiting[waiting.len() - 1]
+            });
+            if let Some(parked) = parked {
+                // This is no effect, and can't fail.
+                let _ = io.wait(parked).await;
+                continue;
+            }
+            self.waiting.replace(Some(Vec::new()));
+            let (changes, text) = (self.changes.get(), self.get().render());
+            let written = write(io, text).await;
+            self.waiting.take().into_iter().flatten().for_each(|parked| io.unpark(parked));
+            written?;
+            self.saved.set(changes);
+        }
+        Ok(())
+    }
+
+    /// As [`Recorder::save`], but a full disk is no error: the changes stay in memory for the next attempt.
+    pub(crate) async fn save_if_room(&self, io: &Io) -> Result<(), Trouble> {
+        self.save(io).await.or_else(Trouble::unless_full)
+    }
+}
+
+/// Records removals, and then carries them out (P20). After a crash in between everything is still there, and the next
+/// start drops the record.
+///
+/// A full disk must not stop the removal of a log (P11), so then the record is written into the space that it frees.
+pub(crate) async fn remove(
+    io: &Io,
+    recorder: Option<&Recorder>,
+    removals: Vec<Removal>,
+    removing: impl Future<Output = Result<(), Trouble>>,
+) -> Result<(), Trouble> {
+    let Some(recorder) = recorder else { return removing.await };
+    recorder.change(|history| removals.into_iter().for_each(|removal| history.add_removal(removal)));
+    recorder.save_if_room(io).await?;
+    removing.await?;
+    recorder.save_if_room(io).await
+}
+
+/// Call this when a group's file was written: if the group was deleted before, a missing file is damage again.
+pub(crate) async fn revive(io: &Io, recorder: Option<&Recorder>, group: &Removal) -> Result<(), Trouble> {
+    let Some(recorder) = recorder.filter(|recorder| recorder.get().is_removed(group)) else { return Ok(()) };
+    recorder.change(|history| history.drop_removal(group));
+    recorder.save_if_room(io).await
+}

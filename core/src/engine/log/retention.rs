@@ -1,0 +1,405 @@
+//! Retention: removes the oldest messages of a log (P12).
+//!
+//! A removal has four steps. A crash can happen after each of them.
+//!
+//! 1. The new log start is **recorded**: it is anchored in both slots, like the durable watermark. Until then readers
+//!    see the old start.
+//! 2. The segments that are completely below the start are closed. Clients that are still being sent a part of such a
+//!    segment are disconnected, because a file that is open keeps its space.
+//! 3. The files are removed, the oldest first, so that there is never a hole in the log.
+//! 4. The directory is forced.
+//!
+//! After a crash during step 1 there is the old start or the new one, and every segment. After a later crash there may
+//! be segments below the start. Recovery ignores them, whatever is missing among them, and removes them when it has
+//! anchored the start itself (crash stories: *the start that went back*, *believed, removed, forgotten*, *unlinks out
+//! of order*).
+//!
+//! From step 1 on, the new start is written with every slot. So it never goes back, whatever fails.
+//!
+//! The policies wait at the first record of an open transaction. `PURGE` and `drop-oldest` can't wait that long, so
+//! a transaction that loses records to them is aborted (P24). No reader could get the messages of other producers
+//! after its first record, so `drop-oldest` gives these a short *reprieve*.
+
+use crate::engine::event::Now;
+use crate::engine::format::layout;
+use crate::engine::format::producers::{self, Closed};
+use crate::engine::io::Io;
+use crate::engine::log::{Log, Roll, Segment, SharedLog, Trouble, dedup};
+use crate::engine::protocol::Ticket;
+use crate::engine::units::Instant;
+use alloc::vec::Vec;
+use core::mem;
+
+/// The time for the abort, and for the readers. A publish can have to wait so long, so P22 bounds it.
+const REPRIEVE_MS: u64 = 2_000;
+
+/// How far the removal of the oldest messages is.
+#[derive(Debug, Default)]
+pub(crate) struct Retention {
+    /// The log start that a client has asked for, or that is needed to make room.
+    wanted: u64,
+    /// The log start that the policies allowed when they were last checked. It can go back before it is recorded, if a
+    /// group moves back.
+    allowed: u64,
+    /// The publishes below this offset are stored in the `producers` file, so the start may move up to here.
+    prepared: u64,
+    /// The publishes below this offset should be stored, so that the next start need not read these closed segments.
+    closed: u64,
+    pub(super) preparing: bool,
+    /// The log start that is written with every slot from now on. Readers see it when it is anchored.
+    pub(crate) recorded: u64,
+    removing: bool,
+    /// A snapshot is being made, and needs every file.
+    pub(crate) keeps_files: bool,
+    /// The policies must be checked again, because a segment was closed, a group has moved on, time has passed, …
+    pub(crate) due: bool,
+    /// When the active segment got its first message, or when the process started if that was later. Monotonic clock.
+    pub(crate) active_since_ns: Option<u64>,
+    /// The disk was full at the last attempt. The next attempt comes when the writes are repeated.
+    pub(crate) blocked: bool,
+    /// A roll is needed to free the space of the active segment. It is tried even if the disk is full.
+    pub(crate) rolls: bool,
+    /// The active segment is removed as soon as it is closed.
+    pub(crate) drops_active: bool,
+    /// Every group and work queue has acknowledged everything below this offset. `None`: there are none. The topic
+    /// keeps this up to date.
+    pub(crate) consumed: Option<u64>,
+    /// The clients that wait for a `PURGE`, each with the offset that the log start must reach.
+    pub(crate) purges: Vec<(u64, Ticket)>,
+    reprieve: Option<Reprieve>,
+}
+
+/// See the module.
+#[derive(Clone, Copy, Debug)]
+struct Reprieve {
+    /// The messages from this offset on stay.
+    first: u64,
+    end: Instant,
+}
+
+/// A step that can begin.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Step {
+    /// Call [`dedup::store_below`] with this offset.
+    Prepare(u64),
+    /// Anchor the new log start.
+    Anchor,
+    /// Call [`Log::take_removable`], close the files, and call [`remove`].
+    Remove,
+}
+
+impl Retention {
+    /// The state after recovery, which writes this start to both slots. The publishes below `stored` are in the
+    /// `producers` file.
+    ///
+    /// Crash story: *the segment that was divided*. The log start moves into the middle of the last segment, so the segment stays, and no file is written
+    /// for the publishes in it. A process crash comes, and recovery divides the segment where the log starts. The first part could be removed now, and a
+    /// publish from there would be stored again after the next start (P16). So the start alone does not say that publishes are stored.
+    pub(crate) fn recovered(start: u64, stored: u64) -> Retention {
+        Retention { wanted: start, prepared: stored, recorded: start, due: true, ..Retention::default() }
+    }
+
+    /// The log start that a client has asked for, or that is needed to make room.
+    pub(crate) fn wanted(&self) -> u64 {
+        self.wanted
+    }
+
+    fn goal(&self) -> u64 {
+        self.reprieve.map_or(self.wanted, |reprieve| self.wanted.min(reprieve.first)).max(self.allowed)
+    }
+
+    /// Returns its end. A running one is not extended, and what a client purges gets none.
+    pub(super) fn begin_reprieve(&mut self, first: u64, now: Instant) -> Option<Instant> {
+        if self.has_reprieve() || !self.purges.is_empty() || first < self.recorded {
+            return None;
+        }
+        Some(self.reprieve.insert(Reprieve { first, end: now.after_ms(REPRIEVE_MS) }).end)
+    }
+
+    pub(super) fn end_reprieve_if_over(&mut self, now: Instant) {
+        self.reprieve.take_if(|reprieve| reprieve.end <= now || !self.purges.is_empty());
+    }
+
+    pub(super) fn has_reprieve(&self) -> bool {
+        self.reprieve.is_some()
+    }
+
+    /// [`Step::Prepare`] has ended. If `is_stored` is false, the disk was full.
+    pub(crate) fn prepare_ended(&mut self, start: u64, is_stored: bool) {
+        self.preparing = false;
+        self.blocked |= !is_stored;
+        if is_stored {
+            self.prepared = start;
+        }
+    }
+
+    /// The log start may move up to here, because the publishes below are stored.
+    pub(crate) fn prepared(&self) -> u64 {
+        self.prepared
+    }
+
+    /// Whether closed segments are to be described in the `producers` file.
+    pub(crate) fn wants_closed_stored(&self) -> bool {
+        self.closed > self.prepared
+    }
+
+    /// [`Step::Remove`] has ended.
+    pub(crate) fn remove_ended(&mut self) {
+        self.removing = false;
+    }
+}
+
+impl Log {
+    /// The latest timestamp of its messages.
+    pub(crate) fn newest_ms(&self) -> Option<i64> {
+        self.segments.iter().filter_map(|segment| segment.index.time_max_ms()).max()
+    }
+
+    /// Asks for a new log start, at or below the durable watermark. Segments that are completely below it will be
+    /// removed.
+    pub(crate) fn want_start(&mut self, start: u64) {
+        debug_assert!(start <= self.durable());
+        self.retention.wanted = self.retention.wanted.max(start);
+        // If everything is purged, close the active segment too. Otherwise its space would stay in use.
+        if start == self.next() && start > self.active().base {
+            self.want_roll();
+        }
+    }
+
+    /// Whether the record at this offset is removed, or certain to be.
+    pub(crate) fn is_removing(&self, offset: u64) -> bool {
+        offset < self.retention.wanted.max(self.retention.recorded) || self.retention.drops_active
+    }
+
+    /// The log start that the policies allow: the oldest segments are removed as long as any policy wants that. The
+    /// active segment always stays, unless it `is_closing`.
+    fn policy_start(&self, wall_ms: i64, is_closing: bool) -> u64 {
+        let bytes_kept = self.rules.retain_bytes;
+        let oldest_ms = self.oldest_ms(wall_ms);
+        // This runs for every ACK. Most topics have no policy, and some have many segments.
+        if bytes_kept.is_none() && oldest_ms.is_none() && !self.rules.retain_consumed {
+            return self.start;
+        }
+        let consumed = self.retention.consumed.filter(|_| self.rules.retain_consumed);
+        // Messages that are not written yet can still be lost, so they don't count as kept.
+        let active_bytes = if is_closing { self.active().end } else { self.commit.written_position };
+        let mut bytes = self.size.bytes() - self.active().end + active_bytes;
+        let (mut start, first_unstable) = (self.start, self.first_unstable());
+        for (at, segment) in self.segments.iter().enumerate() {
+            let next = self.segments.get(at + 1).map(|next| next.base).or(is_closing.then_some(self.next()));
+            let Some(next) = next.filter(|next| *next > segment.base) else { break };
+            bytes -= segment.end;
+            let goes = bytes_kept.is_some_and(|kept| bytes >= kept)
+                || oldest_ms.is_some_and(|oldest| segment.is_older_than(oldest))
+                || consumed.is_some_and(|consumed| next <= consumed);
+            if !goes || first_unstable.is_some_and(|first| first < next) {
+                break;
+            }
+            start = next;
+        }
+        start.max(self.start)
+    }
+
+    pub(crate) fn retains_consumed(&self) -> bool {
+        self.rules.retain_consumed
+    }
+
+    /// Whether `retain-consumed` waits for a consumer that has acknowledged everything below `position`: it has
+    /// messages left, and no other consumer is further behind.
+    pub(crate) fn is_retention_held_at(&self, position: u64) -> bool {
+        let lowest = self.retention.consumed.filter(|_| self.rules.retain_consumed).map(|it| it.max(self.start));
+        lowest.is_some_and(|lowest| position <= lowest && lowest < self.durable())
+    }
+
+    /// Messages from before this time are too old.
+    fn oldest_ms(&self, wall_ms: i64) -> Option<i64> {
+        self.rules.retain_ms.map(|ms| wall_ms.saturating_sub(ms as i64))
+    }
+
+    /// Time has passed: closes the active segment if it has taken messages for too long, if all its messages are too
+    /// old, or if one must be compacted.
+    pub(crate) fn age(&mut self, now: Now) {
+        self.retention.due = true;
+        let is_empty = self.next() == self.active().base;
+        let is_old = self.oldest_ms(now.wall_ms).is_some_and(|oldest| self.active().is_older_than(oldest));
+        let roll_ns = self.rules.roll_ms.map(|ms| ms.saturating_mul(1_000_000));
+        let since_ns = self.retention.active_since_ns.unwrap_or(now.monotonic_ns);
+        let is_due = roll_ns.is_some_and(|roll_ns| now.monotonic_ns - since_ns >= roll_ns);
+        if !is_empty && !self.deleting && (is_due || is_old || self.is_overdue(self.active(), now.wall_ms)) {
+            self.want_roll();
+        }
+    }
+
+    /// How often [`Log::age`] must be called, in milliseconds. `None`: never.
+    pub(crate) fn age_interval_ms(&self) -> Option<u64> {
+        [self.rules.retain_ms, self.rules.roll_ms, self.rules.compact_max_lag_ms].into_iter().flatten().min()
+    }
+
+    /// Asks for the removal of the oldest segments, until this many bytes are free. If that takes the active segment
+    /// too, it is closed first: every message in it is forced, and every DURABLE publish is answered, before it is
+    /// removed.
+    pub(crate) fn drop_oldest(&mut self, bytes: u64) {
+        let (mut freed, mut start) = (0, self.start);
+        for (segment, next) in self.segments.iter().zip(self.segments.iter().skip(1)) {
+            if freed >= bytes {
+                break;
+            }
+            freed += segment.end;
+            start = next.base;
+        }
+        self.retention.wanted = self.retention.wanted.max(start);
+        if freed < bytes && self.next() > self.active().base {
+            self.want_roll();
+        }
+    }
+
+    /// Asks for a roll that closes the active segment, so that it can be removed.
+    pub(crate) fn want_roll(&mut self) {
+        self.retention.rolls = true;
+        if self.roll == Roll::No {
+            self.roll = Roll::Wanted;
+        }
+    }
+
+    /// The next step that can begin now. It counts as begun.
+    pub(crate) fn begin_retention(&mut self) -> Option<Step> {
+        if self.deleting {
+            return None;
+        }
+        if mem::take(&mut self.retention.due) || self.retention.allowed > self.start {
+            self.retention.allowed = self.policy_start(self.io.now().wall_ms, false);
+            // The policies may allow more as soon as that transaction has ended.
+            self.retention.due =
+                self.has_transactions() && self.first_unstable().is_some_and(|first| first < self.active().base);
+        }
+        // Don't remove a segment that is being packed or healed: the new file would be renamed to its name afterwards.
+        let is_packed =
+            [self.packing.segment, self.mending.segment].into_iter().flatten().any(|base| base < self.start);
+        let is_prepared = self.segments.get(1).is_some_and(|second| second.base <= self.retention.prepared);
+        let can_remove = !self.retention.removing && !self.retention.keeps_files && !is_packed;
+        if self.is_removable() && is_prepared && can_remove {
+            self.retention.removing = true;
+            return Some(Step::Remove);
+        }
+        let (own_durable, retention) = (self.own_durable(), &mut self.retention);
+        // The watermark file can't have a start above its own line. The force is under way.
+        if retention.blocked || retention.goal() > own_durable {
+            return None;
+        }
+        let to_store = retention.goal().max(retention.closed);
+        if to_store > retention.prepared && !retention.preparing {
+            retention.preparing = true;
+            return Some(Step::Prepare(to_store));
+        }
+        // A roll anchors anyway, so wait for it, unless it can't begin because the disk is full.
+        let no_roll = self.roll == Roll::No || (self.roll == Roll::Wanted && self.space.full && !retention.rolls);
+        if retention.goal().min(retention.prepared) > self.start && no_roll && self.can_anchor() {
+            self.record_start();
+            self.anchoring = true;
+            return Some(Step::Anchor);
+        }
+        None
+    }
+
+    /// A segment was closed: asks for its publishes to be stored, so that the next start need not read it. If many
+    /// publishes are remembered, this waits for more segments, so that it adds little to what is written anyway.
+    pub(crate) fn store_closed(&mut self) {
+        const BYTES_PER_STORED_BYTE: u64 = 16;
+        let closed = self.segments.iter().rev().skip(1);
+        let new = closed.take_while(|segment| segment.base >= self.retention.prepared);
+        let bytes: u64 = new.map(|segment| segment.end).sum();
+        let stored = producers::file_bytes(self.dedup.len(), self.segments.len() as u64);
+        if self.has_publishers() && bytes >= self.io.scaled(BYTES_PER_STORED_BYTE) * stored {
+            self.retention.closed = self.active().base;
+        }
+    }
+
+    /// The closed segments below `end`, as the `producers` file has them. A journal has no such file.
+    pub(crate) fn closed_below(&self, end: u64) -> Vec<Closed> {
+        let closed = self.segments.iter().zip(self.segments.iter().skip(1)).filter(|(_, next)| next.base <= end);
+        let closed = closed.filter(|_| self.has_publishers());
+        closed
+            .map(|(segment, next)| Closed {
+                base: segment.base,
+                end: next.base,
+                bytes: segment.end,
+                newest_ms: segment.index.time_max_ms().unwrap_or(i64::MIN),
+            })
+            .collect()
+    }
+
+    /// If a new log start is wanted and prepared, the next anchoring records it.
+    pub(crate) fn record_start(&mut self) {
+        let start = self.retention.goal().min(self.retention.prepared);
+        self.retention.recorded = self.retention.recorded.max(start);
+    }
+
+    /// Whether segments can be removed. A backup can delay that.
+    pub(crate) fn is_removable(&self) -> bool {
+        self.segments.get(1).is_some_and(|second| second.base <= self.start)
+    }
+
+    /// Takes the segments that are completely below the log start out of the log.
+    pub(crate) fn take_removable(&mut self) -> Vec<Segment> {
+        let mut gone = Vec::new();
+        while self.is_removable() {
+            gone.extend(self.segments.pop_front());
+        }
+        self.resize(0, gone.iter().map(|segment: &Segment| segment.end).sum());
+        gone
+    }
+
+    /// The clients whose `PURGE` is done: the log start is recorded, and the segments below it are removed.
+    pub(crate) fn purges_done(&mut self) -> Vec<Ticket> {
+        if self.retention.removing || self.is_removable() {
+            return Vec::new();
+        }
+        let start = self.start;
+        let purges = mem::take(&mut self.retention.purges);
+        let (done, open): (Vec<_>, _) = purges.into_iter().partition(|(before, _)| *before <= start);
+        self.retention.purges = open;
+        done.into_iter().map(|(_, ticket)| ticket).collect()
+    }
+
+    /// Whether publishes are being stored before their messages are removed.
+    pub(crate) fn is_preparing_start(&self) -> bool {
+        self.retention.preparing
+    }
+
+    /// Whether a removal is in progress.
+    pub(crate) fn is_moving_start(&self) -> bool {
+        self.retention.preparing || self.retention.removing || !self.retention.purges.is_empty()
+    }
+}
+
+/// Prepares the log start for the anchoring in a roll. The roll closes the active segment, so the policies may allow a
+/// higher start than before.
+pub(crate) async fn prepare_at_roll(io: &Io, log: &SharedLog) -> Result<(), Trouble> {
+    let start = {
+        let mut log = log.borrow_mut();
+        let start = log.policy_start(io.now().wall_ms, true);
+        log.retention.allowed = start;
+        if start <= log.retention.prepared || log.retention.preparing {
+            return Ok(());
+        }
+        log.retention.preparing = true;
+        start
+    };
+    let result = dedup::store_below(io, log, start).await;
+    log.borrow_mut().retention.prepare_ended(start, result.is_ok());
+    result
+}
+
+/// Removes the files of segments that were taken out of the log and closed.
+///
+/// The log has no clean mark: the anchoring that moved the start has cleared it, and none is written while segments below the
+/// start are left. To clear it here would not be safe, because it can fail on a full disk. Then these files would stay.
+pub(crate) async fn remove(io: &Io, log: &SharedLog, bases: Vec<u64>) -> Result<(), Trouble> {
+    let dir = &log.borrow().dir.clone();
+    for base in bases {
+        // Remove the sidecar first: it is useless without its segment. If that fails, the next start removes it.
+        let _ = io.remove(&layout::index(dir, base)).await;
+        io.remove(&layout::segment(dir, base)).await.map_err(Trouble::Halt)?;
+    }
+    io.force_dir(&layout::log(dir)).await.map_err(Trouble::Halt)
+}

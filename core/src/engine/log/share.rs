@@ -1,0 +1,187 @@
+//! How a log shares a force with others: it gives its newest frames to the commit log, and forces its own file later.
+//!
+//! - **Coverage.** A record has all frames that no force and no earlier record covers, also those that are written
+//!   already. Otherwise a durable message could stand behind a hole (crash story: *the hole below the record*). So the log
+//!   keeps them in memory while they are few. If they are many, it forces its own file.
+//! - **Frames wait in memory**, so that the file gets them in large pieces. Readers find them there. A request that waits
+//!   for `WRITTEN` ends the wait.
+//! - **The watermark file** and the lag of a frame speak only of the log's own file. So they stay true whatever becomes of
+//!   the commit log.
+//! - **A barrier** keeps the part of a transaction, and everything behind it, out of the file until the whole record is
+//!   forced. Otherwise a crash could leave this part alone (crash story: *the part that came first*).
+
+use super::commit::{Commit, HELD_BYTES_MAX};
+use super::coverage::Boundary;
+use super::recent::{self, Recent};
+use super::{Log, Roll};
+use crate::engine::budget::memory::Use;
+use crate::engine::context::sharing::Sharing;
+use crate::engine::format::commit_record;
+use crate::engine::protocol::Level;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// To write more than this twice takes about as long as a force.
+const SHARED_BYTES_MAX: u64 = 64 << 10;
+
+impl Log {
+    /// Keeps a write for the next record, unless there is too much for one.
+    pub(super) fn keep_for_record(&mut self, position: u64, bytes: &Bytes, memory: u64) {
+        let (end, share) = (position + bytes.len() as u64, &mut self.commit.share);
+        if end <= share.covered.position {
+            return;
+        }
+        if end - share.covered.position > self.io.scaled(SHARED_BYTES_MAX) || self.weight.memory.is_tight(Use::Messages)
+        {
+            share.kept.clear();
+            share.kept_memory = 0;
+        } else {
+            share.kept.push_back((position, bytes.clone(), memory));
+            share.kept_memory += memory;
+        }
+    }
+
+    /// Whether it waits for rounds of the commit log rather than for forces of its own.
+    #[inline]
+    pub(crate) fn is_sharing(&self) -> bool {
+        self.commit.share.is_on
+    }
+
+    /// Puts it on the list for the next round.
+    pub(super) fn list(&mut self, sharing: &mut Sharing) {
+        if !core::mem::replace(&mut self.commit.share.is_listed, true) {
+            sharing.logs.push(self.key);
+        }
+    }
+
+    /// Whether a message that was just admitted needs no pump, because the log waits for the next round anyway.
+    #[inline]
+    pub(crate) fn joins_round(&mut self) -> bool {
+        let joins = self.commit.share.is_listed && self.may_hold() && self.commit.is_one_batch_queued();
+        if joins {
+            self.weigh_messages();
+        }
+        joins
+    }
+
+    /// Whether it has messages that nothing covers.
+    pub(crate) fn has_uncovered(&self) -> bool {
+        self.next() > self.commit.share.covered.offset
+    }
+
+    /// How many bytes a record would need for them. `None`: only a force of its own file can cover them.
+    pub(crate) fn uncovered_bytes(&self) -> Option<u64> {
+        let (Commit { share, .. }, end) = (&self.commit, self.active().end);
+        let first = share.kept.front().map_or(self.commit.queued_from(), |(position, ..)| *position);
+        let bytes = end - share.covered.position;
+        (first <= share.covered.position && bytes <= self.io.scaled(SHARED_BYTES_MAX)).then_some(bytes)
+    }
+
+    /// Whether its own file has to be forced, whatever the commit log has.
+    pub(super) fn needs_own_force(&self) -> bool {
+        let commit = &self.commit;
+        commit.flush_now
+            || self.roll != Roll::No
+            || commit.share.own_wanted.max(self.retention.wanted()) > commit.forced
+    }
+
+    /// Whether the anchoring that a checkpoint waits for can begin. If so, it counts as begun.
+    pub(super) fn begin_wanted_anchor(&mut self) -> bool {
+        let begins = self.owes_anchor() && self.own_durable() >= self.commit.share.anchor_wanted && self.can_anchor();
+        self.anchoring |= begins;
+        begins
+    }
+
+    /// If the disk is too full to write a slot, a checkpoint goes on without: it is what makes room.
+    pub(super) fn owes_anchor(&self) -> bool {
+        let is_stuck = self.retention.blocked || self.commit.slot_failed;
+        self.anchored < self.commit.share.anchor_wanted && !is_stuck && !self.deleting
+    }
+
+    /// Whether frames that the commit log covers, or is about to, may stay in memory.
+    pub(super) fn may_hold(&self) -> bool {
+        self.active().end - self.commit.queued_from() < self.io.scaled(HELD_BYTES_MAX)
+            && self.commit.waiting[Level::Written].is_empty()
+            && !self.weight.memory.is_tight(Use::Messages)
+            && (self.commit.is_forcing() || !self.needs_own_force())
+    }
+
+    /// Appends an entry with the frames that nothing covers. Returns how many messages they have.
+    pub(crate) fn share(&mut self, record: &mut Vec<u8>) -> u64 {
+        let (from, to) = (self.commit.share.covered, self.end());
+        commit_record::begin_frames(record, &self.id, to.position - from.position);
+        let kept = self.commit.share.kept.iter().map(|(position, bytes, _)| (*position, &bytes[..]));
+        let before = record.len();
+        copy_from(kept.chain(self.commit.queued()), from.position..to.position, record);
+        assert_eq!((record.len() - before) as u64, to.position - from.position, "a record leaves no hole");
+        self.commit.note_covered(self.io.now().monotonic_ns, to.offset - from.offset);
+        self.commit.share.cover(to);
+        to.offset - from.offset
+    }
+
+    /// The commit log has made everything before `end` durable. Returns whether more can be written now.
+    pub(super) fn committed(&mut self, end: Boundary) -> bool {
+        // Otherwise a force of its own file was faster, and there may be another segment by now.
+        if end.offset > self.durable() {
+            self.commit.share.committed_position = end.position;
+            self.set_mark(Level::Written, self.written().max(end.offset));
+            self.set_mark(Level::Durable, end.offset);
+        }
+        self.lift_barriers(end.offset)
+    }
+
+    /// Nothing that is appended from now on is written before [`Log::lift_barriers`]. There must be room for padding.
+    pub(crate) fn set_barrier(&mut self) {
+        // A force up to the barrier has to end at the end of a sector.
+        self.queue_padding();
+        let end = self.end();
+        self.commit.share.barriers.push_back(end);
+    }
+
+    /// Lifts the barriers before the frames below `end`. Returns whether there were any.
+    pub(crate) fn lift_barriers(&mut self, end: u64) -> bool {
+        let barriers = &mut self.commit.share.barriers;
+        let lifted = barriers.partition_point(|barrier| barrier.offset < end);
+        barriers.drain(..lifted);
+        lifted > 0
+    }
+
+    /// Leaves what nothing covers to a force of its own file. No later record may be written before that has ended.
+    pub(crate) fn cover_by_own_force(&mut self) {
+        let end = self.end();
+        self.commit.share.own_wanted = end.offset;
+        self.commit.share.cover(end);
+    }
+
+    pub(crate) fn end(&self) -> Boundary {
+        Boundary { position: self.active().end, offset: self.next() }
+    }
+
+    /// The frames in memory from the one with this offset on, if the file may not have it yet.
+    pub(super) fn unwritten_from(&self, offset: u64) -> Option<Recent> {
+        let piece = self.commit.unwritten().find(|piece| piece.offsets.contains(&offset))?;
+        let skipped = recent::frame_of(piece.bytes, 0, offset);
+        let (base, salt, position) = (self.active().base, self.active().salt, piece.position + skipped as u64);
+        let bytes = Bytes::copy_from_slice(&piece.bytes[skipped..]);
+        Some(Recent { first: piece.offsets.start, end: piece.offsets.end, base, salt, position, bytes, memory: 0 })
+    }
+
+    /// The bytes of the active segment in this range that its file may not have yet, and their position. `None`: the file
+    /// has all that is durable.
+    pub(super) fn unwritten(&self, range: core::ops::Range<u64>) -> Option<(u64, Vec<u8>)> {
+        let from = range.start.max(self.commit.written_position);
+        (self.commit.written < self.durable() && from < range.end).then(|| {
+            let mut bytes = Vec::new();
+            copy_from(self.commit.unwritten().map(|piece| (piece.position, piece.bytes)), from..range.end, &mut bytes);
+            (from, bytes)
+        })
+    }
+}
+
+/// Appends what these pieces, each with its position, have of a range.
+fn copy_from<'a>(pieces: impl Iterator<Item = (u64, &'a [u8])>, range: core::ops::Range<u64>, out: &mut Vec<u8>) {
+    for (position, bytes) in pieces {
+        let within = |at: u64| at.saturating_sub(position).min(bytes.len() as u64) as usize;
+        out.extend_from_slice(&bytes[within(range.start)..within(range.end)]);
+    }
+}

@@ -1,0 +1,228 @@
+//! The part of a snapshot that comes from one log. `maintenance/snapshot.rs` explains snapshots.
+//!
+//! 1. [`Log::picture`] notes what the log has at one moment.
+//! 2. [`link`] gives the files a second name in the snapshot. Until then none of them may be removed or packed.
+//! 3. [`fill`] writes the other files. The active segment still grows, so its frames below the watermark are copied.
+//!
+//! Nothing is forced. After a crash nobody uses the snapshot, and the next start removes it.
+
+use super::Log;
+use crate::engine::effect::{Effect, FileId, IoError, IoErrorKind};
+use crate::engine::format::frame::{LogId, Salt};
+use crate::engine::format::layout;
+use crate::engine::format::offset_file::encode_offset;
+use crate::engine::format::producers;
+use crate::engine::format::scan::{Scan, Step};
+use crate::engine::format::transaction_index::TransactionIndex;
+use crate::engine::format::watermark::{self, Slot};
+use crate::engine::io::{Io, IoResult};
+use crate::engine::recovery::reading::read_whole;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::cell::Cell;
+
+/// How much is copied at once. All clients wait while the checksums of one piece are computed.
+const COPY_BYTES: u64 = 128 << 10;
+
+/// What a log had at the moment of the snapshot.
+pub(crate) struct Picture {
+    dir: String,
+    /// What `topic.toml` says. `None`: the log is the journal of a work queue.
+    toml: Option<String>,
+    slot: Slot,
+    has_producers: bool,
+    /// For that file. By the time it is linked, it can know of markers that the snapshot lacks (P24).
+    transactions: TransactionIndex,
+    /// The ordered groups and their committed offsets.
+    groups: Vec<(String, u64)>,
+    /// The base offsets of the closed segments.
+    closed: Vec<u64>,
+    active: u64,
+    salt: Salt,
+    /// The frames that the active segment does not have yet, and their position.
+    unwritten: Option<(u64, Vec<u8>)>,
+}
+
+impl Picture {
+    pub(crate) fn log_id(&self) -> LogId {
+        self.slot.log_id
+    }
+}
+
+/// Why a snapshot was not made.
+pub(crate) enum Unmade {
+    /// It is not needed any more, or the disk is full.
+    GivenUp,
+    /// A step has failed.
+    Failed(IoError),
+}
+
+impl From<IoError> for Unmade {
+    fn from(error: IoError) -> Unmade {
+        Unmade::Failed(error)
+    }
+}
+
+impl Log {
+    /// Notes what the log has now.
+    pub(crate) fn picture(&self, toml: Option<String>, groups: Vec<(String, u64)>) -> Picture {
+        let closed = self.segments.iter().zip(self.segments.iter().skip(1));
+        Picture {
+            dir: self.dir.clone(),
+            toml,
+            // The lowest sequence of a finished log (crash story: *the slot of the snapshot*).
+            slot: Slot {
+                log_id: self.id,
+                sequence: watermark::SEQUENCE_UNFINISHED + 1,
+                start: self.start,
+                durable: self.durable(),
+                clean: false,
+            },
+            has_producers: self.dedup.is_stored,
+            transactions: self.forced_transactions(),
+            groups,
+            closed: closed.filter(|(_, next)| next.base > self.start).map(|(segment, _)| segment.base).collect(),
+            active: self.active().base,
+            salt: self.active().salt,
+            unwritten: self.unwritten(0..self.commit.share.committed_position),
+        }
+    }
+}
+
+/// Creates the directories of the log in the snapshot, and links its files.
+///
+/// `queue.toml` and `producers` are never changed in place, so they can be linked too. They may be newer than the
+/// picture. For `queue.toml` that does no harm, and [`fill`] writes `producers` again. `topic.toml` is not linked,
+/// because a newer one can count partitions that the snapshot lacks.
+pub(crate) async fn link(io: &Io, picture: &Picture, given_up: &Cell<bool>) -> Result<(), Unmade> {
+    let dir = &picture.dir;
+    for path in [dir.clone()].into_iter().chain(layout::inner_dirs(dir)) {
+        io.call(Effect::MakeDir { path: layout::in_snapshot(&path) }).await?;
+    }
+    let segments = picture.closed.iter().map(|base| layout::segment(dir, *base));
+    let toml = picture.toml.is_none().then(|| layout::log_toml(dir));
+    for path in toml.into_iter().chain(segments) {
+        check(given_up)?;
+        link_file(io, &path, layout::in_snapshot(&path)).await?;
+    }
+    let producers = picture.has_producers.then(|| layout::producers(dir));
+    for path in producers.into_iter().chain([layout::segment(dir, picture.active)]) {
+        link_file(io, &path, layout::tmp(&layout::in_snapshot(&path))).await?;
+    }
+    Ok(())
+}
+
+/// Gives a file of the data directory another name.
+async fn link_file(io: &Io, path: &str, to: String) -> IoResult<()> {
+    let linked = io.call(Effect::Link { from: path.into(), to }).await;
+    linked.map(|_| ()).map_err(|error| IoError {
+        detail: match error.kind {
+            IoErrorKind::Other => format!("{}; the data directory needs a file system with hard links", error.detail),
+            _ => error.detail,
+        },
+        ..error
+    })
+}
+
+/// Writes the files that [`link`] has left out.
+pub(crate) async fn fill(io: &Io, picture: &Picture, given_up: &Cell<bool>) -> Result<(), Unmade> {
+    let dir = &picture.dir;
+    if let Some(toml) = &picture.toml {
+        put(io, &layout::log_toml(dir), toml.clone().into_bytes()).await?;
+    }
+    put(io, &layout::watermark(dir), watermark::new_file(&picture.slot)).await?;
+    for (group, committed) in &picture.groups {
+        check(given_up)?;
+        put(io, &layout::group_offset(dir, group), encode_offset(*committed).into()).await?;
+    }
+    if picture.has_producers {
+        fill_producers(io, picture).await?;
+    }
+    let path = layout::in_snapshot(&layout::segment(dir, picture.active));
+    let growing = layout::tmp(&path);
+    let (from, _) = io.open(growing.clone()).await?;
+    let copied = match io.create(path).await {
+        Ok(to) => {
+            let copied = copy(io, picture, from, to, given_up).await;
+            io.close(to);
+            copied
+        }
+        Err(error) => Err(error.into()),
+    };
+    io.close(from);
+    copied?;
+    Ok(io.remove(&growing).await?)
+}
+
+/// Writes the `producers` file without the publishes that came after the picture (crash story: *the answer for a missing
+/// message*).
+async fn fill_producers(io: &Io, picture: &Picture) -> Result<(), Unmade> {
+    let path = layout::producers(&picture.dir);
+    let newer = layout::tmp(&layout::in_snapshot(&path));
+    let file = read_whole(io, &newer).await?.unwrap_or_default();
+    let Some(mut producers) = producers::parse(&file, &picture.slot.log_id) else {
+        return Err(damaged(format!("{path} is damaged")));
+    };
+    producers.keep_below(picture.slot.durable);
+    put(io, &path, producers::encode_with_transactions(&producers, &picture.transactions, &picture.slot.log_id))
+        .await?;
+    Ok(io.remove(&newer).await?)
+}
+
+pub(crate) async fn put(io: &Io, path: &str, bytes: Vec<u8>) -> IoResult<()> {
+    let file = io.create(layout::in_snapshot(path)).await?;
+    let written = io.write(file, 0, Bytes::from(bytes)).await;
+    io.close(file);
+    written
+}
+
+/// Copies the frames below the watermark.
+async fn copy(io: &Io, picture: &Picture, from: FileId, to: FileId, given_up: &Cell<bool>) -> Result<(), Unmade> {
+    let mut scan = Scan::new(picture.salt, 0, picture.active);
+    let (mut position, mut piece) = (0, Bytes::new());
+    while scan.expected() < picture.slot.durable {
+        let reason = match scan.step() {
+            Step::Frame { .. } => continue,
+            Step::Invalid(invalid) => invalid.as_str(),
+            Step::NeedBytes(_) => {
+                // The whole piece belongs to frames below the watermark.
+                let length = piece.len() as u64;
+                if length > 0 {
+                    io.write(to, position, piece).await?;
+                    position += length;
+                }
+                check(given_up)?;
+                piece = match &picture.unwritten {
+                    Some((at, frames)) if *at == position => Bytes::copy_from_slice(frames),
+                    unwritten => {
+                        let written = unwritten.as_ref().map_or(u64::MAX, |(at, _)| at.saturating_sub(position));
+                        io.read(from, position, io.scaled(COPY_BYTES).min(written) as u32).await?
+                    }
+                };
+                scan.push(&piece);
+                if !piece.is_empty() {
+                    continue;
+                }
+                "the file ends"
+            }
+        };
+        let (path, at) = (layout::segment(&picture.dir, picture.active), scan.position());
+        return Err(damaged(format!("{path} has damage at position {at} ({reason})")));
+    }
+    let rest = piece.slice(..(scan.position() - position) as usize);
+    if !rest.is_empty() {
+        io.write(to, position, rest).await?;
+    }
+    Ok(())
+}
+
+fn damaged(what: String) -> Unmade {
+    let detail = format!("{what}; stop the broker and run plimsoll verify");
+    Unmade::Failed(IoError { kind: IoErrorKind::Other, detail })
+}
+
+fn check(given_up: &Cell<bool>) -> Result<(), Unmade> {
+    if given_up.get() { Err(Unmade::GivenUp) } else { Ok(()) }
+}

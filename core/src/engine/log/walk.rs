@@ -1,0 +1,143 @@
+//! Walks over the frames of a segment that can be packed or removed at the same time.
+
+use super::{Segment, SharedLog};
+use crate::engine::budget::meter;
+use crate::engine::effect::FileId;
+use crate::engine::format::frame::{self, Decoded, Frame, Salt};
+use crate::engine::io::{Io, IoResult};
+use bytes::Bytes;
+
+pub(super) const READ_BYTES_MIN: u64 = 4 << 10;
+pub(super) const READ_BYTES_MAX: u64 = 1 << 20;
+
+/// Identifies a segment until it is packed or healed, which moves its frames.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Origin {
+    pub(crate) base: u64,
+    /// How many offsets packing has removed.
+    pub(crate) removed: u64,
+    pub(crate) heals: u32,
+}
+
+impl Origin {
+    pub(super) fn of(segment: &Segment) -> Origin {
+        Origin { base: segment.base, removed: segment.removed, heals: segment.heals }
+    }
+}
+
+/// A place in a segment file.
+#[derive(Clone, Copy)]
+pub(super) struct SegmentPosition {
+    pub(super) origin: Origin,
+    pub(super) file: FileId,
+    pub(super) salt: Salt,
+    pub(super) position: u64,
+    /// Where the segment's frames end.
+    pub(super) end: u64,
+}
+
+impl SegmentPosition {
+    pub(super) fn new(segment: &Segment, position: u64) -> SegmentPosition {
+        let Segment { file, salt, end, .. } = *segment;
+        SegmentPosition { origin: Origin::of(segment), file, salt, position, end }
+    }
+
+    /// Whether the segment still uses this file. Otherwise the file is closed and must not be read.
+    pub(super) fn is_there(&self, log: &SharedLog) -> bool {
+        log.borrow().segment_of(self.origin.base).is_some_and(|segment| segment.file == self.file)
+    }
+
+    /// Whether a later segment has this offset. A walk that has reached it has only padding left.
+    pub(super) fn ends_before(&self, log: &SharedLog, offset: u64) -> bool {
+        log.borrow().segment_of(offset).is_some_and(|segment| segment.base > self.origin.base)
+    }
+}
+
+/// Why a walk has ended.
+pub(super) enum Walked {
+    /// The callback asked to stop.
+    Stopped,
+    /// The frame at `position` needs this many bytes.
+    NeedBytes {
+        position: u64,
+        bytes: u64,
+    },
+    Damaged(u64),
+}
+
+/// Walks over the frames in `bytes`. `begin` is the position of `bytes` in the file. `visit` returns whether to
+/// continue.
+pub(super) fn frames(
+    io: &Io,
+    bytes: &[u8],
+    salt: Salt,
+    begin: u64,
+    mut visit: impl FnMut(u64, Frame<'_>) -> bool,
+) -> Walked {
+    let (mut at, mut work) = (0, 0);
+    let walked = loop {
+        let position = begin + at as u64;
+        work += meter::FRAME;
+        match frame::decode(&bytes[at..], salt) {
+            Decoded::Frame(frame) => {
+                if !visit(position, frame) {
+                    break Walked::Stopped;
+                }
+                at += frame.size();
+            }
+            Decoded::NeedBytes(n) => break Walked::NeedBytes { position, bytes: n as u64 },
+            Decoded::Invalid(_) => break Walked::Damaged(position),
+        }
+    };
+    io.spend(work + meter::bytes(at));
+    walked
+}
+
+/// Reads from a segment. Durable frames that its file does not have yet come from memory.
+pub(super) async fn read(io: &Io, log: &SharedLog, place: SegmentPosition, length: u64) -> IoResult<Bytes> {
+    let SegmentPosition { file, position, .. } = place;
+    let is_active = log.borrow().active().file == file;
+    let unwritten = is_active.then(|| log.borrow().unwritten(position..position + length)).flatten();
+    match unwritten {
+        None => io.read(file, position, length as u32).await,
+        Some((from, rest)) if from == position => Ok(rest.into()),
+        Some((from, rest)) => {
+            let written = io.read(file, position, (from - position) as u32).await?;
+            Ok(if position + written.len() as u64 == from { [&written[..], &rest].concat().into() } else { written })
+        }
+    }
+}
+
+/// Walks over the frames from `place` on, until the segment ends or its file is replaced or removed. The error is the
+/// position of damage.
+pub(super) async fn from(
+    io: &Io,
+    log: &SharedLog,
+    mut place: SegmentPosition,
+    visit: &mut dyn FnMut(u64, Frame<'_>) -> bool,
+) -> Result<(), u64> {
+    let (end, mut length) = (place.end, io.scaled(READ_BYTES_MIN * 16));
+    let mut next = place.origin.base;
+    while place.position < end && place.is_there(log) {
+        let asked = length.min(end - place.position) as u32;
+        let bytes = read(io, log, place, asked.into()).await.map_err(|_| place.position)?;
+        let is_short = (bytes.len() as u32) < asked;
+        let walked = frames(io, &bytes, place.salt, place.position, |position, frame| {
+            next = frame.offset + frame.count;
+            visit(position, frame)
+        });
+        let damaged = move |position: u64| if place.ends_before(log, next) { Ok(()) } else { Err(position) };
+        match walked {
+            Walked::Stopped => return Ok(()),
+            Walked::Damaged(position) => return damaged(position),
+            Walked::NeedBytes { position, bytes } => {
+                if is_short || (position + bytes > end && position < end) {
+                    return damaged(position);
+                }
+                place.position = position;
+                length = io.scaled(READ_BYTES_MAX).max(bytes);
+            }
+        }
+    }
+    Ok(())
+}

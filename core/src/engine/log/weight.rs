@@ -1,0 +1,78 @@
+//! How much memory a log takes (P13). It is counted whenever the log is pumped, and not for each message.
+
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::budget::reserve::Addition;
+use crate::engine::error::RequestError;
+use crate::engine::log::Log;
+
+/// A log without messages: its own state, that of its topic or work queue, and its open files.
+const LOG_BYTES: u64 = 8 << 10;
+/// A new log with its first segment, and with the entry of a work queue.
+pub(crate) const NEW_LOG_BYTES: u64 = 10 << 10;
+/// A segment with its open file.
+const SEGMENT_BYTES: u64 = 512;
+
+/// The most that one publish adds: a producer with its first id, and a transaction.
+const PUBLISH_STATE_BYTES: u64 = 1 << 10;
+
+/// The parts that a log has of the memory.
+#[derive(Debug, Default)]
+pub(crate) struct Weight {
+    pub(crate) memory: Memory,
+    state: Part,
+    messages: Part,
+    caches: Part,
+}
+
+impl Log {
+    /// Counts the log in this memory from now on. Its files were made or found before.
+    pub(crate) fn join_memory(&mut self, memory: &Memory) {
+        self.weight = Weight {
+            memory: memory.clone(),
+            state: memory.part(Use::State),
+            messages: memory.part(Use::Messages),
+            caches: memory.part(Use::Caches),
+        };
+        self.weigh();
+        self.recount_files();
+    }
+
+    pub(crate) fn memory_budget(&self) -> &Memory {
+        &self.weight.memory
+    }
+
+    /// Fails if there is no memory to remember another publish or transaction.
+    #[cold]
+    pub(super) fn admit_producer_state(&self) -> Result<(), RequestError> {
+        let (object, bytes) = (format_args!("producers {}", self.name), self.dedup.memory() + self.transactions.memory);
+        self.weight.memory.admit(Addition { object, bytes, added_bytes: PUBLISH_STATE_BYTES }).map(drop)
+    }
+
+    /// Gives back the memory of publishes that need not be remembered any more.
+    pub(crate) fn forget_publishes(&mut self) {
+        self.dedup.shrink(self.io.now().wall_ms, self.rules.dedup);
+        self.weigh();
+    }
+
+    #[inline]
+    pub(super) fn weigh_messages(&mut self) {
+        // A buffer that grows can have twice the size of its content.
+        let queued = (2 * self.commit.queued_bytes()).max(self.commit.open_capacity());
+        self.weight.messages.set(queued + self.commit.share.kept_memory);
+    }
+
+    /// Updates the parts of the log.
+    pub(crate) fn weigh(&mut self) {
+        self.release_stable();
+        let state =
+            LOG_BYTES + self.segments.len() as u64 * SEGMENT_BYTES + self.active().index.memory() + self.dedup.memory();
+        self.weigh_messages();
+        let weight = &mut self.weight;
+        weight.state.set(state + self.transactions.memory);
+        weight.caches.set(self.commit.recent.memory());
+        if self.dedup.room.bytes() != self.size.producers() {
+            self.recount_active();
+        }
+    }
+}

@@ -1,0 +1,275 @@
+//! Healing while the broker serves (P20): one file at a time, of those in which a reader, the scrub or the making of a
+//! copy has found damage. `copies/mend.rs` does the work.
+
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::copies::SharedCopies;
+use crate::engine::copies::mend::{Mend, Mended, mend_root};
+use crate::engine::copies::scrub::{Pace, RootDamage, scrub_copies};
+use crate::engine::effect::{CopyId, IoError, IoErrorKind};
+use crate::engine::heal::aside::report;
+use crate::engine::heal::small::Target;
+use crate::engine::io::{Home, LogKey, TaskId};
+use crate::engine::log::mending::Healable;
+use crate::engine::log::{LogHandle, Trouble};
+use crate::engine::partition::Partitions;
+use crate::engine::units::Offset;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// A file that could not be healed is tried again after this time at the earliest, unless a scrub round begins.
+const RETRY_MS: u64 = 60_000;
+
+/// The state of healing.
+pub(super) struct Healing {
+    /// `None`: there is nothing to heal from.
+    copies: Option<SharedCopies>,
+    /// The damaged files, and where each is damaged. `None` is the primary.
+    waiting: BTreeMap<(LogKey, Target), BTreeSet<Option<CopyId>>>,
+    /// Those that could not be healed on a full disk. They wait again as soon as it has room.
+    without_room: BTreeMap<(LogKey, Target), BTreeSet<Option<CopyId>>>,
+    /// These two tasks can wait for the copies instead of an effect of their own.
+    mending: Option<TaskId>,
+    scrubbing: Option<TaskId>,
+    tasks: Tasks<Ended>,
+    pace: Rc<Pace>,
+    healed: u64,
+}
+
+/// The result of a task.
+enum Ended {
+    Mending(LogHandle, Target, Result<Mended, Trouble>),
+    /// With the files that belong to no log and are damaged.
+    Scrub(Vec<RootDamage>),
+    /// The healing of those.
+    Root(Result<(), Trouble>),
+}
+
+impl Healing {
+    pub(super) fn new() -> Healing {
+        Healing {
+            copies: None,
+            waiting: BTreeMap::new(),
+            without_room: BTreeMap::new(),
+            mending: None,
+            scrubbing: None,
+            tasks: Tasks::new(Home::Maintenance),
+            pace: Rc::default(),
+            healed: 0,
+        }
+    }
+
+    pub(super) fn started(&mut self, copies: Option<SharedCopies>) {
+        self.copies = copies;
+    }
+
+    /// How many files were healed since the broker is ready.
+    pub(super) fn healed(&self) -> u64 {
+        self.healed
+    }
+
+    /// Whether the copies are being scrubbed, or something is being healed.
+    pub(super) fn is_busy(&self) -> bool {
+        !self.waiting.is_empty() || !self.tasks.is_empty()
+    }
+
+    /// Heals what readers could not read.
+    pub(super) fn heal_for_readers(&mut self, cx: &Context, partitions: &Partitions) {
+        if self.copies.is_some() {
+            for log in partitions.logs() {
+                let unreadable = log.borrow().take_unreadable();
+                unreadable.into_iter().for_each(|offset| self.heal(cx, log, Target::Segment(offset.0), None));
+            }
+        }
+    }
+
+    /// Notes a damaged file. A segment is named by any of its offsets.
+    pub(super) fn heal(&mut self, cx: &Context, log: &LogHandle, mut file: Target, place: Option<CopyId>) {
+        if let Target::Segment(offset) = &mut file {
+            let Some(base) = log.borrow().segment_of(*offset).map(|segment| segment.base) else { return };
+            *offset = base;
+        }
+        let is_due = log.borrow().healing_failed(&file).is_none_or(|at| at.after_ms(RETRY_MS) <= cx.now());
+        if self.copies.is_some() && is_due {
+            self.waiting.entry((log.key(), file)).or_default().insert(place);
+        }
+    }
+
+    /// Continues the tasks that can wait for the copies, and takes over what was found.
+    pub(super) fn copies_changed(&mut self, cx: &mut Context, partitions: &Partitions) {
+        let Some(copies) = self.copies.clone() else { return };
+        for task in [self.mending, self.scrubbing].into_iter().flatten() {
+            if !cx.has_ended() {
+                self.resume(cx, task);
+            }
+        }
+        let found = copies.borrow_mut().take_damage();
+        for (dir, file, place) in found {
+            if let Some(log) = partitions.logs().find(|log| log.borrow().dir() == dir) {
+                self.heal(cx, log, file, place);
+            }
+        }
+    }
+
+    /// Begins to heal the next file that is ready for it. Returns whether anything has changed.
+    #[inline]
+    pub(super) fn begin_next(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
+        if !self.without_room.is_empty() && !cx.disk.is_full {
+            for (file, places) in core::mem::take(&mut self.without_room) {
+                self.waiting.entry(file).or_default().extend(places);
+            }
+        }
+        if self.waiting.is_empty() || self.mending.is_some() || !cx.is_serving() {
+            return false;
+        }
+        let files: Vec<_> = self.waiting.keys().cloned().collect();
+        files.into_iter().any(|file| self.begin(cx, partitions, &file))
+    }
+
+    fn begin(&mut self, cx: &mut Context, partitions: &Partitions, file: &(LogKey, Target)) -> bool {
+        let (key, target) = file.clone();
+        let (Some(log), Some(copies)) = (partitions.log(key).filter(|log| !log.is_retired()), self.copies.clone())
+        else {
+            return self.waiting.remove(file).is_some();
+        };
+        let (end, known) = match &target {
+            Target::Small(small) => {
+                (Offset(0), partitions.get(key.partition).and_then(|it| it.known_content(key, small)))
+            }
+            // Healing relies on the tombstones that it sees in other segments.
+            Target::Segment(_) if log.borrow().is_packing() => return false,
+            // A merge has replaced it in every directory.
+            Target::Segment(base) if log.borrow().segment_of(*base).is_some_and(|segment| segment.base < *base) => {
+                return self.waiting.remove(file).is_some();
+            }
+            Target::Segment(base) => {
+                let healable = log.borrow_mut().begin_healing(Offset(*base));
+                let Healable::Now(end) = healable else { return self.make_healable(cx, log, file, healable) };
+                (end, None)
+            }
+        };
+        let (log, damaged_in) = (log.clone(), self.waiting[file].clone());
+        self.mending = Some(self.tasks.spawn(cx, log.in_use(), |io| async move {
+            let mend = Mend { io, copies, log: log.shared(), damaged_in };
+            let result = match &target {
+                Target::Segment(base) => mend.segment(*base..end.0).await,
+                Target::Small(small) => mend.small(small, known).await,
+            };
+            Ended::Mending(log, target, result)
+        }));
+        true
+    }
+
+    /// A segment can't be healed as it is. Returns whether anything has changed.
+    fn make_healable(&mut self, cx: &mut Context, log: &LogHandle, file: &(LogKey, Target), state: Healable) -> bool {
+        match state {
+            Healable::Gone => drop(self.waiting.remove(file)),
+            // An empty segment can't be closed, and messages must not go to a file without a name. A start makes it
+            // again, and so does the making of a copy.
+            Healable::Active { is_empty: true, .. } => {
+                let detail = format!("{} can't be opened any more", file.1.path(log.borrow().dir()));
+                for place in self.waiting.remove(file).unwrap_or_default() {
+                    match place {
+                        Some(copy) => cx.notify(Notice::CopyLost(copy, detail.clone())),
+                        None => cx.halt(
+                            "checking the files",
+                            &IoError { kind: IoErrorKind::NotFound, detail: detail.clone() },
+                        ),
+                    }
+                }
+            }
+            Healable::Active { .. } if cx.disk.is_full => {
+                self.mended(cx, log, file.1.clone(), Ok(Mended::Failed("the disk is full".into())));
+            }
+            Healable::Active { is_closing: false, .. } => {
+                log.borrow_mut().want_roll();
+                cx.pump_soon(log.key());
+            }
+            Healable::Active { .. } | Healable::Later | Healable::Now(_) => return false,
+        }
+        true
+    }
+
+    /// Continues a task, if it is this one's.
+    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        match self.tasks.resume(task) {
+            None => {}
+            Some(Ended::Mending(log, file, result)) => self.mended(cx, &log, file, result),
+            Some(Ended::Scrub(damaged)) => {
+                self.scrubbing = None;
+                // These files are written again from memory.
+                self.healed += damaged.len() as u64;
+                let (copies, config) = (self.copies.clone().expect("they were scrubbed"), cx.config.clone());
+                self.tasks.spawn(
+                    cx,
+                    None,
+                    |io| async move { Ended::Root(mend_root(io, copies, config, damaged).await) },
+                );
+            }
+            Some(Ended::Root(result)) => cx.halt_if_failed("writing the history of the directory", result),
+        }
+    }
+
+    fn mended(&mut self, cx: &mut Context, log: &LogHandle, file: Target, result: Result<Mended, Trouble>) {
+        self.mending = None;
+        let places = self.waiting.remove(&(log.key(), file.clone())).unwrap_or_default();
+        cx.pump_soon(log.key());
+        let failure: Option<String> = match result {
+            Ok(Mended::Done) => None,
+            Ok(Mended::Segment(new)) => {
+                cx.notify(Notice::CloseFiles(Vec::from([log.borrow_mut().use_healed(new)])));
+                log.borrow_mut().restart_compaction();
+                None
+            }
+            Ok(Mended::Failed(reason)) | Err(Trouble::Full(IoError { detail: reason, .. })) => Some(reason),
+            Err(Trouble::Halt(error)) => return cx.halt("healing a file", &error),
+        };
+        if let Some(reason) = &failure {
+            report(&cx.io, "HEAL_FAILED", &file.path(log.borrow().dir()), None, ("reason", reason));
+            if cx.disk.is_full {
+                self.without_room.entry((log.key(), file.clone())).or_default().extend(places);
+            }
+        } else {
+            self.healed += 1;
+            self.copies.iter().for_each(|copies| copies.borrow_mut().retry_soon());
+        }
+        log.borrow_mut().healing_ended(file, failure.map(|_| cx.now()));
+    }
+
+    // ---- the second half of a scrub round ----
+
+    /// A round begins: everything is tried again.
+    pub(super) fn round_begins(&mut self, partitions: &Partitions) {
+        partitions.logs().for_each(|log| log.borrow_mut().forget_failed_heals());
+        self.pace = Rc::default();
+    }
+
+    /// How many directories a round reads.
+    pub(super) fn directories(&self, cx: &Context) -> u64 {
+        let copies = self.copies.iter().flat_map(|copies| copies.borrow().status(cx.now().0));
+        1 + copies.filter(|(_, copy)| copy.is_complete).count() as u64
+    }
+
+    /// Sets how many bytes a second may be read. Returns how many were read since the last call.
+    pub(super) fn pace(&self, rate: u64) -> u64 {
+        self.pace.rate.set(rate);
+        self.pace.checked_bytes.take()
+    }
+
+    pub(super) fn scrub_copies(&mut self, cx: &mut Context, partitions: &Partitions) {
+        let Some(copies) = self.copies.clone() else { return };
+        let logs = partitions.all().flat_map(|it| it.logs().map(move |log| (Rc::downgrade(log), it.small_files(log))));
+        let (logs, config, pace) = (logs.collect(), cx.config.clone(), self.pace.clone());
+        let scrub = |io| async move { Ended::Scrub(scrub_copies(io, copies, config, logs, pace).await) };
+        self.scrubbing = Some(self.tasks.spawn(cx, None, scrub));
+    }
+
+    /// Ends the scrub of the copies, which only reads.
+    pub(super) fn stop_scrubbing_copies(&mut self) {
+        self.scrubbing.take().into_iter().for_each(|task| self.tasks.cancel(task));
+    }
+}

@@ -1,0 +1,438 @@
+//! Replication: keeps the copies of the data directory going while the broker serves, and moves the mark `REPLICATED`.
+//! `copies/` has what happens in them.
+//!
+//! Architecture invariant: nothing here knows a session or the broker. It gets the partitions as an argument.
+
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::timers::Timer;
+use crate::engine::context::{Context, Phase};
+use crate::engine::copies::{
+    Choice, Copies, CopyStatus, Location, NotBegun, SharedCopies, State, Unmade, begin_run, end_run, make_copy, reader,
+    show_life,
+};
+use crate::engine::effect::{CopyId, DirEntry, EffectId, Effects, FieldValue, Halt, HaltKind, IoError, IoErrorKind};
+use crate::engine::format::layout;
+use crate::engine::io::{Home, IoResult, Owner, TaskId};
+use crate::engine::log::{LogHandle, Trouble};
+use crate::engine::operation::{Cause, ReplyAt};
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::Level;
+use crate::engine::recovery::reading::list_or_nothing;
+use crate::engine::units::Offset;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use core::cell::RefCell;
+use core::mem;
+
+/// How often the broker checks whether the copies answer.
+const LOOK_MS: u64 = 100;
+/// How often it writes a heartbeat into the object store. Each one costs a request there.
+const HEARTBEAT_MS: u64 = 5_000;
+
+/// The copies of a broker that has some.
+pub(crate) struct Replication {
+    copies: SharedCopies,
+    tasks: Tasks<Ended>,
+    /// [`Timer::Copies`] is set.
+    is_watching: bool,
+    is_writing_heartbeat: bool,
+    /// The broker stops, and has begun to end the last run.
+    is_ending: bool,
+    /// What [`Replication::has_enough_copies`] said last.
+    had_enough_copies: bool,
+}
+
+/// The result of a task.
+enum Ended {
+    Listing(CopyId, IoResult<Vec<DirEntry>>),
+    Heartbeat(CopyId, IoResult<()>),
+    Making(CopyId, Result<(), Unmade>),
+    /// A run was to begin, or the last one to end.
+    Run(Result<(), NotBegun>),
+    History(Result<(), Trouble>),
+}
+
+impl Replication {
+    /// `None`: the directory that was chosen has no copies.
+    pub(crate) fn new(cx: &mut Context, choice: &Choice) -> Option<Replication> {
+        cx.has_copies = !choice.copies.is_empty();
+        if !cx.has_copies {
+            return None;
+        }
+        cx.report("DIRECTORY", [("path", FieldValue::Text(choice.name.clone()))]);
+        if choice.instead {
+            let reason = "the directory from which a broker has served before is missing: messages that were only DURABLE can be missing";
+            cx.report("SERVING_FROM_COPY", [("reason", FieldValue::Text(reason.into()))]);
+        }
+        for start in &choice.copies {
+            start.left_out.iter().for_each(|reason| report_copy(cx, "COPY_LEFT_OUT", &start.name, reason));
+        }
+        Some(Replication {
+            copies: Rc::new(RefCell::new(Copies::new(choice, &cx.memory, cx.config.memory_bytes))),
+            tasks: Tasks::new(Home::Replication),
+            is_watching: false,
+            is_writing_heartbeat: false,
+            is_ending: false,
+            had_enough_copies: false,
+        })
+    }
+
+    /// For the tasks that heal from them.
+    pub(crate) fn copies(&self) -> SharedCopies {
+        self.copies.clone()
+    }
+
+    pub(crate) fn locate(&mut self, locations: Vec<Location>) {
+        let all = &mut self.copies.borrow_mut().locations.all;
+        assert_eq!(all.len(), locations.len(), "one for each directory, and one for the store");
+        *all = locations;
+    }
+
+    pub(crate) fn status(&self, cx: &Context) -> Vec<(String, CopyStatus)> {
+        self.copies.borrow().status(cx.now().0)
+    }
+
+    /// Whether another broker can take over unnoticed.
+    pub(crate) fn is_detached(&self) -> bool {
+        self.copies.borrow().is_detached()
+    }
+
+    /// The broker serves. From now on the copies are made, with a reserve of this size.
+    pub(crate) fn started(&mut self, cx: &mut Context, partitions: &Partitions, reserve_bytes: u64) {
+        partitions.logs().for_each(|log| self.copies.borrow_mut().durable_is(log.key(), log.durable().0));
+        self.hurry();
+        self.look(cx, partitions, reserve_bytes);
+        self.heartbeat_timer(cx);
+    }
+
+    // ---- effects ----
+
+    /// Passes on all effects that were emitted, and sets the timer that looks after the copies, while that is needed.
+    pub(crate) fn drain(&mut self, cx: &mut Context, effects: &mut dyn Effects) {
+        let mut copies = self.copies.borrow_mut();
+        copies.drain(&cx.io, effects);
+        let is_running = cx.phase() >= Phase::Serving && !cx.has_ended();
+        if is_running && !self.is_watching && (copies.need_watching() || !copies.is_replicating()) {
+            self.is_watching = true;
+            cx.timers.set(cx.now().after_ms(LOOK_MS), Timer::Copies);
+        }
+    }
+
+    /// Any effect has ended.
+    pub(crate) fn completed(&mut self, cx: &Context, id: EffectId, succeeded: bool) {
+        self.copies.borrow_mut().completed(cx.now().0, id, succeeded);
+    }
+
+    /// An effect was carried out in a copy too.
+    pub(crate) fn followed(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        copy: CopyId,
+        id: EffectId,
+        result: IoResult<()>,
+    ) {
+        let ended = self.copies.borrow_mut().followed(copy, id, result);
+        if let Err(error) = ended {
+            self.failed(cx, partitions, copy, &error);
+        }
+    }
+
+    /// Continues one of its tasks.
+    pub(crate) fn resume(&mut self, cx: &mut Context, partitions: &Partitions, task: TaskId) {
+        match self.tasks.resume(task) {
+            None => {}
+            Some(Ended::Listing(copy, Ok(entries))) if !entries.iter().any(|entry| entry.is_dir) => {
+                self.lose(cx, copy, "its topics have vanished");
+            }
+            Some(Ended::Listing(..)) => {}
+            Some(Ended::Heartbeat(store, written)) => {
+                self.is_writing_heartbeat = false;
+                written.err().into_iter().for_each(|error| self.failed(cx, partitions, store, &error));
+            }
+            Some(Ended::Making(id, Ok(()))) => {
+                self.save_history(cx);
+                let mut copies = self.copies.borrow_mut();
+                let copy = copies.get_mut(id);
+                (copy.state, copy.task) = (State::Whole, None);
+            }
+            Some(Ended::Making(id, Err(Unmade::Copy(error)))) => self.failed(cx, partitions, id, &error),
+            Some(Ended::Making(id, Err(Unmade::First(error)))) => {
+                self.lose(cx, id, &format!("it can't be made: {error}"))
+            }
+            Some(Ended::Run(result)) => self.run_changed(cx, partitions, result),
+            Some(Ended::History(result)) => cx.halt_if_failed("writing the history of the directory", result),
+        }
+    }
+
+    /// Lets the copies carry out what they can now. The tasks that make a copy can wait for something else than an
+    /// effect of their own.
+    pub(crate) fn advance(&mut self, cx: &mut Context, partitions: &Partitions) {
+        let tasks = self.copies.borrow().tasks();
+        for task in tasks {
+            self.resume(cx, partitions, task);
+            if cx.has_ended() {
+                return;
+            }
+        }
+        if mem::take(&mut self.copies.borrow_mut().is_heartbeat_due) {
+            self.write_heartbeat(cx);
+        }
+        self.copies.borrow_mut().has_transactions = cx.sharing.has_transactions;
+        let unfit = self.copies.borrow().unfit_for_transactions();
+        if let Some(store) = unfit {
+            self.give_up(cx, store);
+            self.copies.borrow_mut().retry_now(store);
+        }
+        let too_far_behind = self.copies.borrow_mut().go_on(cx.now().0);
+        if let Some(store) = too_far_behind {
+            self.lose(cx, store, "it is too far behind; it is brought up to date from the files");
+        }
+    }
+
+    // ---- the level REPLICATED ----
+
+    /// Somebody waits until the copies have everything that is there now.
+    pub(crate) fn hurry(&mut self) {
+        self.copies.borrow_mut().hurry();
+    }
+
+    /// Whether a message that is stored now can be expected to become replicated.
+    pub(crate) fn has_enough_copies(&self) -> bool {
+        self.copies.borrow().is_replicating() && !self.is_detached()
+    }
+
+    fn wake_if_enough_copies(&mut self, cx: &mut Context) {
+        let has_enough = self.has_enough_copies();
+        if !mem::replace(&mut self.had_enough_copies, has_enough) && has_enough {
+            cx.notify(Notice::Wake(Cause::Copies));
+        }
+    }
+
+    /// Sends this reply when the copies have everything that is durable now.
+    pub(crate) fn hold(&mut self, cx: &Context, reply: ReplyAt) {
+        self.copies.borrow_mut().hold_reply(cx.now().0, reply);
+    }
+
+    /// The durable watermark of a log has moved. When the copies have forced the messages below it, these are replicated.
+    pub(crate) fn durable_moved(&mut self, log: &LogHandle) {
+        self.copies.borrow_mut().durable_moved(log.key(), log.durable().0);
+        if log.has_waiters(Level::Replicated) || log.visible_level() == Level::Replicated {
+            self.hurry();
+        }
+    }
+
+    /// Answers what enough copies have now, and begins a new run if other copies are answered for.
+    pub(crate) fn acknowledge(&mut self, cx: &mut Context, partitions: &mut Partitions) {
+        self.wake_if_enough_copies(cx);
+        let (mut copies, now) = (self.copies.borrow_mut(), cx.now());
+        while let Some((key, mark)) = copies.next_mark(now.0) {
+            partitions
+                .get_mut(key.partition)
+                .into_iter()
+                .for_each(|partition| partition.replicated(cx, key, Offset(mark)));
+        }
+        while let Some(reply) = copies.next_reply(now.0) {
+            reply.answer(&mut cx.outbox, Some(Level::Replicated));
+        }
+        if cx.is_serving() && copies.needs_run(now.0) {
+            drop(copies);
+            let copies = self.copies();
+            let task = self.tasks.spawn(cx, None, |io| async move { Ended::Run(begin_run(io, copies).await) });
+            self.copies.borrow_mut().run_task = Some(task);
+        }
+    }
+
+    /// There are too few copies. Whoever has waited too long gets the level that was reached.
+    fn stop_waiting(&mut self, cx: &mut Context, partitions: &Partitions) {
+        let latest = cx.now().before_ms(if cx.is_serving() { cx.config.replicated_wait_ms } else { 0 });
+        partitions.iter().for_each(|partition| partition.stop_waiting_for_copies(cx, latest));
+        while let Some(reply) = self.copies.borrow_mut().next_late_reply(latest.0) {
+            reply.answer(&mut cx.outbox, Some(Level::Durable));
+        }
+    }
+
+    // ---- timers ----
+
+    /// Gives up copies that don't answer, makes those that were lost, and answers what has waited too long for a copy.
+    pub(crate) fn look(&mut self, cx: &mut Context, partitions: &Partitions, reserve_bytes: u64) {
+        self.is_watching = false;
+        let (now, timeout_ms) = (cx.now(), cx.config.copy_timeout_ms);
+        let too_silent = self.copies.borrow().too_silent(now.0, timeout_ms, cx.is_serving());
+        for (copy, silence_ms) in too_silent {
+            self.lose(cx, copy, &format!("it has not answered for {silence_ms} ms"));
+        }
+        let (is_store_silent, news) = self.copies.borrow_mut().silent_store(now.0, timeout_ms);
+        if let Some(name) = news {
+            let reason = format!("the store has not answered for {timeout_ms} ms; nobody waits for it until it does");
+            report_copy(cx, "COPY_SILENT", &name, &reason);
+        }
+        let to_make = if cx.is_serving() { self.copies.borrow().to_make(now.0) } else { Vec::new() };
+        for id in to_make {
+            self.copies.borrow_mut().get_mut(id).state = State::Making;
+            let follows = cx.io.owned_by(Owner::Follower(id)).on_copy(id);
+            let (copies, expected, config) = (self.copies(), partitions.expected_paths(), cx.config.clone());
+            let make = |io| async move {
+                Ended::Making(id, make_copy(io, follows, copies, id, expected, &config, reserve_bytes).await)
+            };
+            let task = self.tasks.spawn(cx, None, make);
+            self.copies.borrow_mut().get_mut(id).task = Some(task);
+        }
+        if is_store_silent || !self.copies.borrow().is_replicating() {
+            self.stop_waiting(cx, partitions);
+        }
+        self.wake_if_enough_copies(cx);
+    }
+
+    /// Writes a heartbeat into the object store, for standbys. So a broker that serves nobody finds out too that another
+    /// one has taken over.
+    pub(crate) fn heartbeat_timer(&mut self, cx: &mut Context) {
+        cx.timers.set(cx.now().after_ms(HEARTBEAT_MS), Timer::Heartbeat);
+        self.write_heartbeat(cx);
+        if !cx.is_serving() {
+            return;
+        }
+        // Otherwise only the next force would show that a directory was emptied, and an idle broker has none.
+        let members = self.copies.borrow().member_directories();
+        for copy in members {
+            let config = cx.config.clone();
+            self.tasks.spawn(cx, None, |io| async move {
+                Ended::Listing(copy, list_or_nothing(&reader(&io, copy, &config), layout::TOPICS).await)
+            });
+        }
+        self.save_history(cx);
+    }
+
+    /// Crash story: under load a heartbeat took longer than the time to the next one. Both wrote the same file, the second
+    /// found the file of the first, and the copy was given up. So there is one at a time.
+    fn write_heartbeat(&mut self, cx: &mut Context) {
+        let Some(store) = self.copies.borrow().claimed_store() else { return };
+        if !mem::replace(&mut self.is_writing_heartbeat, true) {
+            self.tasks.spawn(cx, None, |io| async move { Ended::Heartbeat(store, show_life(io.on_copy(store)).await) });
+        }
+    }
+
+    /// Saves the changes of the history that no task waits for.
+    fn save_history(&mut self, cx: &mut Context) {
+        if let Some(recorder) = cx.recorder.clone().filter(|recorder| recorder.needs_saving() && !cx.has_ended()) {
+            self.tasks.spawn(cx, None, |io| async move { Ended::History(recorder.save(&io).await) });
+        }
+    }
+
+    // ---- changes of the copies ----
+
+    pub(crate) fn failed(&mut self, cx: &mut Context, partitions: &Partitions, id: CopyId, error: &IoError) {
+        if error.kind != IoErrorKind::Superseded {
+            return self.lose(cx, id, &error.to_string());
+        }
+        // Another broker has taken over, or is about to. It has everything that was answered REPLICATED. Before the
+        // store has everything, the broker does not know what that is.
+        let was_complete = self.copies.borrow_mut().get_mut(id).state == State::Member;
+        for partition in partitions.by_name().filter(|_| was_complete) {
+            let (replicated, durable) = (partition.log().mark(Level::Replicated), partition.log().durable());
+            if replicated < durable {
+                let fields = [
+                    ("topic", FieldValue::Text(partition.full_name().into())),
+                    ("from", FieldValue::Number(replicated.0)),
+                    ("next", FieldValue::Number(durable.0)),
+                ];
+                cx.report("ONLY_HERE", fields);
+            }
+        }
+        cx.halt_with(Halt { kind: HaltKind::Superseded, reason: error.to_string() });
+    }
+
+    /// A copy can't be used any more.
+    pub(crate) fn lose(&mut self, cx: &mut Context, id: CopyId, reason: &str) {
+        if matches!(self.copies.borrow_mut().get_mut(id).state, State::Lost { .. } | State::Unusable) {
+            return;
+        }
+        self.give_up(cx, id);
+        self.save_history(cx);
+        let mut copies = self.copies.borrow_mut();
+        if copies.get_mut(id).is_news(reason) {
+            report_copy(cx, "COPY_LOST", &copies.get_mut(id).name, reason);
+        }
+    }
+
+    /// Another directory is now at the path of this copy.
+    pub(crate) fn replace(&mut self, cx: &mut Context, id: CopyId, found: Result<Location, String>) {
+        self.give_up(cx, id);
+        let mut copies = self.copies.borrow_mut();
+        if let Some(reason) = found.as_ref().err().filter(|reason| copies.get_mut(id).is_news(reason)) {
+            report_copy(cx, "COPY_LOST", &copies.get_mut(id).name, reason);
+        }
+        copies.replace(id, found.ok());
+        drop(copies);
+        self.save_history(cx);
+    }
+
+    fn give_up(&mut self, cx: &Context, id: CopyId) {
+        let making = self.copies.borrow_mut().lose(id, cx.now().0);
+        making.into_iter().for_each(|task| self.tasks.cancel(task));
+    }
+
+    fn run_changed(&mut self, cx: &mut Context, partitions: &Partitions, result: Result<(), NotBegun>) {
+        self.copies.borrow_mut().run_task = None;
+        match result {
+            Ok(()) if self.is_ending => {}
+            Ok(()) => {
+                self.report_members(cx);
+                self.write_heartbeat(cx);
+            }
+            Err(NotBegun::Copy(copy, error)) => self.failed(cx, partitions, copy, &error),
+            Err(NotBegun::Full) => self.copies.borrow_mut().run_after_ns = cx.now().after_ms(LOOK_MS).0,
+            Err(NotBegun::First(error)) => cx.halt("writing which copies there are", &error),
+        }
+    }
+
+    fn report_members(&self, cx: &Context) {
+        let copies = self.copies.borrow();
+        let members = copies.iter().filter(|(_, copy)| copy.state == State::Member);
+        let names: Vec<&str> = members.map(|(_, copy)| copy.name.as_str()).collect();
+        let fields = [
+            ("needed", FieldValue::Number(copies.needed())),
+            ("complete", FieldValue::Number(names.len() as u64 + 1)),
+            ("copies", FieldValue::Text(names.join(" "))),
+        ];
+        cx.report("COPIES", fields);
+    }
+
+    // ---- a stop ----
+
+    /// A copy that is not complete is made again by the next start.
+    pub(crate) fn stop(&mut self, cx: &Context) {
+        self.copies.borrow_mut().hurry_from_now_on();
+        cx.io.hurry();
+        let making: Vec<CopyId> =
+            self.copies.borrow().iter().filter(|(_, copy)| copy.state == State::Making).map(|(id, _)| id).collect();
+        making.into_iter().for_each(|id| self.give_up(cx, id));
+    }
+
+    /// Whether the copies that are answered for have everything. One that does not answer is given up after
+    /// `--copy-timeout`.
+    pub(crate) fn is_up_to_date(&self) -> bool {
+        self.copies.borrow().are_up_to_date()
+    }
+
+    /// Nothing more will be written. Begins to note that all copies have the same, if they do and that was not done
+    /// before. Returns whether it does.
+    pub(crate) fn end_run(&mut self, cx: &mut Context) -> bool {
+        if self.is_ending || !self.copies.borrow().can_end_clean() {
+            return false;
+        }
+        self.is_ending = true;
+        let copies = self.copies();
+        let task = self.tasks.spawn(cx, None, |io| async move { Ended::Run(end_run(io, copies).await) });
+        self.copies.borrow_mut().run_task = Some(task);
+        true
+    }
+}
+
+fn report_copy(cx: &Context, name: &'static str, directory: &str, reason: &str) {
+    let text = |text: &str| FieldValue::Text(text.into());
+    cx.report(name, [("directory", text(directory)), ("reason", text(reason))]);
+}

@@ -1,0 +1,305 @@
+//! Scrubbing: reads the closed segments of all topics again and again, so that damage is found before a consumer needs the
+//! message. `log/check.rs` decides whether a segment is whole.
+//!
+//! After a start, a first round checks the segments that the start has not read. One piece of one segment is read at a
+//! time, at a limited rate, and more slowly while clients send requests.
+//!
+//! With copies, what is damaged is healed, and a round through everything has a second half (`copies/scrub.rs`).
+
+use super::Activity;
+use super::healing::Healing;
+use crate::engine::context::Context;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::timers::Timer;
+use crate::engine::effect::{Effect, FieldValue, IoError, IoErrorKind};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::layout;
+use crate::engine::heal::small::Target;
+use crate::engine::io::{Home, Io, PartitionId, TaskId};
+use crate::engine::log::check::{Check, Progress};
+use crate::engine::log::{Checked, LogHandle, Segment, SharedLog};
+use crate::engine::partition::Partitions;
+use crate::engine::protocol::ScrubStatus;
+use crate::engine::units::{Instant, Offset};
+
+/// A client that has sent a request within this time counts as active.
+const ACTIVE_MS: u64 = 100;
+/// While clients are active, the rate is divided by this.
+const SLOWER_WHEN_ACTIVE: u64 = 4;
+/// How often a round looks whether its second half and the healing have ended.
+const HEALING_MS: u64 = 100;
+/// How often it tries a segment again that packing may be replacing.
+const PACKING_MS: u64 = 100;
+
+/// The state of scrubbing.
+pub(super) struct Scrub {
+    /// `None`: the next round has not begun.
+    round: Option<Round>,
+    /// When the last round through everything began. At first, when the broker became ready.
+    last: Instant,
+    /// When it continues, unless a piece is being read.
+    timer: Option<Instant>,
+    /// At most one.
+    pieces: Tasks<Piece>,
+}
+
+/// A piece of a segment that was read.
+struct Piece {
+    log: LogHandle,
+    check: Check,
+    bytes: u64,
+    progress: Result<Progress, IoError>,
+}
+
+/// One round through all topics.
+struct Round {
+    /// Check only what the start has not read.
+    unread_only: bool,
+    begun: Instant,
+    /// The segments before this one are checked. Partitions are checked in the order in which they were added. `None`: all
+    /// are. Segments that are closed from then on wait for the next round.
+    next: Option<(PartitionId, Offset)>,
+    /// The segment that is being checked, between two pieces.
+    running: Option<(PartitionId, Check)>,
+    checked_bytes: u64,
+    total_bytes: u64,
+    damaged: u64,
+    /// The copies are still to be checked.
+    has_second_half: bool,
+}
+
+impl Round {
+    /// The segment to go on with.
+    fn next_check<'a>(&mut self, partitions: &'a Partitions) -> Option<(&'a LogHandle, Check)> {
+        if let Some((partition, check)) = self.running.take().and_then(|(id, check)| Some((partitions.get(id)?, check)))
+        {
+            return Some((partition.log(), check));
+        }
+        let from = self.next.take()?;
+        let (partition, check) =
+            partitions.iter().filter(|partition| partition.id() >= from.0).find_map(|partition| {
+                let log = partition.log().borrow();
+                let is_wanted =
+                    |segment: &&Segment| (partition.id(), Offset(segment.base)) >= from && self.wants(segment);
+                Some((partition, Check::begin(&log, log.segments().iter().find(is_wanted)?.base)?))
+            })?;
+        self.next = Some((partition.id(), Offset(check.base() + 1)));
+        Some((partition.log(), check))
+    }
+
+    fn wants(&self, segment: &Segment) -> bool {
+        !self.unread_only || segment.checked == Checked::NotYet
+    }
+}
+
+impl Scrub {
+    pub(super) fn new() -> Scrub {
+        Scrub { round: None, last: Instant::ZERO, timer: None, pieces: Tasks::new(Home::Maintenance) }
+    }
+
+    /// The broker is ready: begins with what the start has not read.
+    pub(super) fn started(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing) {
+        self.last = cx.now();
+        if partitions.iter().any(|partition| partition.log().borrow().unchecked_bytes() > 0) {
+            self.begin_round(cx, partitions, healing, true);
+        }
+        self.arm(cx, partitions);
+    }
+
+    /// Sets the timer, if there is something to check now or later.
+    pub(super) fn arm(&mut self, cx: &mut Context, partitions: &Partitions) {
+        let is_idle = self.timer.is_none() && self.pieces.is_empty();
+        let has_closed = || partitions.iter().any(|partition| partition.log().borrow().segments().len() > 1);
+        if is_idle && cx.config.scrub_rate > 0 && cx.is_serving() && (cx.has_copies || has_closed()) {
+            self.continue_at(cx, if self.round.is_some() { Instant::ZERO } else { self.next_round(cx) });
+        }
+    }
+
+    pub(super) fn reconfigure(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing) {
+        if cx.config.scrub_rate == 0 {
+            healing.stop_scrubbing_copies();
+        }
+        cx.timers.reset(&mut self.timer, None, Timer::Scrub);
+        self.arm(cx, partitions);
+    }
+
+    /// Begins a round through everything, unless one is running.
+    pub(super) fn begin_now(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        healing: &mut Healing,
+    ) -> Result<(), RequestError> {
+        if cx.config.scrub_rate == 0 {
+            let message = "nothing is checked, because --scrub-rate is off; give it a rate and reload the settings";
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        if self.round.as_ref().is_none_or(|round| round.unread_only) {
+            self.begin_round(cx, partitions, healing, false);
+            if self.pieces.is_empty() {
+                self.continue_at(cx, Instant::ZERO);
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn status(&self, cx: &Context) -> ScrubStatus {
+        let round = self.round.as_ref();
+        ScrubStatus {
+            is_running: round.is_some() && cx.config.scrub_rate > 0,
+            checked_bytes: round.map_or(0, |round| round.checked_bytes),
+            total_bytes: round.map_or(0, |round| round.total_bytes),
+            unchecked_bytes: 0,
+            damaged_segments: 0,
+        }
+    }
+
+    fn next_round(&self, cx: &Context) -> Instant {
+        self.last.after_ms(cx.config.scrub_every_ms)
+    }
+
+    fn continue_at(&mut self, cx: &mut Context, at: Instant) {
+        cx.timers.reset(&mut self.timer, Some(at.max(cx.now())), Timer::Scrub);
+    }
+
+    fn begin_round(&mut self, cx: &Context, partitions: &Partitions, healing: &mut Healing, unread_only: bool) {
+        let mut round = Round {
+            unread_only,
+            begun: cx.now(),
+            next: Some(Default::default()),
+            running: None,
+            checked_bytes: 0,
+            total_bytes: 0,
+            damaged: 0,
+            has_second_half: !unread_only && cx.has_copies,
+        };
+        let closed_bytes = |log: &LogHandle| {
+            let log = log.borrow();
+            log.segments().iter().rev().skip(1).filter(|segment| round.wants(segment)).map(|it| it.end).sum::<u64>()
+        };
+        round.total_bytes = if round.has_second_half {
+            healing.directories(cx) * partitions.logs().map(|log| log.borrow().bytes()).sum::<u64>()
+        } else {
+            partitions.iter().map(|partition| closed_bytes(partition.log())).sum()
+        };
+        healing.round_begins(partitions);
+        self.round = Some(round);
+        if !unread_only {
+            self.last = cx.now();
+        }
+    }
+
+    /// The timer has fired: reads the next piece, or sets the timer for the next round.
+    pub(super) fn step(
+        &mut self,
+        cx: &mut Context,
+        partitions: &Partitions,
+        healing: &mut Healing,
+        activity: Activity<'_>,
+    ) {
+        self.timer = None;
+        if !cx.is_serving() || cx.config.scrub_rate == 0 {
+            return;
+        }
+        if self.round.is_none() && cx.now() >= self.next_round(cx) {
+            self.begin_round(cx, partitions, healing, false);
+        }
+        let Some(round) = &mut self.round else { return self.arm(cx, partitions) };
+        let Some((log, mut check)) = round.next_check(partitions) else {
+            return self.end_round(cx, partitions, healing, cx.config.scrub_rate / slowdown(cx, activity));
+        };
+        let log = log.clone();
+        self.pieces.spawn(cx, log.in_use(), |io| async move {
+            let before = check.position();
+            let progress = read_piece(&io, &log, &mut check).await;
+            Piece { log, bytes: check.position().saturating_sub(before), check, progress }
+        });
+    }
+
+    /// Continues a task, if it is this one's.
+    pub(super) fn resume(&mut self, cx: &mut Context, healing: &mut Healing, task: TaskId, activity: Activity<'_>) {
+        let Some(Piece { log, check, bytes, progress }) = self.pieces.resume(task) else { return };
+        let round = self.round.as_mut().expect("it ends only between two pieces");
+        round.checked_bytes += bytes;
+        match progress {
+            Ok(Progress::More) => round.running = Some((log.key().partition, check)),
+            Ok(Progress::Whole(_) | Progress::Gone) => {}
+            Ok(Progress::Damaged(damage)) => {
+                round.damaged += 1;
+                let fields = [
+                    ("topic", FieldValue::Text(log.borrow().name().into())),
+                    ("offset", FieldValue::Number(damage.offset)),
+                    ("file", FieldValue::Text(layout::segment(log.borrow().dir(), check.base()))),
+                    ("position", FieldValue::Number(damage.position)),
+                    ("reason", FieldValue::Text(damage.reason)),
+                ];
+                cx.report("DAMAGED", fields);
+                healing.heal(cx, &log, Target::Segment(check.base()), None);
+            }
+            // The broker itself has removed or replaced the segment meanwhile.
+            Err(error) if error.kind == IoErrorKind::NotFound && !log.borrow().files().contains(&check.file()) => {}
+            // Packing renames its new file before the log uses it. Only its end shows who has taken the name.
+            Err(error) if error.kind == IoErrorKind::NotFound && log.borrow().is_packing() => {
+                round.running = Some((log.key().partition, check));
+                return self.continue_at(cx, cx.now().after_ms(PACKING_MS));
+            }
+            // The force has succeeded, but the file has no name any more.
+            Err(error) if error.kind == IoErrorKind::NotFound && cx.has_copies => {
+                healing.heal(cx, &log, Target::Segment(check.base()), None);
+            }
+            Err(error) => return cx.halt("forcing a closed segment", &error),
+        }
+        let pause_ns = u128::from(bytes) * u128::from(slowdown(cx, activity)) * 1_000_000_000
+            / u128::from(cx.config.scrub_rate.max(1));
+        self.continue_at(cx, cx.now().after_ns(u64::try_from(pause_ns).unwrap_or(u64::MAX)));
+    }
+
+    /// `rate`: how many bytes a second may be read now.
+    fn end_round(&mut self, cx: &mut Context, partitions: &Partitions, healing: &mut Healing, rate: u64) {
+        let round = self.round.as_mut().expect("it is running");
+        round.checked_bytes += healing.pace(rate);
+        if !healing.is_busy() && core::mem::take(&mut round.has_second_half) {
+            healing.scrub_copies(cx, partitions);
+        }
+        if healing.is_busy() {
+            return self.continue_at(cx, cx.now().after_ms(HEALING_MS));
+        }
+        if cx.has_copies {
+            round.damaged = partitions.logs().map(|log| log.borrow().unhealed_files().count() as u64).sum();
+        }
+        if round.checked_bytes > 0 {
+            let fields = [
+                ("bytes", FieldValue::Number(round.checked_bytes)),
+                ("damaged", FieldValue::Number(round.damaged)),
+                ("elapsedMs", FieldValue::Number(cx.now().ms_since(round.begun))),
+            ];
+            cx.report("SCRUBBED", fields);
+        }
+        self.round = None;
+        self.arm(cx, partitions);
+    }
+}
+
+/// By how much the rate is divided now.
+fn slowdown(cx: &Context, activity: Activity<'_>) -> u64 {
+    if activity(cx.now().before_ms(ACTIVE_MS)) { SLOWER_WHEN_ACTIVE } else { 1 }
+}
+
+/// Reads the next piece of a segment from the device, and not from a cache that hides damage. The error is that of a failed
+/// force.
+async fn read_piece(io: &Io, log: &SharedLog, check: &mut Check) -> Result<Progress, IoError> {
+    if !check.is_there(log) {
+        return Ok(Progress::Gone);
+    }
+    let file = check.file();
+    if check.position() == 0 {
+        // If somebody has copied this file here, it may never have been forced.
+        io.force(file).await?;
+        let _ = io.call(Effect::DropCache { file }).await;
+    }
+    let progress = check.read_on(io, log).await;
+    if !matches!(progress, Progress::More | Progress::Gone) {
+        let _ = io.call(Effect::DropCache { file }).await;
+    }
+    Ok(progress)
+}

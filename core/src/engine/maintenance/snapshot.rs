@@ -1,0 +1,248 @@
+//! SNAPSHOT: a picture of all topics at one moment, which `plimsoll backup` copies.
+//!
+//! The snapshot is a directory in the data directory, and itself a valid data directory. Closed segments are in it as
+//! hard links, so it needs little space and time. It has every message below the durable watermarks, and no group or
+//! work queue is above them, because all marks are noted at the same moment.
+//!
+//! 1. The broker notes what each log has. From now on it removes and packs no segment, and deletes no topic.
+//! 2. It links the files. Then segments may be removed again: the links keep their bytes.
+//! 3. It copies the newest messages, and answers.
+//! 4. It removes the snapshot when the client asks for that or disconnects.
+//!
+//! There is at most one snapshot. It gives way in two cases:
+//!
+//! - The disk is full. The links keep the space of segments that were removed since. A backup must not stop producers
+//!   (P11), so they wait until the snapshot is gone. The client notices when it asks for the end of the snapshot.
+//! - The broker stops. Then the snapshot stays where it is, and the next start removes it, as after a crash.
+
+use super::disk_full::retry_writes;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::effect::{ConnectionId, Effect, FieldValue, IoError};
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::layout;
+use crate::engine::format::topic_file::{add_features, render_format};
+use crate::engine::io::{Home, Io, TaskId};
+use crate::engine::log::files;
+use crate::engine::log::snapshot::{self, Picture, Unmade};
+use crate::engine::operation::{Cause, HandlerResult, Outcome};
+use crate::engine::partition::{Partition, Partitions};
+use crate::engine::protocol::{Reply, Ticket};
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::Cell;
+use core::future::poll_fn;
+use core::mem;
+use core::pin::pin;
+use core::task::Poll;
+
+/// The state of the snapshot.
+pub(super) struct Snapshot {
+    stage: Stage,
+    /// Tells the running task to end after its current step.
+    given_up: Rc<Cell<bool>>,
+    /// Producers wait for the space that the snapshot takes.
+    frees_space: bool,
+    tasks: Tasks<Ended>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    /// There is no snapshot.
+    No,
+    /// Files are being linked. None may be removed.
+    Linking(ConnectionId),
+    Filling(ConnectionId),
+    /// This connection uses it.
+    Whole(ConnectionId),
+    Removing,
+}
+
+/// The result of a task.
+enum Ended {
+    Linking(Ticket, Result<Vec<Picture>, Unmade>),
+    Filling(Ticket, Result<(), Unmade>),
+    Removal(Result<(), IoError>),
+}
+
+impl Snapshot {
+    pub(super) fn new() -> Snapshot {
+        Snapshot { stage: Stage::No, given_up: Rc::default(), frees_space: false, tasks: Tasks::new(Home::Maintenance) }
+    }
+
+    /// Whether no segment may be removed or packed, and no topic deleted.
+    pub(super) fn needs_files(&self) -> bool {
+        matches!(self.stage, Stage::Linking(_))
+    }
+
+    pub(super) fn begin(&mut self, cx: &mut Context, partitions: &Partitions, operation: Ticket) -> HandlerResult {
+        match self.stage {
+            Stage::No if cx.disk.is_full => {
+                return Err(RequestError::new(Code::DiskFull, "the disk is full; a backup needs some space there"));
+            }
+            Stage::No => {}
+            Stage::Removing => return Ok(Outcome::wait([Cause::Snapshot])),
+            _ => return Err(no_snapshot("another backup is being made; try again when it has ended")),
+        }
+        // A backup without a partition would in time replace the last one that has it.
+        partitions.check_none_missing()?;
+        let pictures: Vec<Picture> = partitions.by_name().flat_map(Partition::pictures).collect();
+        partitions.logs().for_each(|log| log.keep_files(cx, true));
+        let given_up = self.enter(Stage::Linking(operation.connection));
+        let ids = || pictures.iter().map(Picture::log_id).collect();
+        let history = cx.recorder.as_ref().map(|recorder| recorder.get().for_backup(&ids()));
+        self.tasks.spawn(cx, None, |io| async move {
+            let linking = async {
+                link_all(&io, &pictures, &given_up).await?;
+                // Its logs have everything in their own files, so it needs no commit log.
+                let format = add_features(render_format(history.is_some(), false), io.features());
+                snapshot::put(&io, layout::FORMAT, format.into()).await?;
+                if let Some(history) = history {
+                    snapshot::put(&io, layout::HISTORY, history.render().into()).await?;
+                }
+                Ok(pictures)
+            };
+            Ended::Linking(operation, linking.await)
+        });
+        Ok(Outcome::BLOCKING)
+    }
+
+    /// Begins a stage that can be given up anew.
+    fn enter(&mut self, stage: Stage) -> Rc<Cell<bool>> {
+        (self.stage, self.given_up) = (stage, Rc::default());
+        self.given_up.clone()
+    }
+
+    pub(super) fn end(&mut self, cx: &mut Context, connection: ConnectionId) -> HandlerResult {
+        if self.stage != Stage::Whole(connection) {
+            return Err(no_snapshot("this connection has no snapshot; the broker removes it when the disk is full"));
+        }
+        self.remove(cx);
+        Ok(Outcome::Done(Reply::SnapshotEnded))
+    }
+
+    /// Continues a task, if it is this one's.
+    pub(super) fn resume(&mut self, cx: &mut Context, partitions: &mut Partitions, task: TaskId) {
+        match self.tasks.resume(task) {
+            None => {}
+            Some(Ended::Linking(operation, linked)) => {
+                partitions.logs().for_each(|log| log.keep_files(cx, false));
+                self.stage = Stage::Filling(operation.connection);
+                let given_up = self.given_up.clone();
+                self.tasks.spawn(cx, None, |io| async move {
+                    let filling = async {
+                        for picture in &linked? {
+                            snapshot::fill(&io, picture, &given_up).await?;
+                        }
+                        Ok(())
+                    };
+                    Ended::Filling(operation, filling.await)
+                });
+            }
+            Some(Ended::Filling(operation, filled)) => {
+                self.filled(cx, operation, filled);
+                // A broker that stops removes no snapshot, so nobody may wait for its space.
+                if self.frees_space && matches!(self.stage, Stage::No) {
+                    self.removed(cx, partitions, Ok(()));
+                }
+            }
+            Some(Ended::Removal(result)) => self.removed(cx, partitions, result),
+        }
+    }
+
+    fn filled(&mut self, cx: &mut Context, operation: Ticket, filled: Result<(), Unmade>) {
+        let error = match filled {
+            Ok(()) if !self.given_up.get() => {
+                self.stage = Stage::Whole(operation.connection);
+                return cx.outbox.answer(operation, Reply::Snapshot { directory: cx.config.directory.clone() });
+            }
+            _ if !cx.is_serving() => cx.refusal(),
+            Err(Unmade::Failed(error)) => no_snapshot(format!("the snapshot could not be made: {error}")),
+            _ => RequestError::new(Code::DiskFull, "the disk is full; the snapshot was removed"),
+        };
+        cx.outbox.refuse(operation, error);
+        self.remove(cx);
+    }
+
+    fn remove(&mut self, cx: &mut Context) {
+        if !cx.is_serving() {
+            self.stage = Stage::No;
+            return;
+        }
+        let given_up = self.enter(Stage::Removing);
+        self.tasks.spawn(cx, None, |io| async move {
+            let mut removal = pin!(files::remove_tree(&io, layout::SNAPSHOT));
+            // A removal has one effect at a time. So it can end after any of them.
+            let removal =
+                poll_fn(|context| if given_up.get() { Poll::Ready(Ok(())) } else { removal.as_mut().poll(context) });
+            Ended::Removal(removal.await)
+        });
+    }
+
+    fn removed(&mut self, cx: &mut Context, partitions: &mut Partitions, result: Result<(), IoError>) {
+        self.stage = Stage::No;
+        if let Err(error) = result {
+            // The next snapshot or the next start tries again.
+            cx.report("SNAPSHOT_NOT_REMOVED", [("reason", FieldValue::Text(format!("{error}")))]);
+        }
+        if mem::take(&mut self.frees_space) {
+            for log in partitions.logs() {
+                log.set_full(false);
+                log.set_freeing(false);
+            }
+            retry_writes(cx, partitions);
+            partitions.all_mut().for_each(|partition| partition.retry_waiters(cx));
+        }
+        cx.notify(Notice::Wake(Cause::Snapshot));
+    }
+
+    /// The disk is full. Removes the snapshot if there is one, and lets producers wait for that. Returns whether it does.
+    pub(super) fn free_space(&mut self, cx: &mut Context, partitions: &Partitions) -> bool {
+        match self.stage {
+            Stage::No => return false,
+            Stage::Linking(_) | Stage::Filling(_) => self.give_up(),
+            Stage::Whole(_) => self.remove(cx),
+            Stage::Removing => {}
+        }
+        self.frees_space = true;
+        partitions.logs().for_each(|log| log.set_freeing(true));
+        true
+    }
+
+    /// The client is gone, and needs no snapshot.
+    pub(super) fn leave(&mut self, cx: &mut Context, connection: ConnectionId) {
+        match self.stage {
+            Stage::Linking(owner) | Stage::Filling(owner) if owner == connection => self.give_up(),
+            Stage::Whole(owner) if owner == connection => self.remove(cx),
+            _ => {}
+        }
+    }
+
+    pub(super) fn is_used_by(&self, connection: ConnectionId) -> bool {
+        self.stage == Stage::Whole(connection)
+    }
+
+    /// Ends what is running after its current step.
+    pub(super) fn give_up(&self) {
+        self.given_up.set(true);
+    }
+}
+
+async fn link_all(io: &Io, pictures: &[Picture], given_up: &Cell<bool>) -> Result<(), Unmade> {
+    // The last one may be there if its removal has failed.
+    files::remove_tree(io, layout::SNAPSHOT).await?;
+    for path in [layout::SNAPSHOT.into(), layout::in_snapshot(layout::TOPICS)] {
+        io.call(Effect::MakeDir { path }).await?;
+    }
+    for picture in pictures {
+        snapshot::link(io, picture, given_up).await?;
+    }
+    Ok(())
+}
+
+fn no_snapshot(message: impl Into<String>) -> RequestError {
+    RequestError::new(Code::NoSnapshot, message)
+}

@@ -1,0 +1,34 @@
+//! Who consumes.
+
+use crate::engine::effect::ConnectionId;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+
+/// Who has reserved a message or holds an ordered group.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Consumer {
+    /// A connection. What it has ends with it.
+    Connection(ConnectionId),
+    /// The name that a connection has given with `CONSUMER`. Another connection with this name can go on. With users, the name begins
+    /// with that of the user, so nobody can take the place of another user.
+    Named(Rc<str>),
+}
+
+impl Consumer {
+    /// For sentences: who has sent the request.
+    pub(crate) fn as_sender(&self) -> String {
+        match self {
+            Consumer::Connection(_) => "this connection".into(),
+            Consumer::Named(name) => format!("consumer {name}"),
+        }
+    }
+
+    /// For sentences: who has what somebody else wants.
+    pub(crate) fn as_other(&self) -> String {
+        match self {
+            Consumer::Connection(_) => "another connection".into(),
+            Consumer::Named(name) => format!("consumer {name}"),
+        }
+    }
+}

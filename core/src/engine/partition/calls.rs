@@ -1,0 +1,258 @@
+//! The operations on one partition that only Kafka's clients need.
+
+use super::{NotPublished, Partition, publish};
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::compression::Compression;
+use crate::engine::format::frame::KindV2;
+use crate::engine::format::message::Batch;
+use crate::engine::format::record_batch::{RecordBatch, flag, producer_id_of};
+use crate::engine::log::Mark;
+use crate::engine::log::admit::{Admission, BROKER, Sender};
+use crate::engine::log::dedup::LastBatch;
+use crate::engine::log::read::{self, Wanted};
+use crate::engine::log::sent;
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::protocol::{
+    AppendOptions, CommandResult, Content, Isolation, Level, Messages, OffsetQuery, ProduceRules, ProducerEpoch,
+    ProducerView, Publish, Refusal, Slice, SliceLimits, Watch,
+};
+use crate::engine::units::Offset;
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use siphasher::sip128::SipHasher24;
+
+/// The number of the epoch in the directory's history. Without a history no offset that was read is ever used again (P4).
+pub(crate) fn leader_epoch(cx: &Context) -> u32 {
+    cx.recorder.as_ref().map_or(0, |recorder| recorder.get().epoch().number.min(i32::MAX as u64) as u32)
+}
+
+impl Partition {
+    /// The id of its topic for Kafka's clients. That of a log must stay secret, because it keys the checksums.
+    pub(crate) fn kafka_topic_id(&self) -> u128 {
+        // In base64 it must not begin with a dash, or tools would take it for a flag.
+        SipHasher24::new_with_key(&self.toml().topic_id()).hash(b"the id of a topic").as_u128() >> 1
+    }
+
+    pub(crate) fn produce_rules(&self, cx: &Context) -> ProduceRules {
+        ProduceRules {
+            message_bytes_max: self.message_bytes_max(),
+            records: self.topic.kafka_configs().record_rules(),
+            features: cx.io.enabled_features(),
+            decoders: cx.io.decoders(),
+        }
+    }
+
+    /// See [`Command::Append`](crate::engine::protocol::Command::Append). `serial`: that of the batch's transaction.
+    pub(crate) fn append(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        batch: &Publish,
+        options: &AppendOptions,
+        serial: Option<u64>,
+    ) -> Result<Outcome, NotPublished> {
+        let refusal = self.log().borrow().out_of_order(batch);
+        if let Some(refusal) = refusal {
+            return Ok(Outcome::from_result(CommandResult::Refused(refusal)));
+        }
+        if serial.is_none() && self.interrupts_transaction(batch) {
+            return Ok(Outcome::from_result(CommandResult::Refused(Refusal::InvalidTransactionState)));
+        }
+        if let Some(refusal) = &options.refusal_if_new
+            && self.log().borrow().known(batch).is_none()
+        {
+            return Ok(Outcome::from_result(CommandResult::Refused(refusal.clone())));
+        }
+        if let Some(time_ms) = &options.append_time_ms {
+            // A batch that has to wait comes here again, so the last value is that of its frame.
+            time_ms.set(self.log().borrow().known(batch).map_or(cx.io.now().wall_ms, |first| first.time_ms));
+        }
+        let outcome = publish::publish_with(cx, self.log(), op, batch, |mark| match serial {
+            Some(serial) => self.log().borrow_mut().admit_in_transaction(op.id.connection, serial, mark, batch),
+            None => self.log().borrow_mut().admit(Sender::Patient(op.id.connection), mark, batch),
+        });
+        if matches!(&batch.content, Content::Batch(it) if it.kind_byte() == KindV2::RECORD_BATCH) {
+            self.log().note_compressed();
+        }
+        if let Some((producer, _)) = batch.id {
+            self.log().borrow_mut().note_kafka_producer(producer);
+        }
+        outcome
+    }
+
+    /// Whether this is a new batch of a producer that has a transaction open here.
+    fn interrupts_transaction(&self, batch: &Publish) -> bool {
+        let log = self.log().borrow();
+        let Some((number, _)) = batch.id.filter(|_| log.has_transactions()) else { return false };
+        log.transactions().open_of(producer_id_of(number)).is_some() && log.known(batch).is_none()
+    }
+
+    /// See [`Command::Producers`](crate::engine::protocol::Command::Producers).
+    pub(crate) fn producers(&self, cx: &Context) -> Vec<ProducerView> {
+        let (log, mut views) = (self.log().borrow(), BTreeMap::new());
+        for LastBatch { producer_id: id, producer_epoch: epoch, last_sequence, time_ms } in log.last_kafka_batches() {
+            let producer = ProducerEpoch { id, epoch };
+            views.insert(id, ProducerView { producer, last_sequence, last_ms: time_ms, open_from: None });
+        }
+        for open in log.transactions().open() {
+            let producer = ProducerEpoch { id: open.transaction.producer_id, epoch: open.producer_epoch };
+            let forgotten = ProducerView { producer, last_sequence: -1, last_ms: -1, open_from: None };
+            views.entry(producer.id).or_insert(forgotten).open_from.get_or_insert(open.first_offset);
+        }
+        cx.io.spend(views.len() as u64 * meter::REQUEST);
+        views.into_values().collect()
+    }
+
+    /// Stores messages of the broker's own, whose result is that of the operation.
+    pub(crate) fn append_own(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        batch: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        publish::publish(cx, self.log(), op, batch, Sender::Patient(BROKER))
+    }
+
+    /// Stores messages of the broker's own, and sends no reply. `false`: they have to wait for room.
+    pub(crate) fn append_unawaited(
+        &mut self,
+        cx: &mut Context,
+        batch: Batch,
+        mark: &mut Option<Mark>,
+    ) -> Result<bool, RequestError> {
+        let publish = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(batch) };
+        let log = self.log();
+        let admission = log.borrow_mut().admit(Sender::Patient(BROKER), mark, &publish);
+        cx.pump_soon(log.key());
+        match admission {
+            Admission::Admitted(_) | Admission::Known(_) => {
+                log.want_durable(cx, log.next() - 1);
+                Ok(true)
+            }
+            Admission::Wait => Ok(false),
+            Admission::OverTotal(over) => Err(over.refusal()),
+            Admission::Refused(error) => Err(error),
+        }
+    }
+
+    /// See [`Command::Slice`](crate::engine::protocol::Command::Slice).
+    pub(crate) fn slice(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        offset: Offset,
+        SliceLimits { bytes_max, decodes_zstd, isolation }: SliceLimits,
+        watch: &Watch,
+    ) -> HandlerResult {
+        let (limit, reply_bytes_max) = (self.read_limit(cx, isolation)?, cx.reply_bytes_max());
+        // A consumer has missed nothing if retention has removed only markers and aborted records after its offset.
+        let start = self.log().start();
+        let offset = if offset < start { self.log().skip_hidden(offset).min(start) } else { offset };
+        self.topic.check_range(offset)?;
+        self.watches.add(watch);
+        let (log, leader_epoch) = (self.log().clone(), leader_epoch(cx));
+        let rules = self.topic.kafka_configs().record_rules();
+        let mut slice = Slice {
+            start: start.0,
+            visible: log.visible().0,
+            stable: log.stable().0,
+            leader_epoch,
+            messages: Messages::default(),
+            next: offset.0,
+            unfiltered_bytes: 0,
+            reply_bytes_max,
+            delivered: self.commits.delivered.clone(),
+            uses_append_time: rules.uses_append_time,
+        };
+        if offset >= limit || bytes_max == 0 {
+            return Ok(Outcome::from_result(CommandResult::Slice(slice)));
+        }
+        let (bytes_max, whole_frame_bytes_max) =
+            if Slice::is_for_one_batch(bytes_max) { (0, reply_bytes_max) } else { (bytes_max.min(reply_bytes_max), 0) };
+        let wanted =
+            Wanted { next: offset.0, limit: limit.0, messages_max: u64::MAX, bytes_max, hint: self.reads.hint.get() };
+        let caller = op.caller.clone();
+        let (hint, last_gap) = (self.reads.hint.clone(), self.commits.last_gap.clone());
+        self.reads.answer_with(cx, &self.topic, op, |io| async move {
+            let takes = |batch: &RecordBatch<'_>| {
+                let decodes = decodes_zstd || batch.head.compression != Compression::Zstd;
+                decodes && !batch.head.has(flag::HAS_QUEUE_HEADER)
+            };
+            let mut options =
+                read::Options { takes_compressed: None, whole_frame_bytes_max, isolation, takes_markers: true };
+            if !rules.is_uncompressed {
+                options.takes_compressed = Some(&takes);
+            }
+            let mut delivered = caller.read(&io, &log.shared(), wanted, options).await;
+            hint.set(delivered.hint);
+            // The client would take a gap at the start for one that compaction has left.
+            if offset < log.start() && log.skip_hidden(offset) < log.start() {
+                return Err(RequestError::new(Code::OutOfRange, "the messages were removed meanwhile"));
+            }
+            if delivered.has_job_header {
+                delivered.messages.hide_those_for_one_queue();
+            }
+            let mut highest = last_gap.get();
+            delivered.messages.gaps().for_each(|gap| highest.note(gap));
+            last_gap.set(highest);
+            slice.messages = delivered.messages;
+            slice.next = delivered.next;
+            slice.unfiltered_bytes = if delivered.hidden.is_empty() { 0 } else { delivered.bytes };
+            delivered.damage.filter(|_| slice.messages.is_empty()).map_or(Ok(CommandResult::Slice(slice)), Err)
+        });
+        Ok(Outcome::Blocking { reply_bytes: bytes_max.max(whole_frame_bytes_max) })
+    }
+
+    fn read_limit(&self, cx: &Context, isolation: Isolation) -> Result<Offset, RequestError> {
+        let stable = self.topic.visible(cx)?;
+        Ok(if isolation == Isolation::Committed { stable } else { self.log().visible() })
+    }
+
+    /// Call this whenever [`Partition::slice`] may give another result. Until then, connections repeat the last one.
+    #[inline]
+    pub(super) fn wake_fetches(&mut self, cx: &mut Context) {
+        self.watches.fire(|connection| cx.notify(Notice::Wake(Cause::Watched(connection))));
+    }
+
+    /// Up to where the log has what it had in a leader epoch. `None`: all of it.
+    pub(crate) fn end_of_epoch(&self, cx: &Context, epoch: u32) -> Option<u64> {
+        let history = cx.recorder.as_ref().filter(|_| epoch < leader_epoch(cx))?.get();
+        // A start lists all its logs, so any other is newer. Crash story: a partition was lost with the disk before a copy had it, and
+        // was created again. Its consumers were told that nothing had changed, and skipped the new messages below their positions.
+        Some(history.first_offset_after(&self.toml().log_id, epoch.into()).unwrap_or(0))
+    }
+
+    /// See [`Command::Locate`](crate::engine::protocol::Command::Locate).
+    pub(crate) fn seek_offset(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        sought: OffsetQuery,
+        isolation: Isolation,
+    ) -> HandlerResult {
+        let (visible, leader_epoch) = (self.read_limit(cx, isolation)?, leader_epoch(cx));
+        let at = |offset| {
+            Ok(Outcome::from_result(CommandResult::Located { offset: Some(offset), time_ms: None, leader_epoch }))
+        };
+        let time_ms = match sought {
+            OffsetQuery::Start => return at(self.log().start().0),
+            OffsetQuery::End => return at(visible.max(self.log().start()).0),
+            OffsetQuery::EndOfEpoch(epoch) => {
+                return at(self.end_of_epoch(cx, epoch).unwrap_or(self.log().durable().0));
+            }
+            OffsetQuery::Time(time_ms) => Some(time_ms),
+            OffsetQuery::Latest => None,
+        };
+        let (log, times, caller) = (self.log().clone(), self.reads.sent_times.clone(), op.caller.clone());
+        self.reads.answer_with(cx, &self.topic, op, |io| async move {
+            let is_wanted = || caller.is_connected();
+            let search = sent::Search { io, log: log.shared(), times, limit: visible.0, is_wanted: &is_wanted };
+            let found = search.find(time_ms).await?;
+            Ok(CommandResult::Located { offset: found.map(|it| it.0), time_ms: found.map(|it| it.1), leader_epoch })
+        });
+        Ok(Outcome::Blocking { reply_bytes: sent::READ_BYTES })
+    }
+}

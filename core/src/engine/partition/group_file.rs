@@ -1,0 +1,77 @@
+//! Writes and removes the files of an ordered group.
+
+use super::cursor::Purpose;
+use crate::engine::format::history::Removal;
+use crate::engine::format::layout;
+use crate::engine::format::offset_file::encode_offset;
+use crate::engine::io::Io;
+use crate::engine::log::history::{self, Recorder};
+use crate::engine::log::{SharedLog, Trouble, clean, files};
+use crate::engine::units::Offset;
+use alloc::string::String;
+use bytes::Bytes;
+
+/// A replacement of the offset file of a group.
+pub(super) struct Commit {
+    pub(super) group: String,
+    pub(super) offset: Offset,
+    pub(super) purpose: Purpose,
+    /// The group has fetched, and has no offset file.
+    pub(super) is_first: bool,
+    /// [`Commit::write`] keeps this up to date.
+    pub(super) has_placeholder: bool,
+}
+
+impl Commit {
+    /// On `Full` the offset is unchanged.
+    pub(super) async fn write(&mut self, io: &Io, log: &SharedLog, recorder: Option<&Recorder>) -> Result<(), Trouble> {
+        let dir = String::from(log.borrow().dir());
+        let removal = Removal::of_group(log.borrow().id(), &self.group);
+        clean::clear(io, log).await?;
+        if self.purpose != Purpose::Delete {
+            self.store(io, &dir).await?;
+            return history::revive(io, recorder, &removal).await;
+        }
+        let result = self.delete(io, &dir, recorder, &removal).await;
+        if let Err(Trouble::Full(_)) = result {
+            history::revive(io, recorder, &removal).await?;
+        }
+        result
+    }
+
+    async fn store(&mut self, io: &Io, dir: &str) -> Result<(), Trouble> {
+        let (groups, placeholder) = (layout::groups(dir), layout::group_placeholder(dir, &self.group));
+        let text = Bytes::from(encode_offset(self.offset.0));
+        let result = files::replace(io, &groups, &layout::group_offset(dir, &self.group), text).await;
+        match result {
+            Ok(()) if self.has_placeholder => {
+                files::remove(io, &groups, &placeholder).await?;
+                self.has_placeholder = false;
+            }
+            // An empty file needs no block.
+            Err(Trouble::Full(_)) if self.is_first && !self.has_placeholder => {
+                files::replace(io, &groups, &placeholder, Bytes::new()).await?;
+                self.has_placeholder = true;
+            }
+            _ => {}
+        }
+        result
+    }
+
+    /// Crash story: the disk had room for the offset, but not for the history. The file was removed, and the power
+    /// failed. The history still listed the group, so the start took the missing file for damage (P8).
+    async fn delete(
+        &mut self,
+        io: &Io,
+        dir: &str,
+        recorder: Option<&Recorder>,
+        removal: &Removal,
+    ) -> Result<(), Trouble> {
+        if let Some(recorder) = recorder {
+            recorder.change(|history| history.add_removal(removal.clone()));
+            recorder.save(io).await?;
+        }
+        self.store(io, dir).await?;
+        files::remove(io, &layout::groups(dir), &layout::group_offset(dir, &self.group)).await
+    }
+}

@@ -1,0 +1,574 @@
+//! A partition: one log of messages, with its ordered groups, its work queues and their journals, and the operations that
+//! wait for any of them. A topic has one, or several (`parts.rs`).
+//!
+//! Architecture invariant: nothing here knows a session, maintenance or the broker, and no partition changes another one.
+//! Results go to the outbox, and everything else that concerns others is a [`Notice`].
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `requests.rs` | the index of the operations |
+//! | `topic.rs` | what all parts share: the log, the settings, the waiters |
+//! | `publish.rs`, `reading.rs`, `settings.rs` | operations without a group |
+//! | `groups.rs`, `cursor.rs`, `group_file.rs` | ordered groups |
+//! | `queues.rs`, `queue/`, `missing_queues.rs` | work queues |
+//! | `log_set.rs`, `rotation.rs` | requests for all partitions of a topic |
+//! | `jobs.rs` | what scripts need of work queues |
+//! | `removal.rs` | deletion |
+//! | `upkeep.rs` | what maintenance and replication need |
+//! | `committing.rs` | what the commit log needs |
+//! | `calls.rs`, `commits.rs` | what Kafka's clients need, and the offsets that their groups have committed |
+//! | `share_groups.rs` | what share groups need of work queues |
+//! | `table.rs`, `parts.rs` | all partitions, and which of them are one topic |
+//! | `template.rs` | the queues and groups that new partitions get |
+
+mod calls;
+mod commits;
+mod committing;
+mod cursor;
+mod group_file;
+mod groups;
+mod jobs;
+mod log_set;
+mod missing_queues;
+mod parts;
+mod publish;
+mod queue;
+mod queues;
+mod queues_dir;
+mod reading;
+mod removal;
+mod requests;
+mod rotation;
+mod settings;
+mod share_groups;
+mod table;
+mod template;
+#[cfg(test)]
+mod tests;
+mod topic;
+mod upkeep;
+
+pub(crate) use calls::leader_epoch;
+pub(crate) use log_set::LogSet;
+pub(crate) use publish::NotPublished;
+pub(crate) use queue::Confirmation;
+pub(crate) use queues::not_created;
+pub(crate) use reading::{Read, Source};
+pub(crate) use removal::{Closed, Removed};
+pub(crate) use settings::check_settings;
+pub(crate) use table::Partitions;
+pub(crate) use topic::{no_topic, several};
+pub(crate) use upkeep::PackCandidate;
+
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::Use;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::{Context, Phase};
+use crate::engine::effect::{ConnectionId, EffectId};
+use crate::engine::error::RequestError;
+use crate::engine::format::names;
+use crate::engine::format::queue_state::QueueState;
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::io::{Home, IoResult, LogKey, PartitionId, TaskId, Work};
+use crate::engine::log::admit::Sender;
+use crate::engine::log::rules::Rules;
+use crate::engine::log::{Driver, LogHandle, Progress, SharedLog, defaults};
+use crate::engine::operation::{Caller, Cause, Operation, Outcome, Waiters};
+use crate::engine::protocol::{
+    Awaited, Contents, Extent, GroupStatus, Level, Publish, QueueStatus, ReadFrom, Ticket, TopicStatus, WatchList,
+};
+use crate::engine::settings::Setting;
+use crate::engine::units::{Instant, Offset};
+use alloc::string::String;
+use alloc::vec::Vec;
+use commits::Commits;
+use groups::Groups;
+use queue::Queue;
+use queues::Queues;
+use reading::Reads;
+use settings::{Alteration, Alterations};
+use topic::Topic;
+
+/// The memory for a group (P13).
+const GROUP_BYTES: u64 = 640;
+
+/// See the module.
+///
+/// # How to drive it
+///
+/// 1. Pass operations to [`Partition::publish`] and [`Partition::execute`]. If one has to wait, call [`Partition::wait`] for
+///    each of its causes, and run it again at [`Notice::Retry`].
+/// 2. Pass the completions of its effects to [`Partition::completed`] and [`Partition::resume`].
+/// 3. After each call, empty the outbox and handle the notices.
+/// 4. Before the event ends, call [`Partition::pump`] for each log that [`Context::next_to_pump`] names. Only that writes,
+///    so one force is enough for all operations of an event.
+pub(crate) struct Partition {
+    topic: Topic,
+    driver: Driver,
+    groups: Groups,
+    commits: Commits,
+    /// See [`Partitions::awaits_commits`].
+    awaits_commits: bool,
+    queues: Queues,
+    /// See `missing_queues.rs`.
+    missing_queues: Vec<String>,
+    reads: Reads,
+    watches: WatchList,
+    alterations: Alterations,
+    /// What its groups take of the memory, and of the disk.
+    memory: Part,
+    disk: Part,
+}
+
+impl Partition {
+    /// For a log that was just created, or found at the start. `groups`: what their offset files say.
+    pub(crate) fn new(cx: &mut Context, log: SharedLog, toml: TopicTomlV2, groups: Vec<(String, u64)>) -> Partition {
+        let (key, name) = (cx.new_log_key(None), String::from(log.borrow().name()));
+        let (driver, policy) =
+            (Driver::new(cx, key, log), defaults::policy(&name, &toml.settings_in_force(), &cx.config));
+        let (log, waiters) = (driver.log().clone(), Waiters::default());
+        // The broker's settings may have been reloaded while the log was created.
+        log.set_rules(cx, Rules::of_named(&name, &policy, &cx.config));
+        let topic = Topic { name, log, toml, policy, waiters, delivered: 0, part: None, is_growing: false };
+        let mut disk = Part::default();
+        disk.join(&cx.disk.used);
+        cx.recount_soon(key.partition);
+        Partition {
+            driver,
+            groups: Groups::new(&topic, groups),
+            commits: Commits::default(),
+            awaits_commits: false,
+            queues: Queues::new(&topic),
+            missing_queues: Vec::new(),
+            reads: Reads::new(&topic),
+            watches: WatchList::default(),
+            alterations: Alterations::new(cx, &topic),
+            memory: cx.memory.part(Use::State),
+            disk,
+            topic,
+        }
+    }
+
+    /// Adds a work queue that the start has found.
+    pub(crate) fn add_queue(
+        &mut self,
+        cx: &mut Context,
+        name: String,
+        journal: SharedLog,
+        stored: (TopicTomlV2, QueueState),
+    ) {
+        self.queues.add(cx, &self.topic, name, journal, stored);
+    }
+
+    /// The start has added all work queues.
+    pub(crate) fn started(&mut self, cx: &mut Context) {
+        self.add_paused_groups(cx);
+        self.logs().for_each(|log| cx.pump_soon(log.key()));
+    }
+
+    /// A group that has acknowledged nothing may have no file. If it is paused, it must still be seen.
+    pub(crate) fn add_paused_groups(&mut self, cx: &mut Context) {
+        for name in self.topic.toml.paused.iter().filter(|name| !self.queues.has(name)) {
+            self.groups.add(cx, &self.topic, name, "");
+        }
+    }
+
+    pub(crate) fn id(&self) -> PartitionId {
+        self.topic.id()
+    }
+
+    /// The escaped name of its topic, with its index if there are several.
+    pub(crate) fn full_name(&self) -> &str {
+        self.topic.full_name()
+    }
+
+    /// The largest message that it takes. 0: it has no limit of its own.
+    pub(crate) fn message_bytes_max(&self) -> u32 {
+        self.topic.policy.get(Setting::MaxMessageBytes) as u32
+    }
+
+    /// The folder of its topic.
+    pub(crate) fn name(&self) -> &str {
+        &self.topic.name
+    }
+
+    /// What `topic.toml` says.
+    pub(crate) fn toml(&self) -> &TopicTomlV2 {
+        &self.topic.toml
+    }
+
+    /// The log of its messages.
+    pub(crate) fn log(&self) -> &LogHandle {
+        &self.topic.log
+    }
+
+    /// That log, and then the journals.
+    pub(crate) fn logs(&self) -> impl Iterator<Item = &LogHandle> {
+        [self.log()].into_iter().chain(self.queues.all().map(Queue::log))
+    }
+
+    /// `None`: it was the journal of a queue that is gone.
+    pub(crate) fn log_of(&self, key: LogKey) -> Option<&LogHandle> {
+        if key.is_of_topic() { Some(self.log()) } else { self.queues.get(key).map(Queue::log) }
+    }
+
+    fn driver_of(&mut self, key: LogKey) -> Option<&mut Driver> {
+        if key.is_of_topic() { Some(&mut self.driver) } else { self.queues.get_mut(key).map(Queue::driver) }
+    }
+
+    fn drivers(&mut self) -> impl Iterator<Item = &mut Driver> {
+        [&mut self.driver].into_iter().chain(self.queues.all_mut().map(Queue::driver))
+    }
+
+    // ---- operations; see also `requests.rs` ----
+
+    #[inline]
+    pub(crate) fn publish(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        publish: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        publish::publish(cx, &self.topic.log, op, publish, Sender::Client(op.id.connection))
+    }
+
+    /// See [`Command::Republish`](crate::engine::protocol::Command::Republish).
+    pub(crate) fn republish(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        publish: &Publish,
+    ) -> Result<Outcome, NotPublished> {
+        publish::publish(cx, &self.topic.log, op, publish, Sender::Retry(op.id.connection))
+    }
+
+    /// Publishes a dead letter, for which no client waits. `None`: it has to be tried again.
+    pub(crate) fn publish_dead_letter(
+        &mut self,
+        cx: &mut Context,
+        letter: &Publish,
+    ) -> Result<Option<Offset>, NotPublished> {
+        publish::dead_letter(cx, &self.topic.log, letter)
+    }
+
+    /// Where a READ begins, and whether there are messages for it.
+    pub(crate) fn locate(&self, cx: &Context, from: ReadFrom) -> Result<(Offset, bool), RequestError> {
+        let offset = match from {
+            ReadFrom::Offset(offset) => self.topic.check_durable(Offset(offset))?,
+            ReadFrom::End => self.log().decided_end(),
+        };
+        let offset = self.log().skip_hidden(offset);
+        Ok((offset, offset < self.topic.visible(cx)?))
+    }
+
+    /// What an operation has to wait for. `None`: it is there.
+    pub(crate) fn cause_of(&mut self, cx: &Context, awaited: &Awaited) -> Result<Option<Cause>, RequestError> {
+        let visible = self.topic.visible(cx)?;
+        match awaited {
+            Awaited::Offset(offset) | Awaited::OffsetOrDeletion(offset) => {
+                let next = self.log().skip_hidden(self.log().start().max(Offset(*offset)));
+                Ok((next >= visible).then_some(Cause::Visible(self.id())))
+            }
+            Awaited::Queue(name) => {
+                let (queue, topic) = self.queue(&names::folder(name))?;
+                Ok((!queue.can_deliver(cx, topic)).then_some(Cause::Message(queue.key())))
+            }
+        }
+    }
+
+    /// Runs a READ that begins in this partition.
+    pub(crate) fn read(&mut self, cx: &mut Context, op: &Operation, read: Read) -> Outcome {
+        self.reads.read(cx, &self.topic, op, read)
+    }
+
+    pub(crate) fn wait(&mut self, cause: Cause, operation: Ticket) {
+        assert_eq!(cause.partition(), Some(self.id()));
+        self.topic.waiters.add(cause, operation);
+    }
+
+    pub(crate) fn stop_waiting(&mut self, cause: &Cause, operation: Ticket) {
+        self.topic.waiters.remove(cause, operation);
+    }
+
+    /// After [`Notice::Ready`]: takes the operation that has waited longest, if the queue has a message for it.
+    pub(crate) fn next_to_wake(&mut self, cx: &Context, queue: LogKey) -> Option<Ticket> {
+        self.queues.get(queue)?.next_to_wake(cx, &mut self.topic)
+    }
+
+    /// A FETCH has waited in vain. That counts as a use of the group.
+    pub(crate) fn fetch_ended(&mut self, cx: &Context, caller: &Caller, group: &str) {
+        self.groups.note_active(cx, caller, group);
+    }
+
+    /// After [`Notice::DeadLetter`]: the message is durable in the dead-letter topic.
+    pub(crate) fn dead_lettered(&mut self, cx: &mut Context, queue: LogKey, offset: Offset) {
+        if let Some(queue) = self.queues.get_mut(queue) {
+            queue.dead_lettered(cx, &mut self.topic, offset);
+        }
+    }
+
+    // ---- events ----
+
+    /// Lets one of its logs start everything that can begin now.
+    pub(crate) fn pump(&mut self, cx: &mut Context, key: LogKey) {
+        // Retention must not go by groups that have moved back since.
+        if cx.take_recount(self.id()) {
+            self.recount(cx);
+        }
+        if let Some(driver) = self.driver_of(key).filter(|_| cx.phase() < Phase::Anchoring) {
+            driver.pump(cx);
+        }
+    }
+
+    /// Updates what follows from its groups: their memory, and the offset up to which all of them have acknowledged.
+    pub(crate) fn recount(&mut self, cx: &Context) {
+        let groups = self.groups.by_name();
+        self.memory.set((groups.len() + self.queues.len()) as u64 * GROUP_BYTES + self.commits.memory());
+        self.disk.set(groups.len() as u64 * cx.config.block_bytes);
+        let by_groups = groups.values().map(|group| group.lowest());
+        let by_commits = if self.awaits_commits { Some(Offset(0)) } else { self.commits.lowest() };
+        let lowest = by_groups.chain(self.queues.by_name().map(Queue::confirmed)).chain(by_commits).min();
+        self.missing_queues.retain(|name| !self.queues.has(name));
+        let lowest = if self.missing_queues.is_empty() { lowest } else { Some(Offset(0)) };
+        self.log().set_consumed(lowest.map(|offset| self.log().skip_hidden_for_retention(offset)));
+    }
+
+    /// An effect that one of its logs has started without a task has ended. The result of a write can arrive later than
+    /// that of the force that covers it, and so after its queue is gone.
+    pub(crate) fn completed(&mut self, cx: &mut Context, key: LogKey, work: Work, id: EffectId, result: IoResult<()>) {
+        if let Some(progress) = self.driver_of(key).map(|driver| driver.completed(cx, work, id, result)) {
+            self.progress(cx, key, progress);
+        }
+    }
+
+    /// Continues one of its tasks.
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        let Home::Log(key) = task.home else { unreachable!("{task:?} belongs to no partition") };
+        if let Some(queue) = self.queues.get_mut(key) {
+            return queue.resume(cx, &mut self.topic, task);
+        }
+        let start = self.log().start();
+        let progress = self.driver.resume(cx, task);
+        if self.log().start() != start {
+            self.wake_fetches(cx);
+        }
+        if let Some(progress) = progress {
+            return self.progress(cx, key, progress);
+        }
+        if let Some(alteration) = self.alterations.resume(cx, &mut self.topic, task) {
+            return self.altered(cx, alteration);
+        }
+        self.groups.resume(cx, &mut self.topic, task);
+        self.queues.resume(cx, &mut self.topic, task);
+        self.reads.resume(cx, task, |cx| status(cx, &self.topic, &self.groups, &self.queues));
+    }
+
+    /// One of its logs has made progress.
+    pub(crate) fn progress(&mut self, cx: &mut Context, key: LogKey, progress: Progress) {
+        if let Some(queue) = self.queues.get_mut(key) {
+            return queue.progress(cx, &mut self.topic, progress);
+        }
+        // The result that moved a mark may have halted the broker. Then nothing is acknowledged (P10).
+        if cx.has_ended() || !key.is_of_topic() {
+            return;
+        }
+        if progress.has_room {
+            cx.notify(Notice::Room);
+            self.topic.wake(cx, &Cause::Room(key));
+        }
+        let Some(level) = progress.moved else { return };
+        self.driver.answer_below(cx, level, self.log().mark(level));
+        if level == Level::Durable {
+            cx.notify(Notice::Durable(key));
+            self.topic.wake(cx, &Cause::Durable(key.partition));
+        }
+        // Only now do readers see the messages (P4).
+        if level == self.log().visible_level() {
+            self.wake_consumers(cx);
+        }
+    }
+
+    fn wake_consumers(&mut self, cx: &mut Context) {
+        self.topic.wake(cx, &Cause::Replicated(self.topic.id()));
+        self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        self.wake_fetches(cx);
+        self.queues.each_named(|queue| queue.has_more(cx, &self.topic));
+        // Nobody acknowledges an aborted transaction.
+        if self.log().has_hidden() && self.log().borrow().retains_consumed() {
+            cx.recount_soon(self.id());
+            self.log().check_retention(cx);
+        }
+    }
+
+    pub(crate) fn idle_timer(&mut self, cx: &mut Context, key: LogKey) {
+        match self.queues.get_mut(key) {
+            Some(queue) => queue.idle(cx),
+            None if !key.is_of_topic() => {}
+            None => self.driver.idle(cx, !self.alterations.are_settled(), !self.groups.are_settled()),
+        }
+    }
+
+    pub(crate) fn queue_timer(&mut self, cx: &mut Context, key: LogKey) {
+        if let Some(queue) = self.queues.get_mut(key) {
+            queue.timer_fired(cx, &self.topic);
+        }
+    }
+
+    pub(crate) fn holds_timer(&mut self, cx: &mut Context) {
+        self.groups.free_idle(cx, &self.topic);
+    }
+
+    fn leave_group(&mut self, cx: &mut Context, connection: ConnectionId, name: &str) {
+        self.groups.leave(cx, &self.topic, connection, name);
+    }
+
+    fn leave_queue(&mut self, cx: &mut Context, caller: &Caller, key: LogKey) {
+        if let Some(queue) = self.queues.get_mut(key) {
+            queue.disconnect(cx, &self.topic, caller);
+        }
+    }
+
+    // ---- settings ----
+
+    fn altered(&mut self, cx: &mut Context, alteration: Alteration) {
+        match alteration {
+            Alteration::Settings(_) | Alteration::PendingSettings(..) | Alteration::KafkaConfigs(_) => {
+                self.reconfigure(cx)
+            }
+            Alteration::CopyOfSettings => return,
+            Alteration::Pause { pauses: true, .. } => {}
+            Alteration::Pause { group, pauses: false } => {
+                self.wake_consumers(cx);
+                // Perhaps only the pause has kept it.
+                self.groups.forget_if_empty(cx, &self.topic, &group);
+            }
+        }
+        cx.notify(Notice::TopicsChanged);
+        cx.notify(Notice::SpaceFreed);
+    }
+
+    /// Applies the topic's settings, and those of the broker, to its logs.
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context) {
+        let visible = self.log().visible_level();
+        self.topic.policy = defaults::policy(self.name(), &self.topic.settings_in_force(), &cx.config);
+        self.log().set_rules(cx, Rules::of_named(self.name(), &self.topic.policy, &cx.config));
+        self.log().check_retention(cx);
+        if self.log().borrow().retains_consumed() && cx.is_serving() && !self.log().is_retired() {
+            self.groups.store_held(cx, &self.topic);
+        }
+        for queue in self.queues.all_mut() {
+            queue.reconfigure(cx);
+            cx.pump_soon(queue.key());
+        }
+        if self.log().visible_level() < visible {
+            self.wake_consumers(cx);
+        }
+        // The rights of their users may have changed too (P14).
+        self.wake_fetches(cx);
+    }
+
+    // ---- lists ----
+
+    pub(crate) fn status(&self, cx: &Context) -> TopicStatus {
+        let status = status(cx, &self.topic, &self.groups, &self.queues);
+        TopicStatus { groups: status.groups + self.commits.len() as u64, ..status }
+    }
+
+    /// How many messages its groups and work queues have got since the start.
+    pub(crate) fn delivered(&self) -> u64 {
+        self.topic.delivered + self.commits.delivered.get()
+    }
+
+    pub(crate) fn group_status(&self) -> Vec<GroupStatus> {
+        let mut groups = self.groups.status(&self.topic);
+        groups.extend(self.commits.status(self.log()));
+        groups
+    }
+
+    /// Each work queue, with its number of dead letters.
+    pub(crate) fn queue_status(&self, cx: &Context) -> impl Iterator<Item = (QueueStatus, u64)> {
+        self.queues.by_name().map(|queue| (queue.status(cx, &self.topic), queue.dead_letters()))
+    }
+
+    /// See [`Command::Contents`](crate::engine::protocol::Command::Contents).
+    pub(crate) fn contents(&self, cx: &Context, with_queues: bool) -> Contents {
+        let queues = with_queues.then(|| self.queues.by_name()).into_iter().flatten();
+        Contents {
+            messages: self.log().message_counts().between(self.log().start()..self.log().decided_end()),
+            created_ms: self.toml().created_ms,
+            queues: queues.map(|queue| queue.contents(cx, &self.topic)).collect(),
+            extent: Extent {
+                start: self.log().start().0,
+                end: self.log().durable().0,
+                decided_end: self.log().decided_end().0,
+                hidden: self.log().hidden_offsets(),
+                possibly_hidden: self.log().possibly_hidden_offsets(),
+            },
+        }
+    }
+
+    // ---- a stop, and a deletion (see `removal.rs`) ----
+
+    /// Whether all accepted work is finished and answered, apart from running tasks.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.driver.is_settled() && self.queues.all().all(Queue::is_settled) && self.has_no_changes()
+    }
+
+    /// Whether no small file is being replaced, and no queue deleted.
+    fn has_no_changes(&self) -> bool {
+        self.alterations.are_settled() && self.groups.are_settled() && !self.queues.is_deleting()
+    }
+
+    /// Records the final durable watermark of its logs. It must be settled.
+    pub(crate) fn seal(&mut self, cx: &mut Context) {
+        self.drivers().for_each(|driver| driver.seal(cx));
+    }
+
+    /// Its topic has lost its name. Operations that wait here run again, and get an error.
+    pub(crate) fn retire(&mut self, cx: &mut Context) {
+        self.log().retire(cx);
+        self.topic.wake(cx, &Cause::Room(self.topic.log.key()));
+        self.topic.wake(cx, &Cause::Replicated(self.topic.id()));
+        self.topic.wake(cx, &Cause::Visible(self.topic.id()));
+        self.wake_fetches(cx);
+        let gone = no_topic(&self.topic.name);
+        self.queues.retire_all(cx, &mut self.topic, &gone);
+    }
+
+    /// Whether nothing works on it any more.
+    pub(crate) fn can_close(&self) -> bool {
+        self.log().can_close() && self.queues.all().all(Queue::can_close) && self.has_no_changes()
+    }
+
+    /// Closes its logs, so that their files can be removed.
+    pub(crate) fn close(mut self, cx: &mut Context, closed: &mut Closed) {
+        // These messages are stored, and a takeover can undo the deletion. So they must not be refused.
+        self.stop_waiting_for_copies(cx, Instant::NEVER);
+        closed.add(cx, Some(self.log()), self.queues.all().collect());
+        self.topic.wake(cx, &Cause::Durable(self.topic.id()));
+    }
+
+    /// Whether one of its work queues is being deleted.
+    pub(crate) fn is_deleting_queue(&self) -> bool {
+        self.queues.is_deleting()
+    }
+
+    /// Begins to remove the files of a deleted work queue. Returns false if none is ready for that.
+    pub(crate) fn remove_next_queue(&mut self, cx: &mut Context) -> bool {
+        self.queues.remove_next(cx, &self.topic)
+    }
+}
+
+fn status(cx: &Context, topic: &Topic, groups: &Groups, queues: &Queues) -> TopicStatus {
+    let own = topic.log.status();
+    // Only healing, which needs copies, notes damage in a journal.
+    let journals = cx.has_copies.then(|| queues.all()).into_iter().flatten();
+    let in_journals: u64 = journals.map(|queue| queue.log().borrow().unhealed_files().count() as u64).sum();
+    TopicStatus {
+        topic: topic.full_name().into(),
+        has_copies: cx.has_copies,
+        groups: groups.by_name().len() as u64,
+        damaged_segments: own.damaged_segments + in_journals,
+        ..own
+    }
+}

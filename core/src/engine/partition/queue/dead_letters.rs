@@ -1,0 +1,164 @@
+//! Dead letters: how a message leaves a work queue after it was handed out too often.
+//!
+//! The queue moves the message to the dead-letter topic in three steps. Each step begins only when the step before it
+//! is durable. So after a crash it repeats only the steps that are missing.
+//!
+//! 1. It **records** in the journal that the message is dying, with a new sequence number, and forces the journal.
+//! 2. It reads the message, and `broker/dead_letters.rs` **publishes** it `DURABLE` to the dead-letter topic. The publish
+//!    has a producer id that belongs to this queue alone, and the recorded sequence number. If the message was already published before a
+//!    crash, deduplication finds it (P16).
+//! 3. It **confirms** the message in the work queue.
+//!
+//! Crash story: *the letter that was lost*. If the broker confirmed the message first, and then the power failed, the
+//! message would be neither in the queue nor among the dead letters.
+
+use super::journal::Journal;
+use super::share::Share;
+use crate::engine::context::Context;
+use crate::engine::context::notice::{DeadLetter, Notice};
+use crate::engine::context::tasks::Tasks;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::journal::{encode_dying, letters_producer};
+use crate::engine::format::{job, layout, names};
+use crate::engine::io::{Home, TaskId};
+use crate::engine::log::admit::Appended;
+use crate::engine::log::read::{self, Stored};
+use crate::engine::partition::topic::{Topic, report_damage};
+use crate::engine::protocol::{Body, Content, Level, Publish};
+use crate::engine::units::{Instant, Offset};
+use alloc::boxed::Box;
+use alloc::collections::btree_map::{BTreeMap, Entry};
+use alloc::format;
+use alloc::string::{String, ToString};
+
+/// The most messages of one queue that are moved at the same time. This bounds the memory (P13).
+const MOVES_MAX: u64 = 16;
+/// The time after which a damaged message is read again.
+const RETRY_MS: u64 = 1_000;
+
+/// The messages of one queue that are on their way to the dead-letter topic.
+pub(super) struct DeadLetters {
+    moves: BTreeMap<Offset, Move>,
+    /// When to read the damaged ones again.
+    retry: Option<Instant>,
+    tasks: Tasks<(Offset, Result<Option<Stored>, RequestError>)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Move {
+    /// The journal has the record at this offset. It must become durable.
+    Recorded(Offset),
+    Reading,
+    Damaged,
+    /// The broker has it, until it is durable in the dead-letter topic.
+    Publishing,
+}
+
+impl DeadLetters {
+    pub(super) fn new(journal: &Journal) -> DeadLetters {
+        DeadLetters { moves: BTreeMap::new(), retry: None, tasks: Tasks::new(Home::Log(journal.log().key())) }
+    }
+
+    pub(super) fn next_retry(&self) -> Option<Instant> {
+        self.retry
+    }
+
+    pub(super) fn is_reading(&self) -> bool {
+        !self.tasks.is_empty()
+    }
+
+    /// Moves every dying message as far as possible now.
+    pub(super) fn advance(&mut self, cx: &mut Context, topic: &Topic, share: &Share, journal: &Journal) {
+        if !cx.is_serving() {
+            return;
+        }
+        for (offset, dying) in share.dying() {
+            if self.moves.len() as u64 >= cx.io.scaled(MOVES_MAX) {
+                break;
+            }
+            if let Entry::Vacant(entry) = self.moves.entry(offset) {
+                // If the journal has no space now, this is tried again when it has.
+                let Appended::At(at) = journal.append(cx, &encode_dying(offset.0, dying)) else { break };
+                journal.log().want_durable(cx, Offset(at));
+                entry.insert(Move::Recorded(Offset(at)));
+            }
+        }
+        let retries = self.retry.take_if(|at| *at <= cx.now()).is_some();
+        for (&offset, state) in &mut self.moves {
+            if matches!(*state, Move::Recorded(at) if at < journal.log().durable())
+                || (retries && *state == Move::Damaged)
+            {
+                *state = Move::Reading;
+                let log = topic.log.shared();
+                self.tasks.spawn(cx, topic.log.in_use(), |io| async move {
+                    (offset, read::message(io, log, offset.0).await)
+                });
+            }
+        }
+    }
+
+    /// Continues a task, if it is this one's. Returns whether it has ended. `group` is the name of the queue.
+    pub(super) fn resume(
+        &mut self,
+        cx: &mut Context,
+        (topic, group): (&Topic, &str),
+        (share, journal): (&mut Share, &mut Journal),
+        task: TaskId,
+    ) -> bool {
+        let Some((offset, read)) = self.tasks.resume(task) else { return false };
+        match read {
+            Ok(Some(stored)) => {
+                self.moves.insert(offset, Move::Publishing);
+                let publish = letter(topic.full_name(), group, share, journal, offset, stored);
+                cx.notify(Notice::DeadLetter(Box::new(DeadLetter { queue: journal.log().key(), offset, publish })));
+            }
+            // Retention has removed the message.
+            Ok(None) => self.finish(cx, share, journal, offset),
+            Err(error) => {
+                self.moves.insert(offset, Move::Damaged);
+                self.retry.get_or_insert(cx.now().after_ms(RETRY_MS));
+                if error.code == Code::Corrupt && share.note_damaged(offset) {
+                    report_damage(cx, &error);
+                }
+            }
+        }
+        true
+    }
+
+    /// The message is durable in the dead-letter topic, or is gone: confirms it in the work queue.
+    pub(super) fn finish(&mut self, cx: &mut Context, share: &mut Share, journal: &mut Journal, offset: Offset) {
+        assert!(self.moves.remove(&offset).is_some(), "a dead letter is confirmed once");
+        share.finish(offset);
+        journal.push_confirm(&[(offset.0, 1)], share.floor());
+        journal.flush(cx, share);
+    }
+}
+
+/// The producer id of the dead letters of the queue with this journal.
+pub(super) fn producer(journal: &Journal) -> u64 {
+    letters_producer(&journal.log().borrow().id())
+}
+
+/// Builds the dead letter: the message with headers that say where it comes from, how often it was delivered, and what
+/// happened after its last delivery.
+fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Offset, stored: Stored) -> Publish {
+    let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
+    let Stored { timestamp_ms, mut attributes, mut nulls, value } = stored;
+    attributes.forget_fate(&mut nulls);
+    let headers: [(&str, String); 6] = [
+        ("topic", names::unescape(topic).into()),
+        ("group", names::unescape(group).into()),
+        ("offset", offset.to_string()),
+        ("deliveries", share.deliveries(offset).to_string()),
+        ("reason", dying.reason.as_str().to_string()),
+        ("time", timestamp_ms.to_string()),
+    ];
+    let error = share.errors().get(&offset.0).map(|error| ("error", error.clone()));
+    let headers = headers.into_iter().chain(error);
+    attributes
+        .headers
+        .extend(headers.map(|(name, value)| (format!("{}{name}", job::DEAD).into_bytes(), value.into_bytes())));
+    let id = Some((producer(journal), dying.sequence));
+    let content = Content::message(attributes, &nulls, Body::One(value), id);
+    Publish { topic: Some(layout::dead_letters(topic).into()), level: Level::Durable, id, content }
+}

@@ -1,0 +1,249 @@
+//! What can be done with a message that was delivered: CONFIRM, ABORT, EXTEND and STEAL (P15).
+//!
+//! The reply to a CONFIRM is sent after its record is forced.
+
+use super::Queue;
+use crate::engine::budget::memory::Use;
+use crate::engine::context::Context;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::frame::Kind;
+use crate::engine::format::journal::{self, Reason, Run};
+use crate::engine::format::queue_state::Extension;
+use crate::engine::io::LogKey;
+use crate::engine::log::LogHandle;
+use crate::engine::log::admit::Appended;
+use crate::engine::log::commit::Answer;
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
+use crate::engine::partition::topic::Topic;
+use crate::engine::protocol::{Level, Reply};
+use crate::engine::units::Offset;
+use alloc::collections::BTreeSet;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// A CONFIRM in a transaction that was checked.
+pub(crate) struct Confirmation {
+    pub(crate) journal: LogHandle,
+    pub(crate) record: Vec<u8>,
+    offsets: Vec<Offset>,
+}
+
+impl Queue {
+    /// `any`: whoever has the messages; those that are not pending are left out.
+    pub(in crate::engine::partition) fn confirm(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        mut offsets: Vec<Offset>,
+        any: bool,
+        level: Option<Level>,
+    ) -> HandlerResult {
+        let confirmed = |count| Reply::Confirmed { count, level: level.map(|_| Level::Durable) };
+        offsets.sort_unstable();
+        offsets.dedup();
+        if any {
+            offsets.retain(|offset| self.share.is_unconfirmed(*offset));
+            if offsets.is_empty() {
+                return Ok(Outcome::Done(confirmed(0)));
+            }
+        } else {
+            self.check_reserved(op, &offsets, "nothing was confirmed")?;
+        }
+        let Some(at) = self.append_confirmation(cx, &offsets, None)? else { return Ok(self.journal.wait_for_room(cx)) };
+        let count = offsets.len() as u64;
+        let answer = if level.is_some_and(|level| level.definition().needs_copies) {
+            Answer::Confirmed { count }
+        } else {
+            cx.outbox.push(op.id, Output::Held(confirmed(count)));
+            Answer::Held
+        };
+        self.log().gather(cx, &mut op.caller.usage().batch);
+        self.log().wait(Level::Durable, at, op.id, answer);
+        self.finish(cx, topic, &offsets, at);
+        Ok(Outcome::Pending)
+    }
+
+    /// Appends the record that confirms these messages, and returns its offset. `None`: the journal has no room yet.
+    #[inline]
+    pub(super) fn append_confirmation(
+        &mut self,
+        cx: &mut Context,
+        offsets: &[Offset],
+        mark: Option<Run>,
+    ) -> Result<Option<Offset>, RequestError> {
+        self.journal.flush(cx, &self.share);
+        let mut runs = journal::runs(offsets.iter().map(|offset| offset.0));
+        if let Some(mark) = mark {
+            runs.push(mark);
+        }
+        let record = journal::encode_confirm(&runs);
+        match self.journal.append(cx, &record) {
+            Appended::At(at) => Ok(Some(Offset(at))),
+            Appended::Later => Ok(None),
+            Appended::Full => Err(self.no_room()),
+        }
+    }
+
+    /// The record at the offset `at` of the journal confirms these messages.
+    pub(super) fn finish(&mut self, cx: &mut Context, topic: &Topic, offsets: &[Offset], at: Offset) {
+        for offset in offsets {
+            self.share.finish_by(*offset, Some(at));
+        }
+        self.journal.confirmed_below(self.share.floor(), at);
+        self.wake(cx, topic);
+    }
+
+    pub(super) fn no_room(&self) -> RequestError {
+        let message =
+            format!("no room to record the confirmation in work queue {}; nothing was confirmed; try again", self.name);
+        RequestError::new(Code::DiskFull, message)
+    }
+
+    /// Checks a CONFIRM in a transaction. One that names a message that is done is refused: its results are there. `confirmed` has
+    /// what the earlier parts confirm, and gets these messages. The inner error is what it has to wait for.
+    pub(in crate::engine::partition) fn check_part(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        (named, any): (&[u64], bool),
+        confirmed: &mut BTreeSet<(LogKey, Offset)>,
+    ) -> Result<Result<Confirmation, Cause>, RequestError> {
+        let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
+        offsets.sort_unstable();
+        if !any {
+            self.check_reserved(op, &offsets, "it was not confirmed")?;
+        }
+        offsets.dedup();
+        let mut is_done =
+            |offset: Offset| !self.share.is_unconfirmed(offset) || !confirmed.insert((self.key(), offset));
+        if let Some(done) = offsets.iter().find(|offset| is_done(**offset)) {
+            let message = format!(
+                "message {done} is not pending in work queue {}; it is confirmed already, or was never delivered",
+                self.name
+            );
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        if self.journal.flush_or_wait(cx, &self.share).is_some() {
+            return Ok(Err(Cause::Room(self.key())));
+        }
+        if self.journal.is_behind() {
+            return Err(self.no_room());
+        }
+        let record = journal::encode_confirm(&journal::runs(offsets.iter().map(|offset| offset.0)));
+        Ok(Ok(Confirmation { journal: self.log().clone(), record, offsets }))
+    }
+
+    /// Carries it out, and returns the number of its messages. There must be room in the journal.
+    pub(in crate::engine::partition) fn put_part(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        part: &Confirmation,
+    ) -> u64 {
+        let at = self.log().borrow_mut().put_value(Kind::QueueOperation, &part.record);
+        self.finish(cx, topic, &part.offsets, Offset(at));
+        part.offsets.len() as u64
+    }
+
+    pub(in crate::engine::partition) fn abort(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        offset: Offset,
+        (delay_ms, error): (u64, Option<&str>),
+    ) -> HandlerResult {
+        self.check_reserved(op, &[offset], "nothing was given back")?;
+        if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+            return Ok(wait);
+        }
+        let deliveries = self.share.deliveries(offset);
+        let delay_ms = if delay_ms > 0 { delay_ms } else { self.share.backoff.delay_ms(deliveries) };
+        // The error of a dead letter is freed soon.
+        let is_last = self.deliveries_max(topic).is_some_and(|max| u64::from(deliveries) >= max);
+        if let Some(error) = error.filter(|_| is_last || !cx.memory.is_tight(Use::State)) {
+            let record = Extension::Notes { page: 0..0, entries: Vec::new(), errors: Vec::from([(offset.0, error)]) };
+            // If it waited, a checkpoint could take its place. That says that the message is dying, but not why.
+            if self.journal.append(cx, &record.encode()) == Appended::Later {
+                return Ok(self.journal.wait_for_room(cx));
+            }
+            self.share.note_error(offset, error);
+        }
+        self.give_back_for(cx, topic, offset, delay_ms);
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
+    }
+
+    pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &Topic, offset: Offset, delay_ms: u64) {
+        self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
+        // Without a delay there is nothing to record: a restart makes the message available anyway.
+        if delay_ms > 0 {
+            self.record_delay(cx, offset, delay_ms);
+        }
+    }
+
+    pub(in crate::engine::partition) fn extend(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        offset: Offset,
+        lease_ms: u64,
+    ) -> HandlerResult {
+        self.check_reserved(op, &[offset], "its lease was not extended")?;
+        self.share.extend(offset, cx.now(), cx.now().after_ms(lease_ms));
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Extended { offset: offset.0 }))
+    }
+
+    /// Lets others reserve a message at once: ends its lease, or its delay.
+    pub(in crate::engine::partition) fn steal(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        offset: Offset,
+    ) -> HandlerResult {
+        if self.share.holder(offset).is_some() {
+            self.share.give_back(offset, cx.now(), Reason::Stolen, self.deliveries_max(topic));
+        } else if self.share.is_delayed(offset, cx.now()) {
+            if let Some(wait) = self.journal.flush_or_wait(cx, &self.share) {
+                return Ok(wait);
+            }
+            self.share.postpone(offset, cx.now());
+            // Otherwise a restart would read the old delay from the journal.
+            self.record_delay(cx, offset, 0);
+        } else {
+            let message = format!(
+                "offset {offset} is neither reserved nor delayed in work queue {}; PENDING lists what is",
+                self.name
+            );
+            return Err(RequestError::new(Code::NotReserved, message));
+        }
+        self.changed(cx, topic);
+        Ok(Outcome::Done(Reply::Stolen { offset: offset.0 }))
+    }
+
+    fn record_delay(&mut self, cx: &mut Context, offset: Offset, delay_ms: u64) {
+        self.journal.push(journal::encode_abort(offset.0, cx.io.now().wall_ms.saturating_add_unsigned(delay_ms)), None);
+        self.journal.flush(cx, &self.share);
+    }
+
+    /// Fails unless the caller has a lease for each of these messages.
+    fn check_reserved(&self, op: &Operation, offsets: &[Offset], consequence: &str) -> Result<(), RequestError> {
+        let consumer = op.caller.consumer();
+        let mut others = offsets.iter().filter(|offset| self.share.holder(**offset) != Some(&consumer));
+        let Some(first) = others.next() else { return Ok(()) };
+        let more = match others.count() {
+            0 => String::new(),
+            count => format!(" (and {count} more)"),
+        };
+        let message = format!(
+            "offset {first}{more} is not reserved by {} in work queue {}; {consequence}; its lease may have run out",
+            consumer.as_sender(),
+            self.name
+        );
+        Err(RequestError::new(Code::NotReserved, message))
+    }
+}

@@ -1,0 +1,276 @@
+//! Reading ahead of the consumers, to fill the [backlog](super::backlog). Only the messages say when they are due, and what their
+//! keys are.
+//!
+//! A queue without an order looks ahead only where it knows of scheduled messages. Elsewhere it takes messages unseen, and
+//! `screening.rs` catches what must not be delivered.
+//!
+//! One record adds messages to the backlog and moves the queue behind them. It takes effect only when the journal has it, and
+//! needs no force: if a crash loses it, the queue looks at these messages again.
+
+use super::Queue;
+use crate::engine::budget::memory::Use;
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::effect::FieldValue;
+use crate::engine::format::backlog::Entry;
+use crate::engine::format::journal;
+use crate::engine::format::message::Message;
+use crate::engine::format::queue_state::Extension;
+use crate::engine::io::{Home, Io, LogKey, TaskId};
+use crate::engine::log::SharedLog;
+use crate::engine::log::admit::Appended;
+use crate::engine::log::read::{self, Wanted};
+use crate::engine::operation::Cause;
+use crate::engine::partition::topic::Topic;
+use crate::engine::protocol::Item;
+use crate::engine::units::{Instant, Offset};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+use siphasher::sip::SipHasher24;
+
+/// One step looks at so many messages, or bytes, or makes so many due.
+const STEP_MESSAGES: u64 = 1024;
+const STEP_BYTES: u64 = 1 << 20;
+/// It looks no further while so many messages are ready, or blocked (P13).
+const READY_MAX: u64 = 1 << 13;
+const BLOCKED_MAX: u64 = 1 << 20;
+/// If it looks only for keys, it stops earlier: then what it has seen is still in the processor's caches when it is delivered.
+const READY_FOR_KEYS_MAX: u64 = 1 << 10;
+/// Timers follow the monotonic clock, and times of messages the wall clock. A step of that is noticed within this time.
+const CLOCK_CHECK_MS: u64 = 500;
+
+/// See the module.
+pub(super) struct LookAhead {
+    /// There may be scheduled messages below this offset.
+    pub(super) suspected: Offset,
+    /// A CANCEL needs the messages below this offset in the backlog.
+    pub(super) needed: Offset,
+    tasks: Tasks<Found>,
+    /// What waits for room in the journal.
+    found: Found,
+    is_disk_full: bool,
+    /// The loss of scheduled messages below this offset was reported.
+    reported: Offset,
+}
+
+#[derive(Default)]
+struct Found {
+    entries: Vec<Entry>,
+    /// Those of them that are hidden, or for another queue.
+    foreign: Vec<u64>,
+}
+
+impl Found {
+    fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+}
+
+impl LookAhead {
+    pub(super) fn new(journal: LogKey) -> LookAhead {
+        let (tasks, none) = (Tasks::new(Home::Log(journal)), Offset(0));
+        LookAhead { suspected: none, needed: none, tasks, found: Found::default(), is_disk_full: false, reported: none }
+    }
+
+    pub(super) fn is_reading(&self) -> bool {
+        !self.tasks.is_empty()
+    }
+
+    /// Whether more messages will be in the backlog soon. [`Cause::Reads`] says when.
+    pub(super) fn is_busy(&self) -> bool {
+        self.is_reading() || (!self.found.is_empty() && !self.is_disk_full)
+    }
+}
+
+pub(super) fn entry(offset: u64, message: &Message<'_>, is_ordered: bool) -> Entry {
+    let key = message.key.filter(|_| is_ordered).map_or(0, |key| SipHasher24::new().hash(key).max(1));
+    Entry { offset, due_ms: message.due_ms().unwrap_or(0), key }
+}
+
+impl Queue {
+    #[inline]
+    fn must_look(&self, topic: &Topic) -> bool {
+        self.is_ordered() || self.expects_times(topic)
+    }
+
+    #[inline]
+    fn expects_times(&self, topic: &Topic) -> bool {
+        self.share.next() < self.look.suspected.max(self.look.needed).max(topic.log.scheduled_end())
+            || self.share.next().0 < self.share.cancellations().end()
+    }
+
+    /// Whether the backlog can't grow.
+    pub(super) fn is_cramped(&self, cx: &Context) -> bool {
+        let is_large = self.share.backlog.index().len() >= cx.io.scaled(STEP_MESSAGES);
+        self.look.is_disk_full || (is_large && cx.memory.is_full(Use::State))
+    }
+
+    /// The messages below this offset can be taken unseen.
+    #[inline]
+    pub(super) fn unseen_limit(&self, cx: &Context, topic: &Topic) -> Offset {
+        // Without an order, a full disk or memory must not stop the consumers (P11).
+        let waits = self.must_look(topic) && (self.is_ordered() || !self.is_cramped(cx));
+        if waits { self.share.next() } else { topic.log.stable() }
+    }
+
+    /// Makes messages due, and begins to look at further ones if that is needed.
+    #[inline]
+    pub(super) fn look_ahead(&mut self, cx: &mut Context, topic: &Topic) {
+        if self.share.backlog.index().scheduled() > 0 {
+            self.promote(cx, topic);
+        }
+        if self.must_look(topic) && !self.journal.is_behind() && self.is_open(cx) {
+            self.pass_hidden(cx, topic);
+        }
+        let (next, backlog) = (self.share.next(), &self.share.backlog);
+        // A gap at the start of the log is left to RESERVE, which reports it.
+        if !self.must_look(topic) || !(topic.log.start()..topic.log.stable()).contains(&next) {
+            return;
+        }
+        let ready_max = if self.expects_times(topic) { READY_MAX } else { READY_FOR_KEYS_MAX };
+        let is_enough = backlog.ready() >= cx.io.scaled(ready_max) || backlog.blocked() >= BLOCKED_MAX;
+        let is_idle = !self.look.is_reading() && self.look.found.is_empty();
+        if is_idle && (!is_enough || next < self.look.needed) && !self.is_cramped(cx) && self.is_open(cx) {
+            let offsets = next.0..topic.log.stable().0.min(next.0 + cx.io.scaled(STEP_MESSAGES));
+            let (log, name, is_ordered) = (topic.log.shared(), self.raw_name(), self.is_ordered());
+            self.look.tasks.spawn(cx, topic.log.in_use(), |io| look(io, log, offsets, name, is_ordered));
+        }
+    }
+
+    fn is_open(&self, cx: &Context) -> bool {
+        cx.is_serving() && !self.log().is_retired()
+    }
+
+    fn has_room_for_due(&self, cx: &Context) -> bool {
+        self.share.backlog.ready() < 2 * cx.io.scaled(READY_MAX)
+    }
+
+    fn promote(&mut self, cx: &mut Context, topic: &Topic) {
+        self.report_removed(cx, topic);
+        for _ in 0..cx.io.scaled(STEP_MESSAGES) {
+            if !(self.has_room_for_due(cx) && self.share.backlog.promote(cx.io.now().wall_ms)) {
+                break;
+            }
+            cx.io.spend(meter::REQUEST);
+        }
+    }
+
+    /// Nobody would miss a scheduled message before it is due. Its consumer gets a gap then.
+    fn report_removed(&mut self, cx: &Context, topic: &Topic) {
+        let (from, start) = (self.look.reported, topic.log.start());
+        if from >= start {
+            return;
+        }
+        self.look.reported = start;
+        let removed = self.share.backlog.index().from(from.0).take_while(|entry| entry.offset < start.0);
+        let count = removed.filter(Entry::is_scheduled).count() as u64;
+        if count > 0 {
+            let [topic, group] = [topic.full_name(), &self.full_name].map(|name| FieldValue::Text(name.into()));
+            cx.report(
+                "SCHEDULED_REMOVED",
+                [("topic", topic), ("group", group), ("messages", FieldValue::Number(count))],
+            );
+        }
+    }
+
+    /// When to look for messages that have become due.
+    #[inline]
+    pub(super) fn next_due(&self, cx: &Context) -> Option<Instant> {
+        let earliest = self.share.backlog.index().earliest().filter(|_| self.has_room_for_due(cx))?;
+        let left_ms = u64::try_from(earliest.due_ms.saturating_sub(cx.io.now().wall_ms)).unwrap_or(0);
+        let at = cx.now().after_ms(left_ms.clamp(1, CLOCK_CHECK_MS));
+        // Otherwise steady traffic would move the check for ever.
+        Some(self.timer.map_or(at, |timer| timer.min(at)))
+    }
+
+    /// Continues a task, if it is this one's. Returns whether it has ended.
+    pub(super) fn resume_look(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> bool {
+        let Some(found) = self.look.tasks.resume(task) else { return false };
+        self.look.found = found;
+        self.record_found(cx, topic);
+        true
+    }
+
+    /// Adds what was found to the backlog, if the journal has room.
+    pub(super) fn record_found(&mut self, cx: &mut Context, topic: &mut Topic) {
+        if self.look.found.is_empty() {
+            return;
+        }
+        // The queue may have moved meanwhile.
+        let (Found { mut entries, mut foreign }, next) = (core::mem::take(&mut self.look.found), self.share.next());
+        entries.retain(|entry| entry.offset >= next.0);
+        self.look.is_disk_full = false;
+        if entries.first().is_some_and(|first| first.offset == next.0) && self.is_open(cx) {
+            let appended = self.defer(cx, &entries);
+            self.look.is_disk_full = appended == Appended::Full;
+            if let Appended::At(_) = appended {
+                foreign.retain(|offset| *offset >= next.0);
+                // After a reset the queue meets cancelled jobs again.
+                if next.0 < self.share.cancellations().end() {
+                    let offsets = entries.iter().map(|entry| entry.offset);
+                    foreign.extend(offsets.filter(|offset| self.share.cancellations().contains(*offset)));
+                    foreign.sort_unstable();
+                    foreign.dedup();
+                }
+                self.skip_foreign(cx, &foreign);
+            } else {
+                self.look.found = Found { entries, foreign };
+            }
+        }
+        self.changed(cx, topic);
+        if self.look.found.is_empty() || self.look.is_disk_full {
+            topic.wake(cx, &Cause::Reads(self.key()));
+        }
+    }
+
+    /// Confirms messages that are for another queue. Their offsets are in order.
+    pub(super) fn skip_foreign(&mut self, cx: &mut Context, offsets: &[u64]) {
+        if !offsets.is_empty() {
+            offsets.iter().for_each(|offset| self.share.finish(Offset(*offset)));
+            self.journal.push_confirm(&journal::runs(offsets.iter().copied()), self.share.floor());
+            self.journal.flush(cx, &self.share);
+        }
+    }
+
+    /// Puts messages into the backlog: the next ones, or pending ones that were never delivered.
+    pub(super) fn defer(&mut self, cx: &mut Context, entries: &[Entry]) -> Appended {
+        self.journal.flush(cx, &self.share);
+        let record = Extension::Notes { page: 0..0, entries: entries.into(), errors: Vec::new() };
+        let appended = self.journal.append(cx, &record.encode());
+        if let Appended::At(_) = appended {
+            cx.io.spend(entries.len() as u64 * meter::PENDING);
+            entries.iter().for_each(|entry| self.share.defer(*entry));
+        }
+        appended
+    }
+}
+
+/// An entry for each of the first of these offsets, and at least one. A message that is gone or damaged is ready: its delivery
+/// finds that out.
+async fn look(io: Io, log: SharedLog, offsets: Range<u64>, queue: String, is_ordered: bool) -> Found {
+    let Range { start, end } = offsets;
+    let wanted = Wanted { next: start, limit: end, messages_max: end - start, bytes_max: STEP_BYTES, hint: None };
+    let delivered = read::deliver(io.clone(), log.clone(), wanted).await;
+    let seen = match delivered.damage {
+        Some(_) => read::next_readable(&io, &log, &delivered, end).await,
+        None => delivered.next.clamp(start + 1, end),
+    };
+    let mut entries: Vec<Entry> = (start..seen).map(|offset| Entry { offset, due_ms: 0, key: 0 }).collect();
+    let mut foreign = Vec::new();
+    delivered.messages.for_each(|item| match item {
+        Item::Message { offset, message, .. } if message.only_queue().is_some_and(|only| only != queue.as_bytes()) => {
+            foreign.push(offset);
+        }
+        Item::Message { offset, message, .. } => {
+            entries[(offset - start) as usize] = entry(offset, &message, is_ordered)
+        }
+        _ => {}
+    });
+    if !delivered.hidden.is_empty() {
+        foreign.extend((start..seen).filter(|offset| delivered.is_hidden(*offset)));
+        foreign.sort_unstable();
+    }
+    Found { entries, foreign }
+}

@@ -1,0 +1,412 @@
+//! One work queue (P15).
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `share.rs` | decides which consumer has which message, and until when |
+//! | `journal.rs` | keeps what must survive a restart |
+//! | `backlog.rs`, `look_ahead.rs` | messages for later, and the order by key |
+//! | `delivery.rs`, `screening.rs` | RESERVE and CLAIM |
+//! | `throttle.rs`, `overdue.rs` | keep one job from failing others |
+//! | `hidden.rs` | markers and aborted records |
+//! | `waiting.rs` | WAITING and CANCEL |
+//! | `settings.rs` | CONFIGURE |
+//! | `leases.rs` | CONFIRM, ABORT, EXTEND and STEAL |
+//! | `dead_letters.rs` | gives up on a message |
+//! | `steering.rs`, `members.rs` | what only the commands for streams need |
+//! | `acknowledgements.rs`, `reset.rs` | what only share groups need |
+
+mod acknowledgements;
+mod backlog;
+mod dead_letters;
+mod delivery;
+mod hidden;
+mod journal;
+mod leases;
+mod look_ahead;
+mod members;
+mod overdue;
+mod reset;
+mod screening;
+mod settings;
+mod share;
+mod steering;
+mod throttle;
+mod waiting;
+
+pub(super) use delivery::Reserve;
+pub(super) use settings::check_settings;
+
+use super::topic::Topic;
+use crate::engine::budget::memory::Use;
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::timers::Timer;
+use crate::engine::effect::ConnectionId;
+use crate::engine::format::journal::PENDING_CEILING;
+use crate::engine::format::names;
+use crate::engine::format::queue_state::QueueState;
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::io::{Home, LogKey, TaskId};
+use crate::engine::log::{Driver, LogHandle, Progress, Trouble};
+use crate::engine::operation::{Caller, Cause, Consumer, Operation};
+use crate::engine::protocol::{ConsumerStatus, Level, PendingStatus, QueueContents, QueueStatus, Ticket};
+use crate::engine::units::{Instant, Offset};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+use dead_letters::DeadLetters;
+use journal::Journal;
+use look_ahead::LookAhead;
+use members::Members;
+use share::{Bounds, Share};
+
+pub(crate) use leases::Confirmation;
+pub(crate) use throttle::Holding;
+
+/// The connections of a worker that has died end one by one. Its jobs wait so long, or they would go to the last ones.
+const WORKER_EXIT_MS: u64 = 100;
+/// So many messages can be delivered whatever the memory for state is used for.
+const PENDING_ALWAYS: u64 = 16;
+/// Packing spares so many messages of the backlog one by one, and everything behind them. All clients wait for the list.
+const PACKED_AROUND_MAX: usize = 100_000;
+
+/// See the module.
+pub(super) struct Queue {
+    /// The folder of its name.
+    name: String,
+    /// Its escaped name.
+    full_name: String,
+    /// The address of the client that has created it since the start. Empty: none.
+    maker: String,
+    toml: TopicTomlV2,
+    alterations: Tasks<(Option<Ticket>, Result<TopicTomlV2, Trouble>)>,
+    share: Share,
+    look: LookAhead,
+    /// Messages that were removed before they were ever delivered, until a consumer is told.
+    gap: Option<Range<Offset>>,
+    journal: Journal,
+    dead_letters: DeadLetters,
+    members: Members,
+    /// The open connections that have got messages.
+    callers: BTreeMap<ConnectionId, Caller>,
+    deliveries: Tasks<delivery::Ended>,
+    /// See `throttle.rs`. The next RESERVE removes those that no consumer has any more.
+    lone_jobs: BTreeSet<Offset>,
+    timer: Option<Instant>,
+    /// When it has delivered last, among the partitions of its topic (`rotation.rs`).
+    pub(super) last_turn: u64,
+}
+
+impl Queue {
+    /// A queue that was just created, or found at the start. Call [`Queue::changed`] next.
+    pub(super) fn new(
+        cx: &Context,
+        full_name: String,
+        maker: String,
+        driver: Driver,
+        (toml, state): (TopicTomlV2, QueueState),
+    ) -> Queue {
+        let mut share = Share::recovered(state, cx.io.now(), cx.config.delay_ms_max);
+        share.join(cx.memory.account(Use::State));
+        let journal = Journal::new(driver, share.floor());
+        let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(Home::Log(journal.log().key())));
+        let (name, members, callers) = (names::folder(&full_name).into(), Members::new(cx), BTreeMap::new());
+        let (alterations, look) = (Tasks::new(Home::Log(journal.log().key())), LookAhead::new(journal.log().key()));
+        let mut queue = Queue {
+            name,
+            full_name,
+            maker,
+            toml,
+            alterations,
+            share,
+            look,
+            gap: None,
+            journal,
+            dead_letters,
+            members,
+            callers,
+            deliveries,
+            lone_jobs: BTreeSet::new(),
+            timer: None,
+            last_turn: 0,
+        };
+        queue.reconfigure(cx);
+        queue
+    }
+
+    pub(super) fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub(super) fn maker(&self) -> &str {
+        &self.maker
+    }
+
+    pub(super) fn log(&self) -> &LogHandle {
+        self.journal.log()
+    }
+
+    /// A queue is known by the key of its journal.
+    pub(super) fn key(&self) -> LogKey {
+        self.log().key()
+    }
+
+    pub(super) fn driver(&mut self) -> &mut Driver {
+        &mut self.journal.driver
+    }
+
+    /// All messages below this offset are confirmed, and the confirmations are forced.
+    pub(super) fn confirmed(&self) -> Offset {
+        self.journal.confirmed()
+    }
+
+    /// No message from this offset on was ever delivered.
+    pub(super) fn next(&self) -> Offset {
+        self.share.next()
+    }
+
+    /// Adds all messages that are not confirmed, up to the offset that it returns.
+    pub(super) fn unconfirmed(&self, live: &mut Vec<u64>) -> Offset {
+        let mut backlog = self.share.backlog.index().from(0).map(|entry| entry.offset);
+        live.extend(self.share.offsets().map(|offset| offset.0).chain(backlog.by_ref().take(PACKED_AROUND_MAX)));
+        backlog.next().map_or(self.next(), Offset)
+    }
+
+    pub(super) fn reserved_by(&self, consumer: &Consumer) -> u64 {
+        self.share.reserved_by(consumer)
+    }
+
+    /// Whether a stop has to wait for nothing in the journal.
+    pub(super) fn is_settled(&self) -> bool {
+        self.journal.is_settled() && self.journal.driver.is_settled() && self.alterations.is_empty()
+    }
+
+    /// Whether nothing works on it any more.
+    pub(super) fn can_close(&self) -> bool {
+        let is_reading = !self.deliveries.is_empty() || self.dead_letters.is_reading() || self.look.is_reading();
+        self.log().can_close() && !is_reading && self.alterations.is_empty()
+    }
+
+    /// The operations that wait for space in the journal with their replies ready.
+    pub(super) fn unrecorded(&self) -> impl Iterator<Item = Ticket> {
+        self.journal.awaited_by()
+    }
+
+    pub(super) fn reconfigure(&mut self, cx: &Context) {
+        self.journal.apply_rules(cx);
+        self.apply_settings(cx);
+    }
+
+    pub(super) fn idle(&mut self, cx: &mut Context) {
+        self.journal.driver.idle(cx, !self.alterations.is_empty(), false);
+    }
+
+    // ---- events ----
+
+    /// Continues one of its tasks.
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
+        if let Some(ended) = self.deliveries.resume(task) {
+            self.delivery_ended(cx, topic, ended);
+        } else if let Some(progress) = self.journal.driver.resume(cx, task) {
+            self.progress(cx, topic, progress);
+        } else if self.dead_letters.resume(cx, (topic, &self.full_name), (&mut self.share, &mut self.journal), task) {
+            self.changed(cx, topic);
+        } else if !self.resume_look(cx, topic, task) {
+            self.resume_alteration(cx, topic, task);
+        }
+    }
+
+    /// The journal has made progress.
+    pub(super) fn progress(&mut self, cx: &mut Context, topic: &mut Topic, progress: Progress) {
+        if cx.has_ended() {
+            return;
+        }
+        if progress.has_rolled {
+            self.trim_cancellations(cx, topic);
+            self.journal.rolled();
+        }
+        if progress.has_room {
+            self.journal.flush(cx, &self.share);
+            topic.wake(cx, &Cause::Room(self.key()));
+            self.record_found(cx, topic);
+        }
+        self.journal.write_page(cx, &self.share);
+        if let Some(level) = progress.moved {
+            self.journal.driver.answer_below(cx, level, self.log().mark(level));
+        }
+        if progress.moved == Some(Level::Durable) {
+            cx.notify(Notice::Durable(self.key()));
+            if self.journal.forced(cx) {
+                cx.recount_soon(topic.id());
+                topic.log.check_retention(cx);
+                cx.notify(Notice::Confirmed(topic.id()));
+            }
+            if self.share.backlog.forced(self.log().durable()) {
+                self.changed(cx, topic);
+            }
+        }
+        self.dead_letters.advance(cx, topic, &self.share, &self.journal);
+    }
+
+    /// A lease or a delay has ended, a scheduled message may be due, or a damaged dead letter is to be read again.
+    pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &Topic) {
+        self.timer = None;
+        if cx.is_serving() {
+            self.share.expire(cx.now(), self.deliveries_max(topic));
+            self.changed(cx, topic);
+        }
+    }
+
+    /// A connection was closed: gives back the messages that it had reserved.
+    pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &Topic, caller: &Caller) {
+        self.callers.remove(&caller.connection());
+        // A stop of the broker is no failure of a job.
+        let deliveries_max = self.deliveries_max(topic).filter(|_| cx.is_serving());
+        let due = cx.now().after_ms(caller.usage().worker.map_or(0, |_| WORKER_EXIT_MS));
+        self.share.disconnect(caller.connection(), &caller.consumer(), due, deliveries_max);
+        self.changed(cx, topic);
+    }
+
+    /// The message at this offset is durable in the dead-letter topic.
+    pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut Topic, offset: Offset) {
+        self.dead_letters.finish(cx, &mut self.share, &mut self.journal, offset);
+        topic.wake(cx, &Cause::DeadLetter(topic.id()));
+        self.changed(cx, topic);
+    }
+
+    /// Whether a message that was delivered up to this time is on its way to the dead letters.
+    pub(super) fn has_dying(&self, until: Instant) -> bool {
+        self.share.has_dying(until)
+    }
+
+    /// Call this when messages may have become ready or dead letters, or a lease has another end.
+    pub(super) fn changed(&mut self, cx: &mut Context, topic: &Topic) {
+        self.dead_letters.advance(cx, topic, &self.share, &self.journal);
+        self.has_more(cx, topic);
+        let next = [self.share.next_change(cx.now()), self.dead_letters.next_retry(), self.next_due(cx)];
+        let next = next.into_iter().flatten().min();
+        let (at, timer) = (next.filter(|_| cx.is_serving()), Timer::Queue(self.key()));
+        cx.timers.reset(&mut self.timer, at, timer);
+    }
+
+    // ---- consumers that wait ----
+
+    /// Call this when the topic has more messages.
+    pub(super) fn has_more(&mut self, cx: &mut Context, topic: &Topic) {
+        self.look_ahead(cx, topic);
+        self.wake(cx, topic);
+    }
+
+    /// Call this when messages may have become ready.
+    fn wake(&self, cx: &mut Context, topic: &Topic) {
+        if topic.waiters.count(&Cause::Message(self.key())) > 0 {
+            cx.notify(Notice::Ready(self.key()));
+        }
+    }
+
+    /// Takes the operation that has waited longest, if there is a message for it.
+    pub(super) fn next_to_wake(&self, cx: &Context, topic: &mut Topic) -> Option<Ticket> {
+        self.can_deliver(cx, topic).then(|| topic.waiters.pop(&Cause::Message(self.key()))).flatten()
+    }
+
+    pub(super) fn can_deliver(&self, cx: &Context, topic: &Topic) -> bool {
+        let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
+        let is_ready = self.share.has_ready(limit, self.bounds(cx, topic), cx.now());
+        // A queue that looks ahead does not pass a gap before a consumer has it.
+        let has_gap = limit < start && start < topic.log.stable();
+        (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name)
+    }
+
+    fn bounds(&self, cx: &Context, topic: &Topic) -> Bounds {
+        // A checkpoint has all pending messages, and is one frame.
+        let mut pending_max = PENDING_CEILING;
+        // Without memory for more, consumers get the messages that are pending already. A few new ones are always allowed,
+        // so that nobody can stop a queue by filling the memory.
+        if cx.memory.is_full(Use::State) {
+            pending_max = pending_max.min(self.share.pending().max(PENDING_ALWAYS));
+        }
+        Bounds { held_max: cx.config.pending_max.into(), pending_max, deliveries_max: self.deliveries_max(topic) }
+    }
+
+    // ---- QUEUES, PENDING, CONSUMERS ----
+
+    pub(super) fn status(&self, cx: &Context, topic: &Topic) -> QueueStatus {
+        let (journal, backlog) = (self.log().status(), self.share.backlog.counts(&cx.io, topic.log.start()));
+        let status = self.share.status(cx.now(), topic.log.start());
+        QueueStatus {
+            group: self.full_name.clone(),
+            waiting: topic.waiters.count(&Cause::Message(self.key())) as u64,
+            journal_bytes: journal.bytes,
+            journal_forces: journal.forces,
+            paused: topic.is_paused(&self.name),
+            ready: self.with_unseen(topic, status.ready + backlog.ready),
+            scheduled: backlog.scheduled,
+            blocked: backlog.blocked,
+            ..status
+        }
+    }
+
+    /// Adds the messages that it has not looked at to a number of those that it has. These can have been removed since.
+    fn with_unseen(&self, topic: &Topic, seen: u64) -> u64 {
+        let (log, next) = (&topic.log, self.share.next());
+        let counts = log.message_counts();
+        let all = seen + counts.between(next..log.stable());
+        all.min(counts.between(self.share.floor()..log.stable().max(next)))
+    }
+
+    pub(super) fn contents(&self, cx: &Context, topic: &Topic) -> QueueContents {
+        let backlog = self.share.backlog.counts(&cx.io, topic.log.start());
+        cx.io.spend(meter::TOPIC);
+        QueueContents {
+            name: self.full_name.clone(),
+            letters_producer: dead_letters::producer(&self.journal),
+            undelivered: self.with_unseen(topic, backlog.ready + backlog.blocked)
+                + topic.log.held_back(self.share.next()),
+        }
+    }
+
+    /// How many messages have become dead letters since it was created.
+    pub(super) fn dead_letters(&self) -> u64 {
+        self.share.died()
+    }
+
+    /// `filter`: only messages that were not delivered for so many milliseconds, and that this consumer has.
+    pub(super) fn pending(
+        &self,
+        cx: &Context,
+        op: &Operation,
+        (from, max): (Offset, u64),
+        filter: (u64, Option<&Consumer>),
+    ) -> Vec<PendingStatus> {
+        cx.io.spend(self.share.pending() * meter::PENDING);
+        let shown = |consumer: &Consumer| {
+            let (connection, mut name) = self.shown(consumer);
+            if op.is_for_streams {
+                op.caller.shorten(&mut name);
+            }
+            (connection, name)
+        };
+        self.share.list(from, filter, cx.now(), shown).take(max as usize).collect()
+    }
+
+    pub(super) fn consumers(&self, cx: &Context, op: &Operation) -> Vec<ConsumerStatus> {
+        cx.io.spend(self.share.pending() * meter::PENDING);
+        let mut list = self.share.consumers(cx.now(), |consumer| self.shown(consumer));
+        if op.is_for_streams {
+            list = self.members.complete(cx.now(), list);
+            list.iter_mut().for_each(|consumer| op.caller.shorten(&mut consumer.name));
+        }
+        list
+    }
+
+    /// A consumer as lists show it: the number of its connection, or 0, and its address or name.
+    fn shown(&self, consumer: &Consumer) -> (u64, String) {
+        match consumer {
+            Consumer::Connection(id) => (id.0, self.callers.get(id).map_or("", Caller::peer).into()),
+            Consumer::Named(name) => (0, String::from(&**name)),
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! The settings of a work queue, and CONFIGURE. They stand in `queue.toml`, so a queue has them from the moment at which it has its name.
+
+use super::Queue;
+use super::share::Backoff;
+use crate::engine::context::Context;
+use crate::engine::error::{CodeV2, RequestErrorV2};
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::{layout, names};
+use crate::engine::io::TaskId;
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
+use crate::engine::partition::settings::{not_stored, refusal, store};
+use crate::engine::partition::topic::Topic;
+use crate::engine::protocol::Reply;
+use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::string::String;
+
+impl Queue {
+    pub(in crate::engine::partition) fn toml(&self) -> &TopicTomlV2 {
+        &self.toml
+    }
+
+    pub(in crate::engine::partition) fn is_configuring(&self) -> bool {
+        !self.alterations.is_empty()
+    }
+
+    /// Its name as users write it.
+    pub(super) fn raw_name(&self) -> String {
+        names::unescape(&self.full_name).into()
+    }
+
+    #[inline]
+    pub(super) fn is_ordered(&self) -> bool {
+        self.toml.queue.own(QueueSetting::Order) == Some(1)
+    }
+
+    /// How often a message is delivered before it becomes a dead letter. `None`: there is no limit.
+    #[inline]
+    pub(super) fn deliveries_max(&self, topic: &Topic) -> Option<u64> {
+        match self.toml.queue.own(QueueSetting::MaxDeliveries) {
+            Some(max) => Some(max).filter(|max| *max > 0),
+            None => topic.deliveries_max(),
+        }
+    }
+
+    /// The lease for a request that names this one. 0: that of the queue.
+    #[inline]
+    pub(in crate::engine::partition) fn lease_ms(&self, cx: &Context, named_ms: u64) -> u64 {
+        if named_ms > 0 { named_ms } else { self.toml.queue.get(QueueSetting::LeaseMs).min(cx.config.lease_ms_max) }
+    }
+
+    pub(super) fn apply_settings(&mut self, cx: &Context) {
+        let (settings, longest) = (&self.toml.queue, QueueSetting::RetryMaxMs);
+        let first_ms = settings.get(QueueSetting::RetryMs);
+        let longest_ms = settings.own(longest).unwrap_or(settings.get(longest).max(first_ms));
+        self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
+    }
+
+    fn configured(&self, cx: &Context, topic: &Topic) -> Reply {
+        let mut all =
+            QueueSettings(core::array::from_fn(|at| self.toml.queue.0[at].or(Some(QUEUE_SETTINGS[at].default))));
+        all.0[QueueSetting::LeaseMs as usize] = Some(self.lease_ms(cx, 0));
+        all.0[QueueSetting::MaxDeliveries as usize] = Some(self.deliveries_max(topic).unwrap_or(0));
+        all.0[QueueSetting::RetryMaxMs as usize] = Some(self.share.backoff.longest_ms);
+        Reply::Configured(Box::new(all))
+    }
+
+    /// Stores a change, one at a time, and replies with the settings that hold then.
+    pub(in crate::engine::partition) fn configure(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        change: &QueueChange,
+    ) -> HandlerResult {
+        if !self.alterations.is_empty() {
+            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+        }
+        let toml = TopicTomlV2 { queue: change.apply(self.toml.queue), ..self.toml.clone() };
+        if toml == self.toml {
+            return Ok(Outcome::Done(self.configured(cx, topic)));
+        }
+        if let Err(error) = check_settings(cx, topic, &change.apply(QueueSettings::default())) {
+            return Ok(Outcome::Refused(error));
+        }
+        let (log, id) = (self.log().shared(), op.id);
+        self.alterations.spawn(cx, None, |io| async move { (Some(id), store(io, log, toml).await) });
+        Ok(Outcome::BLOCKING)
+    }
+
+    /// Begins to store that it is no longer to be created in the partitions that lack it. Returns what to wait for.
+    pub(in crate::engine::partition) fn clear_topic_begins(&mut self, cx: &mut Context) -> Option<Cause> {
+        if !self.is_configuring() && self.toml.topic_begins.take().is_some() {
+            let (log, toml) = (self.log().shared(), self.toml.clone());
+            self.alterations.spawn(cx, None, |io| async move { (None, store(io, log, toml).await) });
+        }
+        self.is_configuring().then(|| Cause::Reads(self.key()))
+    }
+
+    /// Continues a task, if it is this one's. Returns whether it has ended.
+    pub(super) fn resume_alteration(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> bool {
+        let Some((operation, result)) = self.alterations.resume(task) else { return false };
+        match (operation, result) {
+            (Some(operation), Ok(toml)) => {
+                self.toml = toml;
+                self.apply_settings(cx);
+                cx.outbox.answer(operation, self.configured(cx, topic));
+            }
+            (Some(operation), Err(trouble)) => not_stored(cx, operation, &format!("work queue {}", self.name), trouble),
+            (None, Ok(_)) => {}
+            // A full disk must not stop a deletion (P11).
+            (None, Err(trouble)) => drop(refusal(cx, &format!("work queue {}", self.name), trouble)),
+        }
+        cx.pump_soon(self.key());
+        topic.wake(cx, &Cause::Reads(self.key()));
+        self.changed(cx, topic);
+        true
+    }
+}
+
+/// Fails if a work queue of this topic can't have these settings.
+pub(in crate::engine::partition) fn check_settings(
+    cx: &Context,
+    topic: &Topic,
+    settings: &QueueSettings,
+) -> Result<(), RequestErrorV2> {
+    let (lease_ms_max, delay_ms_max) = (cx.config.lease_ms_max, cx.config.delay_ms_max);
+    let is_over = |setting, max| settings.own(setting).is_some_and(|value| value > max);
+    let first_over = |these: [QueueSetting; 2], max| these.into_iter().find(|setting| is_over(*setting, max));
+    let (setting, what) =
+        if settings.own(QueueSetting::LeaseMs) == Some(0) || is_over(QueueSetting::LeaseMs, lease_ms_max) {
+            (QueueSetting::LeaseMs, format!("lease-ms must be 1 to {lease_ms_max} (--max-lease)"))
+        } else if let Some(setting) = first_over([QueueSetting::RetryMs, QueueSetting::RetryMaxMs], delay_ms_max) {
+            (setting, format!("retry-ms and retry-max-ms must be at most {delay_ms_max} (--max-delay)"))
+        } else if layout::is_of_dead_letters(&topic.name)
+            && let Some(setting) = first_over([QueueSetting::MaxDeliveries, QueueSetting::ExpireMs], 0)
+        {
+            let name = &topic.name;
+            (setting, format!("topic {name} has dead letters, so its queues can't have max-deliveries or expire-ms"))
+        } else {
+            return Ok(());
+        };
+    let code = CodeV2::BadQueueSetting(QUEUE_SETTINGS[setting as usize].name);
+    Err(RequestErrorV2::new(code, format!("{what}; nothing was changed")))
+}

@@ -1,0 +1,928 @@
+//! A work queue: which consumer has reserved which message, and until when (P15).
+//!
+//! A message is delivered to one consumer at a time. It belongs to this consumer until the consumer confirms it or gives it
+//! back, or the lease expires. If the consumer is a connection without a name, the lease also ends with the connection. Messages that were given back are delivered again
+//! before new ones, in the order in which they become due. Leases are kept only in memory, and use the monotonic clock.
+//! What survives a restart is in the [`journal`](crate::engine::format::journal).
+//!
+//! | a message | is |
+//! |---|---|
+//! | below `next` and not pending | in the [backlog](super::backlog), confirmed, or no longer in the log |
+//! | pending and reading | being read from the log, for a RESERVE or a CLAIM |
+//! | pending and leased | at a consumer |
+//! | pending and ready | delivered again when it is due |
+//! | pending and dying | on its way to the dead letters |
+//! | from `next` on | not delivered yet |
+
+use super::backlog::Backlog;
+use super::overdue::Overdue;
+use crate::engine::budget::account::{Account, Part};
+use crate::engine::effect::ConnectionId;
+use crate::engine::event::Now;
+use crate::engine::format::backlog::Entry;
+use crate::engine::format::cancellations::Cancellations;
+use crate::engine::format::journal::{self, Dying, Kept, Reason, Replayed, Run};
+use crate::engine::format::queue_state::{ENTRY_BYTES, Errors, QueueState};
+use crate::engine::operation::Consumer;
+use crate::engine::protocol::{Claim, ConsumerStatus, PendingState, PendingStatus, QueueStatus, Ticket};
+use crate::engine::units::{Instant, Offset};
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+/// The state of a pending message.
+#[derive(Clone, PartialEq, Eq, Debug)]
+enum State {
+    /// It ends with [`Share::deliver`] or [`Share::put_back`]. The delivery is not counted before.
+    Reading {
+        consumer: Consumer,
+        by: Ticket,
+        claim: Option<Box<Claimed>>,
+    },
+    Leased {
+        consumer: Consumer,
+        until: Instant,
+    },
+    Ready {
+        due: Instant,
+    },
+    Dying(Dying),
+}
+
+/// What a CLAIM adds to [`State::Reading`]. Its lease begins at once, because the message was delivered before: whoever
+/// has processed it must be able to confirm it during the read.
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Claimed {
+    until: Instant,
+    /// What the message goes back to if it is not delivered after all.
+    before: Pending,
+}
+
+impl State {
+    /// Who has the message, or is about to get it.
+    fn consumer(&self) -> Option<&Consumer> {
+        match self {
+            State::Reading { consumer, .. } | State::Leased { consumer, .. } => Some(consumer),
+            State::Ready { .. } | State::Dying(_) => None,
+        }
+    }
+
+    /// When its lease ends, if it has one.
+    fn lease(&self) -> Option<Instant> {
+        match self {
+            State::Leased { until, .. } => Some(*until),
+            State::Reading { claim: Some(claim), .. } => Some(claim.until),
+            _ => None,
+        }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Pending {
+    deliveries: u32,
+    /// How its last delivery has ended.
+    reason: Reason,
+    /// When it was delivered last, or its lease was extended. After a restart: when the broker has started.
+    since: Instant,
+    state: State,
+}
+
+/// The largest batch that a message can be in shrinks by this factor with each redelivery.
+const BATCH_FACTOR: u64 = 4;
+/// Whatever the limit is, a message that its consumers don't answer for comes alone from this delivery on. Otherwise a
+/// batch that takes longer than its lease would never finish.
+const ALONE_IF_UNANSWERED: u64 = 5;
+
+impl Pending {
+    /// A last delivery that a restart has ended is repeated. But a limit of 1 means that no message may run twice.
+    fn is_exhausted(&self, deliveries_max: Option<u64>) -> bool {
+        let was_interrupted = || self.reason == Reason::Restarted && matches!(self.state, State::Ready { .. });
+        deliveries_max.is_some_and(|max| u64::from(self.deliveries) >= max && (max == 1 || !was_interrupted()))
+    }
+
+    /// The largest batch for its next delivery, if it comes alone from the delivery `alone_from` on.
+    fn batch_max(&self, alone_from: Option<u64>) -> u64 {
+        let Some(alone_from) = alone_from.filter(|_| self.deliveries > 0) else { return u64::MAX };
+        let left = alone_from.saturating_sub(u64::from(self.deliveries) + 1);
+        BATCH_FACTOR.saturating_pow(left.try_into().unwrap_or(u32::MAX))
+    }
+
+    /// The same for a RESERVE. A CLAIM chooses its messages, so only the limit counts for that.
+    fn reserve_max(&self, deliveries_max: Option<u64>) -> u64 {
+        let was_unanswered = matches!(self.reason, Reason::Expired | Reason::Disconnected);
+        self.batch_max(deliveries_max).min(self.batch_max(was_unanswered.then_some(ALONE_IF_UNANSWERED)))
+    }
+}
+
+/// A message that is being read for a consumer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Taken {
+    pub(super) offset: Offset,
+    /// Includes this delivery.
+    pub(super) deliveries: u32,
+}
+
+/// The operation that takes messages, and whose it is.
+#[derive(Clone, Copy)]
+pub(super) struct Reader<'a> {
+    pub(super) consumer: &'a Consumer,
+    pub(super) by: Ticket,
+}
+
+/// The limits of a work queue.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Bounds {
+    /// How many messages consumers may have, with those that are dying. Others that wait for a retry must not block new
+    /// ones.
+    pub(super) held_max: u64,
+    /// How many messages may be pending, in whatever state.
+    pub(super) pending_max: u64,
+    /// How often a message is delivered before it becomes a dead letter.
+    pub(super) deliveries_max: Option<u64>,
+}
+
+/// How long a message waits after a failed delivery.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Backoff {
+    pub(super) first_ms: u64,
+    pub(super) longest_ms: u64,
+}
+
+impl Backoff {
+    pub(super) fn delay_ms(self, deliveries: u32) -> u64 {
+        self.first_ms.saturating_mul(1 << deliveries.saturating_sub(1).min(62)).min(self.longest_ms)
+    }
+}
+
+/// A work queue. The module documentation explains the states of a message. The sets are indexes of `pending`.
+#[derive(Debug, Default)]
+pub(super) struct Share {
+    next: Offset,
+    pending: BTreeMap<Offset, Pending>,
+    leases: BTreeSet<(Instant, Offset)>,
+    owned: BTreeMap<Consumer, BTreeSet<Offset>>,
+    ready: BTreeSet<(Instant, Offset)>,
+    dying: BTreeSet<Offset>,
+    /// The pending messages that could not be read at the last attempt.
+    damaged: BTreeSet<Offset>,
+    /// The sequence of the next dead letter.
+    sequence: u32,
+    pub(super) backlog: Backlog,
+    pub(super) backoff: Backoff,
+    pub(super) overdue: Overdue,
+    errors: Errors,
+    error_bytes: u64,
+    cancellations: Cancellations,
+    cancellations_memory: Part,
+    /// What the pending messages take of the memory.
+    memory: Part,
+}
+
+/// The memory for a pending message (P13).
+const PENDING_BYTES: u64 = 192;
+
+fn error_bytes(error: &str) -> u64 {
+    error.len() as u64 + 64
+}
+
+impl Share {
+    /// Creates the state from the journal. There are no leases, because the connections that had them are gone. No message
+    /// waits for longer than `delay_ms_max`.
+    pub(super) fn recovered(state: QueueState, now: Now, delay_ms_max: u64) -> Share {
+        let QueueState { replayed, backlog, errors, cancellations, .. } = state;
+        let mut share = Share { next: Offset(replayed.next), sequence: replayed.sequence, ..Share::default() };
+        (share.backlog, share.error_bytes) =
+            (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
+        share.errors = errors;
+        share.change_cancellations(|own| *own = cancellations);
+        let since = Instant(now.monotonic_ns);
+        for (offset, kept) in &replayed.pending {
+            // If the wall clock was set back, the message still does not wait longer than its original delay.
+            let left_ms = u64::try_from(kept.due_ms.saturating_sub(now.wall_ms)).unwrap_or(0);
+            let left_ms = left_ms.min(kept.delay_ms).min(delay_ms_max);
+            let due = if left_ms == 0 { Instant::ZERO } else { since.after_ms(left_ms) };
+            let state = kept.dying.map_or(State::Ready { due }, State::Dying);
+            share.insert(
+                Offset(*offset),
+                Pending { deliveries: kept.deliveries, reason: Reason::Restarted, since, state },
+            );
+        }
+        share
+    }
+
+    /// Counts the pending messages in this account.
+    pub(super) fn join(&mut self, account: &Account) {
+        self.memory.join(account);
+        self.backlog.join(account);
+        self.cancellations_memory.join(account);
+    }
+
+    /// The state that must survive a restart.
+    pub(super) fn checkpoint(&self, now: Now) -> Replayed {
+        let kept = |pending: &Pending| {
+            let mut kept = Kept { deliveries: pending.deliveries, ..Kept::default() };
+            match pending.state {
+                State::Ready { due } if due.0 > now.monotonic_ns => {
+                    kept.due_ms = now.wall_ms.saturating_add_unsigned(Instant(now.monotonic_ns).ms_until(due));
+                }
+                State::Dying(dying) => kept.dying = Some(dying),
+                State::Ready { .. } | State::Reading { .. } | State::Leased { .. } => {}
+            }
+            kept
+        };
+        let pending = self.pending.iter().map(|(offset, pending)| (offset.0, kept(pending))).collect();
+        Replayed { next: self.next.0, pending, sequence: self.sequence }
+    }
+
+    /// No message from this offset on was ever delivered.
+    pub(super) fn next(&self) -> Offset {
+        self.next
+    }
+
+    /// Every message below this offset is confirmed, or no longer in the log.
+    pub(super) fn floor(&self) -> Offset {
+        let pending = self.pending.keys().next().copied().unwrap_or(self.next);
+        self.backlog.index().first().map_or(pending, |first| pending.min(Offset(first)))
+    }
+
+    /// The offsets of all pending messages, in order.
+    pub(super) fn offsets(&self) -> impl Iterator<Item = Offset> + '_ {
+        self.pending.keys().copied()
+    }
+
+    /// How many messages are pending.
+    pub(super) fn pending(&self) -> u64 {
+        self.pending.len() as u64
+    }
+
+    /// Whether a message below `limit` could be delivered now.
+    pub(super) fn has_ready(&self, limit: Offset, bounds: Bounds, now: Instant) -> bool {
+        let has_new = self.next < limit || self.backlog.ready() > 0;
+        self.next_again(bounds, now).is_some() || (has_new && self.room_for_new(bounds) > 0)
+    }
+
+    /// Whether a message that was given back is due.
+    pub(super) fn has_due(&self, now: Instant) -> bool {
+        self.ready.first().is_some_and(|(due, _)| *due <= now)
+    }
+
+    /// How many messages consumers have, with those that are dying.
+    pub(super) fn held(&self) -> u64 {
+        (self.pending.len() - self.ready.len()) as u64
+    }
+
+    /// How many messages can be delivered for the first time.
+    pub(super) fn room_for_new(&self, bounds: Bounds) -> u64 {
+        bounds.held_max.saturating_sub(self.held()).min(bounds.pending_max.saturating_sub(self.pending()))
+    }
+
+    /// The message that is delivered again next. Dead letters that wait for their topic don't hold it back.
+    fn next_again(&self, bounds: Bounds, now: Instant) -> Option<Offset> {
+        let has_room = self.held() - (self.dying.len() as u64) < bounds.held_max;
+        self.ready.first().filter(|(due, _)| *due <= now && has_room).map(|(_, offset)| *offset)
+    }
+
+    // ---- the sizes of batches; see `throttle.rs` ----
+
+    /// Lowers the `max` of a RESERVE to what the messages allow that it would deliver again.
+    #[inline]
+    pub(super) fn throttle(&self, mut max: u64, deliveries_max: Option<u64>, now: Instant) -> u64 {
+        let due = self.ready.iter().take_while(|(due, _)| *due <= now).map(|(_, offset)| &self.pending[offset]);
+        for (count, pending) in (0..).zip(due.filter(|pending| !pending.is_exhausted(deliveries_max))) {
+            max = max.min(pending.reserve_max(deliveries_max));
+            if max <= count {
+                return count;
+            }
+        }
+        max
+    }
+
+    /// If the first message that was given back comes alone: how its last delivery has ended.
+    pub(super) fn reason_of_next_if_alone(&self, deliveries_max: Option<u64>) -> Option<Reason> {
+        let next = &self.pending[&self.ready.first()?.1];
+        (!next.is_exhausted(deliveries_max) && next.reserve_max(deliveries_max) == 1).then_some(next.reason)
+    }
+
+    /// Whether a consumer that claims its own messages from this offset on gets the first one alone.
+    pub(super) fn is_claimed_alone(&self, consumer: &Consumer, from: Offset, deliveries_max: Option<u64>) -> bool {
+        let Some(owned) = self.owned.get(consumer) else { return false };
+        let first = owned.range(from..).map(|offset| &self.pending[offset]).find(|it| !it.is_exhausted(deliveries_max));
+        first.is_some_and(|first| first.batch_max(deliveries_max) == 1)
+    }
+
+    /// The first message that this consumer has, or is about to get.
+    pub(super) fn first_of(&self, consumer: &Consumer) -> Option<Offset> {
+        self.owned.get(consumer)?.first().copied()
+    }
+
+    /// Whether a consumer has the message, or is about to get it.
+    pub(super) fn is_taken(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| pending.state.consumer().is_some())
+    }
+
+    // ---- the backlog ----
+
+    /// Puts the next message, or a pending one, into the backlog.
+    pub(super) fn defer(&mut self, entry: Entry) {
+        if entry.offset < self.next.0 {
+            self.finish(Offset(entry.offset));
+        }
+        self.next = self.next.max(Offset(entry.offset + 1));
+        self.backlog.add(entry);
+    }
+
+    /// Makes messages of the backlog pending, until [`Share::take`] finds `max`. Returns their offsets, in order.
+    pub(super) fn take_from_backlog(&mut self, max: u64, bounds: Bounds, now: Instant) -> Vec<u64> {
+        let due = self.ready.iter().take(max as usize).take_while(|(due, _)| *due <= now).count() as u64;
+        let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
+        let mut offsets: Vec<u64> = (0..count).map_while(|_| self.backlog.take()).map(|offset| offset.0).collect();
+        // The times keep their order.
+        for (offset, due) in offsets.iter().zip(0..) {
+            let state = State::Ready { due: Instant(due).min(now) };
+            self.insert(Offset(*offset), Pending { deliveries: 0, reason: Reason::Restarted, since: now, state });
+        }
+        offsets.sort_unstable();
+        offsets
+    }
+
+    /// Whether the message waits for a consumer, or for its time.
+    pub(super) fn can_cancel(&self, offset: Offset) -> bool {
+        match self.pending.get(&offset) {
+            Some(pending) => matches!(pending.state, State::Ready { .. }),
+            None => self.backlog.index().get(offset.0).is_some(),
+        }
+    }
+
+    pub(super) fn cancellations(&self) -> &Cancellations {
+        &self.cancellations
+    }
+
+    pub(super) fn change_cancellations(&mut self, change: impl FnOnce(&mut Cancellations)) {
+        change(&mut self.cancellations);
+        self.cancellations_memory.set(self.cancellations.memory());
+    }
+
+    /// Whether none of these messages can be delivered any more.
+    pub(super) fn has_finished(&self, Range { start, end }: Range<u64>) -> bool {
+        let is_pending = self.pending.range(Offset(start)..Offset(end)).next().is_some();
+        let is_in_backlog = self.backlog.index().from(start).next().is_some_and(|entry| entry.offset < end);
+        end <= self.next.0 && !is_pending && !is_in_backlog
+    }
+
+    // ---- reading ----
+
+    /// RESERVE: takes at most `max` messages below `limit`: first those that are due again, then new ones in their order.
+    /// A message that was delivered often enough becomes a dead letter instead.
+    pub(super) fn take(
+        &mut self,
+        max: u64,
+        limit: Offset,
+        bounds: Bounds,
+        reader: Reader<'_>,
+        now: Instant,
+    ) -> Vec<Taken> {
+        let mut taken = Vec::new();
+        while (taken.len() as u64) < max {
+            let (offset, before) = match self.next_again(bounds, now) {
+                Some(offset) => (offset, self.remove(offset).expect("it was just seen")),
+                None if self.next < limit && self.room_for_new(bounds) > 0 => {
+                    self.next = self.next + 1;
+                    let state = State::Ready { due: Instant::ZERO };
+                    (self.next - 1, Pending { deliveries: 0, reason: Reason::Restarted, since: now, state })
+                }
+                None => break,
+            };
+            match before.is_exhausted(bounds.deliveries_max) {
+                true => self.die(offset, before),
+                false => taken.push(self.begin_reading(offset, &before, reader, now, None)),
+            }
+        }
+        taken
+    }
+
+    /// CLAIM: takes messages again that were delivered and are not confirmed, with a lease that ends at `until`. A message
+    /// that was delivered often enough becomes a dead letter instead.
+    pub(super) fn claim(
+        &mut self,
+        claim: &Claim,
+        deliveries_max: Option<u64>,
+        reader: Reader<'_>,
+        Range { start: now, end: until }: Range<Instant>,
+    ) -> Vec<Taken> {
+        let is_wanted = |pending: &Pending| {
+            let is_free = match &pending.state {
+                State::Leased { consumer, .. } => !claim.own || consumer == reader.consumer,
+                State::Ready { due } => !claim.own && *due <= now,
+                State::Reading { .. } | State::Dying(_) => false,
+            };
+            is_free && now.ms_since(pending.since) >= claim.idle_ms
+        };
+        let named = claim.only.iter().filter_map(|offset| self.pending.get_key_value(&Offset(*offset)));
+        let all = self.pending.range(Offset(claim.from)..).filter(|_| claim.only.is_empty());
+        let (mut wanted, mut count, mut max) = (Vec::new(), 0, claim.max);
+        for (offset, pending) in named.chain(all).filter(|(_, pending)| is_wanted(pending)) {
+            let is_delivered = !pending.is_exhausted(deliveries_max);
+            if is_delivered {
+                max = max.min(pending.batch_max(deliveries_max));
+            }
+            if count >= max {
+                break;
+            }
+            count += u64::from(is_delivered);
+            wanted.push(*offset);
+        }
+        let mut taken = Vec::new();
+        for offset in wanted {
+            // A request can name an offset twice.
+            if !is_wanted(&self.pending[&offset]) {
+                continue;
+            }
+            let before = self.remove(offset).expect("it was just seen");
+            if before.is_exhausted(deliveries_max) {
+                let reason = match before.state.consumer() {
+                    Some(owner) if owner == reader.consumer => Reason::Disconnected,
+                    Some(_) => Reason::Stolen,
+                    None => before.reason,
+                };
+                self.die(offset, Pending { reason, ..before });
+            } else {
+                let claimed = Box::new(Claimed { until, before: before.clone() });
+                taken.push(self.begin_reading(offset, &before, reader, now, Some(claimed)));
+            }
+        }
+        taken
+    }
+
+    fn begin_reading(
+        &mut self,
+        offset: Offset,
+        before: &Pending,
+        reader: Reader<'_>,
+        now: Instant,
+        claim: Option<Box<Claimed>>,
+    ) -> Taken {
+        let state = State::Reading { consumer: reader.consumer.clone(), by: reader.by, claim };
+        self.insert(offset, Pending { deliveries: before.deliveries, reason: before.reason, since: now, state });
+        Taken { offset, deliveries: before.deliveries.saturating_add(1) }
+    }
+
+    /// Whether the message is still being read for this operation. One that is claimed can be confirmed meanwhile, or lose
+    /// its lease.
+    pub(super) fn is_read_by(&self, offset: Offset, operation: Ticket) -> bool {
+        matches!(self.pending.get(&offset), Some(Pending { state: State::Reading { by, .. }, .. }) if *by == operation)
+    }
+
+    /// The message was read, and goes to its consumer. If it has no lease yet, it gets one of `lease_ms`.
+    pub(super) fn deliver(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
+        self.lease_counting(offset, now, lease_ms, 1);
+        self.damaged.remove(&offset);
+    }
+
+    /// The same without counting a delivery.
+    pub(super) fn lease(&mut self, offset: Offset, now: Instant, lease_ms: u64) {
+        self.lease_counting(offset, now, lease_ms, 0);
+    }
+
+    fn lease_counting(&mut self, offset: Offset, now: Instant, lease_ms: u64, deliveries: u32) {
+        let pending = self.pending.get_mut(&offset).expect("it is being read");
+        pending.deliveries = pending.deliveries.saturating_add(deliveries);
+        let State::Reading { consumer, claim, .. } = &pending.state else {
+            panic!("offset {offset} is not being read")
+        };
+        let until = claim.as_ref().map_or(now.after_ms(lease_ms), |claim| claim.until);
+        if claim.is_none() {
+            pending.since = now;
+            self.leases.insert((until, offset));
+        }
+        pending.state = State::Leased { consumer: consumer.clone(), until };
+    }
+
+    /// Whether a message from this offset on is being read.
+    pub(super) fn is_reading_from(&self, from: Offset) -> bool {
+        self.pending.range(from..).any(|(_, pending)| matches!(pending.state, State::Reading { .. }))
+    }
+
+    /// No message from this offset on was delivered, and all before it were. Those below `kept_below` stay pending.
+    pub(super) fn move_to(&mut self, next: Offset, kept_below: Offset) {
+        while let Some(offset) = self.pending.keys().next_back().copied().filter(|last| *last >= kept_below) {
+            self.finish(offset);
+        }
+        self.backlog.clear();
+        self.next = next;
+    }
+
+    /// The message is not delivered after all. One that was claimed goes back to whoever had it, if `is_there` says that he
+    /// still is. Every other can be delivered from `due` on.
+    pub(super) fn put_back(&mut self, offset: Offset, due: Instant, is_there: impl Fn(&Consumer) -> bool) {
+        let pending = self.remove(offset).expect("it is being read");
+        let State::Reading { claim, .. } = pending.state else { panic!("offset {offset} is not being read") };
+        let state = State::Ready { due };
+        let back = match claim {
+            Some(claim) if claim.before.state.consumer().is_none_or(is_there) => claim.before,
+            Some(_) => Pending { reason: Reason::Disconnected, state, ..pending },
+            None => Pending { state, ..pending },
+        };
+        self.insert(offset, back);
+    }
+
+    /// These messages are no longer in the log. Removes them from the queue too, and returns those that were removed,
+    /// including messages that were never delivered. Those that a consumer has, or that another operation reads, stay.
+    pub(super) fn gone(&mut self, offsets: Range<Offset>, operation: Ticket) -> Vec<Run> {
+        let is_lost = |pending: &Pending| match &pending.state {
+            State::Reading { by, .. } => *by == operation,
+            State::Ready { .. } => true,
+            State::Leased { .. } | State::Dying(_) => false,
+        };
+        let lost = self.pending.range(offsets.clone()).filter(|(_, pending)| is_lost(pending));
+        let lost: Vec<u64> = lost.map(|(offset, _)| offset.0).collect();
+        lost.iter().for_each(|offset| self.finish(Offset(*offset)));
+        let mut gone = journal::runs(lost);
+        if offsets.contains(&self.next) {
+            gone.extend(self.skip_to(offsets.end));
+        }
+        gone
+    }
+
+    /// The offsets from `next` up to `end` have no messages. Returns them.
+    pub(super) fn skip_to(&mut self, end: Offset) -> Vec<Run> {
+        let mut runs = Vec::new();
+        // There can be very many, so use as few runs as possible.
+        while self.next < end {
+            let count = u32::try_from(end.above(self.next)).unwrap_or(u32::MAX);
+            runs.push((self.next.0, count));
+            self.next = self.next + u64::from(count);
+        }
+        runs
+    }
+
+    /// Notes that a pending message can't be read. Returns whether this is new, and no part of damage that is known: the
+    /// message before it may be damaged too.
+    pub(super) fn note_damaged(&mut self, offset: Offset) -> bool {
+        let is_known = offset > Offset(0) && self.damaged.contains(&(offset - 1));
+        self.damaged.insert(offset) && !is_known
+    }
+
+    // ---- leases ----
+
+    /// Whether the message was delivered and is not confirmed, whoever has it.
+    pub(super) fn is_unconfirmed(&self, offset: Offset) -> bool {
+        self.pending.get(&offset).is_some_and(|pending| match &pending.state {
+            State::Ready { .. } => pending.deliveries > 0,
+            state => state.lease().is_some(),
+        })
+    }
+
+    /// How many messages this consumer has, or is about to get.
+    pub(super) fn reserved_by(&self, consumer: &Consumer) -> u64 {
+        self.owned.get(consumer).map_or(0, BTreeSet::len) as u64
+    }
+
+    /// Who has a lease for the message.
+    pub(super) fn holder(&self, offset: Offset) -> Option<&Consumer> {
+        let state = &self.pending.get(&offset)?.state;
+        state.lease().and(state.consumer())
+    }
+
+    /// Whether the message was given back, or set aside because it is damaged, and can't be delivered yet.
+    pub(super) fn is_delayed(&self, offset: Offset, now: Instant) -> bool {
+        matches!(self.pending.get(&offset), Some(Pending { state: State::Ready { due }, .. }) if *due > now)
+    }
+
+    /// A pending message can be delivered from `due` on.
+    pub(super) fn postpone(&mut self, offset: Offset, due: Instant) {
+        if let Some(pending) = self.remove(offset) {
+            self.insert(offset, Pending { state: State::Ready { due }, ..pending });
+        }
+    }
+
+    /// The message is confirmed, or no longer in the log. It is never delivered again.
+    pub(super) fn finish(&mut self, offset: Offset) {
+        self.finish_by(offset, None);
+    }
+
+    /// The same. `record`: the message's key goes on only when this record of the journal is forced.
+    pub(super) fn finish_by(&mut self, offset: Offset, record: Option<Offset>) {
+        self.backlog.finish(offset, record);
+        self.error_bytes -= self.errors.remove(&offset.0).map_or(0, |error| error_bytes(&error));
+        self.damaged.remove(&offset);
+        self.remove(offset);
+    }
+
+    /// Sets a new end of a lease.
+    pub(super) fn extend(&mut self, offset: Offset, now: Instant, until: Instant) {
+        let Some(consumer) = self.holder(offset).cloned() else { return };
+        let pending = self.remove(offset).expect("it has a holder");
+        self.insert(offset, Pending { since: now, state: State::Leased { consumer, until }, ..pending });
+    }
+
+    /// Ends a lease. The message can be delivered again from `due` on. If it was delivered often enough, it becomes a dead
+    /// letter.
+    pub(super) fn give_back(&mut self, offset: Offset, due: Instant, reason: Reason, deliveries_max: Option<u64>) {
+        let Some(pending) = self.remove(offset) else { return };
+        // An ABORT has chosen its delay, and a message that was stolen has not failed.
+        let has_failed = matches!(reason, Reason::Expired | Reason::Disconnected);
+        let due = if has_failed { due.after_ms(self.backoff.delay_ms(pending.deliveries)) } else { due };
+        let pending = Pending { reason, state: State::Ready { due }, ..pending };
+        if pending.is_exhausted(deliveries_max) { self.die(offset, pending) } else { self.insert(offset, pending) }
+    }
+
+    /// Ends the leases that have expired.
+    pub(super) fn expire(&mut self, now: Instant, deliveries_max: Option<u64>) {
+        self.overdue.forget_ended(now);
+        while let Some((until, offset)) = self.leases.first().copied().filter(|(until, _)| *until <= now) {
+            if let Pending { since, state: State::Leased { consumer, .. }, .. } = &self.pending[&offset] {
+                self.overdue.note_expired(consumer, until.ms_since(*since), now);
+            }
+            self.give_back(offset, until, Reason::Expired, deliveries_max);
+        }
+    }
+
+    /// A connection has ended, on which `consumer` has consumed last. What a RESERVE was reading for it does not count as
+    /// delivered. A named consumer keeps its leases.
+    pub(super) fn disconnect(
+        &mut self,
+        connection: ConnectionId,
+        consumer: &Consumer,
+        now: Instant,
+        deliveries_max: Option<u64>,
+    ) {
+        let is_being_read = |offset: &Offset| matches!(self.pending[offset].state, State::Reading { by, claim: None, .. } if by.connection == connection);
+        for offset in self.owned.get(consumer).into_iter().flatten().copied().filter(is_being_read).collect::<Vec<_>>()
+        {
+            self.put_back(offset, Instant::ZERO, |_| true);
+        }
+        self.give_back_all(&Consumer::Connection(connection), now, deliveries_max);
+    }
+
+    /// Ends the leases of a consumer that is gone.
+    pub(super) fn give_back_all(&mut self, consumer: &Consumer, now: Instant, deliveries_max: Option<u64>) {
+        self.overdue.note_answered(consumer, u64::MAX);
+        for offset in self.owned.get(consumer).cloned().unwrap_or_default() {
+            if self.holder(offset).is_some() {
+                self.give_back(offset, now, Reason::Disconnected, deliveries_max);
+            }
+        }
+    }
+
+    /// The next time at which a lease expires or a message becomes due.
+    pub(super) fn next_change(&self, now: Instant) -> Option<Instant> {
+        // Messages that are due already wait for a consumer, not for a time.
+        [self.leases.first(), self.delayed(now).next()].into_iter().flatten().map(|(at, _)| *at).min()
+    }
+
+    fn delayed(&self, now: Instant) -> impl Iterator<Item = &(Instant, Offset)> {
+        self.ready.range((now.after_ns(1), Offset(0))..)
+    }
+
+    // ---- dead letters ----
+
+    /// The messages on their way to the dead letters.
+    pub(super) fn dying(&self) -> impl Iterator<Item = (Offset, Dying)> + '_ {
+        let dying_of = |offset: &Offset| match self.pending[offset].state {
+            State::Dying(dying) => (*offset, dying),
+            _ => unreachable!("the set says what the map says"),
+        };
+        self.dying.iter().map(dying_of)
+    }
+
+    /// Whether one of them was delivered last at this time or earlier.
+    pub(super) fn has_dying(&self, until: Instant) -> bool {
+        self.dying.iter().any(|offset| self.pending[offset].since <= until)
+    }
+
+    /// How many messages have become dead letters since the queue was created.
+    pub(super) fn died(&self) -> u64 {
+        u64::from(self.sequence)
+    }
+
+    /// How often the message was delivered.
+    pub(super) fn deliveries(&self, offset: Offset) -> u32 {
+        self.pending.get(&offset).map_or(0, |pending| pending.deliveries)
+    }
+
+    /// Why the last deliveries of pending messages have failed.
+    pub(super) fn errors(&self) -> &Errors {
+        &self.errors
+    }
+
+    /// What the backlog, the errors and the cancellations take in the journal, roughly.
+    pub(super) fn notes_bytes(&self) -> u64 {
+        self.backlog.index().len() * ENTRY_BYTES + self.error_bytes + self.cancellations.stored_bytes()
+    }
+
+    pub(super) fn note_error(&mut self, offset: Offset, error: &str) {
+        let replaced = self.errors.insert(offset.0, error.into()).map_or(0, |old| error_bytes(&old));
+        self.error_bytes = self.error_bytes + error_bytes(error) - replaced;
+    }
+
+    /// A pending message becomes a dead letter, however often it was delivered.
+    pub(super) fn give_up(&mut self, offset: Offset, reason: Reason) -> Dying {
+        let pending = self.remove(offset).expect("it is pending");
+        let dying = Dying { sequence: self.sequence, reason };
+        self.die(offset, Pending { reason, ..pending });
+        dying
+    }
+
+    fn die(&mut self, offset: Offset, pending: Pending) {
+        let dying = Dying { sequence: self.sequence, reason: pending.reason };
+        self.sequence = self.sequence.wrapping_add(1);
+        self.insert(offset, Pending { state: State::Dying(dying), ..pending });
+    }
+
+    // ---- lists ----
+
+    /// The counts of `QUEUES`, for the pending messages alone. Those that are damaged, or below the log's `start`, are
+    /// neither ready nor delayed.
+    pub(super) fn status(&self, now: Instant, start: Offset) -> QueueStatus {
+        let removed = self.pending.range(..start).map(|(_, pending)| pending);
+        let damaged = self.damaged.range(start..).map(|offset| &self.pending[offset]);
+        let due = removed.chain(damaged).filter_map(|pending| match pending.state {
+            State::Ready { due } => Some(due),
+            _ => None,
+        });
+        let (lost_delayed, lost_ready): (Vec<Instant>, Vec<Instant>) = due.partition(|due| *due > now);
+        let delayed = self.delayed(now).count();
+        QueueStatus {
+            confirmed: self.floor().0,
+            next: self.next.0,
+            ready: (self.ready.len() - delayed - lost_ready.len()) as u64,
+            reserved: (self.pending.len() - self.ready.len() - self.dying.len()) as u64,
+            pending: self.pending(),
+            consumers: self.owned.len() as u64,
+            delayed: (delayed - lost_delayed.len()) as u64,
+            dying: self.dying.len() as u64,
+            damaged: self.damaged.range(start..).count() as u64,
+            ..QueueStatus::default()
+        }
+    }
+
+    /// The states of the pending messages from `from` on that were not delivered for `idle_ms`. `of`: only those that this
+    /// consumer has.
+    pub(super) fn list(
+        &self,
+        from: Offset,
+        (idle_ms, of): (u64, Option<&Consumer>),
+        now: Instant,
+        shown: impl Fn(&Consumer) -> (u64, String),
+    ) -> impl Iterator<Item = PendingStatus> {
+        let is_meant = move |(_, pending): &(&Offset, &Pending)| {
+            now.ms_since(pending.since) >= idle_ms && of.is_none_or(|of| pending.state.consumer() == Some(of))
+        };
+        self.pending.range(from..).filter(is_meant).map(move |(offset, pending)| PendingStatus {
+            offset: offset.0,
+            // To others, a message that a RESERVE is reading looks delivered, with a lease that has no end yet.
+            deliveries: pending.deliveries + u32::from(matches!(pending.state, State::Reading { claim: None, .. })),
+            idle_ms: now.ms_since(pending.since),
+            error: self.errors.get(&offset.0).cloned(),
+            state: match &pending.state {
+                State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+                    let ((connection, peer), until) = (shown(consumer), pending.state.lease());
+                    PendingState::Reserved { connection, peer, left_ms: now.ms_until(until.unwrap_or(Instant::NEVER)) }
+                }
+                State::Ready { due } => PendingState::Ready { due_ms: now.ms_until(*due) },
+                State::Dying(_) => PendingState::Dying,
+            },
+        })
+    }
+
+    /// Who has reserved messages, and how many. The first entry is for those that nobody has.
+    pub(super) fn consumers(&self, now: Instant, shown: impl Fn(&Consumer) -> (u64, String)) -> Vec<ConsumerStatus> {
+        let status = |(connection, name): (u64, String), offsets: &mut dyn Iterator<Item = Offset>| {
+            let mut status = ConsumerStatus { name, connection, idle_ms: u64::MAX, ..ConsumerStatus::default() };
+            for offset in offsets {
+                let idle_ms = now.ms_since(self.pending[&offset].since);
+                status.first = if status.reserved == 0 { offset.0 } else { status.first.min(offset.0) };
+                status.last = status.last.max(offset.0);
+                (status.reserved, status.idle_ms) = (status.reserved + 1, status.idle_ms.min(idle_ms));
+            }
+            status
+        };
+        let mut free = self.ready.iter().map(|(_, offset)| *offset).chain(self.dying.iter().copied());
+        let free = (!self.ready.is_empty() || !self.dying.is_empty()).then(|| status((0, String::new()), &mut free));
+        let owned = self.owned.iter().map(|(owner, offsets)| status(shown(owner), &mut offsets.iter().copied()));
+        free.into_iter().chain(owned).collect()
+    }
+
+    // ---- the indexes ----
+
+    fn insert(&mut self, offset: Offset, pending: Pending) {
+        match &pending.state {
+            State::Reading { consumer, .. } | State::Leased { consumer, .. } => match self.owned.get_mut(consumer) {
+                Some(owned) => owned.insert(offset),
+                None => self.owned.insert(consumer.clone(), BTreeSet::from([offset])).is_none(),
+            },
+            State::Ready { due } => self.ready.insert((*due, offset)),
+            State::Dying(_) => self.dying.insert(offset),
+        };
+        if let Some(until) = pending.state.lease() {
+            self.leases.insert((until, offset));
+        }
+        let before = self.pending.insert(offset, pending);
+        assert!(before.is_none() && offset < self.next, "a message has one state");
+        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
+    }
+
+    fn remove(&mut self, offset: Offset) -> Option<Pending> {
+        let pending = self.pending.remove(&offset)?;
+        self.memory.set(self.pending() * PENDING_BYTES + self.error_bytes);
+        match &pending.state {
+            State::Reading { consumer, .. } | State::Leased { consumer, .. } => {
+                let owned = self.owned.get_mut(consumer).expect("the sets say what the map says");
+                owned.remove(&offset) && owned.is_empty() && self.owned.remove(consumer).is_some()
+            }
+            State::Ready { due } => self.ready.remove(&(*due, offset)),
+            State::Dying(_) => self.dying.remove(&offset),
+        };
+        if let Some(until) = pending.state.lease() {
+            self.leases.remove(&(until, offset));
+        }
+        Some(pending)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BOUNDS: Bounds = Bounds { held_max: 10, pending_max: 10, deliveries_max: None };
+    const NOW: Now = Now { monotonic_ns: 5, wall_ms: 0 };
+
+    fn ticket(connection: u64) -> Ticket {
+        Ticket { connection: ConnectionId(connection), request: 0 }
+    }
+
+    fn consumer(connection: u64) -> Consumer {
+        Consumer::Connection(ConnectionId(connection))
+    }
+
+    /// Connection 1 reads this many messages.
+    fn reading(count: u64) -> Share {
+        let mut share = Share::default();
+        share.take(count, Offset(9), BOUNDS, Reader { consumer: &consumer(1), by: ticket(1) }, Instant(0));
+        share
+    }
+
+    fn claim(share: &mut Share, connection: u64, only: &[u64]) -> Vec<Taken> {
+        let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
+        let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
+        share.claim(&claim, None, reader, Instant(5)..Instant(99))
+    }
+
+    /// Even with the longest possible lease, the message belongs to the consumer and counts as delivered.
+    #[test]
+    fn p15_a_lease_without_an_end_is_a_lease() {
+        let mut share = reading(1);
+        assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (None, 0));
+        share.deliver(Offset(0), Instant(5), u64::MAX);
+        assert_eq!((share.holder(Offset(0)), share.checkpoint(NOW).pending[&0].deliveries), (Some(&consumer(1)), 1));
+    }
+
+    /// A gap removes the message that is just being read for the connection, but none that the connection has already.
+    #[test]
+    fn p15_what_a_consumer_has_stays_its_own_when_it_is_gone_from_the_log() {
+        let mut share = reading(3);
+        [1, 2].into_iter().for_each(|offset| share.deliver(Offset(offset), Instant(0), 99));
+        assert_eq!(share.gone(Offset(0)..Offset(5), ticket(1)), [(0, 1), (3, 2)]);
+        let is_held: Vec<bool> = (0..4).map(|offset| share.holder(Offset(offset)).is_some()).collect();
+        assert_eq!(is_held, [false, true, true, false]);
+    }
+
+    #[test]
+    fn p15_a_message_is_read_for_one_operation_at_a_time() {
+        let mut share = reading(2);
+        share.deliver(Offset(1), Instant(0), 99);
+        assert_eq!(claim(&mut share, 2, &[0, 1, 1]), [Taken { offset: Offset(1), deliveries: 2 }]);
+        assert_eq!(claim(&mut share, 3, &[]), []);
+        assert!(share.is_read_by(Offset(0), ticket(1)) && share.is_read_by(Offset(1), ticket(2)));
+    }
+
+    #[test]
+    fn p15_a_claim_that_delivers_nothing_changes_nothing() {
+        let mut share = reading(1);
+        share.deliver(Offset(0), Instant(0), 99);
+        let before = share.pending.clone();
+        claim(&mut share, 2, &[]);
+        assert!(share.is_unconfirmed(Offset(0)), "the first consumer may still finish it");
+        share.put_back(Offset(0), Instant(7), |_| true);
+        assert_eq!((&share.pending, share.leases.len(), share.reserved_by(&consumer(2))), (&before, 1, 0));
+
+        claim(&mut share, 2, &[]);
+        share.put_back(Offset(0), Instant(7), |_| false);
+        assert_eq!((share.holder(Offset(0)), share.is_delayed(Offset(0), Instant(6))), (None, true));
+    }
+
+    #[test]
+    fn p13_messages_that_wait_for_a_retry_count_only_towards_all_that_are_pending() {
+        let (mut share, bounds) = (Share::default(), Bounds { held_max: 2, pending_max: 5, deliveries_max: None });
+        let reader = Reader { consumer: &consumer(1), by: ticket(1) };
+        for expected in [2, 2, 1, 0] {
+            let taken = share.take(9, Offset(9), bounds, reader, Instant(0));
+            assert_eq!(taken.len(), expected);
+            taken.iter().for_each(|taken| share.postpone(taken.offset, Instant(50)));
+        }
+        assert!(!share.has_ready(Offset(9), bounds, Instant(0)));
+        assert_eq!(share.take(9, Offset(9), bounds, reader, Instant(50)).len(), 2);
+    }
+}

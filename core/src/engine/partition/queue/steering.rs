@@ -1,0 +1,135 @@
+//! Changes to a work queue that deliver nothing, for the commands for streams: moving it, handing messages over, and naming consumers.
+
+use super::Queue;
+use super::share::Reader;
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::journal::encode_checkpoint;
+use crate::engine::format::queue_state::encode_cancellations;
+use crate::engine::log::admit::Appended;
+use crate::engine::log::commit::Answer;
+use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output};
+use crate::engine::partition::topic::Topic;
+use crate::engine::protocol::{Claim, Level, Reply};
+use crate::engine::units::Offset;
+use alloc::format;
+
+impl Queue {
+    /// From now on the queue has delivered no message from `to` on. Unconfirmed ones before it stay, and others before it are skipped.
+    ///
+    /// One checkpoint records that, so a crash leaves the old state or the new one. The reply waits for its force.
+    pub(in crate::engine::partition) fn move_to(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        to: Offset,
+    ) -> HandlerResult {
+        if self.is_ordered() {
+            let message = format!("work queue {} has order=key, and can't be moved; make a new one", self.name);
+            return Err(RequestError::new(Code::WrongKind, message));
+        }
+        if self.share.dying().any(|(offset, _)| offset >= to) {
+            let message = format!("work queue {} is moving dead letters; nothing was changed; try again", self.name);
+            return Err(RequestError::new(Code::GroupBusy, message));
+        }
+        if self.share.is_reading_from(to) {
+            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+        }
+        // Redis has no cancelled entries, so its clients get all again.
+        if to.0 < self.share.cancellations().end() {
+            let mut kept = self.share.cancellations().clone();
+            kept.undo_from(to.0);
+            if self.append_for_move(cx, &encode_cancellations(&kept))?.is_none() {
+                return Ok(self.journal.wait_for_room(cx));
+            }
+            self.share.change_cancellations(|cancellations| *cancellations = kept);
+        }
+        let Some(at) = self.record_move(cx, topic, to, to)? else { return Ok(self.journal.wait_for_room(cx)) };
+        cx.outbox.push(op.id, Output::Held(Reply::Sought { offset: to.0 }));
+        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.changed(cx, topic);
+        Ok(Outcome::Pending)
+    }
+
+    /// Moves the queue, and returns the offset of the checkpoint. Only the pending messages below `kept_below` stay.
+    /// `None`: the journal has no room yet.
+    pub(super) fn record_move(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        to: Offset,
+        kept_below: Offset,
+    ) -> Result<Option<Offset>, RequestError> {
+        cx.io.spend(self.share.pending() * meter::PENDING);
+        let mut state = self.share.checkpoint(cx.io.now());
+        state.pending.retain(|offset, _| *offset < kept_below.0);
+        state.next = to.0;
+        let Some(at) = self.append_for_move(cx, &encode_checkpoint(&state))? else { return Ok(None) };
+        self.share.move_to(to, kept_below);
+        // Retention and packing must spare at once what is to be delivered again.
+        self.journal.unconfirm_from(self.share.floor());
+        self.journal.confirmed_below(self.share.floor(), at);
+        topic.log.borrow_mut().cancel_packing();
+        cx.recount_soon(topic.id());
+        Ok(Some(at))
+    }
+
+    fn append_for_move(&mut self, cx: &mut Context, record: &[u8]) -> Result<Option<Offset>, RequestError> {
+        self.journal.flush(cx, &self.share);
+        match self.journal.append(cx, record) {
+            Appended::At(at) => Ok(Some(Offset(at))),
+            Appended::Later => Ok(None),
+            Appended::Full => {
+                let message = format!("no room to record where work queue {} is; it stays; try again", self.name);
+                Err(RequestError::new(Code::DiskFull, message))
+            }
+        }
+    }
+
+    /// Gives the caller new leases as a CLAIM does. The messages are not read, so that is no delivery.
+    pub(in crate::engine::partition) fn reassign(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        (claim, lease_ms): (&Claim, u64),
+    ) -> Reply {
+        if topic.is_paused(&self.name) {
+            return Reply::Reassigned(alloc::vec::Vec::new());
+        }
+        let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
+        let taken = self.share.claim(claim, None, reader, cx.now()..cx.now().after_ms(lease_ms));
+        taken.iter().for_each(|taken| self.share.lease(taken.offset, cx.now(), 0));
+        if !taken.is_empty() {
+            self.note_member(cx, op);
+        }
+        self.changed(cx, topic);
+        Reply::Reassigned(taken.iter().map(|taken| taken.offset.0).collect())
+    }
+
+    /// Lists the consumer of this name from now on, or no longer. Returns whether it was listed.
+    pub(in crate::engine::partition) fn set_member(
+        &mut self,
+        cx: &Context,
+        op: &Operation,
+        name: &str,
+        is_one: bool,
+    ) -> bool {
+        let name = op.caller.full_name(name);
+        let was_one = self.members.has(&name) || self.share.reserved_by(&Consumer::Named(name.clone())) > 0;
+        match is_one {
+            true if was_one => {}
+            true => self.members.see(cx, name),
+            false => self.members.forget(&name),
+        }
+        was_one
+    }
+
+    pub(super) fn note_member(&mut self, cx: &Context, op: &Operation) {
+        if let (true, Consumer::Named(name)) = (op.is_for_streams, op.caller.consumer()) {
+            self.members.see(cx, name);
+        }
+    }
+}

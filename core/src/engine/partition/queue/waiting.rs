@@ -1,0 +1,116 @@
+//! WAITING and CANCEL: the messages that no consumer has.
+
+use super::Queue;
+use crate::engine::budget::memory::Use;
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::cancellations;
+use crate::engine::log::commit::Answer;
+use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
+use crate::engine::partition::topic::Topic;
+use crate::engine::protocol::{Level, Reply, WaitingKind, WaitingState};
+use crate::engine::units::Offset;
+use alloc::format;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+impl Queue {
+    /// Lists messages that were never delivered. Also returns the offsets that the queue has not looked at.
+    pub(in crate::engine::partition) fn waiting(
+        &self,
+        cx: &Context,
+        topic: &Topic,
+        kind: WaitingKind,
+        (from, max): (u64, u64),
+    ) -> (Vec<(u64, WaitingState)>, Range<u64>) {
+        let (backlog, now_ms, start) = (&self.share.backlog, cx.io.now().wall_ms, topic.log.start().0);
+        let entries = backlog.index().from(from.max(start)).inspect(|_| _ = cx.io.spend(meter::PENDING));
+        let seen = entries.filter_map(|entry| Some((entry.offset, backlog.state(&entry, now_ms)?)));
+        let is_meant = |(_, state): &(u64, WaitingState)| {
+            kind == WaitingKind::All
+                || (kind == WaitingKind::Scheduled) == matches!(state, WaitingState::Scheduled { .. })
+        };
+        let end = if kind == WaitingKind::Scheduled { 0 } else { topic.log.stable().0 };
+        (seen.filter(is_meant).take(max as usize).collect(), from.max(start).max(self.share.next().0)..end)
+    }
+
+    /// Confirms messages that no consumer has. As after a CONFIRM, the reply waits for the force.
+    pub(in crate::engine::partition) fn cancel(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        op: &Operation,
+        named: &[u64],
+    ) -> HandlerResult {
+        let mut offsets: Vec<Offset> = named.iter().copied().map(Offset).collect();
+        offsets.sort_unstable();
+        offsets.dedup();
+        let (last, visible) = (*offsets.last().expect("a request names one"), topic.log.stable());
+        if last >= topic.log.next() {
+            let message = format!("topic {} has no message {last} yet; nothing was cancelled", topic.name);
+            return Err(RequestError::new(Code::OutOfRange, message));
+        }
+        // A transaction can stay open for longer than a request may wait (P22).
+        if last >= visible && topic.log.borrow().first_unstable().is_some_and(|first| first <= last.0) {
+            let message = format!(
+                "message {last} of topic {} waits for an open transaction; nothing was cancelled; try again",
+                topic.name
+            );
+            return Err(RequestError::new(Code::OutOfRange, message));
+        }
+        if last >= visible {
+            topic.visible(cx)?;
+            topic.log.want_durable(cx, last);
+            if last >= topic.log.durable() {
+                return Ok(Outcome::wait([Cause::Durable(topic.id())]));
+            }
+            return wait_for_copies(cx, topic, op, last);
+        }
+        offsets.retain(|offset| *offset >= topic.log.start() || *offset < self.share.next());
+        offsets.retain(|offset| topic.log.skip_hidden(*offset) == *offset);
+        if let Some(&last) = offsets.last().filter(|last| **last >= self.share.next()) {
+            return self.look_for(cx, topic, op, last);
+        }
+        offsets.retain(|offset| self.share.can_cancel(*offset));
+        if offsets.is_empty() {
+            return Ok(Outcome::Done(Reply::Cancelled { count: 0 }));
+        }
+        let Some(at) = self.append_confirmation(cx, &offsets, Some(cancellations::MARK))? else {
+            return Ok(self.journal.wait_for_room(cx));
+        };
+        cx.outbox.push(op.id, Output::Held(Reply::Cancelled { count: offsets.len() as u64 }));
+        self.log().wait(Level::Durable, at, op.id, Answer::Held);
+        self.finish(cx, topic, &offsets, at);
+        self.note_cancelled(cx, topic, &offsets);
+        Ok(Outcome::Pending)
+    }
+
+    /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
+    fn look_for(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, last: Offset) -> HandlerResult {
+        self.skip_removed(cx, topic, op.id);
+        self.look.needed = self.look.needed.max(last + 1);
+        self.changed(cx, topic);
+        if self.look.is_busy() {
+            return Ok(Outcome::wait([Cause::Reads(self.key())]));
+        }
+        self.look.needed = Offset(0);
+        cx.memory.check(Use::State)?;
+        Err(self.no_room())
+    }
+}
+
+/// With `visible=replicated` a queue must not reach a message that the copies lack (P18), and they may stay away (P22).
+fn wait_for_copies(cx: &Context, topic: &Topic, op: &Operation, offset: Offset) -> HandlerResult {
+    let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
+    if cx.now() < deadline {
+        let causes = Vec::from([Cause::Replicated(topic.id())]);
+        return Ok(Outcome::Wait(Wait { causes, deadline: Some(deadline), request: None }));
+    }
+    let message = format!(
+        "too few copies have message {offset} of topic {} (visible=replicated); nothing was cancelled; bring a copy \
+         back, and try again",
+        topic.name
+    );
+    Err(RequestError::new(Code::NoCopies, message))
+}

@@ -1,0 +1,110 @@
+//! The DELETE of a topic or of a work queue. A crash at any step does no harm. (For an ordered group see `groups.rs`.)
+//!
+//! 1. It loses its name in memory. From now on requests for it are refused.
+//! 2. What was accepted before is finished and answered.
+//! 3. When nothing works on it any more, it is removed from memory, and its directory is renamed to a name that no start
+//!    serves ([`create::unname`]).
+//! 4. The files in that directory are removed. The directory itself goes when the history has recorded that.
+//!
+//! So a crash leaves either all of it, or a leftover that the next start removes. A new one of the same name is created
+//! only after the last step, and gets another log id.
+//!
+//! Of several partitions, partition 0 is renamed first, which needs no space. Its leftover tells a start to remove the
+//! others, so step 4 begins only when all have lost their names.
+
+use super::queue::Queue;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::history;
+use crate::engine::format::layout::LogName;
+use crate::engine::io::{Io, side_by_side};
+use crate::engine::log::history::remove;
+use crate::engine::log::{LogHandle, Trouble, create, files};
+use crate::engine::protocol::{Reply, Ticket};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+const REMOVED_AT_ONCE: usize = 32;
+
+/// The end of steps 3 and 4.
+pub(crate) struct Removed {
+    pub(crate) name: LogName,
+    /// The operations that were not finished before the deletion.
+    orphans: Vec<Ticket>,
+    result: Result<(), Trouble>,
+}
+
+/// Logs that are closed, and are removed together: the partitions of a topic, or one work queue.
+#[derive(Default)]
+pub(crate) struct Closed {
+    dirs: Vec<String>,
+    removals: Vec<history::Removal>,
+    orphans: Vec<Ticket>,
+}
+
+impl Closed {
+    /// Closes a partition with all its queues, or one queue. Partition 0 must come first.
+    pub(super) fn add(&mut self, cx: &mut Context, partition: Option<&LogHandle>, queues: Vec<&Queue>) {
+        self.dirs.push(partition.unwrap_or_else(|| queues[0].log()).borrow().dir().into());
+        self.orphans.extend(queues.iter().flat_map(|queue| queue.unrecorded()));
+        for log in partition.into_iter().chain(queues.into_iter().map(Queue::log)) {
+            self.removals.push(history::Removal::of_log(log.borrow().id()));
+            let (files, waiting) = log.close();
+            self.orphans.extend(waiting);
+            cx.notify(Notice::CloseFiles(files));
+            cx.notify(Notice::LogClosed(log.key()));
+        }
+    }
+
+    /// Returns the task for steps 3 and 4. Start it with [`spawn_later`](crate::engine::context::tasks::Tasks::spawn_later),
+    /// because the files must be closed before.
+    pub(crate) fn remove(self, cx: &Context, name: LogName) -> impl AsyncFnOnce(Io) -> Removed + use<> {
+        let Closed { dirs, mut removals, orphans } = self;
+        if dirs.len() > 1 {
+            // A full history forgets its oldest removals, and that of partition 0 is the evidence.
+            removals.reverse();
+        }
+        let (recorder, deletion) = (cx.recorder.clone(), cx.sharing.deletions.clone());
+        async move |io: Io| {
+            let removing = async {
+                let unname = |io: Io, dir: String| async move { create::unname(&io, &dir).await };
+                let first = unname(io.clone(), dirs[0].clone()).await?;
+                let mut nameless = side_by_side(&io, REMOVED_AT_ONCE, dirs[1..].to_vec(), unname).await?;
+                nameless.push(first);
+                drop(deletion);
+                // Until the history has the removal, only this name tells a start that the log was not lost (P8).
+                if let Some(recorder) = recorder.as_deref().filter(|recorder| !recorder.is_saved()) {
+                    for dir in &nameless {
+                        files::empty_dir(&io, dir).await.map_err(Trouble::Halt)?;
+                    }
+                    if let Err(trouble) = recorder.save(&io).await {
+                        return trouble.unless_full();
+                    }
+                }
+                let remove_tree = |io: Io, dir: String| async move { files::remove_tree(&io, &dir).await };
+                side_by_side(&io, REMOVED_AT_ONCE, nameless, remove_tree).await.map(drop).map_err(Trouble::Halt)
+            };
+            Removed { name, orphans, result: remove(&io, recorder.as_deref(), removals, removing).await }
+        }
+    }
+}
+
+impl Removed {
+    /// Answers the operations that have asked for the deletion, and those that it has overtaken.
+    pub(crate) fn answer(&self, cx: &mut Context, deletes: &[Ticket]) {
+        if let Err(Trouble::Full(error) | Trouble::Halt(error)) = &self.result {
+            return cx.halt(&format!("deleting topic {}", self.name), error);
+        }
+        let LogName { topic, queue } = &self.name;
+        let gone = match queue {
+            None => super::topic::no_topic(topic),
+            Some(group) => RequestError::new(Code::NoGroup, format!("work queue {group} was deleted meanwhile")),
+        };
+        self.orphans.iter().for_each(|orphan| cx.outbox.refuse(*orphan, gone.clone()));
+        for delete in deletes {
+            cx.outbox.answer(*delete, Reply::Deleted { topic: topic.clone(), group: queue.clone() });
+        }
+    }
+}

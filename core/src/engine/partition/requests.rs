@@ -1,0 +1,328 @@
+//! Passes each operation on one partition to the part that runs it, and checks what concerns several parts.
+
+use super::Partition;
+use super::groups::Fetch;
+use super::queue::{self, Queue, Reserve};
+use super::queues::{Creation, no_queue};
+use super::settings::{self, Alteration};
+use super::topic::Topic;
+use crate::engine::budget::limits::Limit;
+use crate::engine::budget::meter;
+use crate::engine::budget::reserve::Addition;
+use crate::engine::context::Context;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::names;
+use crate::engine::log::weight::NEW_LOG_BYTES;
+use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome};
+use crate::engine::protocol::{Reply, Request, SeekTo};
+use crate::engine::queue_settings::QueueSettings;
+use crate::engine::units::Offset;
+use alloc::boxed::Box;
+use alloc::format;
+
+/// The most paused groups of a topic. Their names are in its small file.
+const PAUSED_MAX: usize = 25;
+
+impl Partition {
+    /// Runs an operation that concerns only this partition, except a publish. `reserved`: for a RESERVE or CLAIM, how many
+    /// messages the connection has without a name, in the work queues of all partitions.
+    pub(crate) fn execute(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        request: &Request,
+        reserved: u64,
+    ) -> HandlerResult {
+        if let Some(wait) = self.wait_for_growth(request) {
+            return Ok(wait);
+        }
+        let done = |reply| Ok(Outcome::Done(reply));
+        let full_name = request.group().unwrap_or_default();
+        let group = &*names::folder(full_name);
+        match *request {
+            Request::Fetch { max, wait_ms, meta, .. } => {
+                self.ensure_group(cx, op, group)?;
+                let full_name = (full_name != group).then(|| full_name.into());
+                self.groups.fetch(cx, &self.topic, op, group, Fetch { max, wait_ms, meta, full_name })
+            }
+            Request::Ack { offset, level, .. } => {
+                self.check_not_queue(group)?;
+                self.groups.ack(cx, &self.topic, op, group, Offset(offset), level)
+            }
+            Request::Seek { to, .. } => {
+                self.ensure_group(cx, op, group)?;
+                self.groups.seek(cx, &self.topic, op, group, to)
+            }
+            Request::Groups { .. } => done(Reply::Groups(self.group_status())),
+
+            Request::Open { at, .. } => self.open(cx, op, full_name, at, QueueSettings::default()),
+            Request::OpenWith { at, ref settings, .. } => {
+                if let Err(error) = queue::check_settings(cx, &self.topic, settings) {
+                    return Ok(Outcome::Refused(error));
+                }
+                self.open(cx, op, full_name, at, **settings)
+            }
+            Request::Configure { ref change, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.configure(cx, topic, op, change)
+            }
+            Request::Reserve { makes: true, .. } if !self.has_group(group) => {
+                self.create_queue(cx, op, full_name, (Offset(0), QueueSettings::default()), false)
+            }
+            Request::Reserve { max, wait_ms, lease_ms, meta, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                let lease_ms = queue.lease_ms(cx, lease_ms);
+                queue.reserve(cx, topic, op, Reserve { max, wait_ms, lease_ms, meta, share_bytes_max: None }, reserved)
+            }
+            Request::Claim { ref claim, lease_ms, meta, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.claim(cx, topic, op, (claim, lease_ms, meta), reserved)
+            }
+            Request::Confirm { ref offsets, any, level, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.confirm(cx, topic, op, offsets.iter().copied().map(Offset).collect(), any, level)
+            }
+            Request::Abort { offset, delay_ms, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.abort(cx, topic, op, Offset(offset), (delay_ms, None))
+            }
+            Request::Fail { offset, delay_ms, ref error, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.abort(cx, topic, op, Offset(offset), (delay_ms, Some(error)))
+            }
+            Request::Cancel { ref offsets, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.cancel(cx, topic, op, offsets)
+            }
+            Request::Waiting { kind, from, max, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                let (listed, unseen) = queue.waiting(cx, topic, kind, (from, max));
+                Ok(self.reads.list_waiting(cx, &self.topic, op, listed, unseen, max))
+            }
+            Request::Extend { offset, lease_ms, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.extend(cx, topic, op, Offset(offset), queue.lease_ms(cx, lease_ms))
+            }
+            Request::Steal { offset, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.steal(cx, topic, Offset(offset))
+            }
+            Request::Queues { .. } => done(Reply::Queues(self.queue_status(cx).map(|(status, _)| status).collect())),
+            Request::Pending { from, max, idle_ms, ref consumer, .. } => {
+                let of = consumer.as_ref().map(|name| Consumer::Named(op.caller.full_name(name)));
+                done(Reply::Pending(self.queue(group)?.0.pending(cx, op, (Offset(from), max), (idle_ms, of.as_ref()))))
+            }
+            Request::Consumers { .. } => done(Reply::Consumers(self.queue(group)?.0.consumers(cx, op))),
+            Request::Move { to, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                queue.move_to(cx, topic, op, topic.check_durable(Offset(to))?)
+            }
+            Request::Reassign { ref claim, lease_ms, .. } => {
+                let (queue, topic) = self.queue(group)?;
+                done(queue.reassign(cx, topic, op, (claim, lease_ms)))
+            }
+            Request::Member { ref consumer, is_listed, .. } => {
+                done(Reply::Member { was_listed: self.queue(group)?.0.set_member(cx, op, consumer, is_listed) })
+            }
+
+            Request::ReadRaw { offset, max_bytes, .. } | Request::ReadRawAll { offset, max_bytes, .. } => {
+                let decodes_all = matches!(request, Request::ReadRawAll { .. });
+                self.reads.raw(cx, &self.topic, op, (Offset(offset), max_bytes), decodes_all)
+            }
+            Request::Find { time_ms, .. } => Ok(self.reads.find(cx, &self.topic, op, time_ms)),
+            Request::Describe { .. } => self.reads.describe(cx, &self.topic, op),
+            Request::Status { .. } => done(Reply::Status(Box::new(self.status(cx)))),
+
+            Request::Settings { .. } => done(settings::list(cx, &self.topic)),
+            Request::Alter { ref change, .. } => {
+                Ok(self.alterations.push(cx, &self.topic, op.id, Alteration::Settings(change.clone())))
+            }
+            Request::Pause { pauses, .. } => self.pause(cx, op, group, pauses),
+            Request::Purge { before, .. } | Request::Trim { before, .. } => self.purge(cx, op, Offset(before)),
+            Request::Delete { .. } => self.delete_group(cx, op, group),
+            _ => unreachable!("the broker runs {} itself", request.verb_and_topic().0),
+        }
+    }
+
+    /// Whether there is an ordered group or a work queue of this name.
+    pub(super) fn has_group(&self, name: &str) -> bool {
+        self.queues.has(name) || self.groups.by_name().contains_key(name)
+    }
+
+    pub(super) fn check_not_queue(&self, name: &str) -> Result<(), RequestError> {
+        if self.queues.has(name) { Err(wrong_kind(name, "a work queue", "RESERVE and CONFIRM")) } else { Ok(()) }
+    }
+
+    /// The work queue of this name, and what it needs of the partition.
+    pub(super) fn queue(&mut self, name: &str) -> Result<(&mut Queue, &Topic), RequestError> {
+        match self.queues.named(name) {
+            Some(queue) => Ok((queue, &self.topic)),
+            None if self.groups.by_name().contains_key(name) => {
+                Err(wrong_kind(name, "an ordered group", "FETCH and ACK"))
+            }
+            None => Err(no_queue(&self.topic, name)),
+        }
+    }
+
+    /// Fails unless there is a work queue of this name.
+    pub(crate) fn check_queue(&mut self, name: &str) -> Result<(), RequestError> {
+        self.queue(name).map(|_| ())
+    }
+
+    /// Fails if the caller can't create a work queue of this name.
+    pub(super) fn check_new_queue(&mut self, cx: &Context, op: &Operation, name: &str) -> Result<(), RequestError> {
+        if self.has_group(name) {
+            self.check_queue(name)?;
+        }
+        self.check_not_of_kafka(name)?;
+        self.check_group_quota(cx, op.caller.address())
+    }
+
+    /// Makes the caller the holder of an ordered group, as a FETCH does.
+    pub(super) fn hold_group(&mut self, cx: &mut Context, op: &Operation, name: &str) -> Result<(), RequestError> {
+        self.ensure_group(cx, op, name)?;
+        self.groups.hold(cx, &self.topic, &op.caller, name)?;
+        self.groups.note_active(cx, &op.caller, name).expect("just held").fetch = Some(op.id);
+        Ok(())
+    }
+
+    /// Makes the ordered group of this name, if there is none.
+    fn ensure_group(&mut self, cx: &mut Context, op: &Operation, name: &str) -> Result<(), RequestError> {
+        self.check_not_queue(name)?;
+        if !self.groups.by_name().contains_key(name) {
+            self.check_not_of_kafka(name)?;
+            self.check_group_quota(cx, op.caller.address())?;
+            self.groups.add(cx, &self.topic, name, op.caller.address());
+        }
+        Ok(())
+    }
+
+    /// Fails if there can't be another group, or none of a client at this address. Ordered groups and work queues count
+    /// together.
+    fn check_group_quota(&self, cx: &Context, maker: &str) -> Result<(), RequestError> {
+        let (max, own_max) = (cx.config.groups_max as usize, cx.config.groups_per_client_max as usize);
+        let (topic, count) = (&self.topic.name, self.groups.by_name().len() + self.queues.len());
+        let (object, bytes) = (format_args!("groups {topic}"), count as u64 * NEW_LOG_BYTES);
+        cx.memory.admit(Addition { object, bytes, added_bytes: NEW_LOG_BYTES })?;
+        if count >= max {
+            let message = format!(
+                "topic {topic} has {max} groups already, the most that --max-groups allows; DELETE some, or raise it"
+            );
+            return Err(cx.over_quota(Limit::Groups, message));
+        }
+        cx.io.spend(count as u64 * meter::TOPIC);
+        let makers = self.groups.by_name().values().map(|group| group.maker());
+        if makers.chain(self.queues.by_name().map(Queue::maker)).filter(|other| *other == maker).count() >= own_max {
+            let message = format!(
+                "clients at {maker} have made {own_max} groups of topic {topic}, the most that --max-groups-per-client allows; DELETE some"
+            );
+            return Err(cx.over_quota(Limit::Groups, message));
+        }
+        Ok(())
+    }
+
+    /// OPEN: makes a work queue that begins at this place. One that is there stays as it is, so that all consumers can
+    /// send this when they start.
+    fn open(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        full_name: &str,
+        at: SeekTo,
+        settings: QueueSettings,
+    ) -> HandlerResult {
+        let name = &*names::folder(full_name);
+        if self.has_group(name) {
+            return Ok(Outcome::Done(Reply::Opened { next: self.queue(name)?.0.next().0, is_new: false }));
+        }
+        let begins = match at {
+            // Crash story: *the group above the line*. A queue must not begin above the durable watermark either.
+            SeekTo::Offset(offset) => self.topic.check_durable(Offset(offset))?,
+            SeekTo::Start => self.topic.log.start(),
+            SeekTo::End => self.topic.log.decided_end(),
+            SeekTo::TimeMs(time_ms) => {
+                return Ok(self.queues.search(cx, &self.topic, op, full_name, (time_ms, settings)));
+            }
+        };
+        self.create_queue(cx, op, full_name, (begins, settings), true)
+    }
+
+    /// Starts to create a work queue, unless one of this name is being created or deleted. The OPEN that creates it is
+    /// answered when it is there. Every other operation runs again then.
+    fn create_queue(
+        &mut self,
+        cx: &mut Context,
+        op: &Operation,
+        full_name: &str,
+        (begins, settings): (Offset, QueueSettings),
+        is_open: bool,
+    ) -> HandlerResult {
+        let name = &*names::folder(full_name);
+        if !self.queues.is_changing(name) {
+            self.check_new_queue(cx, op, name)?;
+            self.queues.create(
+                cx,
+                &self.topic,
+                op,
+                full_name,
+                Creation { begins, settings, topic_begins: None },
+                is_open,
+            );
+            if is_open {
+                return Ok(Outcome::BLOCKING);
+            }
+        }
+        Ok(Outcome::wait([Cause::Queue(self.id(), name.into())]))
+    }
+
+    fn delete_group(&mut self, cx: &mut Context, op: &Operation, name: &str) -> HandlerResult {
+        if self.queues.join_deletion(name, op.id) {
+            return Ok(Outcome::Pending);
+        }
+        self.check_not_paused(name)?;
+        if !self.has_group(name) {
+            self.check_not_of_kafka(name)?;
+        }
+        if !self.queues.has(name) {
+            return self.groups.delete(cx, &self.topic, op, name);
+        }
+        self.queues.delete(cx, &mut self.topic, name, Some(op.id));
+        Ok(Outcome::Pending)
+    }
+
+    /// For a deletion. Otherwise a new group of this name would be paused, and nobody would know why.
+    pub(super) fn check_not_paused(&self, name: &str) -> Result<(), RequestError> {
+        if self.topic.is_paused(name) {
+            return Err(RequestError::new(Code::GroupBusy, format!("group {name} is paused; RESUME it first")));
+        }
+        Ok(())
+    }
+
+    fn pause(&mut self, cx: &mut Context, op: &Operation, name: &str, pauses: bool) -> HandlerResult {
+        let topic = &self.topic;
+        if !self.has_group(name) && !topic.is_paused(name) {
+            let message = format!("topic {} has no group or work queue {name}", topic.name);
+            return Err(RequestError::new(Code::NoGroup, message));
+        }
+        if pauses && topic.toml.paused.len() >= PAUSED_MAX {
+            let message =
+                format!("topic {} has {PAUSED_MAX} paused groups already, the most that there may be", topic.name);
+            return Err(RequestError::new(Code::BadRequest, message));
+        }
+        Ok(self.alterations.push(cx, topic, op.id, Alteration::Pause { group: name.into(), pauses }))
+    }
+
+    pub(crate) fn purge(&mut self, cx: &mut Context, op: &Operation, before: Offset) -> HandlerResult {
+        let start = self.topic.log.start();
+        if self.topic.check_durable(before)? <= start {
+            return Ok(Outcome::Done(Reply::Purged { start: start.0 }));
+        }
+        self.topic.log.want_start(cx, before, Some(op.id));
+        Ok(Outcome::Pending)
+    }
+}
+
+/// The error for a verb that belongs to the other kind of group.
+fn wrong_kind(group: &str, is: &str, verbs: &str) -> RequestError {
+    RequestError::new(Code::WrongKind, format!("{group} is {is}; its verbs are {verbs}"))
+}

@@ -1,0 +1,253 @@
+//! ALTER, PAUSE and RESUME. Each replaces `topic.toml`. They run one at a time, in the order of the requests.
+
+use super::Partition;
+use super::topic::Topic;
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::Use;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::layout;
+use crate::engine::format::topic_file::{PartitionOf, TopicTomlV2};
+use crate::engine::io::{Home, Io, TaskId};
+use crate::engine::kafka_configs::{ConfigChange, KafkaConfigs, TopicConfig};
+use crate::engine::log::{SharedLog, Trouble, clean, defaults, files};
+use crate::engine::operation::Outcome;
+use crate::engine::protocol::{CommandResult, Level, Refusal, Reply, Ticket};
+use crate::engine::settings::{Change, Setting, SettingV2, Settings, all_effective};
+use alloc::boxed::Box;
+use alloc::collections::VecDeque;
+use alloc::format;
+use alloc::string::String;
+use bytes::Bytes;
+
+/// A change to what `topic.toml` says.
+#[derive(Clone, Debug)]
+pub(super) enum Alteration {
+    Settings(Box<Change>),
+    /// The same, and exactly these settings become [pending](TopicTomlV2::pending_settings).
+    /// Configs, if there are any, replace those of the log.
+    PendingSettings(Box<Change>, Option<KafkaConfigs>),
+    KafkaConfigs(ConfigChange),
+    /// A partition other than the first stores the settings that its topic has now.
+    CopyOfSettings,
+    /// A paused group gets no messages, whoever asks, also after a restart. What its consumers have already, they can
+    /// acknowledge.
+    Pause {
+        group: String,
+        pauses: bool,
+    },
+}
+
+/// The changes that are not stored yet.
+pub(super) struct Alterations {
+    /// The first one is being stored. One without an operation is for the catalogue.
+    queue: VecDeque<(Alteration, Option<Ticket>)>,
+    tasks: Tasks<Result<TopicTomlV2, Trouble>>,
+    /// What Kafka's configs take. Partition 0 counts them for all.
+    memory: Part,
+}
+
+impl Partition {
+    pub(crate) fn config(&self) -> TopicConfig {
+        self.topic.config()
+    }
+
+    pub(crate) fn alter_configs(&mut self, cx: &mut Context, operation: Ticket, change: ConfigChange) -> Outcome {
+        self.alterations.push(cx, &self.topic, operation, Alteration::KafkaConfigs(change))
+    }
+
+    /// Changes its settings for the catalogue. [`Notice::SettingsStored`] follows.
+    pub(crate) fn store_settings(&mut self, cx: &mut Context, change: Change) {
+        self.alterations.queue.push_back((Alteration::Settings(Box::new(change)), None));
+        self.alterations.store_next(cx, &self.topic);
+    }
+
+    /// The same, and notes that other logs have to make this change too. An empty one removes the note.
+    pub(crate) fn store_pending_settings(&mut self, cx: &mut Context, change: Change, configs: Option<KafkaConfigs>) {
+        self.alterations.queue.push_back((Alteration::PendingSettings(Box::new(change), configs), None));
+        self.alterations.store_next(cx, &self.topic);
+    }
+
+    /// [`Notice::SettingsCopied`] follows.
+    pub(crate) fn store_copy_of_settings(&mut self, cx: &mut Context) {
+        self.alterations.queue.push_back((Alteration::CopyOfSettings, None));
+        self.alterations.store_next(cx, &self.topic);
+    }
+}
+
+impl Alterations {
+    pub(super) fn new(cx: &Context, topic: &Topic) -> Alterations {
+        let tasks = Tasks::new(Home::Log(topic.log.key()));
+        let mut alterations = Alterations { queue: VecDeque::new(), tasks, memory: cx.memory.part(Use::State) };
+        alterations.count_memory(&topic.toml);
+        alterations
+    }
+
+    fn count_memory(&mut self, toml: &TopicTomlV2) {
+        self.memory.set(if toml.index() == 0 { toml.kafka_configs.memory() } else { 0 });
+    }
+
+    pub(super) fn are_settled(&self) -> bool {
+        self.queue.is_empty()
+    }
+
+    /// Blocks, so that the change is in force for the next request of this client.
+    pub(super) fn push(
+        &mut self,
+        cx: &mut Context,
+        topic: &Topic,
+        operation: Ticket,
+        alteration: Alteration,
+    ) -> Outcome {
+        self.queue.push_back((alteration, Some(operation)));
+        self.store_next(cx, topic);
+        Outcome::BLOCKING
+    }
+
+    fn store_next(&mut self, cx: &mut Context, topic: &Topic) {
+        while let Some((alteration, operation)) = self.queue.front().filter(|_| self.tasks.is_empty()) {
+            match alteration.apply(cx, topic, operation.is_none()) {
+                Ok(toml) => {
+                    let log = topic.log.shared();
+                    self.tasks.spawn(cx, None, |io| store(io, log, toml));
+                    return;
+                }
+                Err(refusal) => {
+                    let operation = operation.expect("only clients change configs");
+                    cx.outbox.answer(operation, Reply::from_result(CommandResult::Refused(refusal)));
+                    self.queue.pop_front();
+                }
+            }
+        }
+    }
+
+    /// Continues a task, if it is this one's. Returns the change that is stored now, and that the caller has to apply.
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> Option<Alteration> {
+        let result = self.tasks.resume(task)?;
+        let (alteration, operation) = self.queue.pop_front().expect("it was being stored");
+        let (name, is_stored) = (topic.name.clone(), result.is_ok());
+        let result = match result {
+            Ok(toml) => {
+                self.count_memory(&toml);
+                topic.toml = toml;
+                Ok(())
+            }
+            Err(trouble) => Err(refusal(cx, &format!("topic {name}"), trouble)?),
+        };
+        match (operation, result, &alteration) {
+            (_, _, Alteration::CopyOfSettings) => cx.notify(Notice::SettingsCopied),
+            (None, result, _) => cx.notify(Notice::SettingsStored(topic.id(), result)),
+            (Some(operation), Err(error), _) => cx.outbox.refuse(operation, error),
+            (
+                Some(operation),
+                Ok(()),
+                Alteration::Settings(_) | Alteration::PendingSettings(..) | Alteration::KafkaConfigs(_),
+            ) => {
+                cx.notify(Notice::Altered(name.clone()));
+                cx.outbox.answer(operation, Reply::Altered { topic: name });
+            }
+            (Some(operation), Ok(()), Alteration::Pause { group, pauses }) => {
+                cx.outbox.answer(operation, Reply::Paused { group: group.clone(), is_paused: *pauses });
+            }
+        }
+        if cx.has_ended() {
+            return None;
+        }
+        cx.pump_soon(topic.log.key());
+        self.store_next(cx, topic);
+        is_stored.then_some(alteration)
+    }
+}
+
+impl Alteration {
+    /// The file afterwards. Configs are checked again, because the changes before them can have made them invalid.
+    fn apply(&self, cx: &Context, topic: &Topic, is_for_catalogue: bool) -> Result<TopicTomlV2, Refusal> {
+        let mut toml = topic.toml.clone();
+        match self {
+            Alteration::Settings(change) => {
+                toml.change_settings(change);
+                // Only the catalogue knows that all partitions are there.
+                if is_for_catalogue && toml.settings.partitions() > 1 {
+                    toml.partition = Some(PartitionOf { topic_id: toml.topic_id(), index: 0 });
+                }
+            }
+            Alteration::PendingSettings(change, configs) => {
+                toml.change_settings(change);
+                toml.kafka_configs = configs.clone().unwrap_or(toml.kafka_configs);
+                toml.pending_settings = change.names().map(String::from).collect();
+            }
+            Alteration::KafkaConfigs(change) => {
+                let defaults = defaults::for_kafka(&topic.name, &cx.config);
+                let after = change.apply(&topic.config(), &defaults).map_err(Refusal::InvalidConfig)?;
+                (toml.settings, toml.kafka_configs) = (after.settings, after.kafka);
+            }
+            Alteration::CopyOfSettings => toml = topic.current_toml(),
+            Alteration::Pause { group, pauses: true } => drop(toml.paused.insert(group.clone())),
+            Alteration::Pause { group, pauses: false } => drop(toml.paused.remove(group)),
+        }
+        Ok(toml)
+    }
+}
+
+/// Replaces `topic.toml` or `queue.toml`.
+pub(super) async fn store(io: Io, log: SharedLog, toml: TopicTomlV2) -> Result<TopicTomlV2, Trouble> {
+    clean::clear(&io, &log).await?;
+    let dir = String::from(log.borrow().dir());
+    files::replace(&io, &dir, &layout::log_toml(&dir), Bytes::from(toml.render())).await?;
+    Ok(toml)
+}
+
+/// [`store`] has failed for this topic or work queue.
+pub(super) fn not_stored(cx: &mut Context, operation: Ticket, of: &str, trouble: Trouble) {
+    if let Some(error) = refusal(cx, of, trouble) {
+        cx.outbox.refuse(operation, error);
+    }
+}
+
+/// `None`: the broker has halted.
+pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<RequestError> {
+    match trouble {
+        Trouble::Full(error) => {
+            cx.notify(Notice::DiskFull(error, None));
+            let message = format!("no room to store the settings of {of}; they stay as they are; try again");
+            Some(RequestError::new(Code::DiskFull, message))
+        }
+        Trouble::Halt(error) => {
+            cx.halt(&format!("storing the settings of {of}"), &error);
+            None
+        }
+    }
+}
+
+/// The reply to SETTINGS.
+pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
+    Reply::from_result(CommandResult::Settings(
+        all_effective(&topic.settings_in_force(), &defaults::of_topic(&topic.name, &cx.config)).into(),
+    ))
+}
+
+/// Fails if a topic of this name can't have these settings.
+pub(crate) fn check_settings(cx: &Context, topic: &str, settings: &Settings) -> Result<(), RequestError> {
+    let partitions = settings.get(Setting::Partitions);
+    let fewest = *SettingV2::from(Setting::Partitions).definition().range().start();
+    if partitions.is_some_and(|count| count < fewest) {
+        return Err(RequestError::new(Code::BadRequest, "a topic has at least one partition; nothing was changed"));
+    }
+    if partitions > Some(1) && (layout::is_of_dead_letters(topic) || topic == layout::DEFAULT_TOPIC) {
+        let message = format!("topic {topic} can have only one partition; use another name; nothing was changed");
+        return Err(RequestError::new(Code::BadRequest, message));
+    }
+    if settings.get(Setting::Visible) == Some(1) {
+        cx.can_reach(Level::Replicated)?;
+    }
+    // Its messages would need a topic of dead letters again, so the limit would have no effect.
+    if settings.get(Setting::MaxDeliveries).is_none_or(|max| max == 0) || !layout::is_of_dead_letters(topic) {
+        return Ok(());
+    }
+    let message = format!(
+        "topic {topic} has dead letters, which are delivered until they are confirmed; it can't have max-deliveries; nothing was changed"
+    );
+    Err(RequestError::new(Code::BadRequest, message))
+}

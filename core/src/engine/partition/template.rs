@@ -1,0 +1,78 @@
+//! Which work queues and ordered groups belong to a whole topic: those that all its partitions have, and the queues
+//! that were created by the topic's name. The others keep their scope.
+
+use super::{Partition, Partitions};
+use crate::engine::budget::meter;
+use crate::engine::context::Context;
+use crate::engine::format::names;
+use crate::engine::operation::{Cause, Outcome};
+use crate::engine::protocol::Request;
+use crate::engine::topic::{QueueTemplate, Template};
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+impl Partitions {
+    /// What a new partition of this topic gets. Settings are those of the first partition that has the queue.
+    pub(crate) fn template(&self, cx: &Context, topic: &str) -> Template {
+        let all: Vec<&Partition> = self.of_topic(topic).collect();
+        let (mut template, mut taken) = (Template::default(), BTreeSet::new());
+        for queue in all.iter().flat_map(|partition| partition.queues.by_name()) {
+            cx.io.spend(meter::TOPIC);
+            let (name, toml) = (queue.name(), queue.toml());
+            if !taken.contains(name) && (toml.topic_begins.is_some() || all.iter().all(|it| it.queues.has(name))) {
+                taken.insert(name);
+                template.queues.push(QueueTemplate { name: toml.name_in(name).into(), settings: toml.queue });
+            }
+        }
+        for name in all.iter().take(1).flat_map(|first| first.groups.by_name().keys()) {
+            cx.io.spend(all.len() as u64 * meter::TOPIC);
+            // Also one without a file: its consumer may acknowledge what it has fetched before the growth.
+            if all.iter().all(|partition| partition.groups.by_name().contains_key(name)) {
+                taken.insert(name);
+                template.groups.push(name.clone());
+            }
+        }
+        for name in taken {
+            let has_it = |it: &&&Partition| it.queues.has(name) || it.groups.by_name().contains_key(name);
+            if all.iter().filter(has_it).all(|partition| partition.topic.is_paused(name)) {
+                template.paused.insert(name.into());
+            }
+        }
+        template
+    }
+
+    /// While a topic grows, the requests that would change its template wait.
+    pub(crate) fn set_growing(&mut self, topic: &str, is_growing: bool) {
+        for id in self.of_topic(topic).map(Partition::id).collect::<Vec<_>>() {
+            self.get_mut(id).expect("just found").topic.is_growing = is_growing;
+        }
+    }
+}
+
+impl Partition {
+    /// Whether none of its settings, pauses and work queues is being changed.
+    pub(crate) fn has_stable_template(&self) -> bool {
+        self.alterations.are_settled() && !self.queues.is_creating() && !self.queues.all().any(|it| it.is_configuring())
+    }
+
+    /// The wait for a request that the new partitions of a growing topic would miss.
+    #[inline]
+    pub(super) fn wait_for_growth(&self, request: &Request) -> Option<Outcome> {
+        if !self.topic.is_growing {
+            return None;
+        }
+        let changes_template = match request {
+            Request::Configure { .. } | Request::Pause { .. } | Request::Delete { .. } => true,
+            Request::Open { group, .. } | Request::OpenWith { group, .. } | Request::Reserve { group, .. } => {
+                !self.queues.has(&names::folder(group))
+            }
+            Request::Fetch { group, .. } | Request::Seek { group, .. } => !self.has_group(&names::folder(group)),
+            _ => false,
+        };
+        changes_template.then(|| self.end_of_growth())
+    }
+
+    pub(super) fn end_of_growth(&self) -> Outcome {
+        Outcome::wait([Cause::Topic(names::folder(self.topic_name()).into())])
+    }
+}

@@ -1,0 +1,40 @@
+//! For the tests of all codecs: gives them bytes in pieces.
+
+use crate::engine::protocol::{Codec, Input, Next};
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// What a codec finds in a stream that arrives in these pieces. After each piece, at most `kept_max` bytes may be left (P13).
+pub(super) fn decode<'a>(
+    codec: &mut dyn Codec,
+    kept_max: usize,
+    pieces: impl IntoIterator<Item = &'a [u8]>,
+) -> Vec<Next> {
+    let mut input = Input::default();
+    let mut found = Vec::new();
+    for piece in pieces {
+        input.push(Bytes::copy_from_slice(piece));
+        loop {
+            match codec.next(&mut input) {
+                Next::NeedMore => break,
+                next => found.push(next),
+            }
+        }
+        assert!(input.len() <= kept_max, "{} bytes kept", input.len());
+    }
+    found
+}
+
+/// Cuts a stream into pieces. The lengths are used again from the beginning until the stream ends.
+pub(super) fn cut<'a>(mut stream: &'a [u8], lengths: &[usize]) -> Vec<&'a [u8]> {
+    let mut pieces = Vec::new();
+    for length in lengths.iter().cycle() {
+        let (piece, rest) = stream.split_at((*length).min(stream.len()));
+        pieces.push(piece);
+        stream = rest;
+        if stream.is_empty() {
+            break;
+        }
+    }
+    pieces
+}

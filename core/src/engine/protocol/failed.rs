@@ -1,0 +1,369 @@
+//! FAILED, RETRY and DROP: the dead letters of one work queue that nobody has dealt with. They are [scripts](super::script).
+//!
+//! A letter is dealt with when the work queue `redrive` of the dead-letter topic has confirmed it. A retry first publishes it
+//! again, with a header that names its queue, forces that, and then cancels it there. After a crash in between, the letter is still
+//! listed. The next retry publishes it with the same id, so it is stored once (P16).
+//!
+//! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted
+//! queue.
+
+use super::script::{Client, Order, Script};
+use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
+use super::{Call, Command, Contents, JobsRequest, PartitionName, TopicReply, TopicRequest, WaitingKind, name_of};
+use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::format::message::Message;
+use crate::engine::format::{job, layout, names};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+/// The work queue of a dead-letter topic that records which letters are dealt with.
+pub const REDRIVE_QUEUE: &str = "redrive";
+/// So many letters are read at once. The dedup window of the topic has to cover them.
+const AT_ONCE: u64 = 100;
+/// A list ends when it has so many bytes.
+const LIST_BYTES: u64 = 4 << 20;
+
+/// One of the three requests.
+#[derive(Clone, Debug)]
+pub(super) struct Failed {
+    pub(super) action: Action,
+    pub(super) topic: TopicRef,
+    /// `None`: of every queue.
+    pub(super) group: Option<String>,
+    /// Offsets in the dead-letter topic.
+    pub(super) range: Range<u64>,
+    /// Only these. Empty: all.
+    pub(super) only: BTreeSet<u64>,
+    pub(super) key: Option<Vec<u8>>,
+    /// A part of the value or of the error.
+    pub(super) text: Option<Vec<u8>>,
+    /// Only those that are younger than the topic, and so not of an earlier topic of the same name.
+    pub(super) since_creation: bool,
+    pub(super) scope: Scope,
+    /// Only the jobs that had these partitions and offsets in the topic. Empty: all.
+    pub(super) jobs: BTreeSet<(u32, u64)>,
+}
+
+/// The dead-letter logs that a request covers.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Scope {
+    /// The client knows no partitions, so a topic with several is refused.
+    Unpartitioned,
+    AllLogs,
+    /// Only the log `<topic>.dead`.
+    OwnLog,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Action {
+    /// At most so many.
+    List(u64),
+    Retry,
+    Drop,
+}
+
+/// The work queues of the topic. A retry for one that is gone would reach nobody.
+struct Queues {
+    /// The producer id of the letters of each, by its name.
+    producers: BTreeMap<Vec<u8>, u64>,
+    topic_created_ms: i64,
+}
+
+impl Queues {
+    /// The name of the queue to which a letter goes back.
+    fn of<'a>(&self, letter: &Message<'a>) -> Option<&'a [u8]> {
+        let name = noted(letter, "group")?;
+        (self.producers.contains_key(name) && !self.is_older_than_topic(letter)).then_some(name)
+    }
+
+    /// The escaped name of the queue that has given up the letter's job, and the job's offset.
+    fn job_of(&self, letter: &Message<'_>) -> Option<(String, u64)> {
+        let (name, (producer, _)) = (noted(letter, "group")?, letter.producer?);
+        self.producers.get(name).filter(|own| **own == producer)?;
+        Some((names::escape(str::from_utf8(name).ok()?).into(), job_offset(letter)?))
+    }
+
+    fn is_older_than_topic(&self, letter: &Message<'_>) -> bool {
+        // The id is certain, whatever the clock did. The time is for a queue that was made again in the same topic.
+        let is_of_a_queue = |(id, _)| self.producers.values().any(|own| *own == id);
+        letter.timestamp_ms <= self.topic_created_ms && !letter.producer.is_some_and(is_of_a_queue)
+    }
+}
+
+/// The retry of one letter.
+struct Retry {
+    publish: Request,
+    /// See [`Queues::job_of`].
+    job: Option<(String, u64)>,
+}
+
+fn job_offset(letter: &Message<'_>) -> Option<u64> {
+    str::from_utf8(noted(letter, "offset")?).ok()?.parse().ok()
+}
+
+fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
+    let is_it = |name: &[u8]| name.strip_prefix(job::DEAD.as_bytes()) == Some(what.as_bytes());
+    letter.headers().find(|(name, _)| is_it(name)).map(|(_, value)| value)
+}
+
+impl Failed {
+    /// `encode` appends the reply in the form of the protocol.
+    pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Reply, RequestErrorV2>) + 'static) -> Script {
+        Script::new(Order::Alone, async move |client| {
+            let mut out = Vec::new();
+            encode(&mut out, self.run(&client).await);
+            out
+        })
+    }
+
+    async fn run(self, client: &Client) -> Result<Reply, RequestErrorV2> {
+        let (action, mut count) = (self.action, 0);
+        let messages = if self.scope == Scope::Unpartitioned {
+            let dead = layout::dead_letters(name_of(&self.topic));
+            self.run_in_log(client, &dead, &mut count).await?
+        } else {
+            self.run_in_partitions(client, &mut count).await?
+        };
+        Ok(match action {
+            Action::List(_) => Reply::Messages { messages, meta: true },
+            Action::Retry => Reply::Retried { count },
+            Action::Drop => Reply::Dropped { count },
+        })
+    }
+
+    /// An error in one partition does not stop the others. The result is then the first error.
+    async fn run_in_partitions(mut self, client: &Client, count: &mut u64) -> Result<Messages, RequestErrorV2> {
+        let TopicReply::Partitions { logs: partitions, is_plain } =
+            TopicReply::to(client, TopicRequest::Partitions(self.topic.clone())).await?
+        else {
+            unreachable!("that is its reply")
+        };
+        let jobs = core::mem::take(&mut self.jobs);
+        let is_unknown = |index: u32| partitions.binary_search_by_key(&index, |partition| partition.index).is_err();
+        if let Some((index, _)) = jobs.iter().find(|(index, _)| is_unknown(*index)) {
+            let message = format!("{} has no partition {index}; nothing was done", name_of(&self.topic));
+            return Err(RequestErrorV2::new(Code::NoTopic, message));
+        }
+        let (mut list, mut failure, mut no_group, mut has_group) = (Messages::default(), None, None, false);
+        for (partition, dead) in self.logs(&partitions) {
+            let mut request = Failed { topic: Some(partition.name.as_str().into()), ..self.clone() };
+            request.jobs.extend(jobs.range((partition.index, 0)..=(partition.index, u64::MAX)));
+            if request.jobs.is_empty() && !jobs.is_empty() {
+                continue;
+            }
+            // A full list still shows one letter of each log, so that the client knows where to go on.
+            if matches!(self.action, Action::List(_)) && client.keep(0) >= LIST_BYTES {
+                request.action = Action::List(1);
+            }
+            match request.run_in_log(client, &dead, count).await {
+                Ok(letters) => {
+                    has_group = true;
+                    if !is_plain && !letters.is_empty() {
+                        list.push_partition(dead, partition.index);
+                    }
+                    list.append(letters);
+                }
+                Err(error) if error.is(Code::NoGroup) => no_group = no_group.or(Some(error)),
+                Err(error) => failure = failure.or(Some(error)),
+            }
+        }
+        if let (Some(error), Some(group)) = (no_group.as_mut().filter(|_| partitions.len() > 1), &self.group) {
+            error.sentence = format!("topic {} has no work queue {group}", name_of(&self.topic));
+        }
+        failure.or(no_group.filter(|_| !has_group)).map_or(Ok(list), Err)
+    }
+
+    /// The names of the dead-letter logs, each after the partition that its letters come from.
+    fn logs<'a>(&self, partitions: &'a [PartitionName]) -> Vec<(&'a PartitionName, String)> {
+        // In a topic that has grown, this one has the earlier letters of partition 0.
+        let own = partitions.first().map(|first| (first, layout::dead_letters(name_of(&self.topic))));
+        let mut logs = Vec::from_iter(own);
+        if self.scope == Scope::AllLogs && partitions.len() > 1 {
+            logs.extend(partitions.iter().map(|partition| (partition, layout::dead_letters(&partition.name))));
+        }
+        logs
+    }
+
+    /// Returns the letters of a list. Adds those that it has retried or dropped to `count`.
+    async fn run_in_log(mut self, client: &Client, dead: &str, count: &mut u64) -> Result<Messages, RequestErrorV2> {
+        let queues = self.queues(client).await?;
+        client.call(TopicRequest::Jobs(self.topic.clone(), JobsRequest::AwaitDeadLetters).into()).await?;
+        let dead: TopicRef = Some(dead.into());
+        match client.call(Request::Status { topic: dead.clone() }).await {
+            // A job that fails again at once is not retried a second time.
+            Ok(Reply::Status(status)) => {
+                self.range = self.range.start.max(status.start)..self.range.end.min(status.marks[Level::Durable]);
+            }
+            Err(error) if !error.is(Code::NoTopic) => return Err(error),
+            _ => self.range = 0..0,
+        }
+        let mut list = Messages::default();
+        while let Some((mut letters, open)) = self.next_letters(client, &dead).await? {
+            let (mut chosen, mut retries) = (Vec::new(), Vec::new());
+            letters.for_each(|item| match item {
+                Item::Message { message, .. } if self.since_creation && queues.is_older_than_topic(&message) => {}
+                Item::Message { offset, message, .. } if open.contains(&offset) && self.takes(offset, &message) => {
+                    let queue = queues.of(&message);
+                    if queue.is_some() || (self.action != Action::Retry && self.group.is_none()) {
+                        chosen.push(offset);
+                    }
+                    if let (Some(queue), Action::Retry) = (queue, self.action) {
+                        retries.push(Retry { publish: self.again(&message, queue), job: queues.job_of(&message) });
+                    }
+                }
+                _ => {}
+            });
+            if let Action::List(max) = self.action {
+                chosen.truncate((max - list.count()) as usize);
+                letters.retain(|offset| chosen.contains(&offset), false);
+                let bytes = client.keep(letters.detach());
+                list.append(letters);
+                if list.count() == max || (bytes >= LIST_BYTES && list.count() > 0) {
+                    break;
+                }
+            } else if !chosen.is_empty() {
+                drop(letters);
+                settle(client, &self.topic, &dead, chosen, retries, count).await.map_err(|error| {
+                    RequestErrorV2::new(error.code, format!("after {count} letters: {}", error.sentence))
+                })?;
+            }
+        }
+        Ok(list)
+    }
+
+    async fn queues(&self, client: &Client) -> Result<Queues, RequestErrorV2> {
+        let Contents { queues: all, created_ms, .. } = Contents::of(client, &self.topic, true).await?;
+        if let Some(group) = self.group.as_ref().filter(|group| all.iter().all(|queue| queue.name != **group)) {
+            let topic = name_of(&self.topic);
+            let message = format!(
+                "topic {topic} has no work queue {group}; name its @TOPIC, or * for all queues, also deleted ones"
+            );
+            return Err(RequestErrorV2::new(Code::NoGroup, message));
+        }
+        let producers =
+            all.iter().map(|queue| (names::unescape(&queue.name).as_bytes().into(), queue.letters_producer));
+        Ok(Queues { producers: producers.collect(), topic_created_ms: created_ms })
+    }
+
+    /// Reads on. Also returns the offsets of those that were not dealt with. `None`: there are no more.
+    async fn next_letters(
+        &mut self,
+        client: &Client,
+        dead: &TopicRef,
+    ) -> Result<Option<(Messages, BTreeSet<u64>)>, RequestErrorV2> {
+        let from = self.only.range(self.range.start..).next().copied().unwrap_or(self.range.start);
+        if from >= self.range.end {
+            return Ok(None);
+        }
+        let open = open_letters(client, dead, from).await?;
+        let Some(&first) = open.first().filter(|first| **first < self.range.end) else { return Ok(None) };
+        let (from, max) = (Vec::from([(dead.clone(), ReadFrom::Offset(first))]), AT_ONCE.min(self.range.end - first));
+        let Reply::Messages { mut messages, .. } =
+            client.call(Request::Read { from, max, wait_ms: 0, meta: true }).await?
+        else {
+            unreachable!("that is its reply")
+        };
+        // The list of open letters says nothing about those behind it.
+        let (mut end, known) = (first, first + AT_ONCE);
+        messages.for_each(|item| match item {
+            Item::Message { offset, .. } if offset < known => end = offset + 1,
+            Item::Gap { first, next } if first < known => end = next,
+            _ => {}
+        });
+        messages.narrow_gaps(|_| Vec::new());
+        self.range.start = end;
+        Ok((end > first).then_some((messages, open.range(..end.min(self.range.end)).copied().collect())))
+    }
+
+    fn takes(&self, offset: u64, letter: &Message<'_>) -> bool {
+        let is_of = |group: &String| noted(letter, "group") == Some(names::unescape(group).as_bytes());
+        let has = |text: &Vec<u8>| {
+            [letter.value].into_iter().chain(noted(letter, "error")).any(|it| memchr::memmem::find(it, text).is_some())
+        };
+        // By now all jobs are of one partition.
+        let is_named =
+            |(index, _): &(u32, u64)| job_offset(letter).is_some_and(|offset| self.jobs.contains(&(*index, offset)));
+        (self.only.is_empty() || self.only.contains(&offset))
+            && self.jobs.first().is_none_or(is_named)
+            && self.group.as_ref().is_none_or(is_of)
+            && self.key.as_ref().is_none_or(|key| letter.key == Some(key))
+            && self.text.as_ref().is_none_or(has)
+    }
+
+    /// The message as it was published, for this queue alone.
+    fn again(&self, letter: &Message<'_>, queue: &[u8]) -> Request {
+        let (mut attributes, mut nulls) = (Attributes::of(letter), letter.nulls());
+        attributes.forget_fate(&mut nulls);
+        attributes.headers.push((job::QUEUE.into(), queue.into()));
+        let content =
+            Content::message(attributes, &nulls, Body::from(Bytes::copy_from_slice(letter.value)), letter.producer);
+        let publish = Publish { topic: self.topic.clone(), level: Level::Accepted, id: letter.producer, content };
+        Request::Call(Call::new(Command::Republish(publish)))
+    }
+}
+
+/// The first offsets from `from` on that were not dealt with.
+async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestErrorV2> {
+    let (topic, group, max) = (dead.clone(), String::from(REDRIVE_QUEUE), AT_ONCE);
+    let mut open = BTreeSet::new();
+    match client
+        .call(Request::Waiting { topic: topic.clone(), group: group.clone(), kind: WaitingKind::All, from, max })
+        .await
+    {
+        Ok(Reply::Waiting(waiting)) => open.extend(waiting.iter().map(|(offset, _)| offset)),
+        Err(error) if !error.is(Code::NoGroup) => return Err(error),
+        _ => return Ok((from..from + max).collect()),
+    }
+    if let Reply::Pending(pending) =
+        client.call(Request::Pending { topic, group, from, max, idle_ms: 0, consumer: None }).await?
+    {
+        open.extend(pending.iter().map(|pending| pending.offset));
+    }
+    Ok(open)
+}
+
+/// Publishes, and then marks the letters as dealt with. Counts those that nobody else has meanwhile.
+async fn settle(
+    client: &Client,
+    source: &TopicRef,
+    dead: &TopicRef,
+    mut offsets: Vec<u64>,
+    retries: Vec<Retry>,
+    count: &mut u64,
+) -> Result<(), RequestErrorV2> {
+    let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
+    client
+        .call(Request::Open { topic: topic.clone(), group: group.clone(), at: SeekTo::Start, makes_topic: false })
+        .await?;
+    let mut result = Ok(());
+    let mut retried: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
+    for (index, Retry { publish, job }) in retries.into_iter().enumerate() {
+        if let Err(error) = client.call(publish).await {
+            result = Err(RequestErrorV2::new(error.code, format!("letter {}: {}", offsets[index], error.sentence)));
+            offsets.truncate(index);
+            break;
+        }
+        if let Some((queue, offset)) = job {
+            retried.entry(queue).or_default().insert(offset);
+        }
+    }
+    // Crash story: *the retry that was lost*.
+    client.call(Request::Force { level: Level::Durable }).await?;
+    for (queue, jobs) in retried {
+        let noted = client.call(TopicRequest::Jobs(source.clone(), JobsRequest::NoteRetried { queue, jobs }).into());
+        // A queue that was deleted meanwhile can't be reset either.
+        if let Some(error) = noted.await.err().filter(|error| !error.is(Code::NoGroup)) {
+            return Err(error);
+        }
+    }
+    if !offsets.is_empty()
+        && let Reply::Cancelled { count: cancelled } = client.call(Request::Cancel { topic, group, offsets }).await?
+    {
+        *count += cancelled;
+    }
+    result
+}

@@ -1,0 +1,237 @@
+//! One request of a Kafka client while it runs, and what its connection remembers between requests.
+
+use super::decode::Reader;
+use super::encode::Writer;
+use super::failure::{Failure, INVALID_TOPIC, Outcome, UNKNOWN_TOPIC_OR_PARTITION, checked};
+use super::fetch_session::FetchSessions;
+use super::scram::Conversation;
+use crate::engine::access::Right;
+use crate::engine::budget::meter;
+use crate::engine::effect::ConnectionId;
+use crate::engine::error::RequestErrorV2;
+use crate::engine::format::names;
+use crate::engine::protocol::script::Client;
+use crate::engine::protocol::{
+    Call, Cluster, Command, CommandResult, Level, Reply, Request, TopicPartition, TopicView,
+};
+use crate::engine::scram::Algorithm;
+use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::cell::{Cell, RefCell};
+use core::ops::RangeInclusive;
+use core::pin::Pin;
+
+/// The only broker of the cluster.
+pub(super) const NODE: i32 = 1;
+
+/// The memory for an entry of a map, beside its name.
+const MAP_ENTRY_BYTES: usize = 128;
+/// Less [work](crate::engine::budget::meter) than this is not worth a pause.
+const PAUSE_WORK_MIN: u64 = 256;
+
+/// A kind of request.
+pub(super) struct Api {
+    pub(super) key: i16,
+    /// Those that are offered.
+    pub(super) versions: RangeInclusive<i16>,
+    /// The first version that has varints and tagged fields.
+    pub(super) flexible_from: Option<i16>,
+    pub(super) handle: fn(&mut Exchange) -> Handling<'_>,
+}
+
+impl Api {
+    pub(super) fn is_flexible(&self, version: i16) -> bool {
+        self.flexible_from.is_some_and(|first| version >= first)
+    }
+}
+
+/// Reads a request and writes its response. `None` closes the connection without a response.
+type Handling<'a> = Pin<Box<dyn Future<Output = Option<()>> + 'a>>;
+
+/// What a connection remembers.
+#[derive(Default)]
+pub(super) struct Connection {
+    sasl: Sasl,
+    /// Until the client has signed in, its tokens come without a header, as after version 0 of SaslHandshake.
+    pub(super) has_bare_tokens: bool,
+    /// As whom it has signed in with SASL.
+    pub(super) user: Option<String>,
+    /// The topics that it has fetched by id.
+    topics: BTreeMap<u128, Arc<str>>,
+    /// One of those may have been deleted.
+    pub(super) has_outdated_topics: bool,
+    pub(super) fetches: FetchSessions,
+    /// The memory of `topics` and `sasl`.
+    bytes: usize,
+    /// The sequence of the first batch that was refused, by partition and producer. Later batches are on their way already.
+    pub(super) refused: BTreeMap<(TopicPartition, u64), u32>,
+    /// No further request is run.
+    pub(super) is_ended: bool,
+}
+
+impl Connection {
+    pub(super) fn new(id: ConnectionId) -> Connection {
+        Connection { fetches: FetchSessions::new(id), ..Connection::default() }
+    }
+
+    pub(super) fn replace_sasl(&mut self, next: Sasl) -> Sasl {
+        self.bytes = self.bytes - self.sasl.memory() + next.memory();
+        core::mem::replace(&mut self.sasl, next)
+    }
+
+    pub(super) fn signed_in(&mut self, user: &str) {
+        self.user = Some(user.into());
+        self.has_bare_tokens = false;
+        // They have what the previous user was allowed to read (P14).
+        self.fetches.clear();
+    }
+
+    pub(super) fn topics(&self) -> &BTreeMap<u128, Arc<str>> {
+        &self.topics
+    }
+
+    pub(super) fn set_topics(&mut self, topics: BTreeMap<u128, Arc<str>>) {
+        self.bytes = self.sasl.memory() + topics.values().map(|name| MAP_ENTRY_BYTES + name.len()).sum::<usize>();
+        self.topics = topics;
+        self.has_outdated_topics = false;
+    }
+
+    /// What it keeps between requests (P13).
+    pub(super) fn memory(&self) -> usize {
+        self.bytes + self.fetches.memory() + self.refused.len() * (MAP_ENTRY_BYTES + names::ESCAPED_BYTES_MAX)
+    }
+}
+
+/// Which token of a sign-in comes next.
+#[derive(Default)]
+pub(super) enum Sasl {
+    #[default]
+    NotBegun,
+    Plain,
+    ScramFirst(Algorithm),
+    ScramFinal(Box<Conversation>),
+}
+
+impl Sasl {
+    fn memory(&self) -> usize {
+        if let Sasl::ScramFinal(conversation) = self { conversation.memory() } else { 0 }
+    }
+}
+
+/// A request, and its response as far as that is written.
+pub(super) struct Exchange {
+    pub(super) client: Client,
+    pub(super) connection: Rc<RefCell<Connection>>,
+    /// All requests that are served.
+    pub(super) apis: &'static [Api],
+    pub(super) version: i16,
+    pub(super) client_id: String,
+    pub(super) request: Reader,
+    pub(super) response: Writer,
+    /// The memory of the bytes of the request, and of anything else that neither `request` nor `response` counts.
+    pub(super) kept_bytes: usize,
+    /// How many steps were taken for entries, and for how many of them and of the entries themselves it has paused.
+    pub(super) steps: Cell<u64>,
+    pub(super) paused_for: Cell<u64>,
+    /// The level of `acks=all`, and of commits.
+    pub(super) safest: Level,
+    /// The largest message of a topic without a limit of its own.
+    pub(super) message_bytes_max: u32,
+}
+
+impl Exchange {
+    /// All that the request makes the broker hold now (P13).
+    pub(super) fn memory(&self) -> usize {
+        self.kept_bytes + self.request.memory() + self.response.out.capacity()
+    }
+
+    /// Counts its memory and its work, and lets other clients have their turns (P13). A loop over the entries of a
+    /// request calls this for each, because an entry that is refused needs no operation.
+    pub(super) async fn next_entry(&self) {
+        self.client.keep_only(self.memory());
+        self.steps.update(|steps| steps + 1);
+        let done = self.steps.get() + self.request.entries() as u64;
+        let work = (done - self.paused_for.get()) * meter::REQUEST;
+        if work >= PAUSE_WORK_MIN {
+            self.paused_for.set(done);
+            self.client.pause(work).await;
+        }
+    }
+
+    pub(super) async fn run(&self, request: Request, of_error: fn(RequestErrorV2) -> Failure) -> Outcome<Reply> {
+        self.next_entry().await;
+        if request.is_query() {
+            return checked(Box::pin(self.client.query(request)).await, of_error);
+        }
+        checked(self.client.call(request).await, of_error)
+    }
+
+    /// Runs a command about a topic.
+    pub(super) async fn command(&self, command: Command) -> Outcome<CommandResult> {
+        self.run(Request::Call(Call::new(command)), Failure::of_topic).await.map(command_result)
+    }
+
+    /// The escaped name of a topic for which the client has this right. It need not exist.
+    pub(super) async fn authorize(&self, right: Right, name: &str) -> Outcome<Arc<str>> {
+        self.next_entry().await;
+        let topic = topic(name)?;
+        self.command(Command::May(right, topic.clone())).await.map(|_| topic)
+    }
+
+    /// The topics with these escaped names, or all.
+    pub(super) async fn cluster(&self, topics: Option<Vec<Arc<str>>>) -> Outcome<Cluster> {
+        let CommandResult::Cluster(cluster) = self.command(Command::Topics(topics)).await? else {
+            unreachable!("it was asked for")
+        };
+        Ok(cluster)
+    }
+
+    /// The escaped name of a topic that exists, and its state.
+    pub(super) async fn topic(&self, name: &str) -> Outcome<(Arc<str>, TopicView)> {
+        self.next_entry().await;
+        let (name, view) = self.cluster(Some(Vec::from([topic(name)?]))).await?.topics.remove(0);
+        Ok((name, view.map_err(Failure::of_topic)?))
+    }
+
+    /// The escaped names of all topics, by their ids.
+    pub(super) async fn topics_by_id(&self) -> Outcome<BTreeMap<u128, Arc<str>>> {
+        Ok(self
+            .cluster(None)
+            .await?
+            .topics
+            .into_iter()
+            .filter_map(|(name, view)| Some((view.ok()?.id, name)))
+            .collect())
+    }
+}
+
+pub(super) fn command_result(reply: Reply) -> CommandResult {
+    if let Reply::Called(called) = reply { *called.0 } else { CommandResult::Done }
+}
+
+/// The escaped form of a name.
+pub(super) fn topic(name: &str) -> Outcome<Arc<str>> {
+    let name = names::check(name.as_bytes()).map_err(|why| Failure::new(INVALID_TOPIC, why))?;
+    Ok(names::escape(name).into())
+}
+
+/// The same for a topic that is to be created. Other protocols allow more names, and Kafka's clients can use those topics too.
+pub(super) fn new_topic(name: &str) -> Outcome<Arc<str>> {
+    let is_legal = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
+    if !is_legal || [".", ".."].contains(&name) || name.len() > names::BYTES_MAX {
+        return Err(Failure::new(INVALID_TOPIC, "Kafka's names have up to 249 of the characters A-Z a-z 0-9 . _ -"));
+    }
+    topic(name)
+}
+
+pub(super) fn place(topic: &Outcome<Arc<str>>, index: i32) -> Outcome<TopicPartition> {
+    let index = index
+        .try_into()
+        .map_err(|_| Failure::new(UNKNOWN_TOPIC_OR_PARTITION, format!("there is no partition {index}")));
+    Ok(TopicPartition { topic: topic.clone()?, index: index? })
+}

@@ -1,0 +1,83 @@
+//! Reads and changes the configs of a group. For those that stand for settings, the work queues decide.
+
+use super::groups::{authorize_manager, group_command, record_of};
+use super::prelude::*;
+use super::share_queues::{configure, configure_request, of_queue, progress, settings_for};
+use crate::engine::access::Right;
+use crate::engine::format::group_record::GroupRecord;
+use crate::engine::kafka_configs::{Edit, GroupConfig};
+use crate::engine::protocol::{Command, GroupCommand, RecordChange, Reply};
+use crate::engine::queue_settings::{QueueChange, QueueSettings};
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::string::ToString;
+
+/// The values that were set. They include what `plimsoll queue alter` has set in the first of the group's queues.
+pub(super) async fn own_values(exchange: &Exchange, group: &str) -> Outcome<BTreeMap<String, String>> {
+    let mut record = record_of(exchange, group).await.map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
+    if let Some(settings) = settings_in_force(exchange, group, &record).await {
+        for (config, setting) in GroupConfig::OF_QUEUES {
+            if settings.get(setting) != config.number(&record) {
+                record.configs.insert(config.name.into(), settings.get(setting).to_string());
+            }
+        }
+    }
+    Ok(record.configs)
+}
+
+async fn settings_in_force(exchange: &Exchange, group: &str, record: &GroupRecord) -> Option<QueueSettings> {
+    let topic = record.queues.values().map(|queue| &queue.topic).min()?;
+    let queue = progress(exchange, group, topic).await.ok()?.into_iter().flatten().next()?;
+    let reply = exchange.run(configure_request(group, &queue, QueueChange::default()).ok()?, of_queue).await;
+    if let Ok(Reply::Configured(settings)) = reply { Some(*settings) } else { None }
+}
+
+/// The record is stored first, so a queue that is created meanwhile has the new settings. After a crash some queues can
+/// have the old ones, until the client repeats its request.
+pub(super) async fn alter(
+    exchange: &Exchange,
+    group: &str,
+    edits: Vec<(String, Edit)>,
+    replaces_all: bool,
+    validate_only: bool,
+) -> Outcome {
+    authorize_manager(exchange, group).await?;
+    let mut record = record_of(exchange, group).await.map_err(|it| it.replacing(INVALID_GROUP_ID, INVALID_REQUEST))?;
+    let mut changes = BTreeMap::new();
+    if replaces_all {
+        changes.extend(record.configs.keys().filter_map(|name| Some((GroupConfig::named(name)?.name, None))));
+    }
+    for (name, edit) in edits {
+        exchange.next_entry().await;
+        match (GroupConfig::named(&name), edit) {
+            (None, Edit::Delete) => {}
+            (None, _) => return Err(Failure::of_config(format!("{name:.60} is no config of a group"))),
+            (Some(config), Edit::Delete) => drop(changes.insert(config.name, None)),
+            (Some(config), Edit::Set(value)) => {
+                config.check(&value).map_err(Failure::of_config)?;
+                changes.insert(config.name, Some(value));
+            }
+            (Some(_), _) => {
+                return Err(Failure::of_config(format!("{name} is no list, so it can only be set or deleted")));
+            }
+        }
+    }
+    let of_queues = GroupConfig::OF_QUEUES.into_iter().filter(|(config, _)| changes.contains_key(config.name));
+    let changed_settings = Vec::from_iter(of_queues.map(|(_, setting)| setting));
+    for queue in record.queues.values().filter(|_| !changed_settings.is_empty()) {
+        exchange.command(Command::May(Right::Manage, queue.topic.clone())).await?;
+    }
+    if validate_only {
+        return Ok(());
+    }
+    group_command(exchange, group, GroupCommand::ChangeRecord(RecordChange::Configs(changes))).await?;
+    record = record_of(exchange, group).await?;
+    for queue in record.queues.values() {
+        let (settings, mut change) = (settings_for(&record, &queue.topic, queue.is_own), QueueChange::default());
+        for &setting in &changed_settings {
+            change.0[setting as usize] = Some(settings.own(setting));
+        }
+        configure(exchange, group, &queue.topic, change).await?;
+    }
+    Ok(())
+}

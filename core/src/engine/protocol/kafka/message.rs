@@ -1,0 +1,133 @@
+//! The macros that declare the structures of requests and responses, and derive their decoding and encoding.
+//!
+//! Fields stand in their order on the wire, and have the names of Kafka's schemas in snake case:
+//!
+//! ```text
+//! request! {
+//!     struct FetchRequest {
+//!         max_wait_ms: i32,                         // in all versions
+//!         session_epoch: i32 [7..] = -1,            // from version 7 on, and -1 in the others
+//!         cluster_id: Option<String> [12.., tag 0], // nullable, and a tagged field
+//!     }
+//! }
+//! ```
+//!
+//! A field that a version lacks has its default in a request, and is left out of a response. Tagged fields stand in
+//! the order of their tags. `decode.rs` and `encode.rs` have the types that a field can have.
+
+/// Declares structures that implement [`Decode`](super::decode::Decode).
+macro_rules! request {
+    ($($(#[$doc:meta])* struct $name:ident $fields:tt)*) => {$(
+        $crate::engine::protocol::kafka::message::structure! {
+            $(#[$doc])*
+            #[allow(dead_code, reason = "many fields mean nothing to this broker")]
+            #[cfg_attr(test, derive(PartialEq, Debug))]
+            $name $fields
+        }
+        $crate::engine::protocol::kafka::message::derive_decode! { $name $fields }
+        #[cfg(test)]
+        $crate::engine::protocol::kafka::message::derive_encode! { $name $fields }
+    )*};
+}
+
+/// Declares structures that implement [`Encode`](super::encode::Encode). They can borrow what they write.
+macro_rules! response {
+    ($($(#[$doc:meta])* struct $name:ident $(<$life:lifetime>)? { $($fields:tt)* })*) => {$(
+        $crate::engine::protocol::kafka::message::structure! { $(#[$doc])* $name $(<$life>)? { $($fields)* } }
+        $crate::engine::protocol::kafka::message::derive_encode! { $name $(<$life>)? { $($fields)* } }
+    )*};
+}
+
+macro_rules! structure {
+    (@default) => { Default::default() };
+    (@default $default:expr) => { $default };
+    ($(#[$attribute:meta])* $name:ident $(<$life:lifetime>)? {
+        $($(#[$doc:meta])* $field:ident: $type:ty $([$versions:pat $(, tag $tag:literal)?])? $(= $default:expr)?,)*
+    }) => {
+        $(#[$attribute])*
+        pub(in crate::engine::protocol) struct $name $(<$life>)? {
+            $($(#[$doc])* pub(in crate::engine::protocol) $field: $type,)*
+        }
+
+        impl $(<$life>)? Default for $name $(<$life>)? {
+            #[inline]
+            fn default() -> Self {
+                Self { $($field: $crate::engine::protocol::kafka::message::structure!(@default $($default)?),)* }
+            }
+        }
+
+        #[cfg(test)]
+        impl $(<$life>)? $crate::engine::protocol::kafka::sample::Sample for $name $(<$life> where $life: 'static)? {
+            fn sample(sampler: &mut $crate::engine::protocol::kafka::sample::Sampler) -> Self {
+                let mut this = Self::default();
+                $(
+                    let is_in_version = true $(&& matches!(sampler.version, $versions))?;
+                    sampler.field(stringify!($field), &mut this.$field, is_in_version);
+                )*
+                this
+            }
+        }
+    };
+}
+
+/// Whether a field stands among the untagged fields of a version.
+macro_rules! is_untagged_in {
+    ($version:expr) => {
+        true
+    };
+    ($version:expr, $versions:pat) => {
+        matches!($version, $versions)
+    };
+    ($version:expr, $versions:pat, $tag:literal) => {
+        false
+    };
+}
+
+macro_rules! derive_decode {
+    (@tagged $this:ident $reader:ident) => { $reader.skip_tagged_fields() };
+    (@tagged $this:ident $reader:ident $($field:ident $tag:literal $versions:pat,)+) => {
+        $reader.tagged_fields(&mut |tag, reader| {
+            $(if tag == $tag && matches!(reader.version, $versions) {
+                $this.$field = reader.read()?;
+            })+
+            Some(())
+        })
+    };
+    ($name:ident {
+        $($(#[$doc:meta])* $field:ident: $type:ty $([$versions:pat $(, tag $tag:literal)?])? $(= $default:expr)?,)*
+    }) => {
+        impl $crate::engine::protocol::kafka::decode::Decode for $name {
+            fn decode(reader: &mut $crate::engine::protocol::kafka::decode::Reader) -> Option<Self> {
+                use $crate::engine::protocol::kafka::message::{derive_decode, is_untagged_in};
+                let mut this = Self::default();
+                $(if is_untagged_in!(reader.version $(, $versions $(, $tag)?)?) {
+                    this.$field = reader.read()?;
+                })*
+                derive_decode!(@tagged this reader $($($($field $tag $versions,)?)?)*)?;
+                Some(this)
+            }
+        }
+    };
+}
+
+macro_rules! derive_encode {
+    ($name:ident $(<$life:lifetime>)? {
+        $($(#[$doc:meta])* $field:ident: $type:ty $([$versions:pat $(, tag $tag:literal)?])? $(= $default:expr)?,)*
+    }) => {
+        impl $(<$life>)? $crate::engine::protocol::kafka::encode::Encode for $name $(<$life>)? {
+            fn encode(&self, writer: &mut $crate::engine::protocol::kafka::encode::Writer) {
+                use $crate::engine::protocol::kafka::{encode::Encode, message::is_untagged_in};
+                $(if is_untagged_in!(writer.version $(, $versions $(, $tag)?)?) {
+                    Encode::encode(&self.$field, writer);
+                })*
+                // A tagged field that has its default is left out.
+                writer.tagged_fields(&[$($($(
+                    (matches!(writer.version, $versions) && self.$field != Self::default().$field)
+                        .then_some(($tag, &self.$field as &dyn Encode)),
+                )?)?)*]);
+            }
+        }
+    };
+}
+
+pub(super) use {derive_decode, derive_encode, is_untagged_in, request, response, structure};

@@ -1,0 +1,202 @@
+//! The protocol of Kafka, so that its clients only have to change the address. docs/kafka.md says what works.
+//!
+//! Each request is a [`Script`]: a client of the broker inside its connection, which can do only what its user may do.
+//! This file finds the end of a request, and reads its header. `requests/` has a file for each that is served.
+//!
+//! The protocol has no general error. So a request that is malformed or not offered closes the connection, as in Kafka.
+
+mod assignment;
+mod authorized;
+mod cluster;
+mod commits;
+mod configs;
+mod dead_letters;
+mod decode;
+mod descriptions;
+mod duplicates;
+mod encode;
+mod exchange;
+mod failure;
+mod fetch_session;
+mod fetch_set;
+mod group_configs;
+mod groups;
+mod heartbeats;
+mod message;
+mod offsets;
+mod pattern;
+mod prelude;
+mod produced;
+mod records;
+mod requests;
+#[cfg(test)]
+mod sample;
+mod sasl;
+mod scram;
+mod share_queues;
+mod share_session;
+mod transactions;
+
+pub(super) use assignment::Assignment;
+pub(crate) use assignment::subscribed_topics;
+pub(super) use groups::{GROUP_NAME_BYTES, state_name};
+
+use crate::engine::effect::ConnectionId;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::event::RECEIVED_BYTES_MAX;
+use crate::engine::protocol::{Codec, Input, Level, Limits, Next, Order, Reply, Request, Script, Traits};
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::cell::{Cell, RefCell};
+use decode::Reader;
+use encode::Writer;
+use exchange::{Connection, Exchange};
+use requests::{API_VERSIONS, APIS, PRODUCE};
+
+/// The most bytes of a Produce, as in Kafka, and of any other request. They also count as the memory of their client (P13).
+const PRODUCE_BYTES_MAX: usize = 100 << 20;
+const OTHER_BYTES_MAX: usize = 8 << 20;
+
+message::request! {
+    struct RequestHeader {
+        request_api_key: i16,
+        request_api_version: i16,
+        correlation_id: i32,
+        client_id: String,
+    }
+}
+
+/// The codec of one connection. See the module.
+pub(super) struct KafkaCodec {
+    connection: Rc<RefCell<Connection>>,
+    traits: Traits,
+    /// For the last request, until the session takes it.
+    script: Option<Script>,
+}
+
+impl Codec for KafkaCodec {
+    fn next(&mut self, input: &mut Input) -> Next {
+        let broken =
+            || Next::Broken(RequestError::new(Code::BadRequest, "this is no request of Kafka's that is served"));
+        let mut head = [0; 6];
+        if input.peek(&mut head) < head.len() {
+            return Next::NeedMore;
+        }
+        let (length, is_produce) =
+            (u32::from_be_bytes([head[0], head[1], head[2], head[3]]) as usize, head[4..] == [0, 0]);
+        if self.connection.borrow().is_ended || length > if is_produce { PRODUCE_BYTES_MAX } else { OTHER_BYTES_MAX } {
+            return broken();
+        }
+        if input.len() < 4 + length {
+            return Next::NeedMore;
+        }
+        input.skip(4);
+        let mut request = if length == 0 { Bytes::new() } else { input.take_joined(length) };
+        // A small request that waits for long must not keep all that was received with it (P13).
+        if length < RECEIVED_BYTES_MAX as usize / 2 {
+            request = Bytes::copy_from_slice(&request);
+        }
+        self.script = self.script_for(request).map(|script| script.keeping(length));
+        if self.script.is_some() { Next::Answered(Vec::new()) } else { broken() }
+    }
+
+    fn script(&mut self) -> Option<Script> {
+        self.script.take()
+    }
+
+    fn kept_bytes(&self) -> u64 {
+        self.connection.borrow().memory() as u64
+    }
+
+    fn drop_unfinished(&mut self) {
+        self.script = None;
+        self.connection.borrow_mut().fetches.clear();
+    }
+
+    /// Only the error before the end of a connection comes here.
+    fn encode(&self, _: &mut Vec<u8>, _: &Reply) {}
+
+    fn set_limits(&mut self, _: Limits) {}
+
+    fn set_traits(&mut self, traits: Traits) {
+        self.traits = traits;
+    }
+}
+
+impl KafkaCodec {
+    pub(super) fn new(connection: ConnectionId) -> KafkaCodec {
+        let connection = Rc::new(RefCell::new(Connection::new(connection)));
+        KafkaCodec { connection, traits: Traits::default(), script: None }
+    }
+
+    fn script_for(&self, bytes: Bytes) -> Option<Script> {
+        let (connection, length, mut request) = (self.connection.clone(), bytes.len(), Reader::new(bytes.clone()));
+        let Traits { has_copies, message_bytes_max } = self.traits;
+        let safest = if has_copies { Level::Replicated } else { Level::Durable };
+        let mut response = Writer::default();
+        // The length comes first.
+        response.out = Vec::from([0; 4]);
+        let new_exchange = move |client, version, client_id, request, response| Exchange {
+            client,
+            connection,
+            apis: APIS,
+            version,
+            client_id,
+            request,
+            response,
+            kept_bytes: length,
+            steps: Cell::new(0),
+            paused_for: Cell::new(0),
+            safest,
+            message_bytes_max,
+        };
+        if self.connection.borrow().has_bare_tokens {
+            return Some(Script::new(Order::Alone, async move |client| {
+                let mut exchange = new_exchange(client, 0, String::new(), request, response);
+                // This form has no place for an error.
+                let token = sasl::step(&exchange, &bytes).await.and_then(Result::ok);
+                let ran = token.map(|token| exchange.response.out.extend_from_slice(token.as_bytes()));
+                finish(exchange, ran).await
+            }));
+        }
+        // The client id is never in the flexible form.
+        let RequestHeader { request_api_key: key, request_api_version: mut version, correlation_id, client_id } =
+            request.read()?;
+        let api = APIS.iter().find(|api| api.key == key)?;
+        if !api.versions.contains(&version) {
+            // A client begins with the highest version of this request that it knows, and is told the others in the oldest form.
+            version = (key == API_VERSIONS).then_some(-1)?;
+        }
+        (request.version, request.is_flexible) = (version, api.is_flexible(version));
+        (response.version, response.is_flexible) = (version, api.is_flexible(version));
+        request.skip_tagged_fields()?;
+        response.write(&correlation_id);
+        if key != API_VERSIONS {
+            response.tagged_fields(&[]);
+        }
+        Some(Script::new(if key == PRODUCE { Order::Pipelined } else { Order::Alone }, async move |client| {
+            let mut exchange = new_exchange(client, version, client_id, request, response);
+            let ran = (api.handle)(&mut exchange).await;
+            finish(exchange, ran).await
+        }))
+    }
+}
+
+/// The bytes of the response. `ran`: `None` closes the connection instead.
+async fn finish(mut exchange: Exchange, ran: Option<()>) -> Vec<u8> {
+    exchange.next_entry().await;
+    if ran.is_none() {
+        exchange.connection.borrow_mut().is_ended = true;
+        let _ = exchange.client.call(Request::Quit).await;
+    }
+    if ran.is_none() || exchange.response.out.is_empty() {
+        return Vec::new();
+    }
+    debug_assert!(exchange.response.is_complete(), "a streamed array lacks entries");
+    let mut out = core::mem::take(&mut exchange.response.out);
+    let length = (out.len() - 4) as u32;
+    out[..4].copy_from_slice(&length.to_be_bytes());
+    out
+}

@@ -1,0 +1,219 @@
+//! Requests and replies as plain data, and the codecs that read requests from the bytes of a connection and write
+//! replies.
+//!
+//! Only this folder knows the bytes of a protocol (`tests/house_rules` checks this). To add a protocol, write a
+//! [`Codec`] and add a row to `PROTOCOLS`. There are the line protocol, that of Redis, and that of Kafka.
+
+mod call;
+mod compound;
+#[cfg(test)]
+mod decoding;
+mod failed;
+mod features;
+mod group_calls;
+mod input;
+mod kafka;
+mod kafka_groups;
+mod kafka_transactions;
+mod last_error;
+mod level;
+pub mod line;
+mod messages;
+mod partitioned;
+mod publish;
+mod queries;
+pub mod redis;
+mod reply;
+mod request;
+mod script;
+mod watch;
+
+pub(crate) use crate::engine::format::consumer_group::TopicIdPartition;
+pub(crate) use crate::engine::format::percent;
+pub(crate) use crate::engine::format::transactional_id::ProducerEpoch;
+pub(crate) use call::{AppendOptions, AppendTime, DryRun, ProduceRules, TopicCommand};
+pub(crate) use call::{AssignedPartitions, DeliveryCounter, Extent, GroupOffset, SaslStep};
+pub use call::{Call, Called};
+pub(crate) use call::{
+    Cluster, Command, CommandResult, Commit, Contents, ExpectedLeader, GrantedRights, GroupCommand, GroupState,
+    GroupView, Join as JoinGroup, MemberIdentity, MemberView, OffsetQuery, QueueContents, Refusal, Slice, SliceLimits,
+    TopicPartition, TopicView,
+};
+pub(crate) use call::{ProducerView, TransactionCommand, TransactionState, TransactionView};
+pub use compound::{Compound, Join};
+pub use failed::REDRIVE_QUEUE;
+pub use features::Features;
+pub(crate) use group_calls::{
+    Acknowledgement, AcquireLimits, Acquired, GroupType, MemberDetails, MemberHeartbeat, Membership, QueueProgress,
+    RecordChange, Resolution, SessionCommand, SessionView, StoreWait, TopicAssignment, Verdict,
+};
+pub use input::{Body, BodyReader, Input};
+pub(crate) use kafka::subscribed_topics;
+pub use level::{ByLevel, LEVELS, Level};
+pub(crate) use messages::{Isolation, StoredItem};
+pub use messages::{Item, Messages};
+pub(crate) use partitioned::{
+    FanOut, JobsRequest, Label, NewQueue, PartitionName, QueueScope, TopicReply, TopicRequest,
+};
+pub use publish::{Attributes, Content, Publish, TopicRef};
+pub(crate) use queries::ResultSize;
+pub use reply::*;
+pub use request::*;
+pub use script::Script;
+pub(crate) use script::{Need, Order, Step};
+pub(crate) use watch::{Watch, WatchList, Watcher};
+
+use crate::engine::effect::ConnectionId;
+use crate::engine::error::{RequestError, RequestErrorV2};
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+use kafka::KafkaCodec;
+use line::LineCodec;
+use redis::{RedisCodec, StreamForm};
+
+/// Reads the requests of one connection, and writes its replies.
+pub trait Codec {
+    /// Takes the next request from the front of `input`. The next call must get the same `input`, with the bytes that
+    /// were left in it.
+    fn next(&mut self, input: &mut Input) -> Next;
+
+    /// The other operations of the request that [`Codec::next`] has just returned, if it has several.
+    fn compound(&mut self) -> Option<Compound> {
+        None
+    }
+
+    /// What carries out the command for which [`Codec::next`] has just returned [`Next::Answered`] without bytes.
+    fn script(&mut self) -> Option<Script> {
+        None
+    }
+
+    /// The error that [`Codec::next`] has just returned, with its added code if it has one.
+    fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
+        error.into()
+    }
+
+    /// The memory of a request that the codec has begun to take from the input, over several calls of [`Codec::next`]. `None`:
+    /// there is no such request. It counts as the connection's memory, and must be complete within `--request-time` (P13).
+    fn unfinished_bytes(&self) -> Option<u64> {
+        None
+    }
+
+    /// Frees that memory, because the connection runs no more requests.
+    fn drop_unfinished(&mut self) {}
+
+    /// The memory that the codec keeps between requests. It counts as the connection's (P13).
+    fn kept_bytes(&self) -> u64 {
+        0
+    }
+
+    /// Appends an encoded reply to `out`. For [`Reply::Frames`] this is only the line before the frames: the backend
+    /// sends the frames from their file. For [`Reply::End`], `out` has the parts of the list and nothing else.
+    fn encode(&self, out: &mut Vec<u8>, reply: &Reply);
+
+    /// Appends a reply in the form that the request wants.
+    fn encode_as(&self, out: &mut Vec<u8>, reply: &Reply, form: &Form) {
+        match form {
+            Form::Nothing => {}
+            Form::Id | Form::Stream(_) => self.encode(out, reply),
+        }
+    }
+
+    /// Appends the [`Reply::Published`] of a publish that stored nothing, because its id was known (P16).
+    fn encode_duplicate(&self, out: &mut Vec<u8>, reply: &Reply) {
+        self.encode(out, reply);
+    }
+
+    /// Appends the reply to a request that the broker has refused. Unless a codec overrides this, its clients get only
+    /// the codes of the closed set.
+    fn encode_error(&self, out: &mut Vec<u8>, error: &RequestErrorV2) {
+        self.encode(out, &Reply::Error(error.to_v1()));
+    }
+
+    /// What the connection has enabled. It changes only when [`Codec::next`] returns [`Next::Answered`].
+    fn features(&self) -> Features {
+        Features::default()
+    }
+
+    /// Changes the limits for the requests that are read from now on.
+    fn set_limits(&mut self, limits: Limits);
+
+    /// Tells it what kind of broker it speaks for, before the first request.
+    fn set_traits(&mut self, _traits: Traits) {}
+}
+
+/// What a codec may need to know of its broker, beside the [`Limits`]. It does not change while the broker runs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Traits {
+    pub(crate) has_copies: bool,
+    /// The largest message of a topic without a limit of its own.
+    pub(crate) message_bytes_max: u32,
+}
+
+/// The form of a reply, if the request wants another one than usual.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Form {
+    /// There is no reply (`QUIET`).
+    Nothing,
+    /// As a command for streams of Redis expects it.
+    Stream(Box<StreamForm>),
+    /// The same as [`StreamForm::Id`], which most replies to these commands have, without an allocation.
+    Id,
+}
+
+/// What a codec finds at the front of the input.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Next {
+    /// The input does not have a complete request yet.
+    NeedMore,
+    /// A request.
+    Request(Request),
+    /// A request whose reply has another form than usual.
+    InForm(Request, Form),
+    /// A request that concerns only the protocol, and its encoded reply. If that is empty, [`Codec::script`] will write it.
+    Answered(Vec<u8>),
+    /// A request with an error. The next request follows it.
+    Refused(RequestError),
+    /// An error after which the codec can't find the next request. Send the error and close the connection.
+    Broken(RequestError),
+}
+
+/// The limits for requests.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Limits {
+    /// The most bytes of a message: its key, the names and values of its headers, and its value together.
+    pub payload_bytes_max: u32,
+    /// The most bytes of a batch, including the length of each message.
+    pub batch_bytes_max: u32,
+    /// The most messages of a batch.
+    pub batch_messages_max: u32,
+    /// The longest lease, in milliseconds.
+    pub lease_ms_max: u64,
+}
+
+/// A row of [`PROTOCOLS`].
+struct Protocol {
+    /// Whether a connection that begins with this byte uses this protocol.
+    begins_with: fn(u8) -> bool,
+    codec: fn(Limits, ConnectionId) -> Box<dyn Codec>,
+}
+
+/// All protocols. They share one port. The first byte from the client decides: the first row that accepts it is used.
+static PROTOCOLS: [Protocol; 3] = [
+    // A request begins with its length, and the first one is short.
+    Protocol { begins_with: |byte| byte == 0, codec: |_, connection| Box::new(KafkaCodec::new(connection)) },
+    Protocol {
+        // No verb of the line protocol begins with X, and every command for streams does.
+        begins_with: |byte| matches!(byte, b'*' | b'X' | b'x'),
+        codec: |limits, connection| Box::new(RedisCodec::new(limits, connection.0)),
+    },
+    Protocol { begins_with: |_| true, codec: |limits, _| Box::new(LineCodec::new(limits)) },
+];
+
+/// What makes the codec of a connection: [`codec_for`], or that of a test.
+pub(crate) type CodecFor = fn(u8, Limits, ConnectionId) -> Box<dyn Codec>;
+
+/// The codec for a connection that begins with this byte.
+pub(crate) fn codec_for(first: u8, limits: Limits, connection: ConnectionId) -> Box<dyn Codec> {
+    let row = PROTOCOLS.iter().find(|row| (row.begins_with)(first));
+    (row.expect("the last row takes every byte").codec)(limits, connection)
+}

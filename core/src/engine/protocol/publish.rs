@@ -1,0 +1,142 @@
+//! A publish, as plain data.
+
+use super::{Body, Level};
+use crate::engine::format::job::{self, Due};
+use crate::engine::format::message::{Batch, Head, Message, Nulls};
+use alloc::rc::Rc;
+use alloc::vec::Vec;
+
+/// The [escaped](crate::engine::format::names) topic name in a request. `None` is the default topic. The codec has checked it. The name is
+/// shared, because most clients name the same topic in each request.
+pub type TopicRef = Option<Rc<str>>;
+
+/// One message or one batch to publish.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Publish {
+    /// The topic.
+    pub topic: TopicRef,
+    /// The level that the message must reach before the broker replies.
+    pub level: Level,
+    /// The producer id and the sequence. They identify a repeated publish (P16).
+    pub id: Option<(u64, u32)>,
+    /// The message or the batch.
+    pub content: Content,
+}
+
+/// The content of one publish.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Content {
+    /// One message.
+    Message {
+        /// The time, the key and the headers.
+        attributes: Attributes,
+        /// The value.
+        value: Body,
+    },
+    /// Several messages. After any crash, either all of them are stored or none.
+    Batch(Batch),
+    /// One message, encoded as a batch of one. Only this can have an empty value or null parts.
+    Single(Batch),
+}
+
+impl Content {
+    /// One message. `id` is that of its publish.
+    #[inline]
+    pub(crate) fn message(attributes: Attributes, nulls: &Nulls, value: Body, id: Option<(u64, u32)>) -> Content {
+        if !value.is_empty() && nulls.is_empty() {
+            return Content::Message { attributes, value };
+        }
+        let mut single = Batch::default();
+        single.push_with_nulls(&attributes.head(id), nulls, value.len(), |out| {
+            value.pieces().iter().for_each(|piece| out.extend_from_slice(piece));
+        });
+        Content::Single(single)
+    }
+
+    /// One message without an id, which keeps nothing of its arguments.
+    #[inline]
+    pub(crate) fn encoded(attributes: &Attributes, value: &[u8]) -> Content {
+        let head = attributes.head(None);
+        let mut single = Batch::with_capacity(Batch::MESSAGE_BYTES + head.bytes() + value.len());
+        single.push(&head, value.len(), |out| out.extend_from_slice(value));
+        Content::Single(single)
+    }
+
+    /// When its last message is due.
+    #[inline]
+    pub(crate) fn due(&self) -> Due {
+        match self {
+            Content::Message { attributes, .. } => {
+                Due::default().with(attributes.headers.iter().map(|(name, value)| (name, value)))
+            }
+            Content::Batch(batch) | Content::Single(batch) => batch.due(),
+        }
+    }
+
+    pub(crate) fn has_empty_value(&self) -> bool {
+        matches!(self, Content::Batch(batch) | Content::Single(batch) if batch.has_empty_value())
+    }
+
+    /// The bytes of its largest message, as limits count them.
+    pub(crate) fn largest(&self) -> usize {
+        match self {
+            Content::Message { attributes, value } => {
+                let headers = attributes.headers.iter().map(|(name, value)| (&name[..], &value[..]));
+                attributes.key.as_ref().map_or(0, Vec::len) + job::counted_bytes(headers) + value.len()
+            }
+            Content::Batch(batch) | Content::Single(batch) => batch.largest(),
+        }
+    }
+}
+
+/// The optional parts of a message.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Attributes {
+    /// The time at which the producer has sent it, in milliseconds since 1970.
+    pub sent_ms: Option<i64>,
+    /// The key.
+    pub key: Option<Vec<u8>>,
+    /// Headers in the order of the request.
+    pub headers: Vec<(Vec<u8>, Vec<u8>)>,
+}
+
+impl Attributes {
+    pub(crate) fn of(message: &Message<'_>) -> Attributes {
+        let headers = message.headers().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
+        Attributes { sent_ms: message.sent_ms, key: message.key.map(<[u8]>::to_vec), headers }
+    }
+
+    /// Removes the headers of a dead letter, and those that work queues act on.
+    pub(crate) fn forget_fate(&mut self, nulls: &mut Nulls) {
+        let is_kept = |(name, _): &(Vec<u8>, Vec<u8>)| !name.starts_with(job::DEAD.as_bytes()) && !job::is_header(name);
+        let kept = self.headers.iter().enumerate().filter(|(_, header)| is_kept(header)).zip(0..);
+        nulls.headers = kept.filter(|((before, _), _)| nulls.has_header(*before)).map(|(_, index)| index).collect();
+        self.headers.retain(is_kept);
+    }
+
+    /// The attributes as they are stored, together with the id of the publish.
+    pub fn head(&self, producer: Option<(u64, u32)>) -> Head<'_> {
+        Head { producer, sent_ms: self.sent_ms, key: self.key.as_deref(), headers: &self.headers }
+    }
+
+    /// The total size of the key and of the names and values of the headers, in bytes.
+    pub fn bytes(&self) -> usize {
+        let headers: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
+        self.key.as_ref().map_or(0, Vec::len) + headers
+    }
+}
+
+impl Publish {
+    /// How many messages it publishes.
+    pub fn count(&self) -> u32 {
+        self.batch().unwrap_or(1)
+    }
+
+    /// For a batch: its number of messages.
+    pub fn batch(&self) -> Option<u32> {
+        match &self.content {
+            Content::Message { .. } | Content::Single(_) => None,
+            Content::Batch(batch) => Some(batch.count()),
+        }
+    }
+}

@@ -1,0 +1,377 @@
+//! XRANGE, XREVRANGE, XREAD and XREADGROUP.
+
+use super::ids::Place;
+use super::words::{Group, Key, Words};
+use super::{Parsed, Run, Setup, error_of_redis, script, script_keeping, unless};
+use crate::engine::error::{Code, RequestErrorV2};
+use crate::engine::protocol::redis::encode::Write;
+use crate::engine::protocol::redis::entries::Entries;
+use crate::engine::protocol::{
+    Awaited, Extent, Item, JobsRequest, Messages, ReadFrom, Reply, Request, TopicReply, TopicRequest,
+};
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+/// A reply is made in memory (P13). Beyond this a range is refused, and each further stream of a read gives one message.
+const REPLY_BYTES_MAX: u64 = 32 << 20;
+/// A reply that is full ends with so many streams. The next read finds the others.
+const STREAMS_WHEN_FULL: usize = 100;
+/// The most streams of a read. All clients wait while the broker looks at each (P13).
+const STREAMS_MAX: usize = 10_000;
+/// The memory for each of them, with the longest names.
+const STREAM_BYTES: usize = 2048;
+
+impl Run {
+    /// Runs a request for messages, and adds those below `end`. Returns the offset behind what was read. `None`: nothing.
+    pub(super) async fn collect(
+        &self,
+        request: Request,
+        entries: &mut Entries,
+        end: u64,
+    ) -> Result<Option<u64>, RequestErrorV2> {
+        let messages = match self.client.call(request).await? {
+            Reply::Messages { messages, .. } => messages,
+            _ => Messages::default(),
+        };
+        let before = entries.memory();
+        let behind = entries.add(&messages, end);
+        self.client.keep(entries.memory() - before);
+        Ok(behind)
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.client.keep(0) > REPLY_BYTES_MAX
+    }
+
+    /// Adds the messages with these offsets, until there are `max` entries.
+    pub(super) async fn range(
+        &self,
+        key: &Key,
+        mut offsets: Range<u64>,
+        max: u64,
+        entries: &mut Entries,
+    ) -> Result<(), RequestErrorV2> {
+        while !offsets.is_empty() && entries.count() < max {
+            if self.is_full() {
+                let sentence =
+                    format!("only {} of these messages fit into one reply; ask for fewer with COUNT", entries.count());
+                return Err(RequestErrorV2::new(Code::TooLarge, sentence));
+            }
+            let request = read(key, offsets.start, (max - entries.count()).min(offsets.end - offsets.start));
+            offsets.start = self.collect(request, entries, offsets.end).await?.unwrap_or(offsets.end);
+        }
+        Ok(())
+    }
+}
+
+fn read(key: &Key, from: u64, max: u64) -> Request {
+    Request::Read { from: Vec::from([(key.topic.clone(), ReadFrom::Offset(from))]), max, wait_ms: 0, meta: true }
+}
+
+/// `XRANGE <stream> <first> <last> [COUNT <count>]`, and `XREVRANGE` with the last one first.
+pub(super) fn xrange(setup: Setup, words: &mut Words<'_>, is_reverse: bool) -> Parsed {
+    let (key, one, other) = (words.key()?, words.next()?, words.next()?);
+    let (first, last) = if is_reverse { (other, one) } else { (one, other) };
+    let (first, last) = (Place::first(first)?, Place::last(last)?);
+    let max = if words.takes("COUNT") { words.count()? } else { u64::MAX };
+    script(setup, async move |run, out| {
+        run.check_is_worth_reading(&key).await?;
+        let mut entries = Entries::default();
+        if let Some(extent) = run.extent(&key).await? {
+            if max == 0 {
+                run.dialect.nothing(out);
+                return Ok(());
+            }
+            let start = run.offset(&key, first).await?.max(extent.start);
+            let mut end = extent.hidden.skip_back(run.offset(&key, last).await?.min(extent.decided_end));
+            // Backwards it takes more than one window only if some offsets have no message.
+            while start < end && entries.count() < max {
+                let from = if is_reverse { start.max(end.saturating_sub(max - entries.count())) } else { start };
+                run.range(&key, from..end, max, &mut entries).await?;
+                end = extent.hidden.skip_back(from);
+            }
+        }
+        if is_reverse {
+            entries.reverse();
+        }
+        entries.write(out);
+        Ok(())
+    })
+}
+
+/// `[COUNT <count>] [BLOCK <ms>] [NOACK] STREAMS <stream>… <id>…`
+struct Options<'a> {
+    max: u64,
+    /// `u64::MAX`: for ever.
+    wait_ms: u64,
+    confirms: bool,
+    streams: Vec<(Key, &'a [u8])>,
+}
+
+impl<'a> Options<'a> {
+    fn parse(words: &mut Words<'a>, is_of_group: bool) -> Result<Options<'a>, RequestErrorV2> {
+        let unlimited = |number| if number == 0 { u64::MAX } else { number };
+        let (mut max, mut wait_ms, mut confirms) = (u64::MAX, 0, false);
+        while !words.takes("STREAMS") {
+            if words.takes("COUNT") {
+                max = unlimited(words.count()?);
+            } else if words.takes("BLOCK") {
+                wait_ms = unlimited(words.number()?);
+            } else if is_of_group && words.takes("NOACK") {
+                confirms = true;
+            } else {
+                return Err(words.end().err().unwrap_or_else(|| error_of_redis("syntax error: STREAMS is missing")));
+            }
+        }
+        let all: Vec<&[u8]> = words.rest.by_ref().take(2 * STREAMS_MAX + 1).collect();
+        let (names, ids) = all.split_at(all.len() / 2);
+        if names.is_empty() || names.len() != ids.len() {
+            let sentence = format!("Unbalanced list of streams: name 1 to {STREAMS_MAX} streams, and then as many ids");
+            return Err(error_of_redis(sentence));
+        }
+        let streams = names.iter().zip(ids).map(|(name, id)| Ok((Key::of(name)?, *id)));
+        Ok(Options { max, wait_ms, confirms, streams: streams.collect::<Result<_, RequestErrorV2>>()? })
+    }
+}
+
+/// The rest of a wait.
+struct Patience {
+    until_ms: Option<u64>,
+}
+
+impl Patience {
+    fn new(run: &Run, wait_ms: u64) -> Patience {
+        Patience { until_ms: (wait_ms < u64::MAX).then(|| run.client.now_ms().saturating_add(wait_ms)) }
+    }
+
+    fn left_ms(&self, run: &Run) -> u64 {
+        self.until_ms.map_or(u64::MAX, |until| until.saturating_sub(run.client.now_ms()))
+    }
+}
+
+/// Writes the streams that have something to show, or that there are none.
+fn write_streams(run: &Run, out: &mut Vec<u8>, streams: &[(&Key, Entries)]) {
+    if streams.is_empty() {
+        return run.dialect.nothing(out);
+    }
+    // In version 2 it is an array of pairs.
+    out.head(if run.dialect.version == 3 { b'%' } else { b'*' }, streams.len());
+    for (key, entries) in streams {
+        if run.dialect.version == 2 {
+            out.array(2);
+        }
+        out.bulk(&key.name);
+        entries.write(out);
+    }
+}
+
+/// Where XREAD begins in a stream.
+enum Begin {
+    At(Place),
+    /// `$`
+    End,
+    /// `+`
+    Last,
+}
+
+impl Run {
+    /// The offset from which a read gets the stream's last message first.
+    async fn offset_of_last(&self, key: &Key) -> Result<u64, RequestErrorV2> {
+        let Extent { decided_end, hidden, possibly_hidden, .. } = self.extent(key).await?.unwrap_or_default();
+        let earliest = possibly_hidden.start_of_last(1, decided_end);
+        if earliest + 1 >= hidden.skip_back(decided_end) {
+            return Ok(earliest);
+        }
+        // Only the frames tell which of these offsets are markers and aborted records.
+        let reply = unless(Code::NoTopic, self.client.call(Request::Describe { topic: key.topic.clone() }).await)?;
+        let mut found = decided_end;
+        if let Some(Reply::Description { last, .. }) = reply {
+            last.for_each(|item| {
+                if let Item::Message { offset, .. } = item {
+                    found = offset;
+                }
+            });
+        }
+        Ok(found)
+    }
+}
+
+pub(super) fn xread(setup: Setup, words: &mut Words<'_>) -> Parsed {
+    let Options { max, wait_ms, streams, .. } = Options::parse(words, false)?;
+    let begin = |(key, id): (Key, &[u8])| match id {
+        b"$" => Ok((key, Begin::End)),
+        b"+" => Ok((key, Begin::Last)),
+        id => Place::behind(id).map(|place| (key, Begin::At(place))),
+    };
+    let streams = streams.into_iter().map(begin).collect::<Result<Vec<_>, _>>()?;
+    script_keeping(streams.len() * STREAM_BYTES, setup, async move |run, out| {
+        if let [(key, _)] = &streams[..] {
+            run.check_is_worth_reading(key).await?;
+        }
+        let (patience, mut nexts, mut found) = (Patience::new(run, wait_ms), Vec::new(), Vec::new());
+        for (key, begin) in &streams {
+            nexts.push(match *begin {
+                Begin::At(place) => run.offset(key, place).await?,
+                Begin::End => run.extent(key).await?.unwrap_or_default().decided_end,
+                Begin::Last => run.offset_of_last(key).await?,
+            });
+        }
+        while found.is_empty() {
+            let awaited =
+                streams.iter().zip(&nexts).map(|((key, _), next)| (key.topic.clone(), Awaited::Offset(*next)));
+            let request = Request::Await { awaited: awaited.collect(), wait_ms: patience.left_ms(run) };
+            let Reply::Ready(ready) = run.client.call(request).await? else { break };
+            for index in ready {
+                if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
+                    break;
+                }
+                let (key, mut entries) = (&streams[index].0, Entries::default());
+                let request = read(key, nexts[index], if run.is_full() { 1 } else { max });
+                // If it was deleted meanwhile, all messages of a stream with its name are new.
+                let behind = unless(Code::NoTopic, run.collect(request, &mut entries, u64::MAX).await);
+                let behind = unless(Code::OutOfRange, behind)?.flatten();
+                nexts[index] = behind.map_or(0, |behind| behind.unwrap_or(nexts[index]));
+                found.extend((entries.count() > 0).then_some((key, entries)));
+            }
+        }
+        write_streams(run, out, &found);
+        Ok(())
+    })
+}
+
+/// An XREADGROUP.
+struct GroupRead {
+    consumer: alloc::string::String,
+    max: u64,
+    confirms: bool,
+    /// `None`: new messages. Otherwise those that the consumer has, from here on.
+    streams: Vec<(Group, Option<Place>)>,
+}
+
+pub(super) fn xreadgroup(setup: Setup, words: &mut Words<'_>) -> Parsed {
+    if !words.takes("GROUP") {
+        return Err(error_of_redis("Missing GROUP option for XREADGROUP"));
+    }
+    let (name, consumer) = (words.group_name()?, words.consumer()?);
+    let Options { max, wait_ms, confirms, streams } = Options::parse(words, true)?;
+    let stream = |(key, id): (Key, &[u8])| {
+        let place = if id == b">" { None } else { Some(Place::behind(id)?) };
+        Ok((Group { key, name: name.clone() }, place))
+    };
+    let streams = streams.into_iter().map(stream).collect::<Result<_, RequestErrorV2>>()?;
+    let read = GroupRead { consumer, max, confirms, streams };
+    script_keeping(read.streams.len() * STREAM_BYTES, setup, async move |run, out| {
+        if let [(group, _)] = &read.streams[..] {
+            run.check_is_worth_reading(&group.key).await?;
+        }
+        let patience = Patience::new(run, wait_ms);
+        // A missing group must fail before another one delivers.
+        for (group, _) in read.streams.iter().skip(1) {
+            run.await_groups([group], 0).await?;
+        }
+        // Of consumers that wait in a RESERVE only one is woken up for a message, but its time has a limit.
+        let reserve_wait_ms = || if read.streams.len() == 1 { patience.left_ms(run) } else { 0 };
+        let mut found = read.once(run, reserve_wait_ms()).await?;
+        while found.is_empty()
+            && run.await_groups(read.streams.iter().map(|(group, _)| group), patience.left_ms(run)).await?
+        {
+            found = read.once(run, reserve_wait_ms()).await?;
+        }
+        write_streams(run, out, &found);
+        Ok(())
+    })
+}
+
+impl Run {
+    /// Whether one of the groups has a message within this time.
+    async fn await_groups(
+        &self,
+        groups: impl IntoIterator<Item = &Group>,
+        wait_ms: u64,
+    ) -> Result<bool, RequestErrorV2> {
+        let groups: Vec<&Group> = groups.into_iter().collect();
+        let awaited =
+            groups.iter().map(|group| (group.key.topic.clone(), Awaited::Queue(group.name.clone()))).collect();
+        let reply = self.client.call(Request::Await { awaited, wait_ms }).await;
+        Ok(matches!(reply.map_err(|error| groups[0].error(error))?, Reply::Ready(_)))
+    }
+}
+
+impl GroupRead {
+    async fn once(&self, run: &Run, wait_ms: u64) -> Result<Vec<(&Key, Entries)>, RequestErrorV2> {
+        // A job that has to come alone is first. Otherwise a busy stream before its own would starve it.
+        for (group, place) in &self.streams {
+            if self.delivers_alone(run, group, *place).await {
+                let entries = self.read(run, group, *place, 1, 0).await.map_err(|error| group.error(error))?;
+                if entries.count() > 0 {
+                    return Ok(Vec::from([(&group.key, entries)]));
+                }
+            }
+        }
+        let mut found = Vec::new();
+        for (group, place) in &self.streams {
+            // Other consumers may have taken the jobs before such a one meanwhile.
+            if place.is_none() && !found.is_empty() && self.delivers_alone(run, group, None).await {
+                continue;
+            }
+            if run.is_full() && found.len() >= STREAMS_WHEN_FULL {
+                break;
+            }
+            let max = if run.is_full() { 1 } else { self.max };
+            match self.read(run, group, *place, max, wait_ms).await {
+                Ok(entries) if entries.count() > 0 || place.is_some() => found.push((&group.key, entries)),
+                Ok(_) => {}
+                // What the others have delivered must reach the client. Its next command gets the error.
+                Err(_) if found.iter().any(|(_, entries)| entries.count() > 0) => {}
+                Err(error) => return Err(group.error(error)),
+            }
+        }
+        Ok(found)
+    }
+
+    /// Whether the next job of this stream must not come with those of other streams (P15). The read reports errors.
+    async fn delivers_alone(&self, run: &Run, of: &Group, place: Option<Place>) -> bool {
+        if self.streams.len() == 1 {
+            return false;
+        }
+        let own = match place {
+            Some(place) => Some((self.consumer.clone(), run.offset(&of.key, place).await.unwrap_or(u64::MAX))),
+            None => None,
+        };
+        let (topic, queue) = of.parts();
+        let request = TopicRequest::Jobs(topic, JobsRequest::DeliversAlone { queue, own });
+        matches!(TopicReply::to(&run.client, request).await, Ok(TopicReply::DeliversAlone(true)))
+    }
+
+    async fn read(
+        &self,
+        run: &Run,
+        of: &Group,
+        place: Option<Place>,
+        max: u64,
+        wait_ms: u64,
+    ) -> Result<Entries, RequestErrorV2> {
+        match place {
+            None => self.reserve(run, of, max, wait_ms).await,
+            Some(place) => run.history(of, &self.consumer, place, max).await,
+        }
+    }
+
+    async fn reserve(&self, run: &Run, of: &Group, max: u64, wait_ms: u64) -> Result<Entries, RequestErrorV2> {
+        let ((topic, group), mut entries) = (of.parts(), Entries::default());
+        let reserve = Request::Reserve { topic, group, makes: false, max, wait_ms, lease_ms: run.lease_ms, meta: true };
+        run.collect(
+            Request::As { consumer: self.consumer.clone(), request: Box::new(reserve) },
+            &mut entries,
+            u64::MAX,
+        )
+        .await?;
+        if self.confirms {
+            // If this fails the messages stay pending, which loses nothing.
+            let _ = run.confirm(of, entries.offsets().collect()).await;
+        }
+        Ok(entries)
+    }
+}

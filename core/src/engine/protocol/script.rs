@@ -1,0 +1,210 @@
+//! Commands that take several requests, of which each depends on the replies before it.
+//!
+//! A script is a client inside its connection: it can do nothing that the connection could not do with single requests, and each of
+//! them is checked on its own. A crash between two of them is the same as a crash between two requests of any client.
+
+use super::{Label, Reply, Request};
+use crate::engine::error::RequestErrorV2;
+use crate::engine::event::Now;
+use alloc::boxed::Box;
+use alloc::collections::VecDeque;
+use alloc::rc::Rc;
+use alloc::vec::Vec;
+use core::cell::{Cell, RefCell};
+use core::fmt;
+use core::future::poll_fn;
+use core::pin::Pin;
+use core::task::{Context, Poll, Waker};
+
+/// Makes the requests of one command, and writes its reply.
+pub struct Script {
+    future: Pin<Box<dyn Future<Output = Vec<u8>>>>,
+    client: Client,
+    order: Order,
+}
+
+/// How a script is ordered among the other requests of its connection.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Order {
+    /// It begins when all earlier requests have their replies, so it sees what they have done. Later ones wait for it.
+    Alone,
+    /// As a publish: it begins at once, and later requests begin as soon as it waits.
+    Pipelined,
+}
+
+/// What a script wants next.
+pub(crate) enum Step {
+    /// With the index 0 it waits for the reply. With any other it goes on, and so has several requests under way.
+    Run(u32, Request),
+    /// It has done so much work, and goes on when its session has a turn.
+    Pause(u64),
+    /// As `Pause`, and it may have to wait for memory.
+    Need(Need, u64),
+    /// It waits for a reply.
+    Wait,
+    Done(Vec<u8>),
+}
+
+/// Why a script is about to take much more memory than its request has (P13).
+#[derive(Clone, Copy)]
+pub(crate) enum Need {
+    /// It begins to unpack a batch.
+    NewBatch,
+    /// It goes on unpacking.
+    Unpacking,
+    /// Its next request is a [query](Client::query).
+    Query,
+    /// It writes about so many bytes.
+    Response(u64),
+}
+
+/// A script's side of the exchange with its session.
+#[derive(Clone, Default)]
+pub(crate) struct Client(Rc<Exchange>);
+
+#[derive(Default)]
+struct Exchange {
+    step: Cell<Option<Step>>,
+    replies: RefCell<VecDeque<(u32, Result<Reply, RequestErrorV2>)>>,
+    now: Cell<Now>,
+    label: Cell<Option<Label>>,
+    bytes: Cell<u64>,
+}
+
+impl Client {
+    /// Runs a request. A list that the broker writes in parts comes as one reply.
+    pub(crate) async fn call(&self, request: Request) -> Result<Reply, RequestErrorV2> {
+        self.step(Step::Run(0, request)).await;
+        // The replies to requests that it has begun stay.
+        let take = || {
+            let mut replies = self.0.replies.borrow_mut();
+            let at = replies.iter().rposition(|(index, _)| *index == 0)?;
+            replies.remove(at)
+        };
+        poll_fn(|_| take().map_or(Poll::Pending, Poll::Ready)).await.1
+    }
+
+    /// Runs a command that changes nothing, and whose result can be large. The session drops a result for which there
+    /// is no memory yet, so the command may run twice.
+    pub(crate) async fn query(&self, request: Request) -> Result<Reply, RequestErrorV2> {
+        loop {
+            self.need(Need::Query, 0).await;
+            if let reply @ Reply::Called(_) = self.call(request.clone()).await? {
+                return Ok(reply);
+            }
+        }
+    }
+
+    /// Begins a request beside others. `index` comes back with its reply, and is from 1 to a million. If the request
+    /// has to wait, so does the script. The next request of the connection begins when the script waits for a reply. It
+    /// has to take all before it ends.
+    pub(crate) async fn begin(&self, index: u32, request: Request) {
+        self.step(Step::Run(index, request)).await;
+    }
+
+    /// The next reply to a request that it has begun.
+    pub(crate) async fn next(&self) -> (u32, Result<Reply, RequestErrorV2>) {
+        poll_fn(|_| self.finished().map_or(Poll::Pending, Poll::Ready)).await
+    }
+
+    /// The same if one is there already.
+    pub(crate) fn finished(&self) -> Option<(u32, Result<Reply, RequestErrorV2>)> {
+        self.0.replies.borrow_mut().pop_front()
+    }
+
+    /// The label of the last reply that had one.
+    pub(crate) fn take_label(&self) -> Option<Label> {
+        self.0.label.take()
+    }
+
+    /// Counts [work](crate::engine::budget::meter) of its own, and lets other clients have their turns (P13).
+    pub(crate) async fn pause(&self, work: u64) {
+        self.step(Step::Pause(work)).await;
+    }
+
+    /// As [`Client::pause`], and waits for its turn if many requests need memory.
+    pub(crate) async fn need(&self, need: Need, work: u64) {
+        self.step(Step::Need(need, work)).await;
+    }
+
+    async fn step(&self, step: Step) {
+        let mut step = Some(step);
+        poll_fn(|_| match step.take() {
+            None => Poll::Ready(()),
+            some => {
+                self.0.step.set(some);
+                Poll::Pending
+            }
+        })
+        .await;
+    }
+
+    /// Says how much memory it has now, in place of all that it has kept.
+    pub(crate) fn keep_only(&self, bytes: usize) {
+        self.0.bytes.set(bytes as u64);
+    }
+
+    /// The monotonic clock.
+    pub(crate) fn now_ms(&self) -> u64 {
+        self.0.now.get().monotonic_ns / 1_000_000
+    }
+
+    /// Milliseconds since 1970. It can jump, so no timeout goes by it.
+    pub(crate) fn wall_ms(&self) -> u64 {
+        self.0.now.get().wall_ms.try_into().unwrap_or(0)
+    }
+
+    /// Counts memory that the script keeps until it ends as the connection's (P13). Returns the sum.
+    pub(crate) fn keep(&self, bytes: usize) -> u64 {
+        self.0.bytes.update(|kept| kept + bytes as u64);
+        self.0.bytes.get()
+    }
+}
+
+impl Script {
+    /// `run` may wait for nothing but its [`Client`].
+    pub(crate) fn new(order: Order, run: impl AsyncFnOnce(Client) -> Vec<u8> + 'static) -> Script {
+        let client = Client::default();
+        let its = client.clone();
+        Script { future: Box::pin(async move { run(its).await }), client, order }
+    }
+
+    pub(crate) fn order(&self) -> Order {
+        self.order
+    }
+
+    /// What it keeps beside its own small state.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.client.0.bytes.get()
+    }
+
+    /// Counts memory that it has before it begins.
+    pub(crate) fn keeping(self, bytes: usize) -> Script {
+        self.client.keep(bytes);
+        self
+    }
+
+    /// Takes the reply to its request with this index.
+    pub(crate) fn give(&self, index: u32, reply: Result<Reply, RequestErrorV2>) {
+        self.client.0.replies.borrow_mut().push_back((index, reply));
+    }
+
+    pub(crate) fn give_label(&self, label: Label) {
+        self.client.0.label.set(Some(label));
+    }
+
+    /// Begins, or goes on.
+    pub(crate) fn advance(&mut self, now: Now) -> Step {
+        self.client.0.now.set(now);
+        match self.future.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(reply) => Step::Done(reply),
+            Poll::Pending => self.client.0.step.take().unwrap_or(Step::Wait),
+        }
+    }
+}
+
+impl fmt::Debug for Script {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Script").field("order", &self.order).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,191 @@
+//! Puts the partitions that recovery has found together to topics, and finishes or undoes what a crash has interrupted.
+//! `topic/assembly.rs` has the decision table.
+
+use crate::engine::effect::{FieldValue, Report};
+use crate::engine::format::frame::LogId;
+use crate::engine::format::history::Removal;
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::watermark::SEQUENCE_UNFINISHED;
+use crate::engine::format::{layout, names};
+use crate::engine::heal::small;
+use crate::engine::io::Io;
+use crate::engine::log::history;
+use crate::engine::log::{Trouble, create, files};
+use crate::engine::recovery::inspect::{Conclusion, DirectoryFindings, MISSING_LOG, TopicFindings};
+use crate::engine::recovery::room::Room;
+use crate::engine::recovery::tomls::{read_toml, read_tomls};
+use crate::engine::recovery::tool::Tool;
+use crate::engine::settings::Settings;
+use crate::engine::topic::Description;
+use crate::engine::topic::assembly::{self, Assembly, Folder, Folders, FoundTopic};
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// The reason for a folder that has the name of one partition, and was made as something else.
+pub(crate) const FOREIGN_PARTITION: &str = "foreign-partition";
+
+/// Notes missing partitions as damage, takes the abandoned ones out, and says which `topic.toml` the start has to write
+/// again. Changes no file.
+pub(crate) async fn judge(io: &Io, findings: &mut DirectoryFindings) {
+    let mut folders = Folders::new();
+    for log in findings.topics.iter().filter(|log| !log.is_unfinished()) {
+        let is_used = log.end > 0 || log.line > 0 || log.pending.end > 0;
+        let is_damaged = log.conclusion == Conclusion::Corrupt;
+        folders.insert(&log.name, Folder { toml: log.has_toml.then_some(&log.toml), is_used, is_damaged });
+    }
+    let Assembly { topics, abandoned, strays } = assemble(io, &folders).await;
+    findings.abandoned = findings.topics.extract_if(.., |log| abandoned.contains(&log.name)).collect();
+    for stray in &strays {
+        update(findings, stray, |own| TopicTomlV2 { partition: None, settings: Settings::keeping_all(), ..own });
+    }
+    for FoundTopic { description, is_legacy, missing, foreign, keeps_legacy_file } in &topics {
+        for index in 0..description.count() {
+            let folder = description.folder(index);
+            if foreign.contains(&index) {
+                findings.condemn(&layout::log_toml(&layout::topic(&folder)), FOREIGN_PARTITION, 0);
+            } else if missing.contains(&index) && *is_legacy {
+                findings.missing_partitions.push(folder);
+            } else if missing.contains(&index) {
+                findings.condemn(&layout::topic(&folder), MISSING_LOG, 0);
+            } else if index > 0 || !keeps_legacy_file {
+                // This is the migration too. Any mix of old and new files gives the same topic, so a crash is harmless.
+                update(findings, &folder, |own| description.toml(index, own));
+            }
+        }
+        finish_dead_letter_change(findings, description);
+    }
+    findings.stray_partitions = strays.into_iter().collect();
+    findings.descriptions = topics.into_iter().map(|topic| topic.description).collect();
+}
+
+/// Gives all dead-letter logs of a topic the settings that an interrupted ALTER has committed.
+fn finish_dead_letter_change(findings: &mut DirectoryFindings, topic: &Description) {
+    let folder = String::from(names::folder(&layout::dead_letters(&topic.name)));
+    let Ok(at) = findings.topics.binary_search_by(|log| log.name.cmp(&folder)) else { return };
+    let change = findings.topics[at].toml.pending_change();
+    if change.is_empty() || findings.topics[at].is_unfinished() {
+        return;
+    }
+    for log in topic.dead_letter_logs() {
+        update(findings, &names::folder(&log), |mut own| {
+            own.change_settings(&change);
+            own
+        });
+    }
+}
+
+fn update(findings: &mut DirectoryFindings, folder: &str, change: impl FnOnce(TopicTomlV2) -> TopicTomlV2) {
+    let at = findings.topics.partition_point(|log| *log.name < *folder);
+    if let Some(log) = findings.topics.get_mut(at).filter(|log| log.name == folder && log.has_toml) {
+        let wanted = change(log.toml.clone());
+        log.is_toml_outdated = wanted != log.toml;
+        log.toml = wanted;
+    }
+}
+
+/// Looks for evidence of deletions, and decides.
+pub(crate) async fn assemble(io: &Io, folders: &Folders<'_>) -> Assembly {
+    let mut deleted = BTreeSet::new();
+    for (first, id) in assembly::without_first(folders) {
+        if was_deleted(io, &first, id).await {
+            deleted.insert(id);
+        }
+    }
+    assembly::assemble(folders, &deleted)
+}
+
+/// Whether the partition 0 that is not in this folder was deleted. What can't be read is no evidence.
+pub(crate) async fn was_deleted(io: &Io, folder: &str, topic_id: LogId) -> bool {
+    let leftover = layout::tmp(&layout::topic(folder));
+    // A creation uses the same name, but does not finish the watermark there.
+    if let Some(toml) = read_toml(io, &leftover).await.filter(|toml| toml.topic_id() == topic_id)
+        && small::slot(io, &leftover, &toml.log_id).await.is_some_and(|slot| slot.sequence > SEQUENCE_UNFINISHED)
+    {
+        return true;
+    }
+    // A copy that was made during the deletion has no leftover.
+    history::read(io).await.unwrap_or_default().is_some_and(|history| history.is_removed(&Removal::of_log(topic_id)))
+}
+
+/// The folders that `--topic` stands for: those of all partitions of a topic, or that of one.
+pub(crate) async fn folders_of(io: &Io, given: &str) -> BTreeSet<String> {
+    let tomls = read_tomls(io, |_| true).await;
+    let folders = tomls.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
+    for FoundTopic { description, .. } in assemble(io, &folders).await.topics {
+        if description.folder(0) == given {
+            return (0..description.count()).map(|index| description.folder(index)).collect();
+        }
+        if names::folder(&names::partition(&description.name, 0)) == given {
+            return BTreeSet::from([description.folder(0)]);
+        }
+        if (1..description.count()).any(|index| description.folder(index) == given) {
+            return BTreeSet::from([given.into()]);
+        }
+    }
+    tomls.into_keys().filter(|name| name == given).collect()
+}
+
+/// A tool that finds the folders in which a topic lacks its partition. It reads no segment, and changes nothing.
+pub fn missing_partitions() -> Tool<Vec<String>> {
+    Tool::running(|io| async move {
+        let mut tomls = read_tomls(&io, |_| true).await;
+        tomls.retain(|_, toml| toml.is_some());
+        let folders = tomls.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
+        let mut lacking = Vec::new();
+        for FoundTopic { description, missing, foreign, .. } in assemble(&io, &folders).await.topics {
+            lacking.extend(missing.into_iter().chain(foreign).map(|index| description.folder(index)));
+        }
+        Ok(lacking)
+    })
+}
+
+pub(super) fn report(io: &Io, findings: &DirectoryFindings) {
+    let report = |name, folder: &String| {
+        io.report(Report { name, fields: Vec::from([("topic", FieldValue::Text(folder.clone()))]) });
+    };
+    findings.stray_partitions.iter().for_each(|folder| report("STRAY_PARTITION", folder));
+    findings.missing_partitions.iter().for_each(|folder| report("MISSING_PARTITION", folder));
+}
+
+/// Removes the abandoned partitions. This comes before the `leftovers` go, because one of them is the evidence.
+pub(super) async fn remove_abandoned(
+    io: &Io,
+    room: &Room,
+    leftovers: &[String],
+    abandoned: Vec<TopicFindings>,
+) -> Result<(), Trouble> {
+    // Crash story: *the name that came back*. A partition must not come back when the others, or the evidence, are
+    // gone.
+    if !abandoned.is_empty() || leftovers.iter().any(|path| layout::may_be_of_partition(path)) {
+        for path in leftovers {
+            room.retry(io, async || create::forget_name(io, path).await).await.or_else(Trouble::unless_full)?;
+        }
+    }
+    if abandoned.is_empty() {
+        return Ok(());
+    }
+    let mut history = history::read(io).await.unwrap_or_default();
+    let mut emptied = Vec::new();
+    for partition in abandoned {
+        if let Some(history) = &mut history {
+            partition.with_queues().for_each(|log| history.add_removal(Removal::of_log(log.toml.log_id)));
+        }
+        let nameless = create::unname(io, &partition.dir()).await?;
+        let fields = Vec::from([("topic", FieldValue::Text(partition.name.clone()))]);
+        io.report(Report { name: "PARTITION_REMOVED", fields });
+        partition.close(io);
+        files::empty_dir(io, &nameless).await.map_err(Trouble::Halt)?;
+        emptied.push(nameless);
+    }
+    // Until the history has the removals, only these names tell a start that the logs were not lost (P8).
+    if let Some(history) = history
+        && let Err(trouble) = history::write(io, history.render()).await
+    {
+        return trouble.unless_full();
+    }
+    for nameless in emptied {
+        files::remove_tree(io, &nameless).await.map_err(Trouble::Halt)?;
+    }
+    io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
+}

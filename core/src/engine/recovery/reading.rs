@@ -1,0 +1,96 @@
+//! Reads files during recovery.
+
+use crate::engine::effect::{DirEntry, Effect, EffectId, FileId, IoError, IoErrorKind};
+use crate::engine::io::Io;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+const READ_BYTES: u64 = 1 << 20;
+
+/// Reads a file from beginning to end. While the caller looks at one piece, the next one is already being read.
+pub(super) struct ReadAhead<'a> {
+    io: &'a Io,
+    file: FileId,
+    length: u64,
+    position: u64,
+    pending: Option<EffectId>,
+}
+
+impl<'a> ReadAhead<'a> {
+    pub(super) fn new(io: &'a Io, file: FileId, length: u64) -> ReadAhead<'a> {
+        let mut reader = ReadAhead { io, file, length, position: 0, pending: None };
+        reader.ask();
+        reader
+    }
+
+    fn ask(&mut self) {
+        let length = (self.length - self.position).min(self.io.scaled(READ_BYTES)) as u32;
+        if length > 0 {
+            let effect = Effect::Read { file: self.file, position: self.position, length };
+            self.pending = Some(self.io.start(effect));
+            self.position += u64::from(length);
+        }
+    }
+
+    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, IoError> {
+        let Some(id) = self.pending.take() else { return Ok(None) };
+        let bytes = self.io.wait_read(id).await?;
+        if bytes.is_empty() {
+            return Ok(None);
+        }
+        self.ask();
+        Ok(Some(bytes))
+    }
+
+    /// Waits for a read that was started but is not needed.
+    pub(super) async fn finish(&mut self) -> Result<(), IoError> {
+        if let Some(id) = self.pending.take() {
+            self.io.wait_read(id).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Reads a whole file. `None` if there is none.
+pub(crate) async fn read_whole(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
+    let (file, length) = match io.open(path.into()).await {
+        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
+        opened => opened?,
+    };
+    let mut bytes = Vec::new();
+    let mut reader = ReadAhead::new(io, file, length);
+    while let Some(piece) = reader.next().await.inspect_err(|_| io.close(file))? {
+        bytes.extend_from_slice(&piece);
+    }
+    io.close(file);
+    Ok(Some(bytes))
+}
+
+/// As [`read_whole`], but tries twice. For callers to whom an unreadable file is a damaged one.
+///
+/// Crash story: a deletion was durable, and had not reached the copy. At the next start one read of the history failed.
+/// The copy's older file replaced it, and the deleted group was fetched as a missing one (P5, P20).
+pub(crate) async fn read_with_retry(io: &Io, path: &str) -> Result<Option<Vec<u8>>, IoError> {
+    match read_whole(io, path).await {
+        Err(_) if !io.has_timed_out() => read_whole(io, path).await,
+        read => read,
+    }
+}
+
+/// Reads a small file, up to 1 MiB. `None` if there is none.
+pub(super) async fn read_small(io: &Io, path: &str) -> Result<Option<Bytes>, IoError> {
+    let (file, length) = match io.open(path.into()).await {
+        Err(error) if error.kind == IoErrorKind::NotFound => return Ok(None),
+        opened => opened?,
+    };
+    let bytes = io.read(file, 0, length.min(1 << 20) as u32).await;
+    io.close(file);
+    bytes.map(Some)
+}
+
+pub(crate) async fn list_or_nothing(io: &Io, dir: &str) -> Result<Vec<DirEntry>, IoError> {
+    match io.list(dir).await {
+        Err(error) if error.kind == IoErrorKind::NotFound => Ok(Vec::new()),
+        entries => entries,
+    }
+}

@@ -1,0 +1,226 @@
+//! Carries out a plan, so that a power loss at any step loses nothing.
+//!
+//! 1. The file `repairing` is written. From now on no broker starts.
+//! 2. Every file that will change is copied into the folder of this repair, and forced, with a list of the damage.
+//! 3. The files are written again: each as a new file, which is forced and then renamed over the old one.
+//! 4. `repairing` says that everything is done, and is removed (crash story: *the marker that came back*).
+//!
+//! After a crash the same command does all of this again, from the files that step 2 has kept (crash story: *the repair
+//! that read its own work*).
+
+use super::epoch;
+use super::marker::Marker;
+use super::originals::{Originals, READ_BYTES};
+use super::plan::{Content, Hurt, NewSegment, Plan};
+use crate::engine::effect::{FileId, IoError};
+use crate::engine::format::commit_record;
+use crate::engine::format::frame::{self, Frame, Kind, LogId, Salt};
+use crate::engine::format::{layout, packed};
+use crate::engine::io::Io;
+use crate::engine::io::opened::Opened;
+use crate::engine::log::files::make_dirs;
+use crate::engine::log::{Trouble, files};
+use crate::engine::recovery::salvage::{Piece, Salvage};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+
+/// Changes the data directory. `marker` says in which folder the old files are kept. `is_healed`: all copies were asked.
+pub(super) async fn carry_out(
+    originals: &Originals,
+    plan: &Plan,
+    mut marker: Marker,
+    entropy: LogId,
+    is_healed: bool,
+) -> Result<(), Trouble> {
+    change(originals, plan, &mut marker).await?;
+    epoch::begin(&originals.io, plan, entropy, is_healed).await?;
+    finish(&originals.io, marker).await
+}
+
+/// Removes the marker, so that brokers start again.
+pub(super) async fn finish(io: &Io, marker: Marker) -> Result<(), Trouble> {
+    let finished = Marker { is_finished: true, ..marker };
+    files::replace(io, layout::DATA, layout::REPAIRING, Bytes::from(finished.render())).await?;
+    files::remove(io, layout::DATA, layout::REPAIRING).await
+}
+
+async fn change(originals: &Originals, plan: &Plan, marker: &mut Marker) -> Result<(), Trouble> {
+    let io = &originals.io;
+    for path in plan.relied_on.iter().filter(|path| plan.changes.iter().all(|change| change.path != **path)) {
+        files::force(io, path.clone()).await?;
+    }
+    for path in &plan.watermarks {
+        if let Some((watermark, _)) = Opened::open(io, path).await.map_err(Trouble::Halt)? {
+            io.force(watermark.file).await.map_err(Trouble::Halt)?;
+        }
+    }
+    for change in &plan.changes {
+        if originals.open(&change.path).await.map_err(Trouble::Halt)?.is_none() {
+            marker.created.insert(change.path.clone());
+        }
+    }
+    marker.created.extend(plan.new_dirs.iter().cloned());
+    files::replace(io, layout::DATA, layout::REPAIRING, Bytes::from(marker.render())).await?;
+    make_dirs(io, &marker.folder).await?;
+    for change in &plan.changes {
+        keep(originals, &marker.folder, &change.path).await?;
+    }
+    let index = layout::damage_index(&marker.folder);
+    files::replace(io, &marker.folder, &index, Bytes::from(list(&plan.repair.hurts))).await?;
+
+    let kept = Originals { io: io.clone(), kept_in: Some(marker.folder.clone()), created: marker.created.clone() };
+    for change in &plan.changes {
+        let dir = layout::parent(&change.path);
+        make_dirs(io, dir).await?;
+        match &change.content {
+            Content::Small(bytes) => files::replace(io, dir, &change.path, Bytes::copy_from_slice(bytes)).await?,
+            Content::Nothing => files::remove(io, dir, &change.path).await?,
+            Content::Segment(segment) => {
+                let tmp = layout::tmp(&change.path);
+                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+                let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+                let written = write_segment(&kept, segment, file).await;
+                io.close(file);
+                written?;
+                io.rename(&tmp, &change.path).await.map_err(Trouble::Halt)?;
+                io.force_dir(dir).await.map_err(Trouble::Halt)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Copies a file into the folder. If an earlier run has done that, its copy is copied: its name may be only in the page
+/// cache (crash story: *the soft directory force*).
+async fn keep(originals: &Originals, folder: &str, path: &str) -> Result<(), Trouble> {
+    let io = &originals.io;
+    let target = format!("{folder}/{path}");
+    let Some(mut original) = originals.open(path).await.map_err(Trouble::Halt)? else { return Ok(()) };
+    let dir = layout::parent(&target);
+    make_dirs(io, dir).await?;
+    let tmp = layout::tmp(&target);
+    io.remove(&tmp).await.map_err(Trouble::Halt)?;
+    let mut out = Writer::new(io, io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?);
+    let mut position = 0;
+    while position < original.length {
+        let bytes = original.read(position, READ_BYTES).await;
+        if bytes.is_empty() {
+            break;
+        }
+        position += bytes.len() as u64;
+        out.bytes.extend_from_slice(&bytes);
+        out.flush().await?;
+    }
+    let forced = io.force(out.file).await.map_err(Trouble::Halt);
+    io.close(out.file);
+    forced?;
+    io.rename(&tmp, &target).await.map_err(Trouble::Halt)?;
+    io.force_dir(dir).await.map_err(Trouble::Halt)
+}
+
+async fn write_segment(kept: &Originals, segment: &NewSegment, file: FileId) -> Result<(), Trouble> {
+    let mut out = Writer::new(&kept.io, file);
+    let mut expected = segment.offsets.start;
+    let mut spare = commit_record::frames(&segment.spare).peekable();
+    let mut fill = |out: &mut Writer<'_>, mut from: u64, end: u64| {
+        while let Some(frame) = spare.next_if(|frame| frame.offset + frame.count <= end) {
+            if let Some(payload) = segment.payload_of(&frame).filter(|_| frame.offset >= from) {
+                out.lost_run(segment.salt, from, frame.offset);
+                append(&mut out.bytes, segment, &frame, payload);
+                from = frame.offset + frame.count;
+            }
+        }
+        out.lost_run(segment.salt, from, end);
+    };
+    let source = match &segment.source {
+        Some(source) => kept.open(&source.path).await.map_err(Trouble::Halt)?.map(|file| (file, source.salt)),
+        None => None,
+    };
+    if let Some((mut original, salt)) = source {
+        let mut salvage = Salvage::new(salt, segment.offsets.start, segment.next_base)
+            .with_features(kept.io.features())
+            .unpacking(kept.io.decoders());
+        loop {
+            match salvage.next() {
+                Piece::Frame { frame, .. } if frame.offset >= segment.offsets.end => break,
+                // Padding was needed only for an earlier force.
+                Piece::Frame { frame, .. } if frame.kind == Kind::Padding => {}
+                Piece::Frame { frame, .. } => {
+                    let Some(payload) = segment.payload_of(&frame) else { continue };
+                    fill(&mut out, expected, frame.offset);
+                    append(&mut out.bytes, segment, &frame, payload);
+                    expected = frame.offset + frame.count;
+                }
+                Piece::Unreadable(_) => {}
+                Piece::NeedBytes { position } => {
+                    out.flush().await?;
+                    salvage.push(&original.read(position, READ_BYTES).await);
+                }
+                Piece::End(_) => break,
+            }
+        }
+    }
+    fill(&mut out, expected, segment.offsets.end);
+    out.flush().await?;
+    kept.io.force(file).await.map_err(Trouble::Halt)
+}
+
+/// Appends a frame with this payload, or settled if its transaction has lost the marker of its commit.
+fn append(out: &mut Vec<u8>, segment: &NewSegment, frame: &Frame<'_>, payload: &[u8]) {
+    let is_committed = frame.transaction().is_some_and(|transaction| segment.committed.contains(&transaction));
+    let settled = if is_committed { packed::settled_payload(frame) } else { None };
+    frame::seal(out, segment.salt, frame.offset, settled.as_deref().unwrap_or(payload));
+}
+
+/// Writes a file from its beginning.
+struct Writer<'a> {
+    io: &'a Io,
+    file: FileId,
+    bytes: Vec<u8>,
+    written: u64,
+}
+
+impl Writer<'_> {
+    fn new(io: &Io, file: FileId) -> Writer<'_> {
+        Writer { io, file, bytes: Vec::new(), written: 0 }
+    }
+
+    /// Appends a frame that stands for the offsets from `from` to `end`, if there are any.
+    fn lost_run(&mut self, salt: Salt, from: u64, end: u64) {
+        if from < end {
+            let now_ms = self.io.now().wall_ms;
+            frame::encode(&mut self.bytes, salt, from, from, Kind::LostRun as u8, now_ms, |out| {
+                out.extend_from_slice(&(end - from).to_be_bytes());
+            });
+        }
+    }
+
+    async fn flush(&mut self) -> Result<(), Trouble> {
+        if !self.bytes.is_empty() {
+            let bytes = Bytes::from(core::mem::take(&mut self.bytes));
+            let position = self.written;
+            self.written += bytes.len() as u64;
+            self.io.write(self.file, position, bytes).await.map_err(Trouble::full_or_halt)?;
+        }
+        Ok(())
+    }
+}
+
+/// The list of everything that was damaged, for a person or a script: a line for each place, with tabs.
+fn list(hurts: &[Hurt]) -> String {
+    let mut text = String::from("file\tposition\tbytes\tfirst lost offset\tend of the lost offsets\treason\n");
+    for Hurt { file, reason, position, bytes, lost, .. } in hurts {
+        text.push_str(&format!("{file}\t{position}\t{bytes}\t{}\t{}\t{reason}\n", lost.start, lost.end));
+    }
+    text
+}
+
+/// A sentence for a person.
+pub(super) fn explain(trouble: Trouble) -> String {
+    match trouble {
+        Trouble::Full(IoError { detail, .. }) => format!("{detail}; make room, and repeat the command"),
+        Trouble::Halt(IoError { detail, .. }) => format!("{detail}; remove the cause, and repeat the command"),
+    }
+}

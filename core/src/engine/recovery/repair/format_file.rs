@@ -1,0 +1,107 @@
+//! Reads `plimsoll.toml`, which may be damaged, and plans its repair.
+
+use super::correction;
+use super::originals::Originals;
+use super::plan::{Content, Hurt, Plan};
+use crate::engine::effect::IoError;
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::layout;
+use crate::engine::format::topic_file::{self, FileError};
+use crate::engine::heal::records::Records;
+use crate::engine::heal::small;
+use crate::engine::io::Io;
+use crate::engine::recovery::data_format::{DataDirectory, UNFINISHED_HEAL};
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+/// The file as it was found.
+pub(super) struct Format {
+    text: Vec<u8>,
+    is_hurt: bool,
+    has_history: bool,
+    /// If there is no commit log, that is damage.
+    pub(super) had_commit_log: bool,
+}
+
+pub(super) async fn read(originals: &Originals) -> Result<Format, IoError> {
+    let (text, is_hurt) = originals.read(layout::FORMAT).await?.unwrap_or_default();
+    // Not every feature shows in the frames.
+    let corrected = correction::toml(&text).unwrap_or_else(|| text.clone());
+    let features = FrameFeatures::listed_in(&corrected);
+    originals.io.add_features(features);
+    let (has_history, names_commit_log) = match topic_file::check_data_format(&text) {
+        Ok(()) => (topic_file::has_history(&text), topic_file::names_commit_log(&text)),
+        Err(_) => {
+            let topics = originals.list(layout::TOPICS).await?;
+            let has_history = topics.iter().any(|entry| layout::topic(&entry.name) == layout::HISTORY);
+            (has_history, has_history || topic_file::names_commit_log(&corrected))
+        }
+    };
+    let directory = DataDirectory {
+        has_snapshot: false,
+        has_damaged: false,
+        has_history,
+        names_commit_log,
+        has_staged_heal: false,
+        features,
+    };
+    Ok(Format { text, is_hurt, has_history, had_commit_log: directory.had_commit_log(&originals.io).await })
+}
+
+impl Format {
+    /// The error is a sentence: a newer version may have written the file, or a heal is not finished.
+    pub(super) fn check(&self) -> Result<(), String> {
+        match topic_file::check_data_format(&self.text) {
+            Err(FileError::UnknownFormat(format))
+                if topic_file::has_history(&self.text)
+                    || topic_file::names_commit_log(&self.text)
+                    || !FrameFeatures::listed_in(&self.text).is_empty() =>
+            {
+                Err(format!(
+                    "{}: the directory {}; use the version that has written it; if that is this version, the file is damaged: remove it",
+                    layout::FORMAT,
+                    topic_file::what_is_unknown(&self.text, format)
+                ))
+            }
+            Err(error @ FileError::UnknownFormat(_)) => Err(format!(
+                "{}: {error}; use the version that has written it; if that is this version, the number is damaged: write \
+                 \"format = 1\" in that line",
+                layout::FORMAT
+            )),
+            Ok(()) if topic_file::has_staged_heal(&self.text) => Err(UNFINISHED_HEAL.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Has the file written again if it is damaged.
+    pub(super) fn plan(&self, plan: &mut Plan, has_commit_log: bool) {
+        let damage = topic_file::check_data_format(&self.text).err();
+        if damage.is_some() || self.is_hurt {
+            let note = damage.map(|error| error.to_string()).unwrap_or_default();
+            plan.repair.hurts.push(Hurt {
+                file: layout::FORMAT.into(),
+                reason: "format-unreadable",
+                note: format!("{note}; it is written again, nothing is lost"),
+                ..Hurt::default()
+            });
+            plan.write(layout::FORMAT.into(), topic_file::render_format(self.has_history, has_commit_log).into());
+        }
+    }
+}
+
+/// If the plan writes the file again, lists the features of the frames that the repair has seen, and of those in the
+/// topics that it has left out, which are in the folders `unread`.
+pub(super) async fn add_features(io: &Io, plan: &mut Plan, unread: impl Iterator<Item = &String>) {
+    let change = plan.changes.iter_mut().find(|change| change.path == layout::FORMAT);
+    let Some(Content::Small(text)) = change.map(|change| &mut change.content) else { return };
+    for dir in unread.map(|folder| layout::topic(folder)) {
+        let Some(id) = small::log_id(io, &dir).await else { continue };
+        let (mut records, mut offset) = (Records::open(io, &dir, id).await, 0);
+        while let Some(record) = records.seek(offset).await {
+            io.add_features(FrameFeatures::of(&record.frame()));
+            offset = record.offsets.end;
+        }
+    }
+    *text = topic_file::add_features(String::from_utf8_lossy(text).into_owned(), io.features()).into();
+}

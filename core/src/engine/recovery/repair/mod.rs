@@ -1,0 +1,248 @@
+//! Repair: brings a damaged data directory back into a state that a broker serves, and keeps everything that is whole.
+//!
+//! A start never repairs, because a repair decides that messages are lost. A person has to decide that.
+//!
+//! A repair uses all evidence that is left. What is unknown removes nothing until the operator decides. Its count of
+//! losses is what a reader misses after the next start.
+//!
+//! - `survey.rs` looks at every file and makes a plan. `identify.rs` finds the log id and the segments, `segments.rs`
+//!   finds the damage in them.
+//! - `commit_log.rs` reads the commit log first: a topic is judged with what that has. `format_file.rs` is for `plimsoll.toml`.
+//! - `transactions.rs` decides about the records of Kafka's transactions whose markers are lost, with
+//!   `outcomes.rs`. `kafka_commits.rs` reads and completes what the coordinator has stored.
+//! - `correction.rs` finds one wrong byte by its checksum. `settings.rs` salvages settings, and `partitions.rs` gives a
+//!   partition what `siblings.rs` finds in the others. `losses.rs` counts what readers miss.
+//! - `carry_out.rs` keeps the damaged files and writes them again.
+//! - `originals.rs` reads the files as they were before, also if an earlier run was interrupted.
+
+mod carry_out;
+mod commit_log;
+mod correction;
+mod epoch;
+mod format_file;
+mod identify;
+mod kafka_commits;
+mod losses;
+pub(crate) mod marker;
+mod originals;
+mod outcomes;
+mod partitions;
+mod plan;
+mod segments;
+mod settings;
+mod siblings;
+mod survey;
+mod transactions;
+
+pub use crate::engine::heal::aside::HealedFile;
+pub use crate::engine::heal::tool::{Healed, Healer};
+pub use commit_log::{RecordReader, Records};
+pub use losses::Losses;
+pub use marker::Marker;
+pub use outcomes::Decisions;
+pub use plan::{Hurt, Repair, RepairV2};
+pub use survey::GroupOffset;
+
+use crate::engine::format::layout;
+use crate::engine::heal::aside::next_folder;
+use crate::engine::heal::stage;
+use crate::engine::io::Io;
+use crate::engine::recovery::partitions::folders_of;
+use crate::engine::recovery::tool::Tool;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use commit_log::CommitLog;
+use identify::Obstacle;
+use originals::Originals;
+use plan::Plan;
+use survey::Survey;
+
+/// What to repair, and how.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Options {
+    /// Only this topic with all its partitions, or only this partition. `None`: all of them.
+    pub topic: Option<String>,
+    /// Where groups continue whose committed offset is lost or impossible.
+    pub group_offset: Option<GroupOffset>,
+    /// Change the files. Otherwise only say what would be changed.
+    pub in_place: bool,
+    /// What to do if the repair is interrupted: the text of the refusal of the next start.
+    pub advice: String,
+    /// Random bytes, for the log id of a topic that has lost its own.
+    pub entropy: [u8; 16],
+}
+
+/// Repairs a data directory that no broker uses. Unless it is told to repair in place, it emits only `List`, `Open`,
+/// `Read` and `CloseFile`. Its memory grows with the number of damaged places and with the commit log, not with the
+/// size of the topics.
+pub type Repairer = Tool<Repair>;
+
+impl Repairer {
+    /// Creates a repairer. It begins with the event `Start`. It takes no [`Decisions`], and aborts the transactions
+    /// whose outcome is unknown.
+    pub fn new(options: Options) -> Repairer {
+        Tool::running(|io| repair_aborting(io, options, None))
+    }
+
+    /// As [`Repairer::new`], after a [`Healer`] has run with the same options.
+    pub fn after(healed: Healed, options: Options) -> Repairer {
+        Tool::running(|io| repair_aborting(io, options, Some(healed)))
+    }
+}
+
+/// A [`Repairer`] that takes the operator's decisions, and counts the messages that readers miss.
+pub type RepairerV2 = Tool<RepairV2>;
+
+impl RepairerV2 {
+    /// Creates a repairer. `healed`: the result of a [`Healer`] that has run with the same options.
+    pub fn deciding(healed: Option<Healed>, options: Options, decisions: Decisions) -> RepairerV2 {
+        Tool::running(|io| repair(io, options, healed, decisions))
+    }
+}
+
+async fn repair_aborting(io: Io, options: Options, healed: Option<Healed>) -> Result<Repair, String> {
+    let decisions = Decisions { commits_others: Some(false), ..Decisions::default() };
+    Ok(repair(io, options, healed, decisions).await?.repair)
+}
+
+async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Decisions) -> Result<RepairV2, String> {
+    let told = |error: crate::engine::effect::IoError| error.to_string();
+    let is_healed = healed.as_ref().is_some_and(|healed| healed.unreached.is_empty());
+    let missing = healed.as_ref().map(|healed| healed.missing.clone()).unwrap_or_default();
+    if let Some(questions) = healed.as_ref().map(|healed| healed.questions.clone()).filter(|all| !all.is_empty()) {
+        return Ok(RepairV2 { repair: Repair { questions, ..Repair::default() }, ..RepairV2::default() });
+    }
+    // A preview has not changed the files, so what it would heal still looks damaged.
+    let preview = healed.filter(|_| !options.in_place).unwrap_or_default();
+    let would_be_whole = |path: &str| {
+        preview.files.iter().any(|healed| layout::is_in(&healed.file, path))
+            && !preview.damaged.iter().any(|dir| layout::is_in(dir, path))
+    };
+    if options.in_place {
+        stage::finish(&io).await.map_err(|trouble| told(trouble.into_error()))?;
+    }
+    let mut marker = Marker::read(&io).await.map_err(told)?;
+    let outdated = marker.as_ref().filter(|marker| !marker.is_finished).map(Marker::outdated).unwrap_or_default();
+    let healing = marker.take_if(|marker| marker.is_healing());
+    if let Some(marker) = &marker
+        && !marker.is_finished
+        && (marker.folder.is_empty() || marker.topic != options.topic.clone().unwrap_or_default())
+    {
+        return Err(format!("an earlier repair is not finished: {}", marker.advice));
+    }
+    let (finished, unfinished) = match marker {
+        Some(marker) if marker.is_finished => (Some(marker), None),
+        marker => (None, marker),
+    };
+    let originals = Originals {
+        io: io.clone(),
+        kept_in: unfinished.as_ref().map(|marker| marker.folder.clone()),
+        created: unfinished.as_ref().map(|marker| marker.created.clone()).unwrap_or_default(),
+    };
+    let topics = originals.list(layout::TOPICS).await.map_err(told)?;
+    let mut names = topics.iter().filter(|entry| entry.is_dir && layout::is_topic_name(&entry.name)).peekable();
+    if names.peek().is_none() && preview.files.is_empty() {
+        return Err("there are no topics in it, so this is no data directory, or only a backup can help".into());
+    }
+    let scope = match &options.topic {
+        Some(topic) => folders_of(&io, topic).await,
+        None => BTreeSet::new(),
+    };
+    if let Some(topic) = &options.topic
+        && scope.is_empty()
+        && preview.files.is_empty()
+        && !missing.contains(&layout::topic(topic))
+    {
+        return Err(format!("there is no topic {topic}"));
+    }
+    let is_left_out = |dir: &String| scope.iter().all(|folder| !layout::is_in(dir, &layout::topic(folder)));
+    if options.topic.is_some() && outdated.iter().any(is_left_out) {
+        return Err("an earlier repair of other topics is not finished; repeat it without --topic".into());
+    }
+    let format = format_file::read(&originals).await.map_err(told)?;
+    if !would_be_whole(layout::FORMAT) {
+        format.check()?;
+    }
+    let commit_dir = layout::topic(layout::COMMIT_LOG);
+    let is_expected = format.had_commit_log || missing.contains(&commit_dir);
+    let new_id = survey::new_id(&io, &options, layout::COMMIT_LOG);
+    let found = CommitLog::read(&originals, is_expected, new_id).await.map_err(Obstacle::into_sentence)?;
+    let (commit_log, redo) = found.unzip();
+    // What an interrupted run has kept looks damaged, and that run has passed this check.
+    if options.topic.is_some()
+        && unfinished.is_none()
+        && commit_log.as_ref().is_some_and(|log| !log.plan().changes.is_empty())
+    {
+        return Err(
+            "the commit log is damaged, which concerns every topic; repair the directory without --topic".into()
+        );
+    }
+    let mut plan = Plan::default();
+    if !would_be_whole(layout::FORMAT) {
+        format.plan(&mut plan, commit_log.is_some());
+    }
+    let redo = redo.unwrap_or_default();
+    io.add_features(redo.features());
+    let transactions = transactions::Transactions::new(commit_log.as_ref(), &redo, outdated);
+    let mut survey = Survey {
+        originals: &originals,
+        options: &options,
+        plan,
+        commit_log,
+        redo,
+        nameless: Vec::new(),
+        surveyed: BTreeMap::new(),
+        salvaged_queues: BTreeMap::new(),
+        transactions,
+    };
+    let is_in_scope =
+        |folder: &str| (options.topic.is_none() || scope.contains(folder)) && !would_be_whole(&layout::topic(folder));
+    let mut knows_all_formats = true;
+    for entry in names.clone().filter(|entry| is_in_scope(&entry.name)) {
+        match survey.topic(&entry.name).await {
+            Ok(()) => {}
+            Err(Obstacle::Newer(question)) => {
+                knows_all_formats = false;
+                survey.plan.repair.questions.push(question);
+            }
+            Err(Obstacle::Io(error)) => return Err(error.to_string()),
+        }
+    }
+    if knows_all_formats {
+        let is_partial = options.topic.is_some() || !preview.files.is_empty();
+        survey.partitions(is_in_scope, is_partial).await.map_err(Obstacle::into_sentence)?;
+    }
+    if !would_be_whole(&commit_dir) {
+        survey.commit_log();
+    }
+    let mut plan = survey.plan;
+    survey.transactions.plan(&originals, &mut plan, &mut survey.redo, &decisions).await.map_err(told)?;
+    plan.repair.was_interrupted =
+        unfinished.is_some() || finished.is_some() || (healing.is_some() && !options.in_place);
+    if !options.in_place || !plan.repair.questions.is_empty() {
+        return Ok(plan.into_result());
+    }
+    let unread = names.map(|entry| &entry.name).filter(|folder| !is_in_scope(folder));
+    format_file::add_features(&io, &mut plan, unread).await;
+    if unfinished.is_some() || healing.is_some() || !plan.changes.is_empty() {
+        let marker = match unfinished {
+            Some(marker) => marker,
+            None => Marker {
+                advice: options.advice,
+                folder: next_folder(&io).await.map_err(told)?,
+                topic: options.topic.unwrap_or_default(),
+                ..healing.unwrap_or_default()
+            },
+        };
+        plan.repair.kept_in = Some(marker.folder.clone());
+        carry_out::carry_out(&originals, &plan, marker, options.entropy, is_healed)
+            .await
+            .map_err(carry_out::explain)?;
+    } else if let Some(marker) = finished {
+        plan.repair.kept_in = Some(marker.folder.clone());
+        carry_out::finish(&io, marker).await.map_err(carry_out::explain)?;
+    }
+    Ok(plan.into_result())
+}

@@ -1,0 +1,109 @@
+//! Finds out how Kafka's transactions have ended whose markers or whose last state are lost (P24). In this order:
+//!
+//! 1. The commit log, the `producers` file, or a marker in any partition.
+//! 2. Any state of the coordinator that compaction has left.
+//! 3. A log or a state that shows it open, with nothing lost afterwards.
+//! 4. The operator.
+
+use super::identify::{Obstacle, identify};
+use super::originals::Originals;
+use super::segments;
+use crate::engine::effect::IoError;
+use crate::engine::format::frame::{Frame, LogId};
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::transaction::TransactionKey;
+use crate::engine::recovery::redo::Redo;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+
+/// What the operator says about transactions whose outcome nothing shows. Others are not affected.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Decisions {
+    /// The producer id and the serial of each one to commit.
+    pub commits: BTreeSet<(i64, u64)>,
+    /// Whether to commit all others. `None`: each is a question, and nothing is repaired.
+    pub commits_others: Option<bool>,
+}
+
+impl Decisions {
+    /// Whether to commit it. The error is the question for the operator.
+    pub(super) fn about(&self, TransactionKey { producer_id, serial }: TransactionKey) -> Result<bool, String> {
+        let decision = if self.commits.contains(&(producer_id, serial)) { Some(true) } else { self.commits_others };
+        decision.ok_or_else(|| {
+            format!(
+                "Say whether transaction {serial} of producer {producer_id} was committed. Add --commit \
+                 {producer_id}:{serial} for this one, or --undecided commit or --undecided abort for all others."
+            )
+        })
+    }
+}
+
+/// What is known so far.
+#[derive(Default)]
+pub(super) struct Outcomes {
+    /// Whether each of these was committed.
+    pub(super) ended: BTreeMap<TransactionKey, bool>,
+    /// These are open, unless they are in `ended`.
+    pub(super) open: BTreeSet<TransactionKey>,
+    /// Some log has records of these that need a marker.
+    pub(super) with_records: BTreeSet<TransactionKey>,
+}
+
+impl Outcomes {
+    pub(super) fn of_commit_log(redo: &Redo) -> Outcomes {
+        let mut outcomes = Outcomes::default();
+        for frame in redo.logs().filter_map(|log| redo.get(&log)).flat_map(|pending| pending.frames()) {
+            outcomes.note(&frame);
+        }
+        outcomes
+    }
+
+    pub(super) fn is_open(&self, transaction: &TransactionKey) -> bool {
+        self.open.contains(transaction) && !self.ended.contains_key(transaction)
+    }
+
+    pub(super) fn is_known(&self, transaction: &TransactionKey) -> bool {
+        self.open.contains(transaction) || self.ended.contains_key(transaction)
+    }
+
+    /// Reads the topics once more, also those that are not repaired, until it has a marker of each transaction. To
+    /// remember all markers the first time would take memory that grows with the topics.
+    pub(super) async fn search(
+        &mut self,
+        originals: &Originals,
+        mut wanted: BTreeSet<TransactionKey>,
+    ) -> Result<(), IoError> {
+        if wanted.is_empty() {
+            return Ok(());
+        }
+        for entry in originals.list(layout::TOPICS).await? {
+            wanted.retain(|transaction| !self.ended.contains_key(transaction));
+            if wanted.is_empty() || !entry.is_dir || !layout::is_topic_name(&entry.name) {
+                continue;
+            }
+            let name = LogName::topic(&entry.name);
+            let log = match identify(originals, name, LogId::default(), &mut Redo::default()).await {
+                Ok(log) => log,
+                Err(Obstacle::Newer(_)) => continue,
+                Err(Obstacle::Io(error)) => return Err(error),
+            };
+            let mut visit = |frame: &Frame<'_>| {
+                if frame.transaction().is_some_and(|transaction| wanted.contains(&transaction)) {
+                    self.note(frame);
+                }
+            };
+            segments::read(originals, &log, &mut visit).await?;
+        }
+        Ok(())
+    }
+
+    fn note(&mut self, frame: &Frame<'_>) {
+        if let Some(marker) = frame.marker() {
+            self.ended.entry(marker.transaction).or_insert(marker.commits);
+        } else {
+            self.with_records.extend(frame.transaction());
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! Plans what makes a topic with several partitions whole: a lost `topic.toml` gets what the other partitions say, and
+//! a missing partition begins anew, with the topic's work queues and groups.
+
+use super::identify::Obstacle;
+use super::settings;
+use super::siblings::Siblings;
+use super::survey::{Survey, Surveyed, new_id};
+use crate::engine::format::frame::log_number;
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::names;
+use crate::engine::format::offset_file::encode_offset;
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::format::watermark::{self, SEQUENCE_UNFINISHED, Slot};
+use crate::engine::recovery::inspect::MISSING_LOG;
+use crate::engine::recovery::partitions::{FOREIGN_PARTITION, assemble};
+use crate::engine::recovery::tomls::read_tomls;
+use crate::engine::settings::Setting;
+use crate::engine::topic::Description;
+use crate::engine::topic::assembly::{self, Folder, Folders, FoundTopic};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+impl Survey<'_> {
+    /// Call this after [`Survey::topic`]. `is_in_scope`: whether a folder is to be repaired. `is_partial`: some aren't.
+    pub(super) async fn partitions(
+        &mut self,
+        is_in_scope: impl Fn(&str) -> bool,
+        is_partial: bool,
+    ) -> Result<(), Obstacle> {
+        let io = &self.originals.io;
+        let others = if is_partial { read_tomls(io, |folder| !is_in_scope(folder)).await } else { BTreeMap::new() };
+        let mut folders: Folders<'_> =
+            others.iter().map(|(name, toml)| (&name[..], Folder::unread(toml.as_ref()))).collect();
+        for (name, Surveyed { toml, is_toml_whole, is_used }) in &self.surveyed {
+            folders.insert(name, Folder { toml: is_toml_whole.then_some(toml), is_used: *is_used, is_damaged: false });
+        }
+        let assembly = assemble(io, &folders).await;
+        // Two logs with one id would take each other's records from the commit log.
+        for FoundTopic { description, foreign, .. } in &assembly.topics {
+            for folder in foreign.iter().map(|index| description.folder(*index)).filter(|it| is_in_scope(it)) {
+                if let Some(original) = assembly::duplicate_of(&folder, &folders) {
+                    self.plan.repair.questions.push(format!(
+                        "{} is a copy of {}; move it out of the data directory, then put the partition back from a \
+                         backup, or repeat the repair to begin it anew",
+                        layout::topic(&folder),
+                        layout::topic(original)
+                    ));
+                    return Ok(());
+                }
+            }
+        }
+        for description in self.legacy_topics(&folders, &assembly.strays) {
+            if assembly.topics.iter().all(|topic| topic.description.name != description.name) {
+                let first = description.folder(0);
+                self.rejoin(&description, 0, &settings::advice(&LogName::topic(&first), &self.surveyed[&first].toml));
+            }
+        }
+        for topic in assembly.topics {
+            self.complete(&topic, &is_in_scope).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives each partition what it has lost and the others know.
+    async fn complete(&mut self, found: &FoundTopic, is_in_scope: impl Fn(&str) -> bool) -> Result<(), Obstacle> {
+        let FoundTopic { description: topic, missing, foreign, .. } = found;
+        let (mut own, mut damaged) = (Vec::new(), Vec::new());
+        for index in 0..topic.count() {
+            let (folder, is_new) = (topic.folder(index), missing.contains(&index) || foreign.contains(&index));
+            let lacks_settings = self.surveyed.get(&folder).is_some_and(|log| !log.is_toml_whole);
+            if is_in_scope(&folder) && (is_new || lacks_settings || self.salvaged_queues.contains_key(&folder)) {
+                damaged.push(index);
+            }
+            own.extend((!is_new).then_some(folder));
+        }
+        if damaged.is_empty() {
+            return Ok(());
+        }
+        let siblings = Siblings::read(self.originals, own).await?;
+        for index in damaged {
+            let name = LogName::topic(&topic.folder(index));
+            if missing.contains(&index) {
+                self.begin_anew(topic, index, &siblings).await?;
+            } else if foreign.contains(&index) {
+                let added = self.add_consumers(&name, &siblings).await?;
+                let note =
+                    format!("it was made as another log; it becomes partition {index}, with its messages{added}");
+                self.plan.hurt_file(&name, &layout::log_toml(&name.dir()), FOREIGN_PARTITION, note);
+                self.write_toml(topic, index);
+            } else if !self.surveyed[&name.topic].is_toml_whole {
+                self.pause_like(&name, &siblings);
+                self.rejoin(topic, index, "it gets the settings and the pauses that the others have");
+            }
+            for (folder, toml) in self.salvaged_queues.remove(&name.topic).unwrap_or_default() {
+                let Some(queue) = siblings.settings_of(&folder) else { continue };
+                let path = layout::log_toml(&layout::queue(&name.dir(), &folder));
+                let note = "it gets the settings that it has in the other partitions; if the queue began at a later \
+                            offset, it may deliver earlier messages";
+                self.plan.set_note(&path, note.into());
+                self.plan.write_instead(path, TopicTomlV2 { queue, ..toml }.render().into());
+            }
+        }
+        Ok(())
+    }
+
+    /// The topics from before the feature `partitions` whose partition 0 has lost the only file with their number.
+    fn legacy_topics(&self, folders: &Folders<'_>, strays: &BTreeSet<String>) -> Vec<Description> {
+        let mut topics = Vec::new();
+        for stray in strays {
+            let toml = folders[&stray[..]].toml.filter(|toml| assembly::is_legacy_partition(stray, toml));
+            let Some((name, 1)) = toml.and_then(|toml| assembly::address(stray, toml)) else { continue };
+            let Some(first) = self.surveyed.get(&*names::folder(name)).filter(|log| !log.is_toml_whole) else {
+                continue;
+            };
+            let is_stray = |index: &u32| strays.contains(&*names::folder(&names::partition(name, *index)));
+            let count = 1 + (1..).take_while(is_stray).count() as u64;
+            let settings = first.toml.settings.with(Setting::Partitions, count);
+            topics.push(Description { id: first.toml.log_id, settings, ..Description::of(name, &first.toml) });
+        }
+        topics
+    }
+
+    async fn begin_anew(&mut self, topic: &Description, index: u32, siblings: &Siblings) -> Result<(), Obstacle> {
+        let name = LogName::topic(&topic.folder(index));
+        self.plan.new_dirs.push(name.dir());
+        let told = self.plan.repair.hurts.len();
+        self.log_of_topic(name.clone()).await?;
+        // That each of its files is missing is no news, but the offsets that are known to be lost are.
+        let of_files = self.plan.repair.hurts.split_off(told);
+        let added = self.add_consumers(&name, siblings).await?;
+        let note = format!(
+            "partition {index} is missing with all its messages; if a backup has it, name that with --copy, or put \
+             its folder back if that fetches nothing; otherwise it begins anew{added}"
+        );
+        let number = log_number(&self.surveyed[&name.topic].toml.log_id);
+        self.transactions.new_partitions.insert((topic.name[..].into(), index), number);
+        self.plan.hurt_file(&name, &name.dir(), MISSING_LOG, note);
+        self.plan.repair.hurts.extend(of_files.into_iter().filter(|hurt| !hurt.lost.is_empty()));
+        self.write_toml(topic, index);
+        Ok(())
+    }
+
+    /// Creates the topic's work queues and groups in a partition that lacks them. Returns that as the end of a note.
+    async fn add_consumers(&mut self, partition: &LogName, siblings: &Siblings) -> Result<String, Obstacle> {
+        let own = Siblings::read(self.originals, Vec::from([partition.topic.clone()])).await?;
+        let mut added = Vec::new();
+        for (folder, model) in siblings.queues().filter(|(folder, _)| !own.has(folder)) {
+            self.create_queue(&LogName::queue(&partition.topic, folder), model);
+            added.push(&folder[..]);
+        }
+        for group in siblings.groups().filter(|group| !own.has(group)) {
+            self.plan.write(layout::group_offset(&partition.dir(), group), encode_offset(0).into());
+            added.push(group);
+        }
+        self.pause_like(partition, siblings);
+        if added.is_empty() {
+            return Ok(String::new());
+        }
+        Ok(format!("; it gets these work queues and groups of the other partitions: {}", added.join(", ")))
+    }
+
+    /// `model`: the file of the queue in another partition.
+    fn create_queue(&mut self, name: &LogName, model: Option<&TopicTomlV2>) {
+        let (io, dir) = (&self.originals.io, name.dir());
+        let log_id = new_id(io, self.options, &dir);
+        let anew = TopicTomlV2 { log_id, created_ms: io.now().wall_ms, ..TopicTomlV2::default() };
+        let toml = match model {
+            Some(model) => TopicTomlV2 { queue: model.queue, name: model.name.clone(), ..anew },
+            None => settings::salvaged(name, &[], anew),
+        };
+        let slot = Slot { log_id, sequence: SEQUENCE_UNFINISHED + 1, start: 0, durable: 0, clean: false };
+        self.plan.write(layout::log_toml(&dir), toml.render().into());
+        self.plan.write(layout::watermark(&dir), watermark::new_file(&slot));
+        self.plan.write(layout::segment(&dir, 0), Vec::new());
+        self.plan.new_dirs.push(dir);
+    }
+
+    fn pause_like(&mut self, partition: &LogName, siblings: &Siblings) {
+        let surveyed = self.surveyed.get_mut(&partition.topic).expect("it is among those that are repaired");
+        surveyed.toml.paused.extend(siblings.paused().cloned());
+    }
+
+    /// Corrects the plan for an unreadable `topic.toml`, which was made for a topic with one partition.
+    fn rejoin(&mut self, topic: &Description, index: u32, settings: &str) {
+        let path = self.write_toml(topic, index);
+        self.plan.set_note(&path, format!("it stays partition {index} of {}; {settings}", topic.count()));
+    }
+
+    fn write_toml(&mut self, topic: &Description, index: u32) -> String {
+        let folder = topic.folder(index);
+        let path = layout::log_toml(&layout::topic(&folder));
+        self.plan.write_instead(path.clone(), topic.toml(index, self.surveyed[&folder].toml.clone()).render().into());
+        path
+    }
+}

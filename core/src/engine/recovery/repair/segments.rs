@@ -1,0 +1,393 @@
+//! Reads the segments of a log, and decides which of them must be written again.
+//!
+//! | what is found | what the repair does |
+//! |---|---|
+//! | damage in a closed segment | writes the segment again: lost runs take the place of what is missing |
+//! | one wrong byte in a frame without a client's message | writes the segment again, with the corrected frame |
+//! | a segment is missing | creates it, with one lost run |
+//! | a segment has the name of another one | writes both again under the right names |
+//! | durable messages are damaged in the last segment, or missing behind it | the same, and then creates a new, empty last segment |
+//! | the commit log has frames, but not all from the end of the last segment on | the same |
+//! | a torn tail, or frames that only the commit log has | nothing: the next start cuts it off, and appends them |
+//!
+//! A frame that the commit log has is not lost: it takes its place in the new segment. So every offset stays, and the log
+//! never ends below an offset that a client was told.
+
+use super::correction::{self, BIT_ERROR_BYTES_MAX, CORRECTED, CORRECTED_NOTE};
+use super::identify::FoundLog;
+use super::losses::DamagedBatch;
+use super::originals::{Original, Originals, READ_BYTES};
+use super::plan::{Change, Content, Hurt, NewSegment, Plan};
+use crate::engine::effect::IoError;
+use crate::engine::format::commit_record::{self, Entry};
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::frame::{self, Frame, HEADER_BYTES, Invalid, Kind, Salt};
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::packed;
+use crate::engine::recovery::salvage::{Piece, Salvage};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+const BELOW_COMMIT_LOG: &str = "below-commit-log";
+const LOST_COMMITS: &str = "commits of Kafka's groups are lost, so they can process messages again, also with \
+                            transactions; retain-consumed waits for the groups that plimsoll status names after the \
+                            start; set their offsets, or delete them";
+
+/// What a segment holds.
+#[derive(Clone, Default)]
+pub(super) struct Found {
+    pub(super) base: u64,
+    pub(super) next_base: Option<u64>,
+    /// The offset behind its last valid frame.
+    pub(super) end: u64,
+    /// The offset at its first damaged place, or its end.
+    pub(super) whole_to: u64,
+    gaps: Vec<Gap>,
+    /// The frames that were corrected. They are no gaps.
+    corrected: Vec<u8>,
+    pub(super) damaged_batches: Vec<DamagedBatch>,
+    /// Everything below this offset is known to have been durable.
+    evidence: u64,
+    /// Where its last run ends that may stand for a tombstone.
+    tombstones_end: u64,
+    length: u64,
+    /// Why it must be written again even if no frame is damaged.
+    hurt: Option<&'static str>,
+    /// It is written again even if nothing is wrong with it.
+    pub(super) is_rewritten: bool,
+}
+
+impl Found {
+    /// Forgets everything from its first damaged place on.
+    pub(super) fn cut_tail(&mut self) {
+        self.end = self.whole_to;
+        self.gaps.clear();
+    }
+
+    fn note(&mut self, frame: &Frame<'_>) {
+        self.end = frame.offset + frame.count;
+        if packed::may_hide_tombstone(frame) {
+            self.tombstones_end = self.end;
+        }
+        self.evidence = self.evidence.max(frame.evidence().unwrap_or(0));
+    }
+
+    /// Corrects the frames at the beginning of a gap, and adds what is left of it.
+    async fn add_gap(&mut self, log: &FoundLog, file: &mut Original, mut gap: Gap, visit: &mut dyn FnMut(&Frame<'_>)) {
+        let salt = log.segments[&self.base].salt;
+        let bytes = file.read(gap.position, gap.bytes.min(BIT_ERROR_BYTES_MAX as u64)).await;
+        let (mut rest, limit) = (&bytes[..], gap.next.or(self.next_base).unwrap_or(u64::MAX));
+        while let Some(corrected) = correction::frame(rest, salt, gap.from) {
+            let frame = frame::decoded_before(&corrected).expect("it is valid");
+            let offsets = frame.offset..frame.offset + frame.count;
+            if offsets.is_empty() || offsets.end > limit {
+                break;
+            }
+            if has_client_messages(&log.name, &frame) {
+                let (removed, transaction) = (frame.removed_offsets(), frame.transaction());
+                self.damaged_batches.push(DamagedBatch { offsets, removed, transaction });
+                break;
+            }
+            visit(&frame);
+            self.note(&frame);
+            self.corrected.extend_from_slice(&corrected);
+            rest = &rest[corrected.len()..];
+            let size = corrected.len() as u64;
+            gap = Gap { position: gap.position + size, bytes: gap.bytes - size, from: offsets.end, ..gap };
+            let is_unused_space = gap.next.is_none() && rest.iter().take(HEADER_BYTES).all(|byte| *byte == 0);
+            if gap.from == limit || is_unused_space {
+                return;
+            }
+        }
+        self.gaps.push(gap);
+    }
+}
+
+#[derive(Clone)]
+struct Gap {
+    position: u64,
+    bytes: u64,
+    invalid: Invalid,
+    from: u64,
+    /// The offset of the next valid frame.
+    next: Option<u64>,
+}
+
+/// Reads all segments from the log start on, and shows every valid frame to `visit`.
+pub(super) async fn read(
+    originals: &Originals,
+    log: &FoundLog,
+    visit: &mut dyn FnMut(&Frame<'_>),
+) -> Result<Vec<Found>, IoError> {
+    let mut bases: Vec<u64> = log.segments.keys().copied().collect();
+    // Segments below the log start are about to be removed.
+    let below = bases.partition_point(|base| *base <= log.start()).saturating_sub(1);
+    bases.drain(..below);
+    let mut all = Vec::new();
+    for (at, base) in bases.iter().copied().enumerate() {
+        all.push(read_one(originals, log, base, bases.get(at + 1).copied(), visit).await?);
+    }
+    Ok(all)
+}
+
+/// As [`read`] for the frames below `end`. It also shows those that only the commit log has, each in its place.
+pub(super) async fn replay(
+    originals: &Originals,
+    log: &FoundLog,
+    end: u64,
+    visit: &mut dyn FnMut(&Frame<'_>),
+) -> Result<Vec<Found>, IoError> {
+    let (mut spare, mut next) = (log.pending.frames().peekable(), log.start());
+    let mut merge = |frame: &Frame<'_>| {
+        if frame.offset >= end {
+            return;
+        }
+        while let Some(missed) = spare.next_if(|missed| missed.offset < frame.offset) {
+            if missed.offset >= next {
+                visit(&missed);
+            }
+        }
+        visit(frame);
+        next = next.max(frame.offset + frame.count);
+    };
+    let found = read(originals, log, &mut merge).await?;
+    for frame in spare.filter(|frame| frame.offset >= next) {
+        visit(&frame);
+    }
+    Ok(found)
+}
+
+fn has_client_messages(log: &LogName, frame: &Frame<'_>) -> bool {
+    let has_messages =
+        |frame: &Frame<'_>| matches!(frame.kind, Kind::Message | Kind::Batch) && frame.marker().is_none();
+    if log.topic != layout::COMMIT_LOG {
+        return has_messages(frame) && log.topic != layout::KAFKA_COMMITS;
+    }
+    let Some(entries) = commit_record::parse(frame) else { return has_messages(frame) };
+    entries.iter().any(|entry| match entry {
+        Entry::Frames { bytes, .. } => commit_record::frames(bytes).any(|frame| has_messages(&frame)),
+        Entry::Ack { .. } => false,
+    })
+}
+
+async fn read_one(
+    originals: &Originals,
+    log: &FoundLog,
+    base: u64,
+    next_base: Option<u64>,
+    visit: &mut dyn FnMut(&Frame<'_>),
+) -> Result<Found, IoError> {
+    let source = &log.segments[&base];
+    let mut found = Found { base, next_base, end: base, whole_to: base, ..Found::default() };
+    let Some(mut file) = originals.open(&source.path).await? else { return Ok(found) };
+    found.length = file.length;
+    let is_behind = |offset: u64| next_base.is_some_and(|next| offset >= next);
+    let io = &originals.io;
+    let mut salvage = Salvage::new(source.salt, base, next_base).with_features(io.features()).unpacking(io.decoders());
+    loop {
+        match salvage.next() {
+            Piece::Frame { frame, .. } if is_behind(frame.offset) => break,
+            Piece::Frame { frame, .. } => {
+                visit(&frame);
+                io.add_features(FrameFeatures::of(&frame));
+                found.note(&frame);
+            }
+            Piece::Unreadable(part) if is_behind(part.begin.offset) => break,
+            Piece::Unreadable(part) => {
+                let position = part.begin.position;
+                let bytes = part.next.map_or(found.length, |next| next.position) - position;
+                let next = part.next.map(|next| next.offset);
+                let gap = Gap { position, bytes, invalid: part.invalid, from: part.begin.offset, next };
+                found.add_gap(log, &mut file, gap, visit).await;
+            }
+            Piece::NeedBytes { position } => salvage.push(&file.read(position, READ_BYTES).await),
+            Piece::End(_) => break,
+        }
+    }
+    found.whole_to = found.gaps.first().map_or(found.end, |gap| gap.from);
+    if log.is_new_id {
+        found.hurt = Some("topic-unreadable");
+    } else if source.path != layout::segment(&log.dir, base) {
+        found.hurt = Some("misplaced-segment");
+    } else if !found.corrected.is_empty() {
+        found.hurt = Some(CORRECTED);
+    } else if file.is_hurt {
+        found.hurt = Some("unreadable-sector");
+    }
+    Ok(found)
+}
+
+/// The log's own files are known to have had everything below this offset, forced.
+pub(super) fn evidence(log: &FoundLog, found: &[Found]) -> u64 {
+    // Without a watermark nothing shows that a tail is torn, so whole frames behind damage count too.
+    let untorn = found.last().filter(|last| log.slots.current().is_none() && last.whole_to < last.end);
+    let line = untorn.map_or(log.line(), |last| last.end);
+    found.iter().map(|segment| segment.evidence).chain([line]).max().unwrap_or(0)
+}
+
+/// The offset below which the log's own files must have everything after the repair. `used`: consumers have had everything
+/// below it. That may be more, as long as a start finds the rest in the commit log.
+pub(super) fn needed(log: &FoundLog, found: &[Found], used: u64) -> u64 {
+    let (own, all) = (evidence(log, found), used.max(log.pending.end));
+    let continued = |end: u64| log.pending.behind(end).last().map_or(end, |frame| frame.offset + frame.count);
+    match found.last() {
+        Some(last) if last.hurt.is_none() && own <= last.whole_to && all <= continued(last.whole_to) => own,
+        _ => own.max(all),
+    }
+}
+
+/// Where a log's own files end if nothing is changed. `known`: everything below this offset is known to have been durable.
+pub(super) fn end_of(found: &[Found], start: u64, known: u64) -> u64 {
+    match found.last() {
+        Some(last) if known <= last.whole_to => last.whole_to,
+        Some(last) => last.end.max(known),
+        None => start.max(known),
+    }
+}
+
+/// Adds to the plan what the segments of a log need. `known`: everything below this offset is known to have been
+/// durable, so the log must not end below it. Returns where the log ends afterwards.
+pub(super) fn plan(plan: &mut Plan, log: &FoundLog, found: &[Found], known: u64) -> u64 {
+    let start = log.start();
+    // Closed segments were forced.
+    let durable_end = known.max(found.last().map_or(start, |last| last.base));
+    let tombstones_end = found.iter().map(|segment| segment.tombstones_end).max().unwrap_or(0);
+    let mut segments = Segments { plan, log, durable_end, tombstones_end };
+    let mut expected = start;
+    // A run can't stay in the last segment (crash story: the run in the last segment).
+    let mut needs_new_last = found.is_empty();
+    for segment in found {
+        if segment.base > expected {
+            segments.add_missing(expected..segment.base, "missing-segment");
+        }
+        let is_last = segment.next_base.is_none();
+        let is_torn_tail = is_last && known <= segment.whole_to;
+        let end = segment.next_base.unwrap_or(segment.end.max(known));
+        let is_all_lost = segment.end == segment.base && end > segment.base;
+        if segment.hurt.is_some() || segment.is_rewritten || is_all_lost || !segment.gaps.is_empty() && !is_torn_tail {
+            segments.write_again(segment, end);
+            expected = end;
+            needs_new_last = is_last && end > segment.base;
+        } else {
+            expected = if is_last { segment.whole_to } else { segment.end };
+        }
+    }
+    if known > expected {
+        let reason = match (log.line() > expected, log.pending.end > expected) {
+            (true, _) => "below-watermark",
+            (false, true) => BELOW_COMMIT_LOG,
+            (false, false) => "below-group",
+        };
+        segments.add_missing(expected..known, reason);
+        (expected, needs_new_last) = (known, true);
+    } else if found.is_empty() {
+        segments.hurt(layout::segment(&log.dir, start), "missing-segment", 0..0, start..start);
+    }
+    if needs_new_last {
+        segments.write(expected..expected, None);
+    }
+    expected
+}
+
+struct Segments<'a> {
+    plan: &'a mut Plan,
+    log: &'a FoundLog,
+    durable_end: u64,
+    tombstones_end: u64,
+}
+
+impl Segments<'_> {
+    fn write_again(&mut self, segment: &Found, end: u64) {
+        let path = &self.log.segments[&segment.base].path;
+        let hurts_before = self.plan.repair.hurts.len();
+        for gap in &segment.gaps {
+            let lost = gap.from..gap.next.unwrap_or(end);
+            self.hurt(path.clone(), gap.invalid.as_str(), gap.position..gap.position + gap.bytes, lost);
+        }
+        let ends_in_gap = segment.gaps.last().is_some_and(|gap| gap.next.is_none());
+        if !ends_in_gap && segment.end < end {
+            let is_behind =
+                segment.next_base.is_none() && (self.log.line()..self.log.pending.end).contains(&segment.end);
+            let reason = if is_behind { BELOW_COMMIT_LOG } else { "missing-segment" };
+            self.hurt(path.clone(), reason, segment.length..segment.length, segment.end..end);
+        }
+        if let Some(reason) = segment.hurt
+            && self.plan.repair.hurts.len() == hurts_before
+        {
+            self.hurt(path.clone(), reason, 0..0, end..end);
+        }
+        self.write(segment.base..end, Some(segment));
+    }
+
+    /// A new segment takes the place of one that is missing.
+    fn add_missing(&mut self, lost: Range<u64>, reason: &'static str) {
+        self.hurt(layout::segment(&self.log.dir, lost.start), reason, 0..0, lost.clone());
+        self.write(lost, None);
+    }
+
+    /// Notes a damaged place: once for each part of `offsets` that the commit log does not have.
+    fn hurt(&mut self, file: String, reason: &'static str, bytes: Range<u64>, offsets: Range<u64>) {
+        let (mut parts, mut from, mut saved) = (Vec::new(), offsets.start, 0);
+        for frame in spare(self.log, offsets.clone(), self.tombstones_end) {
+            parts.extend((from < frame.offset).then_some(from..frame.offset));
+            (from, saved) = (frame.offset + frame.count, saved + frame.count);
+        }
+        if from < offsets.end || parts.is_empty() {
+            parts.push(from..offsets.end);
+        }
+        let mut note = match saved {
+            0 if reason == CORRECTED => CORRECTED_NOTE.into(),
+            0 => String::new(),
+            _ if saved == offsets.end - offsets.start => "the commit log has what was there; nothing is lost".into(),
+            _ => format!("the commit log has {saved} more, which stay"),
+        };
+        let (position, bytes) = (bytes.start, bytes.end - bytes.start);
+        for lost in parts {
+            let durable = lost.end.min(self.durable_end).saturating_sub(lost.start);
+            let (file, mut note) = (file.clone(), core::mem::take(&mut note));
+            if self.log.name == LogName::topic(layout::KAFKA_COMMITS) && !lost.is_empty() {
+                note += if note.is_empty() { "" } else { "; " };
+                note += LOST_COMMITS;
+            }
+            self.plan
+                .hurt(&self.log.name, Hurt { file, reason, position, bytes, lost, durable, note, ..Hurt::default() });
+        }
+    }
+
+    fn write(&mut self, offsets: Range<u64>, found: Option<&Found>) {
+        let salt = Salt::new(&self.log.toml.log_id, offsets.start);
+        let path = layout::segment(&self.log.dir, offsets.start);
+        let source = found.map(|found| self.log.segments[&found.base].clone());
+        let next_base = found.and_then(|found| found.next_base);
+        let mut all = Vec::from_iter(spare(self.log, offsets.clone(), self.tombstones_end));
+        all.extend(found.into_iter().flat_map(|found| commit_record::frames(&found.corrected)));
+        // A corrected run goes before the messages that it has replaced.
+        all.sort_by_key(|frame| (frame.offset, frame.kind != Kind::RemovedRun));
+        let mut frames = Vec::new();
+        for frame in all {
+            frame::seal(&mut frames, salt, frame.offset, frame.payload);
+        }
+        let segment = NewSegment {
+            salt,
+            offsets,
+            source,
+            next_base,
+            spare: frames,
+            replaced: BTreeMap::new(),
+            committed: BTreeSet::new(),
+        };
+        self.plan.changes.push(Change { path, content: Content::Segment(segment) });
+    }
+}
+
+/// The frames that the commit log has within these offsets. Below `tombstones_end` one with a key may have been deleted
+/// since, and must not come back (P20).
+fn spare(log: &FoundLog, offsets: Range<u64>, tombstones_end: u64) -> impl Iterator<Item = Frame<'_>> {
+    log.pending.frames().filter(move |frame| {
+        let is_within = offsets.start <= frame.offset && frame.offset + frame.count <= offsets.end;
+        is_within && (frame.offset >= tombstones_end || !packed::has_key(frame))
+    })
+}

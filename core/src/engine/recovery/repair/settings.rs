@@ -1,0 +1,93 @@
+//! The settings of a log whose `topic.toml` or `queue.toml` is damaged.
+//!
+//! A line that can be read is probably right, so it is kept. But no checksum vouches for it, and a lost line may have
+//! turned a default of the broker off. So all that removes messages is off until the operator sets it again (P12).
+
+use super::correction;
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::queue_settings::QueueSetting;
+use crate::engine::settings::{Change, Setting, Settings};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// What a damaged file has said, if its checksum shows that.
+pub(super) fn corrected(file: &[u8]) -> Option<TopicTomlV2> {
+    let in_format_1 = [b"format = 1\n", &correction::toml(file)?[..]].concat();
+    TopicTomlV2::parse(&in_format_1).ok().or_else(|| corrected_with_features(file))
+}
+
+/// As [`corrected`], for a file of format 2.
+pub(super) fn corrected_with_features(file: &[u8]) -> Option<TopicTomlV2> {
+    TopicTomlV2::parse(&correction::toml(file)?).ok()
+}
+
+/// The new file of a log. `anew` has its id and the time.
+pub(super) fn salvaged(log: &LogName, file: &[u8], anew: TopicTomlV2) -> TopicTomlV2 {
+    if is_brokers_own(log) {
+        return anew;
+    }
+    let TopicTomlV2 { settings, paused, name, queue, kafka_configs, .. } = readable_lines(file);
+    let mut toml = TopicTomlV2 { settings, paused, name, queue, kafka_configs, ..anew };
+    if log.queue.is_some() {
+        toml.queue.0[QueueSetting::MaxDeliveries as usize] = Some(0);
+        toml.queue.0[QueueSetting::ExpireMs as usize] = None;
+        // No broker writes that, and every lease would end at once.
+        toml.queue.0[QueueSetting::LeaseMs as usize].take_if(|lease_ms| *lease_ms == 0);
+    } else {
+        let mut change = Change::default();
+        for (row, value) in removing_nothing().iter_v2() {
+            change.add(row.setting, Some(value));
+        }
+        // The other partitions tell that.
+        change.add(Setting::Partitions, None);
+        toml.change_settings(&change);
+    }
+    toml
+}
+
+/// Tells the operator what [`salvaged`] has done, and what to do.
+pub(super) fn advice(log: &LogName, toml: &TopicTomlV2) -> String {
+    if is_brokers_own(log) {
+        return "it gets the settings that the broker gives this topic".into();
+    }
+    if log.queue.is_some() {
+        let all = Vec::from_iter(toml.queue.iter().map(|(row, value)| format!("{}={}", row.name, row.show(value))));
+        return format!(
+            "its settings are uncertain, so no job becomes a dead letter until you set --max-deliveries and --expire \
+             with plimsoll queue alter; check the others too, it now has {}; if the queue began at a later offset, it \
+             may deliver earlier messages",
+            all.join(", ")
+        );
+    }
+    let all = Vec::from_iter(toml.settings.iter_v2().map(|(row, value)| format!("{}={}", row.name, row.show(value))));
+    format!(
+        "its settings are uncertain, so it keeps all messages, whatever the broker's defaults are, until you set its \
+         retention, compaction, capacity and --max-deliveries with plimsoll topic alter; check the others too, it now \
+         has {}; paused groups may go on",
+        all.join(", ")
+    )
+}
+
+/// With these settings no default of the broker removes a message, or makes it a dead letter.
+fn removing_nothing() -> Settings {
+    Settings::keeping_all().with(Setting::MaxDeliveries, 0)
+}
+
+pub(super) fn is_brokers_own(log: &LogName) -> bool {
+    log.queue.is_none() && [layout::KAFKA_COMMITS, layout::COMMIT_LOG].contains(&&log.topic[..])
+}
+
+fn readable_lines(file: &[u8]) -> TopicTomlV2 {
+    let (mut text, mut toml) =
+        (format!("format = 1\nlog_id = \"{:032}\"\ncreated_ms = 0\n", 0), TopicTomlV2::default());
+    // A line without its end may have lost digits.
+    for line in String::from_utf8_lossy(file).split_inclusive('\n').filter(|line| line.ends_with('\n')) {
+        let longer = format!("{text}{line}");
+        if let Ok(parsed) = TopicTomlV2::parse(longer.as_bytes()) {
+            (text, toml) = (longer, parsed);
+        }
+    }
+    toml
+}

@@ -1,0 +1,76 @@
+//! What the whole partitions of a topic say about its work queues and ordered groups.
+
+use super::originals::Originals;
+use super::settings;
+use crate::engine::effect::IoError;
+use crate::engine::format::layout;
+use crate::engine::format::topic_file::TopicTomlV2;
+use crate::engine::queue_settings::QueueSettings;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// Queues and groups are named by their folders.
+#[derive(Default)]
+pub(super) struct Siblings {
+    count: usize,
+    /// The `queue.toml` in each partition that has the queue. `None`: it is damaged.
+    queues: BTreeMap<String, Vec<Option<TopicTomlV2>>>,
+    groups: BTreeSet<String>,
+    /// Those that are paused in all. `None`: no `topic.toml` can be read.
+    paused: Option<BTreeSet<String>>,
+}
+
+impl Siblings {
+    /// Reads the partitions in these folders.
+    pub(super) async fn read(originals: &Originals, folders: Vec<String>) -> Result<Siblings, IoError> {
+        let mut siblings = Siblings { count: folders.len(), ..Siblings::default() };
+        for dir in folders.iter().map(|folder| layout::topic(folder)) {
+            if let Some(TopicTomlV2 { paused, .. }) = read_toml(originals, &dir).await? {
+                siblings.paused.get_or_insert_with(|| paused.clone()).retain(|name| paused.contains(name));
+            }
+            for entry in originals.list(&layout::groups(&dir)).await? {
+                siblings.groups.extend(layout::parse_group_offset(&entry.name).map(String::from));
+            }
+            for entry in originals.list(&layout::queues(&dir)).await? {
+                if entry.is_dir && layout::is_group_name(&entry.name) {
+                    let toml = read_toml(originals, &layout::queue(&dir, &entry.name)).await?;
+                    siblings.queues.entry(entry.name).or_default().push(toml);
+                }
+            }
+        }
+        Ok(siblings)
+    }
+
+    /// The queues that belong to the whole topic, by the rule of `partition/template.rs`, each with a file of it.
+    pub(super) fn queues(&self) -> impl Iterator<Item = (&String, Option<&TopicTomlV2>)> {
+        let whole = self.queues.iter().filter(|(_, files)| {
+            files.len() == self.count || files.iter().flatten().any(|toml| toml.topic_begins.is_some())
+        });
+        whole.map(|(name, files)| (name, files.iter().flatten().next()))
+    }
+
+    /// The groups of any partition. One that reads them all need not have a file in each, and retention must wait.
+    pub(super) fn groups(&self) -> impl Iterator<Item = &String> {
+        self.groups.iter().filter(|name| !self.queues.contains_key(*name))
+    }
+
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.queues.contains_key(name) || self.groups.contains(name)
+    }
+
+    pub(super) fn paused(&self) -> impl Iterator<Item = &String> {
+        self.paused.iter().flatten()
+    }
+
+    /// The settings of a queue of the whole topic, if all its whole files agree.
+    pub(super) fn settings_of(&self, queue: &str) -> Option<QueueSettings> {
+        let first = self.queues().find(|(name, _)| *name == queue)?.1?.queue;
+        self.queues[queue].iter().flatten().all(|toml| toml.queue == first).then_some(first)
+    }
+}
+
+async fn read_toml(originals: &Originals, dir: &str) -> Result<Option<TopicTomlV2>, IoError> {
+    let (file, _) = originals.read(&layout::log_toml(dir)).await?.unwrap_or_default();
+    Ok(TopicTomlV2::parse(&file).ok().or_else(|| settings::corrected(&file)))
+}

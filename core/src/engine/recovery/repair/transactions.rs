@@ -1,0 +1,399 @@
+//! Plans what a repair does about Kafka's transactions whose markers are lost (P24).
+//!
+//! A repaired log gets a `producers` file without transactions, so the next start reads them from the frames. It ends
+//! each one that has records and no marker: with a commit if that is the last one that the coordinator knows of its
+//! producer, and otherwise with an abort. So a repair has to act only on a commit:
+//!
+//! | `outcomes.rs` finds it | the repair |
+//! |---|---|
+//! | committed | [settles](crate::engine::log::pack) the records, so that they need no marker |
+//! | aborted or open | leaves them to the start |
+//! | undecided | changes nothing, and asks the operator |
+
+use super::commit_log::CommitLog;
+use super::identify::{FoundLog, Obstacle, identify};
+use super::kafka_commits::{KafkaCommits, NewPartitions, Replay};
+use super::losses::Evidence;
+use super::originals::Originals;
+use super::outcomes::{Decisions, Outcomes};
+use super::plan::{Change, Content, Hurt, NewSegment, Plan};
+use super::segments::Found;
+use crate::engine::effect::IoError;
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::frame::{Frame, Kind, LogId, Salt};
+use crate::engine::format::layout::{self, LogName};
+use crate::engine::format::packed::RemovedRun;
+use crate::engine::format::producers;
+use crate::engine::format::transaction::{Fate, TransactionKey};
+use crate::engine::format::transaction_index::TransactionIndex;
+use crate::engine::recovery::redo::Redo;
+use crate::engine::settings::Setting;
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+
+const MARKER_LOST: &str = "marker-lost";
+const UNDECIDED: &str = "transaction-undecided";
+
+/// What the survey has found in all logs.
+#[derive(Default)]
+pub(super) struct Transactions {
+    logs: Vec<SurveyedLog>,
+    outcomes: Outcomes,
+    /// For each of the clients' logs that loses offsets.
+    losses: Vec<Evidence>,
+    /// `None`: it was not surveyed.
+    pub(super) kafka_commits: Option<KafkaCommits>,
+    pub(super) new_partitions: NewPartitions,
+    /// The commit log has lost records, which can have had the last markers of any log.
+    has_lost_records: bool,
+    /// The directories of the logs that were taken whole from a stale copy.
+    outdated: BTreeSet<String>,
+}
+
+/// A log that has had transactions.
+struct SurveyedLog {
+    name: LogName,
+    id: LogId,
+    unmarked: BTreeMap<TransactionKey, Unmarked>,
+    /// A marker below this offset may be lost.
+    lost_end: u64,
+    /// Where its own files end after the repair.
+    end: u64,
+    /// How to write the segments with unmarked records again, if nothing else is wrong with them.
+    segments: Vec<NewSegment>,
+}
+
+/// The records of a transaction that has no marker in their log.
+struct Unmarked {
+    /// From the first to the last. Other records can be between them.
+    offsets: Range<u64>,
+    /// How many there are from the log start on.
+    count: u64,
+    /// Whether the `producers` file has it as committed. `None`: that knows no outcome.
+    stored: Option<bool>,
+}
+
+/// Follows the frames that one log will have after the repair.
+pub(super) struct Tracker<'a> {
+    log: &'a FoundLog,
+    stored: TransactionIndex,
+    /// The frames of the commit log that it has not come to.
+    spare: VecDeque<Frame<'a>>,
+    next: u64,
+    has_runs: bool,
+    /// These two are as in [`SurveyedLog`].
+    unmarked: BTreeMap<TransactionKey, Unmarked>,
+    lost_end: u64,
+}
+
+impl<'a> Tracker<'a> {
+    pub(super) async fn begin(originals: &Originals, plan: &Plan, log: &'a FoundLog) -> Result<Tracker<'a>, IoError> {
+        let is_format_lost = plan.changes.iter().any(|change| change.path == layout::FORMAT);
+        let mut stored = None;
+        if is_format_lost || originals.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+            let (file, _) = originals.producers(&log.dir).await?.unwrap_or_default();
+            let id = producers::log_id(&file).filter(|id| *id == log.toml.log_id || log.is_new_id);
+            stored = id.and_then(|id| producers::parse_with_transactions(&file, &id)).map(|(_, index)| index);
+        }
+        let stored: TransactionIndex = stored.unwrap_or_default();
+        let spare = log.pending.frames().collect();
+        if stored.is_stored() {
+            originals.io.add_features(FrameFeatures::KAFKA_TRANSACTIONS);
+        }
+        Ok(Tracker { log, stored, spare, next: log.start(), has_runs: false, unmarked: BTreeMap::new(), lost_end: 0 })
+    }
+
+    /// Takes the next valid frame of the segments.
+    pub(super) fn note(&mut self, frame: &Frame<'_>) {
+        self.take_spare_below(frame.offset);
+        // Unlike a frame of the commit log, this one was there when the index was built.
+        let is_committed = self.stored.fate(frame) == Fate::Committed;
+        self.take(frame, if is_committed { Some(true) } else { self.stored.known_outcome(frame) });
+    }
+
+    /// The segments were read.
+    pub(super) fn finish(&mut self) {
+        self.take_spare_below(u64::MAX);
+    }
+
+    fn take_spare_below(&mut self, end: u64) {
+        while let Some(frame) = self.spare.pop_front_if(|frame| frame.offset < end) {
+            if frame.offset >= self.next {
+                self.take(&frame, self.stored.known_outcome(&frame));
+            }
+        }
+    }
+
+    /// `stored`: as in [`Unmarked`].
+    fn take(&mut self, frame: &Frame<'_>, stored: Option<bool>) {
+        let end = frame.offset + frame.count;
+        if frame.kind == Kind::LostRun || RemovedRun::of(frame).is_some_and(|run| run.may_hide_marker) {
+            self.lost_end = end;
+        } else if frame.offset > self.next {
+            self.lost_end = frame.offset;
+        }
+        self.next = self.next.max(end);
+        self.has_runs |= frame.removed_offsets() > 0;
+        let Some(transaction) = frame.transaction().filter(|_| end > self.log.start()) else { return };
+        if frame.marker().is_some() {
+            self.unmarked.remove(&transaction);
+        } else {
+            let records =
+                self.unmarked.entry(transaction).or_insert(Unmarked { offsets: frame.offset..end, count: 0, stored });
+            records.offsets.end = end;
+            records.count += end - frame.offset.max(self.log.start());
+        }
+    }
+
+    fn evidence(&self, found: &[Found], lost: &[Hurt]) -> Evidence {
+        let unmarked = self.unmarked.iter().filter(|(_, records)| records.stored.is_none());
+        let is_on = |setting: Setting| self.log.toml.settings.get(setting) > Some(0);
+        Evidence {
+            folder: self.log.name.topic.clone(),
+            start: self.log.start(),
+            lost: lost.iter().map(|hurt| (hurt.lost.clone(), hurt.durable)).collect(),
+            batches: found.iter().flat_map(|segment| &segment.damaged_batches).cloned().collect(),
+            index: self.stored.clone(),
+            unmarked: unmarked.map(|(transaction, records)| (*transaction, records.offsets.end)).collect(),
+            may_have_runs: self.has_runs || is_on(Setting::Compact) || is_on(Setting::RetainConsumed),
+        }
+    }
+}
+
+impl Transactions {
+    pub(super) fn new(commit_log: Option<&CommitLog>, redo: &Redo, outdated: BTreeSet<String>) -> Transactions {
+        let has_lost_records = commit_log.is_some_and(|log| log.plan().repair.has_lost_records)
+            || outdated.contains(&layout::topic(layout::COMMIT_LOG));
+        Transactions { outcomes: Outcomes::of_commit_log(redo), has_lost_records, outdated, ..Transactions::default() }
+    }
+
+    /// The offset up to which a log's own files must reach, because records can be settled only there. `end`: where
+    /// they end otherwise.
+    pub(super) fn needed(&self, tracker: &Tracker<'_>, end: u64) -> u64 {
+        let reaches_further = tracker.unmarked.values().any(|records| records.offsets.end > end);
+        if reaches_further && self.may_be_short(tracker.log) { tracker.log.pending.end } else { 0 }
+    }
+
+    /// Whether a log may have lost its last frames without a trace.
+    fn may_be_short(&self, log: &FoundLog) -> bool {
+        self.has_lost_records || log.slots.current().is_none() || self.outdated.contains(&log.dir)
+    }
+
+    /// Adds a log whose segments were read. `end`: where its own files end after the repair.
+    pub(super) fn add(&mut self, tracker: Tracker<'_>, found: &[Found], end: u64, lost: &[Hurt]) {
+        if !lost.is_empty() && tracker.log.name.topic != layout::KAFKA_COMMITS {
+            self.losses.push(tracker.evidence(found, lost));
+        }
+        let Tracker { log, stored, next, unmarked, mut lost_end, .. } = tracker;
+        if stored.end() == 0 && unmarked.is_empty() {
+            return;
+        }
+        if next < end || self.may_be_short(log) {
+            lost_end = u64::MAX;
+        }
+        let mut segments = Vec::new();
+        for segment in found {
+            let offsets = segment.base..segment.whole_to;
+            if unmarked.values().any(|records| overlap(&records.offsets, &offsets)) {
+                segments.push(NewSegment {
+                    salt: Salt::new(&log.toml.log_id, segment.base),
+                    offsets,
+                    source: log.segments.get(&segment.base).cloned(),
+                    next_base: segment.next_base,
+                    spare: Vec::new(),
+                    replaced: BTreeMap::new(),
+                    committed: BTreeSet::new(),
+                });
+            }
+        }
+        self.logs.push(SurveyedLog { name: log.name.clone(), id: log.toml.log_id, unmarked, lost_end, end, segments });
+    }
+
+    /// Completes a plan that has everything else, and counts its losses. `redo` is for the logs that were left out.
+    pub(super) async fn plan(
+        mut self,
+        originals: &Originals,
+        plan: &mut Plan,
+        redo: &mut Redo,
+        decisions: &Decisions,
+    ) -> Result<(), IoError> {
+        self.has_lost_records |= plan.repair.has_lost_records;
+        let unmarked = self.keep_doubtful(plan);
+        let mut wanted = unmarked.clone();
+        wanted.extend(self.losses.iter().flat_map(|log| &log.batches).filter_map(|batch| batch.transaction));
+        let mut replay = self.ask_coordinator(originals, plan, redo, &wanted).await?;
+        wanted.extend(replay.interrupted.keys());
+        // A start that had lost a commit has stored an abort, so only a commit is as good as a marker.
+        wanted.retain(|transaction| replay.outcomes.get(transaction) != Some(&true));
+        self.outcomes.search(originals, wanted).await?;
+        for (transaction, commits) in &replay.outcomes {
+            self.outcomes.ended.entry(*transaction).or_insert(*commits);
+        }
+        self.outcomes.open.extend(replay.open());
+        let undecided = self.ask_operator(plan, unmarked, &replay, decisions);
+        let outcomes = &self.outcomes;
+        if let Some(kafka_commits) = &self.kafka_commits {
+            replay.outcomes.extend(&outcomes.ended);
+            let left_open = outcomes.open.iter().filter(|it| outcomes.is_open(it)).copied().collect();
+            kafka_commits.plan(plan, replay, &left_open, originals.io.now().wall_ms);
+        }
+        let has_transactions = originals.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
+        for log in self.losses {
+            plan.losses.add(log, has_transactions, &outcomes.ended, |transaction| outcomes.is_open(transaction));
+        }
+        for mut log in self.logs {
+            log.plan(plan, outcomes, &undecided);
+            let path = layout::producers(&log.name.dir());
+            if log.is_changed(plan) && plan.changes.iter().all(|change| change.path != path) {
+                let (file, _) = originals.read(&path).await?.unwrap_or_default();
+                if let Some(file) = producers::without_transactions(&file, &log.id) {
+                    plan.write(path, file);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps only the records whose marker may be lost, and returns their transactions. The others are simply open.
+    fn keep_doubtful(&mut self, plan: &Plan) -> BTreeSet<TransactionKey> {
+        let mut doubtful = BTreeSet::new();
+        for log in &mut self.logs {
+            let is_affected = log.is_changed(plan) || self.outdated.contains(&log.name.dir());
+            for (transaction, records) in core::mem::take(&mut log.unmarked) {
+                let may_lack_marker = records.stored.is_some() || records.offsets.end < log.lost_end;
+                if self.has_lost_records || (is_affected && may_lack_marker) {
+                    self.outcomes.ended.extend(records.stored.map(|commits| (transaction, commits)));
+                    doubtful.insert(transaction);
+                    log.unmarked.insert(transaction, records);
+                } else if !may_lack_marker {
+                    self.outcomes.open.insert(transaction);
+                }
+            }
+        }
+        doubtful
+    }
+
+    /// Reads `__kafka_commits` if it may know something that is wanted, or may need something.
+    async fn ask_coordinator(
+        &mut self,
+        originals: &Originals,
+        plan: &mut Plan,
+        redo: &mut Redo,
+        wanted: &BTreeSet<TransactionKey>,
+    ) -> Result<Replay, IoError> {
+        let name = LogName::topic(layout::KAFKA_COMMITS);
+        let (dir, is_needed) = (name.dir(), !wanted.is_empty() || !self.new_partitions.is_empty());
+        if is_needed && self.kafka_commits.is_none() && !originals.list(&dir).await?.is_empty() {
+            match identify(originals, name, LogId::default(), redo).await {
+                Ok(log) => self.kafka_commits = Some(KafkaCommits::unrepaired(originals, log).await?),
+                Err(Obstacle::Newer(_)) => {}
+                Err(Obstacle::Io(error)) => return Err(error),
+            }
+        }
+        let Some(kafka_commits) = &self.kafka_commits else { return Ok(Replay::default()) };
+        let may_be_short = self.may_be_short(&kafka_commits.log);
+        if !is_needed && !may_be_short && !plan.changes.iter().any(|change| layout::is_in(&change.path, &dir)) {
+            return Ok(Replay::default());
+        }
+        // Records are settled for a commit that may be only in the page cache.
+        plan.rely_on(&kafka_commits.log);
+        kafka_commits.replay(originals, wanted.clone(), self.new_partitions.clone(), may_be_short).await
+    }
+
+    /// Applies the decisions to the transactions whose outcome matters and is unknown, and returns these.
+    fn ask_operator(
+        &mut self,
+        plan: &mut Plan,
+        mut undecided: BTreeSet<TransactionKey>,
+        replay: &Replay,
+        decisions: &Decisions,
+    ) -> BTreeSet<TransactionKey> {
+        undecided.retain(|transaction| !self.outcomes.is_known(transaction));
+        let is_writable = self.kafka_commits.as_ref().is_some_and(|log| log.is_writable);
+        for (transaction, interrupted) in replay.interrupted.iter().filter(|_| is_writable) {
+            if self.outcomes.is_known(transaction) || undecided.contains(transaction) {
+                continue;
+            }
+            if self.outcomes.with_records.contains(transaction) {
+                self.outcomes.open.insert(*transaction);
+            } else if interrupted.state.parts.offsets().next().is_some() {
+                let (name, TransactionKey { producer_id, serial }) =
+                    (LogName::topic(layout::KAFKA_COMMITS), transaction);
+                let note = format!(
+                    "transaction {serial} of producer {producer_id}, with the transactional id {:?}, has offsets of \
+                     groups, and nothing shows its outcome",
+                    interrupted.id
+                );
+                plan.hurt_file(&name, &layout::log(&name.dir()), UNDECIDED, note);
+                undecided.insert(*transaction);
+            }
+        }
+        for transaction in &undecided {
+            match decisions.about(*transaction) {
+                Ok(true) => _ = self.outcomes.ended.insert(*transaction, true),
+                Ok(false) => {}
+                Err(question) => plan.repair.questions.push(question),
+            }
+        }
+        undecided
+    }
+}
+
+impl SurveyedLog {
+    /// Whether the plan changes which frames it has, or what is known of them.
+    fn is_changed(&self, plan: &Plan) -> bool {
+        let dir = self.name.dir();
+        let (segments, small) = (layout::log(&dir), [layout::watermark(&dir), layout::producers(&dir)]);
+        plan.changes.iter().any(|change| layout::is_in(&change.path, &segments) || small.contains(&change.path))
+    }
+
+    fn plan(&mut self, plan: &mut Plan, outcomes: &Outcomes, undecided: &BTreeSet<TransactionKey>) {
+        let dir = self.name.dir();
+        let mut committed = BTreeMap::new();
+        for (transaction, Unmarked { offsets, count, stored }) in &self.unmarked {
+            let (reason, result) = match stored.or(outcomes.ended.get(transaction).copied()) {
+                // Only the log's own files are written again.
+                Some(true) if offsets.end <= self.end => {
+                    committed.insert(*transaction, offsets);
+                    if undecided.contains(transaction) {
+                        (UNDECIDED, "nothing shows its outcome, and you have chosen to commit it")
+                    } else {
+                        (MARKER_LOST, "it was committed, and stays so")
+                    }
+                }
+                Some(false) => (MARKER_LOST, "it was aborted, and stays so"),
+                None if outcomes.is_open(transaction) => continue,
+                _ => {
+                    plan.losses.add_undecided(*count);
+                    (UNDECIDED, "nothing shows its outcome; an abort costs its records, which plimsoll dump shows")
+                }
+            };
+            let (TransactionKey { producer_id, serial }, first, last) = (*transaction, offsets.start, offsets.end - 1);
+            let note = format!(
+                "transaction {serial} of producer {producer_id} has records within offsets {first} to {last}, and no \
+                 marker; {result}"
+            );
+            plan.hurt_file(&self.name, &layout::log(&dir), reason, note);
+        }
+        for segment in core::mem::take(&mut self.segments) {
+            let path = layout::segment(&dir, segment.offsets.start);
+            let has_committed = committed.values().any(|offsets| overlap(offsets, &segment.offsets));
+            if has_committed && plan.changes.iter().all(|change| change.path != path) {
+                plan.changes.push(Change { path, content: Content::Segment(segment) });
+            }
+        }
+        let segments = layout::log(&dir);
+        for change in plan.changes.iter_mut().filter(|change| layout::is_in(&change.path, &segments)) {
+            if let Content::Segment(segment) = &mut change.content {
+                segment.committed.extend(committed.keys());
+            }
+        }
+    }
+}
+
+fn overlap(one: &Range<u64>, other: &Range<u64>) -> bool {
+    one.start < other.end && other.start < one.end
+}

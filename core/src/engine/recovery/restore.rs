@@ -1,0 +1,422 @@
+//! Recovery, second half: makes everything durable that may be only in the page cache.
+//!
+//! After a failed force, the pages look correct and are marked clean. After a process crash, there are renames that
+//! were never forced. In both cases another force is not enough. So these steps come before anything is served:
+//!
+//! 1. **The doubtful tail is copied.** The frames of the last segment at or above the persisted watermark go into a new
+//!    file with a new directory entry, even if there are none (crash story: *the soft directory force*). Then the old
+//!    segment is cut there and forced. Nothing that may be durable is overwritten (crash story: *exactness believed
+//!    twice*). After a crash at any point there are the old frames or the new ones. If they overlap, a segment ends
+//!    where the next one begins. If the last segment is small, it is copied completely and keeps its name, so that
+//!    repeated crashes don't create many small files. A tail for whose copy a full disk has no room stays [`in_place`].
+//!    The frames that only the commit log has are appended to the tail.
+//! 2. Every group file, `producers` and `topic.toml` are written again (crash story: *ACKED from the cache*).
+//! 3. Every file that was read, and every directory, is forced (crash story: *the topic that was a tmp*).
+//! 4. The watermark and the log start are anchored, and the slot that may be torn is written first (crash story: *both
+//!    slots torn*). If the slots have different starts, a new file is written instead (*the slot that was too old*).
+//!    Only then are leftovers removed (crash story: *believed, removed, forgotten*).
+//!
+//! Each step can be interrupted and repeated (P9). A log with the clean mark is left alone (see [`clean`]): only step 3 is
+//! done, because the files of a copied data directory may never have been forced.
+
+use crate::engine::config::{Config, ConfigV2};
+use crate::engine::effect::{Effect, FieldValue, FileId, Report};
+use crate::engine::format::frame::{self, Salt};
+use crate::engine::format::layout;
+use crate::engine::format::scan::{Scan, Step};
+use crate::engine::format::transaction_index::TransactionIndex;
+use crate::engine::format::watermark::Slot;
+use crate::engine::format::{offset_file, packed, producers};
+use crate::engine::io::{Io, Owner};
+use crate::engine::log::anchor::{self, SlotRole, renew_watermark};
+use crate::engine::log::create;
+use crate::engine::log::files::{remove_tree, replace};
+use crate::engine::log::pack::{merge, name};
+use crate::engine::log::recovered::Recovered;
+use crate::engine::log::sidecar::Indexes;
+use crate::engine::log::{Checked, Log, Parts, Segment, SharedLog, Trouble, clean};
+use crate::engine::recovery::in_place;
+use crate::engine::recovery::inspect::{FoundSegment, TopicFindings};
+use crate::engine::recovery::reading::read_whole;
+use crate::engine::units::Offset;
+use alloc::collections::VecDeque;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::cell::RefCell;
+
+const COPY_BYTES: u64 = 1 << 20;
+
+/// Steps 1 to 3 for one log. It must not be served before [`settle`]. `is_tight`: it must give back all the space that it
+/// takes.
+pub(crate) async fn restore(
+    io: &Io,
+    config: &Rc<ConfigV2>,
+    indexes: &Indexes,
+    found: &mut TopicFindings,
+    is_tight: bool,
+) -> Result<SharedLog, Trouble> {
+    let dir = found.dir();
+    let watermark =
+        |found: &TopicFindings| found.watermark.expect("a topic that is not corrupt has its watermark file");
+    let mut sequence = found.slots.current().map_or(0, |slot| slot.sequence);
+    let is_clean = is_clean(config, found);
+    if !is_clean {
+        if let Some(marked) = found.slots.current().filter(|_| found.slots.is_marked_clean()) {
+            // The log may end where the slot says when its tail is cut. Then the next start would believe the mark,
+            // although the new files may be only in the page cache (crash story: *the mark that stayed*).
+            sequence += 1;
+            let slot = Slot { sequence, clean: false, ..marked };
+            anchor::write_slot(io, watermark(found), first_to_write(found), &slot).await?;
+            io.force(watermark(found)).await.map_err(Trouble::Halt)?;
+        }
+        if in_place::is_needed(io, config, found, is_tight) {
+            in_place::keep_tail(io, config, found).await?;
+        } else {
+            copy_tail(io, config, indexes, found, &dir, is_tight).await?;
+        }
+        cut_segments(io, found).await?;
+        let groups = layout::groups(&dir);
+        for (group, offset) in &found.groups {
+            let text = Bytes::from(offset_file::encode_offset(*offset));
+            replace(io, &groups, &layout::group_offset(&dir, group), text).await?;
+        }
+        let producers = layout::producers(&dir);
+        if found.dedup.is_stored
+            && let Some(file) = read_whole(io, &producers).await.map_err(Trouble::Halt)?
+        {
+            let file = without_transactions_if_ahead(found, &file).unwrap_or(file);
+            replace(io, &dir, &producers, Bytes::from(file)).await?;
+        }
+        let text = Bytes::from(found.toml.render());
+        replace(io, &dir, &layout::log_toml(&dir), text).await?;
+    }
+    force_everything(io, found, &dir).await?;
+
+    let io_of_log = io.owned_by(Owner::Nobody);
+    let parts = match &found.group {
+        None => Parts::of_topic(io_of_log, config, indexes, &found.name, &found.toml),
+        Some(group) => Parts::of_journal(io_of_log, config, indexes, &found.name, group, found.toml.log_id),
+    };
+    let (mut segments, mut ready_bytes) = (VecDeque::new(), 0);
+    let last = found.segments.len() - 1;
+    for (at, mut segment) in core::mem::take(&mut found.segments).into_iter().enumerate() {
+        if at < last {
+            // Readers build the entries again when they need them. To keep them all would take memory that grows with
+            // the log (P13).
+            segment.index.close();
+        }
+        ready_bytes = if is_clean { segment.length } else { segment.end };
+        segments.push_back(Segment {
+            base: segment.base,
+            file: segment.file,
+            salt: Salt::new(&found.toml.log_id, segment.base),
+            end: segment.end,
+            index: segment.index,
+            removed: segment.removed,
+            kept: None,
+            heals: 0,
+            checked: if segment.is_checked { Checked::Whole } else { Checked::NotYet },
+        });
+    }
+    let recovered = Recovered {
+        watermark: watermark(found),
+        sequence,
+        is_clean,
+        start: Offset(found.start),
+        end: Offset(found.end),
+        dedup: core::mem::take(&mut found.dedup),
+        transactions: core::mem::take(&mut found.transactions),
+        stored_below: Offset(found.stored_below),
+        segments,
+        ready_bytes,
+    };
+    Ok(Rc::new(RefCell::new(Log::recovered(parts, recovered))))
+}
+
+/// Replaces a `producers` file that is ahead of its log, which a later start would believe once the log has grown. With
+/// the new one a start reads all segments. `None`: the file can stay.
+fn without_transactions_if_ahead(found: &TopicFindings, file: &[u8]) -> Option<Vec<u8>> {
+    if !found.is_producers_ahead {
+        return None;
+    }
+    let mut known = producers::parse(file, &found.toml.log_id)?;
+    known.keep_below(found.end);
+    known.closed.clear();
+    Some(producers::encode(&known, &found.toml.log_id))
+}
+
+/// The directories that a log has, or must get.
+fn inner_dirs(found: &TopicFindings) -> Vec<String> {
+    layout::inner_dirs_with(&found.dir(), found.has_queues_dir || needs_queues_dir(found))
+}
+
+fn lacks_directory(found: &TopicFindings) -> bool {
+    found.lacks_directory || (needs_queues_dir(found) && !found.has_queues_dir)
+}
+
+/// The other partitions get it with their first work queue.
+fn needs_queues_dir(found: &TopicFindings) -> bool {
+    found.group.is_none() && found.toml.index() == 0
+}
+
+/// Step 3.
+async fn force_everything(io: &Io, found: &TopicFindings, dir: &str) -> Result<(), Trouble> {
+    let mut dirs = inner_dirs(found);
+    if lacks_directory(found) {
+        for path in &dirs {
+            io.make_dir(path).await.map_err(Trouble::full_or_halt)?;
+        }
+    }
+    dirs.push(dir.into());
+    let small = [Some(layout::log_toml(dir)), found.dedup.is_stored.then(|| layout::producers(dir))];
+    let mut opened = Vec::new();
+    for path in small.into_iter().flatten() {
+        opened.push(io.open(path).await.map_err(Trouble::full_or_halt)?.0);
+    }
+    // A segment that was not read yet is forced when it is checked.
+    let segments = found.segments.iter().filter(|segment| segment.is_checked).map(|segment| segment.file);
+    let files: Vec<_> = segments.chain(opened.iter().copied()).collect();
+    let forced = io.force_all(&files, &dirs).await.map_err(Trouble::Halt);
+    opened.into_iter().for_each(|file| io.close(file));
+    forced
+}
+
+/// Step 4. Every directory up to the data directory must have been forced before.
+pub(crate) async fn settle(io: &Io, log: &SharedLog, found: &TopicFindings) -> Result<(), Trouble> {
+    if log.borrow().is_clean() {
+        return Ok(());
+    }
+    if found.slots.starts_differ() || found.slots.is_renewed() {
+        renew_watermark(io, log).await?;
+    } else {
+        // If a process crash has interrupted a write, the slot may look unchanged but be only in the page cache
+        // (crash story: *both slots torn*).
+        let file = log.borrow().watermark_file();
+        io.force(file).await.map_err(Trouble::Halt)?;
+        anchor::anchor(io, log, first_to_write(found)).await?;
+    }
+    remove_below_start(io, found).await?;
+    let dir = found.dir();
+    for path in &found.leftovers {
+        if *path == packed::merged(&dir) {
+            merge::finish_removal(io, log).await.map_err(Trouble::Halt)?;
+        }
+        match name::finish(io, log, path, &found.leftovers).await {
+            Err(Trouble::Full(_)) => continue,
+            finished => finished?,
+        }
+        match create::forget_name(io, path).await {
+            // The disk is full. A queue that was deleted or not finished stays until the next start.
+            Err(Trouble::Full(_)) => {}
+            forgotten => {
+                forgotten?;
+                remove_leftover(io, path).await?;
+            }
+        }
+    }
+    if !found.below_start.is_empty() || !found.leftovers.is_empty() {
+        for path in inner_dirs(found).into_iter().chain([dir]) {
+            io.force_dir(&path).await.map_err(Trouble::Halt)?;
+        }
+    }
+    if log.borrow().is_removable() {
+        // The last segment was divided where the log starts. So its first part will be removed, which changes the directory.
+        return Ok(());
+    }
+    clean::mark(io, log).await
+}
+
+/// Removes the segments below the log start, the oldest first.
+async fn remove_below_start(io: &Io, found: &TopicFindings) -> Result<(), Trouble> {
+    let dir = found.dir();
+    for base in &found.below_start {
+        io.remove(&layout::segment(&dir, *base)).await.map_err(Trouble::Halt)?;
+    }
+    Ok(())
+}
+
+/// Removes a leftover and reports it: something that was not finished, or a sidecar without a closed segment.
+pub(crate) async fn remove_leftover(io: &Io, path: &str) -> Result<(), Trouble> {
+    // It is a file or a directory. It may also be gone, because a new file has used the same temporary name.
+    let removed = io.remove(path).await;
+    if removed.is_err() && path.ends_with(layout::INDEX_SUFFIX) {
+        // Nobody uses a sidecar without its segment. The next start tries again.
+        return Ok(());
+    }
+    if removed.is_err() {
+        remove_tree(io, path).await.map_err(Trouble::Halt)?;
+    }
+    let (name, key) = match path {
+        path if path.ends_with(layout::INDEX_SUFFIX) => ("INDEX_REMOVED", "path"),
+        path if layout::is_of_groups(path) => ("GROUP_TMP_REMOVED", "file"),
+        _ => ("TMP_REMOVED", "path"),
+    };
+    io.report(Report { name, fields: Vec::from([(key, FieldValue::Text(path.into()))]) });
+    Ok(())
+}
+
+/// Whether everything in the directory of a log is forced, and nothing is left to do there: it has the clean mark, and ends
+/// exactly at its watermark.
+///
+/// A watermark at the end of the log is not enough. It is there also after a roll whose directory force failed (crash
+/// story: *the soft directory force*).
+pub(crate) fn is_clean(config: &Config, found: &TopicFindings) -> bool {
+    let padded = found.segments.last().is_some_and(|segment| frame::padding_bytes(segment.end, config.pad_forces) == 0);
+    let has_leftovers = found.tail.is_some() || !found.leftovers.is_empty() || !found.below_start.is_empty();
+    let ends_there = found.slots.current().is_some_and(|slot| slot.durable == found.end);
+    found.slots.is_marked_clean()
+        && ends_there
+        && !found.has_moved_group
+        && padded
+        && !has_leftovers
+        && !lacks_directory(found)
+        && !found.is_toml_outdated
+        && !found.is_producers_ahead
+}
+
+/// The slot that a power loss may have torn or made old: the invalid one, otherwise the newer one.
+fn first_to_write(found: &TopicFindings) -> SlotRole {
+    match (found.slots.running, found.slots.anchored) {
+        (Some(running), Some(anchored)) if anchored.sequence > running.sequence => SlotRole::Anchored,
+        (Some(_), None) => SlotRole::Anchored,
+        _ => SlotRole::Running,
+    }
+}
+
+/// Step 1. Afterwards the last of `found.segments` is the new file.
+async fn copy_tail(
+    io: &Io,
+    config: &Config,
+    indexes: &Indexes,
+    found: &mut TopicFindings,
+    dir: &str,
+    is_tight: bool,
+) -> Result<(), Trouble> {
+    let last = found.segments.last().expect("a log has a segment");
+    let end = last.end + found.bytes_in_commit_log();
+    let is_small = end <= config.copy_whole_bytes_max && in_place::may_copy(io, config, end);
+    let whole = is_small || is_tight || found.line_position == 0;
+    let (base, from) = if whole { (last.base, 0) } else { (found.line, found.line_position) };
+    if !whole && found.line <= found.start {
+        store_publishes(io, found, dir).await?;
+    }
+    let path = layout::segment(dir, base);
+    let tmp = layout::tmp(&path);
+    io.remove(&tmp).await.map_err(Trouble::Halt)?;
+    let file = io.create(tmp.clone()).await.map_err(Trouble::full_or_halt)?;
+    let copied = copy_frames(io, config, indexes, found, base, from, file).await;
+    let new = match copied {
+        Ok(new) => new,
+        Err(trouble) => {
+            // A file that is open keeps its space.
+            io.close(file);
+            if let Trouble::Full(_) = trouble {
+                io.remove(&tmp).await.map_err(Trouble::Halt)?;
+            }
+            return Err(trouble);
+        }
+    };
+    io.rename(&tmp, &path).await.map_err(Trouble::Halt)?;
+    io.force_dir(&layout::log(dir)).await.map_err(Trouble::Halt)?;
+    let old = found.segments.pop().expect("a log has a segment");
+    if whole {
+        io.close(old.file);
+    } else {
+        // Only now may the old segment end here: its other frames are in the new segment, forced.
+        found.segments.push(FoundSegment { end: from, index: found.index_below_line.clone(), ..old });
+        // If the disk turns out to be full later, the second attempt copies the new segment completely.
+        found.line_position = 0;
+    }
+    found.segments.push(new);
+    found.own_end = found.end;
+    Ok(())
+}
+
+/// Cuts every segment after its last frame. This recovery, an interrupted one or a merge may have left frames there
+/// that are also in the next segment.
+async fn cut_segments(io: &Io, found: &mut TopicFindings) -> Result<(), Trouble> {
+    for segment in &mut found.segments {
+        if segment.length > segment.end {
+            io.call(Effect::Truncate { file: segment.file, length: segment.end }).await.map_err(Trouble::Halt)?;
+            io.force(segment.file).await.map_err(Trouble::Halt)?;
+            segment.length = segment.end;
+        }
+    }
+    Ok(())
+}
+
+/// The last segment will be divided where the log starts. Stores the publishes of the first part in the `producers` file.
+///
+/// Crash story: *the segment that was divided*. After the division, the first part is below the log start. If the process ends then, the next start removes
+/// it without reading it.
+async fn store_publishes(io: &Io, found: &mut TopicFindings, dir: &str) -> Result<(), Trouble> {
+    // All closed segments are below the start too, so the file describes none of them.
+    // The next start reads all frames that are left, so it needs no transactions either.
+    let (transactions, now_ms) = (TransactionIndex::default(), io.now().wall_ms);
+    if let Some(file) =
+        found.dedup.encode_below(found.line, Vec::new(), &transactions, &found.toml.log_id, now_ms, None)
+    {
+        replace(io, dir, &layout::producers(dir), Bytes::from(file)).await?;
+        found.dedup.is_stored = true;
+    }
+    Ok(())
+}
+
+/// Copies the frames of the last segment from the position `from` on into a new file, with the checksums of the new
+/// segment, and forces it.
+async fn copy_frames(
+    io: &Io,
+    config: &Config,
+    indexes: &Indexes,
+    found: &TopicFindings,
+    base: u64,
+    from: u64,
+    file: FileId,
+) -> Result<FoundSegment, Trouble> {
+    let last = found.segments.last().expect("a log has a segment");
+    let mut scan = Scan::new(Salt::new(&found.toml.log_id, last.base), from, base);
+    let salt = Salt::new(&found.toml.log_id, base);
+    let piece = io.scaled(COPY_BYTES);
+    let mut index = indexes.new_index();
+    let mut out = Vec::new();
+    let (mut read_to, mut written, mut end) = (from, 0, 0);
+    while scan.position() < last.end {
+        if let Step::Frame { frame, .. } = scan.step() {
+            index.note_frame(end, &frame);
+            frame::seal(&mut out, salt, frame.offset, frame.payload);
+            end = written + out.len() as u64;
+            if (out.len() as u64) < piece {
+                continue;
+            }
+            let bytes = Bytes::from(core::mem::take(&mut out));
+            written += bytes.len() as u64;
+            io.write(file, end - bytes.len() as u64, bytes).await.map_err(Trouble::full_or_halt)?;
+            continue;
+        }
+        let length = (last.end - read_to).min(piece) as u32;
+        let bytes = io.read(last.file, read_to, length).await.map_err(Trouble::Halt)?;
+        read_to += bytes.len() as u64;
+        if bytes.is_empty() {
+            // These bytes could be read a moment ago. The device can't be trusted.
+            let detail = alloc::format!("{} changed while it was being copied", layout::segment("", last.base));
+            return Err(Trouble::Halt(crate::engine::effect::IoError {
+                kind: crate::engine::effect::IoErrorKind::Other,
+                detail,
+            }));
+        }
+        scan.push(&bytes);
+    }
+    end = found.seal_from_commit_log(&mut out, salt, &mut index, end);
+    let padding = frame::padding_bytes(end, config.pad_forces);
+    if padding > 0 {
+        frame::encode_padding(&mut out, salt, found.end, found.line, io.now().wall_ms, padding);
+        end += padding;
+    }
+    if !out.is_empty() {
+        io.write(file, written, Bytes::from(out)).await.map_err(Trouble::full_or_halt)?;
+    }
+    io.force(file).await.map_err(Trouble::Halt)?;
+    Ok(FoundSegment { base, file, length: end, end, index, removed: 0, is_checked: true })
+}

@@ -1,0 +1,359 @@
+//! The steps of a start: recovers a data directory, or creates a new one, and returns the logs that the broker can
+//! serve.
+//!
+//! All topics are read and judged before anything is changed (crash story: *a refusal that changed something*).
+
+use crate::engine::config::ConfigV2;
+use crate::engine::effect::{FieldValue, Halt, HaltKind, Report};
+use crate::engine::format::features::FrameFeatures;
+use crate::engine::format::journal::letters_producer;
+use crate::engine::format::queue_state::QueueState;
+use crate::engine::format::topic_file::{self, TopicTomlV2};
+use crate::engine::format::{layout, names};
+use crate::engine::heal::stage;
+use crate::engine::io::{Io, IoResult, Owner};
+use crate::engine::log::create::{self, new_log_id};
+use crate::engine::log::sidecar::Indexes;
+use crate::engine::log::{Parts, SharedLog, Trouble, abort_room, files};
+use crate::engine::recovery::data_format::{Refusal, adopt_features, check_format, write_format};
+use crate::engine::recovery::inspect::{Conclusion, Damage, DirectoryFindings, TopicFindings};
+use crate::engine::recovery::partitions;
+use crate::engine::recovery::restore::{self, remove_leftover};
+use crate::engine::recovery::room::Room;
+use crate::engine::settings::Settings;
+use crate::engine::topic::Description;
+use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
+use alloc::format;
+use alloc::rc::Rc;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::cell::RefCell;
+
+/// What the broker serves after a start.
+pub(crate) struct Started {
+    /// In the order in which the broker must add them.
+    pub(crate) logs: Vec<StartedLog>,
+    /// The topics with several partitions.
+    pub(crate) topics: Vec<Description>,
+    /// The topics that are not served, because they are damaged. Nothing in them was changed.
+    pub(crate) quarantined: Vec<Quarantined>,
+    /// The records of the commit log for these topics. They are kept for the start after their repair.
+    pub(crate) kept: Vec<Vec<u8>>,
+    /// Whether there was room for the ballast and the reserve.
+    pub(crate) ballast: bool,
+    /// The size that the reserve should have.
+    pub(crate) reserve_bytes: u64,
+    /// The format of the directory says that it keeps a history.
+    pub(crate) has_history: bool,
+    /// A repair or a heal has kept files in it.
+    pub(crate) has_damaged: bool,
+    /// How many logs had a torn tail.
+    pub(crate) torn_tails: u64,
+    /// The addresses of the copies that the directory has had, and that this start was not given.
+    pub(crate) omitted_copies: Vec<String>,
+}
+
+/// A topic that is not served (`--serve-healthy`).
+#[derive(Clone, Debug)]
+pub(crate) struct Quarantined {
+    pub(crate) topic: String,
+    pub(crate) damage: Damage,
+}
+
+/// A log after a start.
+pub(crate) struct StartedLog {
+    pub(crate) log: SharedLog,
+    pub(crate) topic: String,
+    pub(crate) role: Role,
+    /// The ordered groups for whose offsets the disk had no room.
+    pub(crate) placeholders: Vec<String>,
+}
+
+/// What a log is used for.
+pub(crate) enum Role {
+    /// It holds the messages of a topic.
+    Topic {
+        toml: Box<TopicTomlV2>,
+        /// The ordered groups and their committed offsets.
+        groups: Vec<(String, u64)>,
+    },
+    /// It is the journal of a work queue.
+    Journal { group: String, toml: Box<TopicTomlV2>, state: Box<QueueState> },
+}
+
+/// Recovers the data directory, or creates what a first start needs. `inspecting` reads and judges the topics.
+pub(crate) async fn start(
+    io: Io,
+    config: Rc<ConfigV2>,
+    indexes: Indexes,
+    inspecting: impl Future<Output = IoResult<DirectoryFindings>>,
+) -> Result<Started, Halt> {
+    let directory = |refusal: Refusal| Halt { kind: HaltKind::Directory, reason: refusal.0 };
+    let found = check_format(&io).await.map_err(directory)?;
+    let has_history = found.is_some_and(|found| found.has_history);
+    if found.is_none() {
+        first_start(&io).await.map_err(|trouble| halt(trouble, "the first start"))?;
+    }
+    if found.is_some_and(|found| found.has_staged_heal) {
+        stage::finish(&io).await.map_err(|trouble| halt(trouble, "healing"))?;
+    }
+    if let Some(found) = found {
+        adopt_features(&io, found.features).await.map_err(|trouble| halt(trouble, "healing"))?;
+    }
+    let findings = inspecting.await;
+    let mut findings = findings.map_err(|error| halt(Trouble::Halt(error), "recovery"))?;
+    if let Some(found) = found.filter(|_| findings.commit_log().is_none())
+        && found.had_commit_log(&io).await
+    {
+        findings.miss_commit_log();
+    }
+    // Without the commit log nobody knows which topics are healthy.
+    let damaged_commit_log = findings.commit_log().filter(|log| log.conclusion == Conclusion::Corrupt);
+    let serve_healthy = config.serve_healthy && damaged_commit_log.is_none();
+    report(&io, &findings, serve_healthy);
+    if let Some(kind) = findings.refusal().filter(|_| !serve_healthy) {
+        let damaged = damaged_commit_log.or(findings.corrupt().next()).expect("a refusal has a damaged topic");
+        let reason = format!("topic {}: {}", damaged.full_name(), damaged.reason());
+        return Err(Halt { kind, reason });
+    }
+    let quarantined = quarantine(&io, &mut findings);
+    // What is left otherwise belongs to deleted logs.
+    let kept = if quarantined.is_empty() { Vec::new() } else { core::mem::take(&mut findings.redo).records() };
+    let has_commit_log = findings.commit_log().is_some();
+    let format = Format {
+        text: topic_file::render_format(has_history, has_commit_log),
+        // Enabling a feature changes no log. So its force may have failed although all logs are marked as clean.
+        is_outdated: !io.features().is_empty()
+            || (has_commit_log && !found.is_some_and(|found| found.names_commit_log)),
+    };
+    let logs = findings.topics.iter().flat_map(TopicFindings::with_queues);
+    let torn_tails = logs.filter(|log| log.conclusion == Conclusion::TruncatedTail).count() as u64;
+    // Nothing was changed before this line.
+    if found.is_some_and(|found| found.has_snapshot) {
+        // The steps below may need its space.
+        remove_leftover(&io, layout::SNAPSHOT).await.map_err(|trouble| halt(trouble, "recovery"))?;
+    }
+    let topics = core::mem::take(&mut findings.descriptions);
+    let room = Room::new(&io, &config, &findings);
+    let mut logs = restore_all(&io, &config, &indexes, &room, findings, format)
+        .await
+        .map_err(|trouble| halt(trouble, "recovery"))?;
+    skip_used_sequences(&mut logs);
+    let is_default = |topic: &str| topic == layout::DEFAULT_TOPIC;
+    if !logs.iter().any(|log| is_default(&log.topic)) && !quarantined.iter().any(|other| is_default(&other.topic)) {
+        let made = room.retry(&io, async || default_topic(&io, &config, &indexes).await).await;
+        logs.push(made.map_err(|trouble| halt(trouble, "making topic default"))?);
+    }
+    let (reserve_bytes, ballast) = room.end(&io).await.map_err(|trouble| halt(trouble, "making the ballast"))?;
+    let has_damaged = found.is_some_and(|found| found.has_damaged);
+    Ok(Started {
+        logs,
+        topics,
+        quarantined,
+        kept,
+        ballast,
+        reserve_bytes,
+        has_history,
+        has_damaged,
+        torn_tails,
+        omitted_copies: Vec::new(),
+    })
+}
+
+/// Lets each work queue go on behind the sequences that its dead letters and their retries have (P6).
+///
+/// Crash story: a repair, or the loss of a disk, set a journal back, but not its dead letters. The next letter got the
+/// id of an earlier one. It was taken for a duplicate, so its job was confirmed without being stored.
+fn skip_used_sequences(logs: &mut [StartedLog]) {
+    let (mut topics, mut next_sequences) = (Vec::new(), BTreeMap::new());
+    for StartedLog { log, role, .. } in logs {
+        match role {
+            Role::Topic { .. } => topics.push(Rc::clone(log)),
+            Role::Journal { toml, state, .. } => {
+                next_sequences.insert(letters_producer(&toml.log_id), &mut state.replayed.sequence);
+            }
+        }
+    }
+    for topic in topics {
+        for (producer, used) in topic.borrow().highest_sequences() {
+            if let Some(next) = next_sequences.get_mut(&producer) {
+                **next = used.saturating_add(1).max(**next);
+            }
+        }
+    }
+}
+
+/// Takes the damaged topics out. A topic whose work queue is damaged goes as a whole: only the journal knows which of its
+/// messages are confirmed.
+fn quarantine(io: &Io, findings: &mut DirectoryFindings) -> Vec<Quarantined> {
+    let is_whole = |topic: &TopicFindings| topic.with_queues().all(|log| log.conclusion != Conclusion::Corrupt);
+    let (whole, damaged): (Vec<_>, Vec<_>) = core::mem::take(&mut findings.topics).into_iter().partition(is_whole);
+    findings.topics = whole;
+    let take_out = |mut topic: TopicFindings| {
+        topic.give_back(&mut findings.redo);
+        let damage =
+            topic.with_queues().filter(|log| log.conclusion == Conclusion::Corrupt).find_map(|log| log.damage.clone());
+        let damage = damage.expect("what is corrupt has damage");
+        let name = topic.name.clone();
+        topic.close(io);
+        Quarantined { topic: name, damage }
+    };
+    damaged.into_iter().map(take_out).collect()
+}
+
+/// What `plimsoll.toml` has to say.
+struct Format {
+    text: String,
+    /// It may say something else on the device.
+    is_outdated: bool,
+}
+
+/// Makes every log ready to be served: cuts torn tails, and forces what a crash may have left only in the page cache.
+async fn restore_all(
+    io: &Io,
+    config: &Rc<ConfigV2>,
+    indexes: &Indexes,
+    room: &Room,
+    findings: DirectoryFindings,
+    format: Format,
+) -> Result<Vec<StartedLog>, Trouble> {
+    let outcome_bytes = room_for_outcomes(config, &findings);
+    let all = findings.topics.into_iter().flat_map(|mut topic| {
+        let queues = core::mem::take(&mut topic.queues);
+        [topic].into_iter().chain(queues)
+    });
+    let (unfinished, found): (Vec<_>, Vec<_>) = all.partition(TopicFindings::is_unfinished);
+    if format.is_outdated || found.is_empty() || found.iter().any(|topic| !restore::is_clean(config, topic)) {
+        room.begin(io).await?;
+        // After an unclean stop its name may be only in the page cache (crash story: *the soft directory force*).
+        room.retry(io, async || write_format(io, format.text.clone()).await).await?;
+    }
+    // A topic comes before its queues, because it forces the directory that contains them.
+    let mut topics: Vec<(Vec<TopicFindings>, Vec<SharedLog>)> = Vec::new();
+    for log in found {
+        match topics.last_mut() {
+            Some((topic, _)) if log.group.is_some() => topic.push(log),
+            _ => topics.push((Vec::from([log]), Vec::new())),
+        }
+    }
+    // The last records may be only in the page cache. If a topic got its part of one before that is forced, a power loss
+    // could leave this part alone (crash story: *the part that came first*).
+    topics.sort_by_key(|(logs, _)| logs[0].name != layout::COMMIT_LOG);
+    let first = topics.partition_point(|(logs, _)| logs[0].name == layout::COMMIT_LOG);
+    for topics in <[_; 2]>::from(topics.split_at_mut(first)) {
+        let restored = room.retry_each(io, topics, async |io, (logs, restored)| {
+            for found in &mut logs[restored.len()..] {
+                restored.push(restore::restore(io, config, indexes, found, room.is_tight()).await?);
+            }
+            Ok(())
+        });
+        restored.await?;
+    }
+    let mut found: Vec<_> = topics.into_iter().flat_map(|(logs, restored)| logs.into_iter().zip(restored)).collect();
+    files::force(io, layout::FORMAT.into()).await?;
+    io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)?;
+    io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
+    room.retry_each(io, &mut found, async |io, (found, log)| restore::settle(io, log, found).await).await?;
+    partitions::remove_abandoned(io, room, &findings.leftovers, findings.abandoned).await?;
+    remove_leftovers(io, &findings.leftovers, unfinished).await?;
+    if io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS) {
+        let reserved = room.retry_each(io, &mut found, async |io, (found, log)| {
+            let is_coordinator = found.name == layout::KAFKA_COMMITS && found.group.is_none();
+            abort_room::reserve_at_start(io, log, if is_coordinator { outcome_bytes } else { 0 }).await
+        });
+        reserved.await?;
+    }
+    let started = |(found, log): (TopicFindings, SharedLog)| {
+        let role = match found.group {
+            Some(group) => {
+                let name = found.toml.name.clone().filter(|name| names::folder(name) == group);
+                Role::Journal { group: name.unwrap_or(group), toml: Box::new(found.toml), state: Box::new(found.state) }
+            }
+            None => Role::Topic { toml: Box::new(found.toml), groups: found.groups },
+        };
+        StartedLog { log, topic: found.name, role, placeholders: found.placeholders }
+    };
+    Ok(found.into_iter().map(started).collect())
+}
+
+/// The coordinator learns only later which transactions are open. So its log gets back all the space that it had
+/// reserved.
+fn room_for_outcomes(config: &ConfigV2, findings: &DirectoryFindings) -> u64 {
+    let found = findings.topics.iter().find(|topic| topic.name == layout::KAFKA_COMMITS);
+    let Some(found) = found.filter(|_| config.space_ahead > 0) else { return 0 };
+    found.segments.last().map_or(0, |last| last.length.saturating_sub(last.end + found.bytes_in_commit_log()))
+}
+
+/// Removes what was never finished: `leftovers` with a temporary name, and `unfinished` logs.
+async fn remove_leftovers(io: &Io, leftovers: &[String], unfinished: Vec<TopicFindings>) -> Result<(), Trouble> {
+    if leftovers.is_empty() && unfinished.is_empty() {
+        return Ok(());
+    }
+    for path in leftovers {
+        match create::forget_name(io, path).await {
+            // The disk is full. The leftover stays until the next start.
+            Err(Trouble::Full(_)) => {}
+            forgotten => {
+                forgotten?;
+                remove_leftover(io, path).await?;
+            }
+        }
+    }
+    for topic in unfinished {
+        let nameless = create::unname(io, &topic.dir()).await?;
+        topic.close(io);
+        remove_leftover(io, &nameless).await?;
+    }
+    io.force_dir(layout::TOPICS).await.map_err(Trouble::Halt)
+}
+
+async fn default_topic(io: &Io, config: &Rc<ConfigV2>, indexes: &Indexes) -> Result<StartedLog, Trouble> {
+    let name = String::from(layout::DEFAULT_TOPIC);
+    let toml = TopicTomlV2::new(new_log_id(io, config, &name), io.now().wall_ms, Settings::NONE);
+    let parts = Parts::of_topic(io.owned_by(Owner::Nobody), config, indexes, &name, &toml);
+    let log = create::create(io.clone(), parts, toml.render()).await?;
+    let role = Role::Topic { toml: Box::new(toml), groups: Vec::new() };
+    Ok(StartedLog { log: Rc::new(RefCell::new(log)), topic: name, role, placeholders: Vec::new() })
+}
+
+/// Creates the first files. Each step is forced before the next one. So if there is a format, there is a topics
+/// directory, and if there is a topic, there is a format.
+async fn first_start(io: &Io) -> Result<(), Trouble> {
+    // If the directory exists, it is empty, otherwise the start would have been refused. A force of its name may have
+    // failed before, and then no later force can make the name durable (crash story: the soft directory force). So
+    // create it again.
+    files::remove_tree(io, layout::TOPICS).await.map_err(Trouble::Halt)?;
+    io.make_dir(layout::TOPICS).await.map_err(Trouble::full_or_halt)?;
+    io.force_dir(layout::DATA).await.map_err(Trouble::Halt)?;
+    // Do this before there is a format: if there is one, the next start does not come here.
+    io.force_dir(layout::DATA_PARENT).await.map_err(Trouble::Halt)?;
+    write_format(io, topic_file::render_data_format()).await
+}
+
+fn report(io: &Io, findings: &DirectoryFindings, serve_healthy: bool) {
+    let text = |value: &str| FieldValue::Text(value.into());
+    for topic in findings.topics.iter().flat_map(TopicFindings::with_queues) {
+        io.report(topic.report());
+        for path in &topic.unknown {
+            io.report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) });
+        }
+    }
+    for path in &findings.unknown {
+        io.report(Report { name: "UNKNOWN_FILE", fields: Vec::from([("path", text(path))]) });
+    }
+    partitions::report(io, findings);
+    for topic in findings.corrupt() {
+        let name = if serve_healthy { "QUARANTINED" } else { "REFUSE_START" };
+        let fields = Vec::from([("topic", text(&topic.full_name())), ("reason", text(topic.reason()))]);
+        io.report(Report { name, fields });
+    }
+}
+
+pub(crate) fn halt(trouble: Trouble, during: &str) -> Halt {
+    let reason = match trouble {
+        Trouble::Full(error) => format!("no room during {during}: {error}; make room and start again"),
+        Trouble::Halt(error) => format!("I/O failure during {during}: {error}"),
+    };
+    Halt { kind: HaltKind::IoFailure, reason }
+}

@@ -1,0 +1,223 @@
+//! Refuses what a client may not do, and tells the operator who has changed or removed something.
+//!
+//! A refusal is the same whether the topic exists or not (P14), because it comes before the topic is looked for.
+
+use super::rights::{self, Missing};
+use crate::engine::access::{Right, Users, host};
+use crate::engine::context::timers::Timer;
+use crate::engine::context::{Context, Phase};
+use crate::engine::effect::FieldValue;
+use crate::engine::error::{Code, RequestError};
+use crate::engine::format::{group_commit, layout, names};
+use crate::engine::operation::{Caller, Principal};
+use crate::engine::protocol::{GroupCommand, RecordChange, Request, SeekTo, name_of};
+use crate::engine::topic::Topics;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use core::mem;
+
+/// How many kinds of refusals are counted separately (P13).
+const REFUSALS_MAX: usize = 100;
+/// How often repeated refusals are reported.
+const REFUSALS_MS: u64 = 10_000;
+
+/// A kind of refusal: the user, the address and the verb.
+type Kind = (String, String, &'static str);
+
+/// How many refusals of each kind were not reported. So a client that repeats a refused request can't fill the operator's
+/// log.
+#[derive(Default)]
+pub(super) struct Refusals(BTreeMap<Kind, u64>);
+
+impl Refusals {
+    /// Fails if the caller may not send this request to a broker with users.
+    pub(super) fn authorize(
+        &mut self,
+        cx: &mut Context,
+        topics: &Topics,
+        caller: &Caller,
+        request: &Request,
+    ) -> Result<(), RequestError> {
+        let principal = caller.principal();
+        let checked = match &*principal {
+            Principal::Operator => Ok(()),
+            Principal::User(user) => rights::check(topics, request, &user.rights),
+            Principal::Unknown => rights::check_unknown(request),
+        };
+        let Err(missing) = checked else { return Ok(()) };
+        let verb = request.verb_and_topic().0;
+        self.count(cx, caller, principal.name(), verb);
+        Err(denial(principal.name(), verb, missing))
+    }
+
+    /// Reports a refusal, or counts it if the same was reported lately. `user` is who the client is or wants to be.
+    pub(super) fn count(&mut self, cx: &mut Context, caller: &Caller, user: &str, verb: &'static str) {
+        let mut kind = (user.into(), host(caller.peer()).into(), verb);
+        if self.0.len() >= REFUSALS_MAX && !self.0.contains_key(&kind) {
+            kind = ("(others)".into(), "(others)".into(), "(others)");
+        }
+        if self.0.is_empty() {
+            cx.timers.set(cx.now().after_ms(REFUSALS_MS), Timer::Refusals);
+        }
+        if let Some(count) = self.0.get_mut(&kind) {
+            *count += 1;
+            return;
+        }
+        report_refusal(cx, &kind, 1);
+        self.0.insert(kind, 0);
+    }
+
+    /// The timer has fired: reports the refusals that were only counted.
+    pub(super) fn report(&mut self, cx: &mut Context) {
+        self.0.retain(|_, count| *count > 0);
+        self.0.iter_mut().for_each(|(kind, count)| report_refusal(cx, kind, mem::take(count)));
+        if !self.0.is_empty() && cx.phase() <= Phase::Serving {
+            cx.timers.set(cx.now().after_ms(REFUSALS_MS), Timer::Refusals);
+        } else {
+            self.0.clear();
+        }
+    }
+}
+
+/// It names the right, because the verb may be one that the broker runs for a command of Redis or Kafka.
+fn denial(user: &str, verb: &str, missing: Missing<'_>) -> RequestError {
+    let word = |right: Right| Right::ALL[right as usize].1;
+    let (right, object, scope) = match missing {
+        Missing::SignIn => return RequestError::new(Code::Denied, "sign in first, with AUTH <user> <password>"),
+        Missing::Topic(right, topic) => (word(right), format!(" for the topic {topic}"), String::new()),
+        Missing::AllTopics(right) => (word(right), String::new(), " for all topics".into()),
+        Missing::KafkaGroup(right, group) => {
+            (word(right), String::new(), format!(" for {}", group_commit::shown_name(group)))
+        }
+        Missing::TransactionalId(id, other) => {
+            let other = other.map(|right| format!(", or {} for all topics", word(right)));
+            ("transact", format!(" for the transactional id {}", names::escape(id)), other.unwrap_or_default())
+        }
+    };
+    let message =
+        format!("{user} may not send {verb}{object}; the broker's operator can allow it with the right {right}{scope}");
+    RequestError::new(Code::Denied, message)
+}
+
+fn text(text: &str) -> FieldValue {
+    FieldValue::Text(text.into())
+}
+
+fn report_refusal(cx: &Context, (user, host, verb): &Kind, times: u64) {
+    let fields = [
+        ("action", text("REFUSED")),
+        ("verb", text(verb)),
+        ("times", FieldValue::Number(times)),
+        ("user", text(user)),
+        ("peer", text(host)),
+    ];
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator who has sent this request, if it removes or changes something for others.
+pub(crate) fn audit_request(cx: &Context, caller: &Caller, request: &Request) {
+    let details = match request {
+        Request::Purge { before, .. } => Vec::from([("before", FieldValue::Number(*before))]),
+        Request::Delete { group, .. } => group.iter().map(|group| ("group", text(group))).collect(),
+        Request::Alter { change, .. } => Vec::from([("settings", FieldValue::Text(change.show()))]),
+        Request::Configure { group, change, .. } if !change.is_empty() => {
+            Vec::from([("group", text(group)), ("settings", FieldValue::Text(change.show()))])
+        }
+        // That is the end of a RETRY or DROP. Other cancellations are the everyday work of programs.
+        Request::Cancel { topic, group, offsets } if layout::is_of_dead_letters(name_of(topic)) => {
+            Vec::from([("group", text(group)), ("messages", FieldValue::Number(offsets.len() as u64))])
+        }
+        Request::Pause { group, .. } => Vec::from([("group", text(group))]),
+        Request::Steal { group, offset, .. } => {
+            Vec::from([("group", text(group)), ("offset", FieldValue::Number(*offset))])
+        }
+        Request::Move { group, to, .. } => Vec::from([("group", text(group)), ("to", text(&to.to_string()))]),
+        Request::Seek { group, to, .. } => {
+            let to = match to {
+                SeekTo::Offset(offset) => offset.to_string(),
+                SeekTo::Start => "start".into(),
+                SeekTo::End => "end".into(),
+                SeekTo::TimeMs(time) => format!("time={time}"),
+            };
+            Vec::from([("group", text(group)), ("to", FieldValue::Text(to))])
+        }
+        _ => return,
+    };
+    let (verb, topic) = request.verb_and_topic();
+    report_change(cx, caller, verb, topic.unwrap_or_default(), details);
+}
+
+/// Tells the operator who has changed Kafka's configs of a topic.
+pub(crate) fn audit_configs(cx: &Context, caller: &Caller, topic: &str, change: &str) {
+    report_change(cx, caller, "ALTER", topic, Vec::from([("settings", text(change))]));
+}
+
+fn report_change(cx: &Context, caller: &Caller, verb: &str, topic: &str, details: Vec<(&'static str, FieldValue)>) {
+    let mut fields = Vec::from([("action", text(verb)), ("topic", text(topic))]);
+    fields.extend(details);
+    fields.extend([("user", text(caller.principal().name())), ("peer", text(caller.peer()))]);
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator who has reset one of Kafka's groups, or deleted its commits.
+pub(crate) fn audit_kafka_group(cx: &Context, caller: &Caller, group: &str, command: &GroupCommand) {
+    let group = || ("group", FieldValue::Text(group_commit::shown_name(group)));
+    let mut fields = match command {
+        GroupCommand::Reset(commits) => {
+            let topic = commits.first().map_or("", |commit| &*commit.place.topic);
+            let to: Vec<String> = commits.iter().map(|it| format!("{}:{}", it.place.index, it.offset)).collect();
+            Vec::from([("action", text("KAFKARESET")), ("topic", text(topic)), group(), ("to", text(&to.join(",")))])
+        }
+        GroupCommand::ResetQueue { place, offset, .. } => {
+            let to = text(&format!("{}:{offset}", place.index));
+            Vec::from([("action", text("KAFKARESET")), ("topic", text(&place.topic)), group(), ("to", to)])
+        }
+        GroupCommand::ChangeRecord(RecordChange::DeleteShareGroup) => {
+            Vec::from([("action", text("KAFKADELETE")), group()])
+        }
+        GroupCommand::ChangeRecord(RecordChange::Configs(configs)) => {
+            let mut changes = Vec::new();
+            for (name, value) in configs {
+                changes.push(format!("{name}={}", value.as_deref().unwrap_or("default").escape_debug()));
+            }
+            Vec::from([("action", text("CONFIGURE")), group(), ("settings", text(&changes.join(",")))])
+        }
+        GroupCommand::Forget(places) => {
+            let mut fields = Vec::from([("action", text("KAFKADELETE")), group()]);
+            fields.extend(places.as_ref().map(|places| ("partitions", FieldValue::Number(places.len() as u64))));
+            fields
+        }
+        _ => return,
+    };
+    fields.extend([("user", text(caller.principal().name())), ("peer", text(caller.peer()))]);
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator who has aborted a producer's transaction.
+pub(crate) fn audit_transaction_abort(cx: &Context, caller: &Caller, id: &str) {
+    let fields = [
+        ("action", text("KAFKAABORT")),
+        ("id", text(id)),
+        ("user", text(caller.principal().name())),
+        ("peer", text(caller.peer())),
+    ];
+    cx.report("AUDIT", fields);
+}
+
+/// Tells the operator which users were added, removed or changed.
+pub(super) fn report_users(cx: &Context, before: Option<&Users>) {
+    let nobody = Users::default();
+    let (before, after) = (before.unwrap_or(&nobody), cx.config.users.as_ref().unwrap_or(&nobody));
+    let names: BTreeSet<&String> = before.iter().chain(after.iter()).map(|user| &user.name).collect();
+    for name in names {
+        let action = match (before.get(name), after.get(name)) {
+            (was, is) if was == is && before.verifier(name) == after.verifier(name) => continue,
+            (None, _) => "USER_ADDED",
+            (_, None) => "USER_REMOVED",
+            _ => "USER_CHANGED",
+        };
+        cx.report("AUDIT", [("action", text(action)), ("user", text(name))]);
+    }
+}

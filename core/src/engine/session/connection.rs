@@ -1,0 +1,510 @@
+//! The session of one connection: its input, its codec, its replies, and its flow control (P13, P14).
+
+use super::replies::Replies;
+use super::scripts::{self, Scripts};
+use crate::engine::access::Identity;
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::Use;
+use crate::engine::config::Config;
+use crate::engine::context::Context;
+use crate::engine::context::timers::Timer;
+use crate::engine::effect::{Effect, FileId};
+use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::operation::{CallerControl, Operation, Output, Principal};
+use crate::engine::protocol::{
+    Codec, CodecFor, Compound, FanOut, Form, Input, Limits, Next, Reply, Request, Step, Ticket, Traits,
+};
+use crate::engine::units::Instant;
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::mem;
+
+/// While a client's next request has to wait, the broker stops reading from it at this many buffered bytes.
+const INPUT_BYTES_MAX: usize = 64 << 10;
+
+/// The most bytes of a request from a client that has not signed in (P13). A name and a password are much shorter.
+const BEFORE_SIGN_IN_BYTES_MAX: u64 = 16 << 10;
+
+/// The memory for a client that has sent nothing.
+pub(super) const SESSION_BYTES: u64 = 4 << 10;
+
+/// Why a client is disconnected.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Overdue {
+    /// It has not taken a byte of its replies (`--send-stall`).
+    TakesNothing,
+    /// It has not sent the rest of a request (`--request-time`).
+    Request,
+    /// It has sent no request (`--idle-time`).
+    Idle,
+}
+
+/// How far a connection is closed.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Open,
+    /// No more requests run. The connection is closed after the last reply.
+    Closing,
+    /// The backend was told to close it.
+    Closed,
+}
+
+/// See the module.
+pub(super) struct Session {
+    pub(super) caller: CallerControl,
+    /// What its connection tells about it, without AUTH.
+    pub(super) identity: Identity,
+    /// It is on one of the lists of turns.
+    pub(super) has_turn: bool,
+    /// It has enabled the feature `partitions`.
+    pub(super) knows_partitions: bool,
+    input: Input,
+    limits: Limits,
+    /// Chosen by the first byte that the client sends.
+    codec: Option<Box<dyn Codec>>,
+    replies: Replies,
+    scripts: Scripts,
+    stage: Stage,
+    /// Whether the backend reads from the connection.
+    is_reading: bool,
+    last_request: Instant,
+    /// Since when the client has taken no reply bytes.
+    stuck_since: Instant,
+    /// Since when the client is in the middle of a request.
+    unfinished_since: Option<Instant>,
+    /// The time of its timer, which checks the limits of [`Session::deadline`].
+    timer: Option<Instant>,
+    /// What it takes of the memory (P13).
+    memory: Part,
+}
+
+impl Session {
+    pub(super) fn new(cx: &Context, caller: CallerControl, identity: Identity) -> Session {
+        let mut session = Session {
+            caller,
+            identity,
+            has_turn: false,
+            knows_partitions: false,
+            input: Input::default(),
+            limits: limits(cx),
+            codec: None,
+            replies: Replies::default(),
+            scripts: Scripts::default(),
+            stage: Stage::Open,
+            is_reading: true,
+            last_request: cx.now(),
+            stuck_since: cx.now(),
+            unfinished_since: None,
+            timer: None,
+            memory: cx.memory.part(Use::Clients),
+        };
+        session.count_memory();
+        session
+    }
+
+    // ---- requests ----
+
+    pub(super) fn received(&mut self, bytes: Bytes) {
+        self.input.push(bytes);
+    }
+
+    pub(super) fn input_bytes(&self) -> usize {
+        self.input.len()
+    }
+
+    pub(super) fn last_request(&self) -> Instant {
+        self.last_request
+    }
+
+    /// Whether the broker has users, and the client is none of them yet.
+    #[inline]
+    pub(super) fn must_sign_in(&self, cx: &Context) -> bool {
+        cx.config.users.is_some() && *self.caller.principal() == Principal::Unknown
+    }
+
+    /// Flow control: whether the next request may run.
+    #[inline]
+    pub(super) fn may_take(&self, config: &Config) -> bool {
+        !self.caller.is_blocked()
+            && !self.scripts.block()
+            && self.stage == Stage::Open
+            && self.replies.unanswered() < config.unanswered_max as usize
+            && self.replies.bytes() < config.unsent_bytes_max
+    }
+
+    /// Takes the next request from the input, and puts it into `next`.
+    #[inline]
+    pub(super) fn decode(&mut self, cx: &Context, codec_for: CodecFor, next: &mut Next) {
+        *next = Next::NeedMore;
+        self.choose_codec(cx, codec_for);
+        let (bytes_before, must_sign_in) = (self.input.len(), self.must_sign_in(cx));
+        let Some(codec) = self.codec.as_mut().filter(|_| !self.input.is_empty()) else { return };
+        // There is nothing to drop. An assignment would keep the request aside meanwhile, and so move it twice.
+        mem::forget(mem::replace(next, codec.next(&mut self.input)));
+        if must_sign_in && !matches!(next, Next::Broken(_)) {
+            let behind = if matches!(next, Next::NeedMore) { 0 } else { self.input.len() };
+            if (bytes_before - behind) as u64 + codec.unfinished_bytes().unwrap_or(0) > BEFORE_SIGN_IN_BYTES_MAX {
+                *next = Next::Broken(too_large_before_sign_in());
+                self.input.skip(usize::MAX);
+            }
+        }
+        let now = cx.now();
+        match next {
+            Next::NeedMore => {
+                self.unfinished_since.get_or_insert(now);
+            }
+            // A client can't keep a request open by sending it in parts that are answered (P13).
+            Next::Answered(_) | Next::Refused(_) if codec.unfinished_bytes().is_some() => {
+                (self.unfinished_since, self.last_request) = (self.unfinished_since.or(Some(now)), now);
+            }
+            _ => (self.unfinished_since, self.last_request) = (None, now),
+        }
+    }
+
+    /// The error that [`Session::decode`] has just found, with its cause.
+    pub(super) fn widen(&mut self, error: RequestError) -> RequestErrorV2 {
+        // A codec knows nothing of users, so this is `too_large_before_sign_in`.
+        if error.code == Code::Denied {
+            return RequestErrorV2::new(CodeV2::SignInRequired, error.sentence);
+        }
+        self.codec.as_mut().expect("it has just decoded").widen(error)
+    }
+
+    /// Does nothing if it has one, or the client has sent nothing.
+    #[inline]
+    fn choose_codec(&mut self, cx: &Context, codec_for: CodecFor) {
+        if self.codec.is_none()
+            && let Some(first) = self.input.first_piece().first()
+        {
+            let codec = self.codec.insert(codec_for(*first, self.limits, self.caller.connection()));
+            codec.set_traits(Traits { has_copies: cx.has_copies, message_bytes_max: cx.config.payload_bytes_max });
+        }
+    }
+
+    /// Gives an id and a place among the replies to the request that was just decoded.
+    #[inline]
+    pub(super) fn open(&mut self, form: Option<Form>) -> Ticket {
+        Ticket { connection: self.caller.connection(), request: self.replies.open(form) }
+    }
+
+    #[inline]
+    pub(super) fn operation(&self, id: Ticket, is_for_streams: bool) -> Operation {
+        Operation {
+            id,
+            caller: self.caller.clone(),
+            received: self.last_request,
+            deadline: None,
+            is_for_streams,
+            knows_partitions: self.knows_partitions,
+            is_in_rotation: false,
+        }
+    }
+
+    /// Gives a place among the replies to the script that was just decoded.
+    pub(super) fn open_script(&mut self) {
+        let script = self.codec.as_mut().and_then(|codec| codec.script()).expect("the codec has announced it");
+        self.scripts.add(self.replies.open(None), script);
+    }
+
+    #[inline]
+    pub(super) fn has_scripts(&self) -> bool {
+        !self.scripts.is_empty()
+    }
+
+    pub(super) fn is_of_script(&self, number: u64) -> bool {
+        self.scripts.has(number)
+    }
+
+    /// The next request of any script that can go on, or the work that one has done instead.
+    pub(super) fn next_of_script(&mut self, cx: &Context) -> Option<Result<(Ticket, Request), u64>> {
+        loop {
+            let is_first = |number| self.replies.are_due_before(number);
+            match self.scripts.advance(cx.io.now(), self.caller.is_blocked(), is_first)? {
+                (number, Step::Run(index, next)) => {
+                    let request = scripts::operation(number, index);
+                    return Some(Ok((Ticket { connection: self.caller.connection(), request }, next)));
+                }
+                (_, Step::Pause(work)) => return Some(Err(work)),
+                (_, Step::Need(need, work)) => {
+                    self.scripts.note_need(&cx.memory, self.caller.connection(), need);
+                    return Some(Err(work));
+                }
+                (_, Step::Wait) => {}
+                (number, Step::Done(reply)) => {
+                    self.last_request = cx.now();
+                    self.replies.answer_with(number, reply);
+                }
+            }
+        }
+    }
+
+    /// The other operations of the request that was just opened. They have the next ids.
+    #[inline]
+    pub(super) fn open_rest(&mut self) -> Option<Vec<Request>> {
+        let Compound { rest, join } = self.codec.as_mut()?.compound()?;
+        self.replies.open_rest(rest.len(), join);
+        Some(rest)
+    }
+
+    /// Whether the operation with this number has no result yet.
+    pub(super) fn is_open(&mut self, number: u64) -> bool {
+        self.replies.is_open(number)
+    }
+
+    /// Changes the limits for its next requests.
+    pub(super) fn reconfigure(&mut self, cx: &Context) {
+        self.limits = limits(cx);
+        if let Some(codec) = &mut self.codec {
+            codec.set_limits(self.limits);
+        }
+    }
+
+    // ---- replies ----
+
+    /// Takes a result of the operation with this number, or a step towards one. Returns whether the session may have
+    /// something to do now.
+    #[inline]
+    pub(super) fn deliver(&mut self, number: u64, output: &Output) -> bool {
+        // Only a client that has sent something has operations, so it has a codec.
+        let Some(codec) = self.codec.as_deref() else { return false };
+        match output {
+            _ if self.has_scripts() && self.scripts.has(number) => {
+                if !self.scripts.deliver(number, output) {
+                    return false;
+                }
+            }
+            Output::Reply(reply) => self.replies.answer(number, codec, reply),
+            Output::Refused(error) => self.replies.refuse(number, codec, error),
+            &Output::Published { offset, level, batch } => {
+                self.replies.published(number, codec, offset.0, level, batch)
+            }
+            Output::Held(reply) => self.replies.hold(number, codec, reply),
+            Output::Release => self.replies.release(number),
+            Output::Duplicate => {
+                self.replies.mark_duplicate(number);
+                return false;
+            }
+            Output::Label(label) => {
+                self.replies.label(number, label);
+                return false;
+            }
+            Output::FanOut(fan_out) => {
+                if self.replies.is_open(number) {
+                    self.scripts.add(number, FanOut::clone(fan_out).script(codec.features()));
+                }
+            }
+            Output::Part(part) => {
+                self.replies.hold_more(number, codec, part);
+                self.count_memory();
+                return false;
+            }
+        }
+        self.caller.unblock(number);
+        true
+    }
+
+    /// Answers a request that only the protocol knows.
+    pub(super) fn answer_next(&mut self, reply: Vec<u8>) {
+        let features = self.codec.as_ref().map(|codec| codec.features()).unwrap_or_default();
+        self.knows_partitions = features.partitions;
+        self.caller.usage().worker = features.worker;
+        let number = self.replies.open(None);
+        self.replies.answer_with(number, reply);
+    }
+
+    /// Answers every open operation with this reply, because the broker halts (P10).
+    pub(super) fn refuse_all(&mut self, error: &RequestErrorV2) {
+        self.caller.unblock_all();
+        self.scripts = Scripts::default();
+        if let Some(codec) = &self.codec {
+            self.replies.refuse_rest(&**codec, error);
+        }
+    }
+
+    /// Emits the replies that are ready, in order.
+    pub(super) fn send_due(&mut self, cx: &Context) {
+        let Some(codec) = &self.codec else { return };
+        let was_sent = self.replies.unsent() == 0;
+        let parts = self.replies.take_due(&**codec);
+        if was_sent && !parts.is_empty() {
+            self.stuck_since = cx.now();
+        }
+        for part in parts {
+            cx.io.tell(Effect::Reply { connection: self.caller.connection(), part });
+        }
+    }
+
+    /// The client has taken this many more bytes.
+    pub(super) fn sent(&mut self, bytes: u64, now: Instant) {
+        self.replies.sent(bytes);
+        self.count_memory();
+        self.stuck_since = now;
+    }
+
+    /// Call this before files are closed. A client that is still being sent a part of one is disconnected: the file stays
+    /// open and takes disk space until the client has read it, which may take any time. Replies that have not been started
+    /// are replaced by `instead`.
+    pub(super) fn let_go_of(&mut self, cx: &Context, files: &[FileId], instead: &Reply) {
+        let is_sending = self.codec.as_ref().is_some_and(|codec| self.replies.let_go_of(files, &**codec, instead));
+        if is_sending && !self.caller.is_cut_off() {
+            self.cut_off(cx);
+        }
+    }
+
+    // ---- flow control, limits and the end ----
+
+    /// Starts or stops reading from the client. Pipelining is never an error. Also closes a connection that has got its
+    /// last reply. `takes_requests`: the broker answers, if only with errors.
+    pub(super) fn flow(&mut self, cx: &Context, takes_requests: bool) {
+        let connection = self.caller.connection();
+        // A client that has to wait for its turn, or for a reply, may send a little ahead.
+        let is_drained = takes_requests && self.may_take(&cx.config) && !self.has_turn;
+        let has_finished = self.stage == Stage::Closing || (self.caller.has_ended() && is_drained);
+        if has_finished && !self.is_waiting_for_replies() {
+            self.stage = Stage::Closed;
+            cx.io.tell(Effect::Disconnect { connection, now: false });
+        }
+        let on = self.stage == Stage::Open && (is_drained || self.input.len() < INPUT_BYTES_MAX);
+        if on != self.is_reading && self.stage != Stage::Closed {
+            self.is_reading = on;
+            cx.io.tell(Effect::SetReading { connection, on });
+        }
+        self.count_memory();
+    }
+
+    fn is_waiting_for_replies(&self) -> bool {
+        self.caller.is_blocked() || self.replies.unanswered() > 0
+    }
+
+    /// Runs no more requests, and closes the connection after the last reply.
+    pub(super) fn close(&mut self) {
+        self.stage = self.stage.max(Stage::Closing);
+        self.codec.iter_mut().for_each(|codec| codec.drop_unfinished());
+    }
+
+    /// The same, with an error as the last reply.
+    pub(super) fn close_with(&mut self, cx: &mut Context, error: impl Into<RequestErrorV2>) {
+        self.close();
+        cx.outbox.refuse(self.open(None), error);
+    }
+
+    /// Closes the connection at once and drops the unsent replies.
+    fn cut_off(&mut self, cx: &Context) {
+        self.close();
+        self.stage = Stage::Closed;
+        self.caller.cut_off();
+        // The backend is about to free what was emitted.
+        self.input = Input::default();
+        self.replies.forget();
+        self.scripts = Scripts::default();
+        self.memory.set(0);
+        cx.io.tell(Effect::Disconnect { connection: self.caller.connection(), now: true });
+    }
+
+    pub(super) fn memory(&self) -> u64 {
+        self.memory.bytes()
+    }
+
+    /// Updates its part of the memory. Call this after its input or its replies have changed.
+    fn count_memory(&mut self) {
+        if !self.caller.is_cut_off() {
+            self.input.let_go();
+            let unfinished = self.codec.as_ref().and_then(|codec| codec.unfinished_bytes()).unwrap_or(0);
+            let running = self.caller.blocked_bytes() + if self.has_scripts() { self.scripts.memory() } else { 0 };
+            let kept = self.codec.as_ref().map_or(0, |codec| codec.kept_bytes());
+            self.memory.set(SESSION_BYTES + self.input.memory() + unfinished + kept + self.replies.memory() + running);
+        }
+    }
+
+    /// Disconnects the client because it takes too much memory. If it has only sent a part of a request, it is told so.
+    pub(super) fn evict(&mut self, cx: &mut Context, codec_for: CodecFor) {
+        self.choose_codec(cx, codec_for);
+        if self.codec.is_none()
+            || self.stage != Stage::Open
+            || self.is_waiting_for_replies()
+            || self.replies.unsent() > 0
+        {
+            return self.cut_off(cx);
+        }
+        self.input = Input::default();
+        self.close_with(cx, cx.memory.refusal(Use::Clients));
+    }
+
+    /// Sets the timer to its next deadline, unless it fires earlier anyway.
+    pub(super) fn arm(&mut self, cx: &mut Context) {
+        if let Some((at, _)) = self.deadline(&cx.config).filter(|_| !cx.has_ended()) {
+            cx.timers.advance(&mut self.timer, at, Timer::Session(self.caller.connection()));
+        }
+    }
+
+    pub(super) fn disarm(&mut self, cx: &mut Context) {
+        cx.timers.reset(&mut self.timer, None, Timer::Session(self.caller.connection()));
+    }
+
+    /// Its timer has fired: disconnects it if one of its deadlines has passed (P13). A client that waits for a reply is
+    /// not idle, and neither is one that `is_working` on what it has got.
+    pub(super) fn check_deadlines(&mut self, cx: &mut Context, is_working: bool, takes_requests: bool) {
+        let now = cx.now();
+        self.timer = None;
+        if self.is_waiting_for_replies() || is_working || self.replies.unsent() > 0 {
+            self.last_request = now;
+        }
+        // While the broker reads nothing, it can't expect the rest of a request.
+        if !self.may_take(&cx.config) || self.has_turn {
+            self.unfinished_since = self.unfinished_since.and(Some(now));
+        }
+        match self.deadline(&cx.config).filter(|(at, _)| *at <= now) {
+            None => {}
+            Some((_, Overdue::TakesNothing)) => self.cut_off(cx),
+            Some((_, Overdue::Idle)) => {
+                self.close();
+                self.flow(cx, takes_requests);
+            }
+            Some((_, Overdue::Request)) => {
+                let message = format!(
+                    "the request was not complete after {} ms, the most that --request-time allows; nothing of it was done and the connection is closed",
+                    cx.config.request_ms_max
+                );
+                self.close_with(cx, RequestError::new(Code::BadRequest, message));
+            }
+        }
+        self.arm(cx);
+    }
+
+    /// When the client has to be disconnected if it does nothing more, and why.
+    fn deadline(&self, config: &Config) -> Option<(Instant, Overdue)> {
+        let is_stuck = self.replies.unsent() > 0 && !self.caller.is_cut_off();
+        let limit = |since: Option<Instant>, ms| {
+            since.filter(|_| ms > 0 && self.stage == Stage::Open).map(|at| at.after_ms(ms))
+        };
+        // The time in which it has waited for its last reply, or has read it, does not count.
+        let idle_since = self.last_request.max(self.stuck_since);
+        let deadlines = [
+            (is_stuck.then(|| self.stuck_since.after_ms(config.send_stall_ms_max)), Overdue::TakesNothing),
+            (limit(self.unfinished_since, config.request_ms_max), Overdue::Request),
+            (limit(Some(idle_since), config.idle_ms_max), Overdue::Idle),
+        ];
+        deadlines.into_iter().filter_map(|(at, overdue)| Some((at?, overdue))).min_by_key(|(at, _)| *at)
+    }
+}
+
+fn too_large_before_sign_in() -> RequestError {
+    let sentence = format!(
+        "sign in first, with AUTH <user> <password>; until then a request may have {BEFORE_SIGN_IN_BYTES_MAX} bytes; \
+         the connection is closed"
+    );
+    RequestError::new(Code::Denied, sentence)
+}
+
+/// The limits for requests, as `HELLO` tells them.
+pub(super) fn limits(cx: &Context) -> Limits {
+    let config = &cx.config;
+    Limits {
+        payload_bytes_max: cx.message_bytes_max,
+        batch_bytes_max: config.publish_batch_bytes_max,
+        batch_messages_max: config.queue_messages,
+        lease_ms_max: config.lease_ms_max,
+    }
+}

@@ -1,0 +1,553 @@
+//! Sessions: everything that belongs to a connection. They turn its bytes into operations, and the results into replies
+//! in the order of the requests (P14). They own the codecs, the sign-in, the rights and flow control (P13).
+//!
+//! Architecture invariant: nothing here knows a topic, and nothing else knows a connection's buffers.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `connection.rs` | one session |
+//! | `newcomers.rs` | clients that have no place, until they can be told so |
+//! | `replies.rs` | the order of its replies, and how the results of one request are joined |
+//! | `scripts.rs` | its commands that take several requests |
+//! | `pacing.rs` | when those have to wait for memory |
+//! | `turns.rs` | who is served next, and how a turn makes operations of its input |
+//! | `sign_in.rs`, `rights.rs`, `audit.rs` | users |
+
+mod audit;
+mod connection;
+mod newcomers;
+mod pacing;
+mod replies;
+mod rights;
+mod scripts;
+mod sign_in;
+mod turns;
+
+pub(crate) use audit::{audit_configs, audit_kafka_group, audit_request, audit_transaction_abort};
+
+use crate::engine::access::{self, Identity, Users};
+use crate::engine::budget::limits::Limit;
+use crate::engine::budget::memory::Use;
+use crate::engine::context::Context;
+use crate::engine::context::notice::Notice;
+use crate::engine::effect::{ConnectionId, Effect, FileId, ReplyPart};
+use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
+use crate::engine::io::TaskId;
+use crate::engine::operation::{Block, Caller, CallerControl, Operation, Outcome, Principal};
+use crate::engine::protocol::{CodecFor, CommandResult, Reply, Request, SaslStep, Ticket};
+use crate::engine::sorted_map::{Key, SortedMap};
+use crate::engine::topic::Topics;
+use crate::engine::units::Instant;
+use alloc::boxed::Box;
+use alloc::format;
+use alloc::string::String;
+use alloc::vec::Vec;
+use audit::Refusals;
+use bytes::Bytes;
+use connection::{SESSION_BYTES, Session};
+use newcomers::{Newcomer, Newcomers};
+use sign_in::{Credential, SignIn, SignIns, Verdict};
+use turns::{Step, Turn, Turns};
+
+/// How many operators can connect when all places are taken.
+const OPERATORS: usize = 8;
+
+impl Key for ConnectionId {
+    fn hash(&self) -> u64 {
+        self.0
+    }
+}
+
+/// All sessions.
+///
+/// # How to drive them
+///
+/// 1. Pass the events of connections to them.
+/// 2. For each connection of [`Sessions::next_turns`], call [`Sessions::begin_turn`], and then [`Sessions::next_operation`]
+///    until it returns `None`. Run each operation before you ask for the next one.
+/// 3. Call [`Sessions::deliver`] whenever the outbox has results.
+pub(crate) struct Sessions {
+    by_id: SortedMap<ConnectionId, Box<Session>>,
+    newcomers: Newcomers,
+    codec_for: CodecFor,
+    turns: Turns,
+    /// Whether requests are answered, if only with an error. Those that arrive earlier wait.
+    takes_requests: bool,
+    sign_ins: SignIns,
+    refusals: Refusals,
+    /// How many clients have connected.
+    connections: u64,
+    /// How many operations were refused, in the order of [`Code::ALL`].
+    refused: [u64; Code::ALL.len()],
+}
+
+impl Sessions {
+    pub(crate) fn new(codec_for: CodecFor) -> Sessions {
+        Sessions {
+            by_id: SortedMap::default(),
+            newcomers: Newcomers::default(),
+            codec_for,
+            turns: Turns::default(),
+            takes_requests: false,
+            sign_ins: SignIns::new(),
+            refusals: Refusals::default(),
+            connections: 0,
+            refused: [0; Code::ALL.len()],
+        }
+    }
+
+    pub(crate) fn callers(&self) -> impl ExactSizeIterator<Item = &Caller> {
+        self.by_id.values().map(|session| &*session.caller)
+    }
+
+    pub(crate) fn caller(&self, id: ConnectionId) -> Option<&Caller> {
+        self.by_id.get(&id).map(|session| &*session.caller)
+    }
+
+    /// How many clients have connected, and how many operations were refused with each of [`Code::ALL`].
+    pub(crate) fn counts(&self) -> (u64, &[u64]) {
+        (self.connections, &self.refused)
+    }
+
+    /// Whether any client has sent a request after this time.
+    pub(crate) fn was_active_since(&self, since: Instant) -> bool {
+        self.by_id.values().any(|session| session.last_request() > since)
+    }
+
+    // ---- events of connections ----
+
+    pub(crate) fn connected(&mut self, cx: &mut Context, connection: ConnectionId, peer: String, identity: Identity) {
+        let newcomer = Newcomer { connection, peer, identity, reached: String::new() };
+        if self.check_place(cx, &newcomer).is_ok() {
+            self.admit(cx, newcomer);
+        } else if let Some(oldest) = self.newcomers.add(cx, newcomer) {
+            self.close_if_newcomer(cx, oldest);
+        }
+    }
+
+    fn admit(&mut self, cx: &mut Context, Newcomer { connection, peer, identity, reached }: Newcomer) {
+        self.connections += 1;
+        let caller = CallerControl::new(connection, peer, sign_in::principal(cx, &identity));
+        caller.set_reached(reached);
+        let mut session = Session::new(cx, caller, identity);
+        session.arm(cx);
+        self.by_id.insert(connection, Box::new(session));
+    }
+
+    /// A client that had no place has sent its first byte, so it can be refused in its own protocol.
+    fn admit_or_refuse(&mut self, cx: &mut Context, newcomer: Newcomer, first: u8) {
+        let Err(refusal) = self.check_place(cx, &newcomer) else { return self.admit(cx, newcomer) };
+        report_refused_connection(cx, &refusal);
+        let (connection, mut bytes) = (newcomer.connection, Vec::new());
+        (self.codec_for)(first, connection::limits(cx), connection).encode(&mut bytes, &Reply::Error(refusal));
+        if !bytes.is_empty() {
+            cx.io.tell(Effect::Reply { connection, part: ReplyPart::Bytes(Bytes::from(bytes)) });
+        }
+        self.turn_away(cx, connection);
+    }
+
+    /// Closes the connection of a client that has no place and has sent nothing. No words are right for every protocol.
+    fn close_if_newcomer(&mut self, cx: &mut Context, id: ConnectionId) {
+        let Some(newcomer) = self.newcomers.remove(cx, id) else { return };
+        if let Err(refusal) = self.check_place(cx, &newcomer) {
+            report_refused_connection(cx, &refusal);
+        }
+        self.turn_away(cx, id);
+    }
+
+    fn turn_away(&mut self, cx: &Context, connection: ConnectionId) {
+        cx.io.tell(Effect::Disconnect { connection, now: false });
+        self.refused[Code::TooManyConnections as usize] += 1;
+    }
+
+    /// Fails if a client can't be served, because there are too many others (P13). The operator always has a place, so
+    /// that somebody can look at a broker whose places are all taken.
+    fn check_place(&self, cx: &Context, Newcomer { peer, identity, .. }: &Newcomer) -> Result<(), RequestError> {
+        let is_operator = matches!(identity, Identity::Operator);
+        let too_many = |message| Err(RequestError::new(Code::TooManyConnections, message));
+        let max = cx.config.connections_max as usize;
+        let reserve = match is_operator {
+            true => OPERATORS,
+            false if peer.ends_with(access::METRICS_PEER) => OPERATORS / 2,
+            false => 0,
+        };
+        if self.by_id.len() >= max + reserve {
+            return too_many(format!(
+                "{max} clients are connected, the most that --max-connections allows; try again later, or raise it"
+            ));
+        }
+        let (max, host) = (cx.config.connections_per_address_max as usize, access::host(peer));
+        let from_there = self.callers().filter(|other| access::host(other.peer()) == host);
+        if max > 0 && !access::is_local(peer) && from_there.count() >= max {
+            return too_many(format!(
+                "{max} clients are connected from your address, the most that --max-per-address allows; close some of them"
+            ));
+        }
+        if is_operator { Ok(()) } else { cx.memory.check(Use::Clients) }
+    }
+
+    pub(crate) fn reached(&mut self, id: ConnectionId, address: String) {
+        if let Some(session) = self.by_id.get(&id) {
+            session.caller.set_reached(address);
+        } else if let Some(newcomer) = self.newcomers.get_mut(id) {
+            newcomer.reached = address;
+        }
+    }
+
+    /// A client has proved its name by a certificate.
+    pub(crate) fn identified(&mut self, cx: &Context, id: ConnectionId, name: &str) {
+        let Some(user) = sign_in::user(cx, name) else { return };
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.caller.set_principal(Principal::User(user));
+            session.identity = Identity::Named(name.into());
+        } else if let Some(newcomer) = self.newcomers.get_mut(id) {
+            newcomer.identity = Identity::Named(name.into());
+        }
+    }
+
+    /// Takes in what a client has sent. It is served when it has its turn.
+    pub(crate) fn received(&mut self, cx: &mut Context, id: ConnectionId, bytes: Bytes) {
+        if let Some(first) = bytes.first()
+            && let Some(newcomer) = self.newcomers.remove(cx, id)
+        {
+            self.admit_or_refuse(cx, newcomer, *first);
+        }
+        let must_wait = self.has_turns() || cx.io.has_given_way();
+        let Some(session) = self.by_id.get_mut(&id) else { return };
+        session.received(bytes);
+        self.turns.add(session);
+        // Until it has its turn, the input must not grow without end (P13).
+        if must_wait {
+            session.flow(cx, self.takes_requests);
+        }
+    }
+
+    pub(crate) fn input_ended(&mut self, cx: &mut Context, id: ConnectionId) {
+        self.close_if_newcomer(cx, id);
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.caller.end_input();
+            self.turns.add(session);
+        }
+    }
+
+    pub(crate) fn sent(&mut self, cx: &Context, id: ConnectionId, bytes: u64) {
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.sent(bytes, cx.now());
+            // Unsent replies can only have delayed a client that has input left.
+            if session.input_bytes() > 0 {
+                self.turns.add(session);
+            }
+        }
+    }
+
+    pub(crate) fn disconnected(&mut self, cx: &mut Context, id: ConnectionId) {
+        self.newcomers.remove(cx, id);
+        self.by_id.remove(&id).iter_mut().for_each(|session| session.disarm(cx));
+    }
+
+    // ---- turns ----
+
+    pub(crate) fn has_turns(&self) -> bool {
+        !self.turns.is_empty()
+    }
+
+    /// The sessions that have a turn now.
+    pub(crate) fn next_turns(&mut self) -> [Option<ConnectionId>; 2] {
+        let turns = self.turns.take();
+        for id in turns.iter().flatten() {
+            if let Some(session) = self.by_id.get_mut(id) {
+                session.has_turn = false;
+            }
+        }
+        turns
+    }
+
+    /// Gives a turn to a session whose script can go on, or whose memory has changed.
+    pub(crate) fn wake(&mut self, connection: ConnectionId) {
+        if let Some(session) = self.by_id.get_mut(&connection) {
+            self.turns.add(session);
+        }
+    }
+
+    /// From now on requests are answered, if only with an error. Every session gets a turn.
+    pub(crate) fn serve_all(&mut self) {
+        self.takes_requests = true;
+        self.by_id.values_mut().for_each(|session| self.turns.add(session));
+    }
+
+    /// `None`: its requests have to wait.
+    pub(crate) fn begin_turn(&mut self, cx: &Context, connection: ConnectionId) -> Option<Turn> {
+        if !self.takes_requests {
+            self.by_id.get_mut(&connection)?.flow(cx, false);
+            return None;
+        }
+        cx.io.begin_turn();
+        Some(self.turns.begin(connection))
+    }
+
+    /// The next operation of the session; [`Turn::request`] says what it asks for. `None`: the turn has ended, and the
+    /// replies that were ready are sent.
+    #[inline]
+    pub(crate) fn next_operation(&mut self, cx: &mut Context, turn: &mut Turn) -> Option<Operation> {
+        while let Some(session) = self.by_id.get_mut(&turn.connection()) {
+            match turn.step(cx, session, self.codec_for) {
+                Step::Run(op) => return Some(op),
+                Step::Answered => self.deliver(cx),
+                Step::End { is_cut_short } => {
+                    session.send_due(cx);
+                    if is_cut_short && (session.input_bytes() > 0 || session.has_scripts()) {
+                        self.turns.add_again(session);
+                    }
+                    session.flow(cx, true);
+                    session.arm(cx);
+                    break;
+                }
+            }
+        }
+        self.turns.end();
+        None
+    }
+
+    // ---- operations ----
+
+    /// Fails if the caller may not send this request. Its user is charged for the state that the request adds.
+    #[inline]
+    pub(crate) fn authorize(
+        &mut self,
+        cx: &mut Context,
+        topics: &Topics,
+        caller: &Caller,
+        request: &Request,
+    ) -> Result<(), RequestErrorV2> {
+        if cx.config.users.is_none() {
+            return Ok(());
+        }
+        if cx.memory.is_tight(Use::State) {
+            let principal = caller.principal();
+            cx.memory.set_user(principal.is_among_others(cx.config.users.as_ref()).then(|| principal.name()));
+        }
+        let mut authorize = |request| {
+            self.refusals.authorize(cx, topics, caller, request).map_err(|denial| match *caller.principal() {
+                Principal::Unknown => RequestErrorV2::new(CodeV2::SignInRequired, denial.sentence),
+                _ => denial.into(),
+            })
+        };
+        match request {
+            Request::Transaction(transaction) => transaction
+                .parts
+                .iter()
+                .enumerate()
+                .try_for_each(|(index, part)| authorize(part).map_err(|denial| transaction.refusal(index, denial))),
+            _ => authorize(request),
+        }
+    }
+
+    /// Runs an operation that concerns only its session.
+    pub(crate) fn execute(&mut self, cx: &mut Context, op: &Operation, request: &Request) -> Outcome {
+        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return Outcome::Pending };
+        Outcome::Done(match request {
+            // Clients may send passwords before the broker has users. So they can be changed first.
+            Request::Auth { user, .. } if cx.config.users.is_none() => Reply::Authenticated { user: user.clone() },
+            Request::Auth { user, password } => {
+                let credential = Credential::Password(password.clone());
+                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.clone() }, credential);
+                return Outcome::BLOCKING;
+            }
+            // A pool of connections can lend it to somebody else after this.
+            Request::Reset => {
+                session.caller.set_principal(sign_in::principal(cx, &session.identity));
+                session.caller.set_name(None);
+                Reply::Reset
+            }
+            Request::Consumer { name } => {
+                session.caller.set_name(Some(name));
+                Reply::Consuming { name: name.clone() }
+            }
+            Request::Quit => {
+                session.close();
+                Reply::Bye
+            }
+            Request::Ping => Reply::Pong,
+            _ => unreachable!("the broker runs {} itself", request.verb_and_topic().0),
+        })
+    }
+
+    /// The next operations of the connection come from the consumer of this name.
+    pub(crate) fn consume_as(&self, id: ConnectionId, name: &str) {
+        self.by_id.get(&id).into_iter().for_each(|session| session.caller.set_name(Some(name)));
+    }
+
+    /// The session runs no further request before this operation has its result. Meanwhile it takes this much memory.
+    pub(crate) fn block(&self, operation: Ticket, block: Block, bytes: u64) {
+        if let Some(session) = self.by_id.get(&operation.connection) {
+            session.caller.block(operation.request, block, bytes);
+        }
+    }
+
+    /// The operation waits no more.
+    pub(crate) fn unblock(&mut self, operation: Ticket) {
+        if let Some(session) = self.by_id.get_mut(&operation.connection) {
+            session.caller.unblock(operation.request);
+            self.turns.add(session);
+        }
+    }
+
+    /// Empties the outbox. A result for a client that is gone is dropped.
+    #[inline]
+    pub(crate) fn deliver(&mut self, cx: &mut Context) {
+        cx.outbox.drain(|operation, output| {
+            let session = self.by_id.get_mut(&operation.connection);
+            // To a script a missing topic is an answer.
+            if let Some((code, sentence)) = output.error()
+                && !(code == Code::NoTopic && session.as_ref().is_some_and(|it| it.is_of_script(operation.request)))
+            {
+                self.refused[code as usize] += 1;
+                if let Some(limit) = Limit::of(code) {
+                    cx.limits.refused(&cx.io, limit, sentence);
+                }
+            }
+            if let Some(session) = session
+                && session.deliver(operation.request, output)
+            {
+                self.turns.add(session);
+            }
+        });
+    }
+
+    // ---- sign-in ----
+
+    /// Runs a step of a Kafka client's sign-in.
+    #[cold]
+    pub(crate) fn sasl(&mut self, cx: &mut Context, op: &Operation, user: &str, step: &SaslStep) -> Outcome {
+        let reason = match step {
+            SaslStep::Challenge => match sign_in::challenge(cx, user) {
+                Some(challenge) => return Outcome::from_result(CommandResult::ScramChallenge(challenge)),
+                // The client would check the broker's signature, which needs the verifier.
+                None => "this broker has no users, so connect without SASL, or start it with --users",
+            },
+            SaslStep::Prove(proof) => {
+                self.sign_ins.push(cx, SignIn { op: op.clone(), name: user.into() }, Credential::Scram(proof.clone()));
+                return Outcome::BLOCKING;
+            }
+            SaslStep::Reject(reason) => reason,
+        };
+        Outcome::Refused(self.refuse_sign_in(cx, op, user, reason).into())
+    }
+
+    /// Continues the check of a password.
+    pub(crate) fn resume(&mut self, cx: &mut Context, task: TaskId) {
+        let Some((SignIn { op, name }, verdict)) = self.sign_ins.resume(cx, task) else { return };
+        let Some(session) = self.by_id.get_mut(&op.id.connection) else { return };
+        match verdict {
+            Verdict::Accepted { user, signature } => {
+                session.caller.set_principal(Principal::User(user));
+                // A name belongs to the user who has given it.
+                session.caller.set_name(None);
+                let reply = match signature {
+                    Some(signature) => Reply::from_result(CommandResult::ScramSignature(signature)),
+                    None => Reply::Authenticated { user: name },
+                };
+                cx.outbox.answer(op.id, reply);
+            }
+            Verdict::Refused(reason) => {
+                let refusal = self.refuse_sign_in(cx, &op, &name, reason);
+                cx.outbox.refuse(op.id, refusal);
+            }
+        }
+    }
+
+    /// Another attempt needs another connection.
+    fn refuse_sign_in(&mut self, cx: &mut Context, op: &Operation, user: &str, reason: &str) -> RequestError {
+        if let Some(session) = self.by_id.get_mut(&op.id.connection) {
+            session.close();
+        }
+        self.refusals.count(cx, &op.caller, user, "AUTH");
+        RequestError::new(Code::Denied, format!("{reason}; the connection is closed"))
+    }
+
+    /// The pause after a wrong password is over, or the broker stops.
+    pub(crate) fn check_next_password(&mut self, cx: &mut Context) {
+        self.sign_ins.check_next(cx);
+    }
+
+    pub(crate) fn report_refusals(&mut self, cx: &mut Context) {
+        self.refusals.report(cx);
+    }
+
+    /// The settings have changed, and these were the users. Open connections get the new rights at once. If a user is gone
+    /// or has another password, its connections are closed after the replies to what they had sent.
+    pub(crate) fn reconfigure(&mut self, cx: &mut Context, users_before: Option<&Users>) {
+        audit::report_users(cx, users_before);
+        self.sign_ins.forget_warnings();
+        let config = cx.config.clone();
+        for session in self.by_id.values_mut() {
+            session.reconfigure(cx);
+            self.turns.add(session);
+            let (Some(users), Principal::User(was)) = (&config.users, session.caller.principal().clone()) else {
+                continue;
+            };
+            let verifier_before = users_before.and_then(|before| before.verifier(&was.name));
+            let keeps_verifier = verifier_before.is_none() || verifier_before == users.verifier(&was.name);
+            let user = users.get(&was.name).filter(|is| is.hash == was.hash && keeps_verifier).cloned();
+            if user.is_none() {
+                session.close();
+                let refusal = RequestError::new(Code::Denied, "the user was removed or has another password");
+                session
+                    .caller
+                    .waiting()
+                    .into_iter()
+                    .for_each(|waiting| cx.notify(Notice::Refuse(waiting, refusal.clone())));
+            }
+            session.caller.set_principal(user.map_or(Principal::Unknown, Principal::User));
+        }
+    }
+
+    // ---- limits ----
+
+    /// Call this when [`Context::message_bytes_max`] has changed.
+    pub(crate) fn update_limits(&mut self, cx: &Context) {
+        self.by_id.values_mut().for_each(|session| session.reconfigure(cx));
+    }
+
+    /// The timer of a session has fired. `is_working`: it has jobs, unacknowledged messages or a snapshot.
+    pub(crate) fn check_deadlines(&mut self, cx: &mut Context, id: ConnectionId, is_working: bool) {
+        self.close_if_newcomer(cx, id);
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.check_deadlines(cx, is_working, self.takes_requests);
+        }
+    }
+
+    /// The client that takes the most memory, and how much that is. Those that have not signed in come before all
+    /// others, so that they can't push a user out (P13). `None`: all clients take little.
+    pub(crate) fn greediest(&self, cx: &Context) -> Option<(Caller, u64)> {
+        let sessions = || self.by_id.values().filter(|session| session.memory() > 0);
+        let session = sessions().max_by_key(|session| (session.must_sign_in(cx), session.memory()))?;
+        let takes_much = sessions().any(|session| session.memory() > 2 * SESSION_BYTES);
+        takes_much.then(|| (session.caller.clone(), session.memory()))
+    }
+
+    /// Disconnects a client because it takes too much memory.
+    pub(crate) fn evict(&mut self, cx: &mut Context, id: ConnectionId) {
+        if let Some(session) = self.by_id.get_mut(&id) {
+            session.evict(cx, self.codec_for);
+        }
+    }
+
+    /// Call this before files are closed, from which replies may be sent.
+    pub(crate) fn let_go_of(&mut self, cx: &Context, files: &[FileId]) {
+        let message = "what was to be read was removed meanwhile; ask STATUS for the start of the log";
+        let instead = Reply::Error(RequestError::new(Code::OutOfRange, message));
+        self.by_id.values_mut().for_each(|session| session.let_go_of(cx, files, &instead));
+    }
+
+    /// The broker has halted: every reply that was not sent yet becomes its error (P10).
+    pub(crate) fn halted(&mut self, cx: &Context) {
+        let error = cx.refusal_v2();
+        self.by_id.values_mut().for_each(|session| session.refuse_all(&error));
+        self.serve_all();
+    }
+}
+
+fn report_refused_connection(cx: &Context, refusal: &RequestError) {
+    cx.limits.refused(&cx.io, Limit::of(refusal.code).unwrap_or(Limit::Connections), &refusal.sentence);
+}

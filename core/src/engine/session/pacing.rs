@@ -1,0 +1,106 @@
+//! Decides when the scripts of a session need a [permit](crate::engine::budget::permits), and counts the results of their
+//! queries (P13).
+
+use crate::engine::budget::account::Part;
+use crate::engine::budget::memory::{Memory, Use};
+use crate::engine::budget::permits::{Lane, Permit, Waiter};
+use crate::engine::effect::ConnectionId;
+use crate::engine::operation::Output;
+use crate::engine::protocol::{Need, Reply, ResultSize};
+use core::mem;
+
+/// A reply of this size never needs a permit.
+const SMALL_REPLY_BYTES: u64 = 8 << 10;
+/// A larger one always does.
+const LARGE_REPLY_BYTES: u64 = 128 << 10;
+
+/// A session has this from the first [`Need`] of a script until none of its scripts can go on. So a permit is never
+/// held across a wait.
+pub(super) struct Pacing {
+    memory: Memory,
+    connection: ConnectionId,
+    permit: Option<Permit>,
+    /// The next result is that of a query.
+    is_querying: bool,
+    /// The memory of the last such result, if it is small.
+    small_result_bytes: u64,
+    /// Only the holder of the permit has a large one, and the caches make room for it.
+    large_result: Part,
+}
+
+impl Pacing {
+    pub(super) fn new(memory: &Memory, connection: ConnectionId) -> Pacing {
+        Pacing {
+            memory: memory.clone(),
+            connection,
+            permit: None,
+            is_querying: false,
+            small_result_bytes: 0,
+            large_result: memory.part(Use::Caches),
+        }
+    }
+
+    /// Whether no script may go on.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.permit.as_ref().is_some_and(|permit| !permit.is_granted())
+    }
+
+    /// What counts as the memory of the session.
+    pub(super) fn memory(&self) -> u64 {
+        self.small_result_bytes
+    }
+
+    pub(super) fn note(&mut self, need: Need) {
+        match need {
+            Need::NewBatch => {
+                // Others have their turns between the batches of a request.
+                self.permit = None;
+                self.pace_unpacking();
+            }
+            Need::Unpacking => self.pace_unpacking(),
+            Need::Query => self.is_querying = true,
+            Need::Response(bytes) => self.pace_reply(bytes),
+        }
+    }
+
+    /// Whether a script that has `script_bytes` may keep this result. If not, it repeats its query when it has the
+    /// permit.
+    pub(super) fn admits(&mut self, output: &Output, script_bytes: u64) -> bool {
+        let (true, Output::Reply(Reply::Called(called))) = (mem::take(&mut self.is_querying), output) else {
+            return true;
+        };
+        let ResultSize { own_bytes, shared_bytes } = ResultSize::of(&called.0);
+        self.pace_reply(script_bytes + (own_bytes + shared_bytes) as u64);
+        if self.is_waiting() {
+            return false;
+        }
+        if self.permit.is_some() {
+            self.large_result.set(own_bytes as u64);
+        } else {
+            self.small_result_bytes = (own_bytes + shared_bytes) as u64;
+        }
+        true
+    }
+
+    /// Those who wait keep what they have unpacked. So turns begin early, and leave most memory to the holder.
+    fn pace_unpacking(&mut self) {
+        if self.memory.account(Use::Clients).bytes() > self.memory.limit(Use::Clients) / 8 {
+            self.acquire(Lane::Unpacking, 0);
+        }
+    }
+
+    fn pace_reply(&mut self, bytes: u64) {
+        if bytes > if self.memory.is_crowded(Use::Clients) { SMALL_REPLY_BYTES } else { LARGE_REPLY_BYTES } {
+            // A response can have many results, so it may become much larger than this one.
+            self.acquire(Lane::Replies, self.memory.room_for_reply(bytes).max(self.memory.limit(Use::Clients) / 2));
+        }
+    }
+
+    fn acquire(&mut self, lane: Lane, room_bytes: u64) {
+        let permits = self.memory.permits();
+        if self.permit.is_none() && self.memory.left(Use::Clients) >= room_bytes {
+            self.permit = permits.try_take(lane);
+        }
+        self.permit.get_or_insert_with(|| permits.request(lane, Waiter::Session(self.connection), room_bytes));
+    }
+}

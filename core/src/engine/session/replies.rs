@@ -1,0 +1,424 @@
+//! The replies to one client, in the order of its requests (P14). Each operation has a slot. Replies are sent from the
+//! front, up to the first slot that is not ready. The slots of a compound request are sent together, as one reply.
+
+use crate::engine::effect::{FileId, FileRange, ReplyPart};
+use crate::engine::error::RequestErrorV2;
+use crate::engine::protocol::{Codec, Form, Join, Label, Level, Reply};
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+use bytes::Bytes;
+use core::ops::Range;
+
+/// The slot of one operation.
+#[derive(Clone, PartialEq, Eq, Debug)]
+enum ReplySlot {
+    /// There is no reply yet. It will have this form, if the client wants another one than usual.
+    Waiting(Option<Form>),
+    /// The same for a publish whose id was known, with a reply in the usual form.
+    WaitingDuplicate,
+    /// An encoded reply that must wait until its record is written or forced.
+    Held(Vec<u8>),
+    /// The reply to a publish. Most replies are of this kind. To save memory they are encoded only when they are sent.
+    Published { offset: u64, level: Level, batch: Option<u32>, form: Option<Form>, is_duplicate: bool },
+    /// An encoded reply.
+    Bytes(Vec<u8>),
+    /// An encoded reply, followed by a range of a file.
+    Range { head: Vec<u8>, range: FileRange },
+}
+
+/// Roughly the size of the reply to a publish.
+const PUBLISHED_BYTES: u64 = 50;
+
+impl ReplySlot {
+    /// For an operation of a compound request.
+    fn part(joined: &Joined, number: u64, reply: &Reply) -> ReplySlot {
+        let mut bytes = Vec::new();
+        joined.encode(number, &mut bytes, reply);
+        ReplySlot::Bytes(bytes)
+    }
+
+    fn new(codec: &dyn Codec, reply: &Reply, form: Option<Form>) -> ReplySlot {
+        let mut bytes = Vec::new();
+        encode(&mut bytes, codec, reply, form.as_ref());
+        match reply {
+            Reply::Frames { frames: Some((range, _)), .. } => ReplySlot::Range { head: bytes, range: *range },
+            _ => ReplySlot::Bytes(bytes),
+        }
+    }
+
+    /// The form that the request wants.
+    fn take_form(&mut self) -> Option<Form> {
+        match self {
+            ReplySlot::Waiting(form) | ReplySlot::Published { form, .. } => form.take(),
+            _ => None,
+        }
+    }
+
+    fn is_waiting(&self) -> bool {
+        matches!(self, ReplySlot::Waiting(_) | ReplySlot::WaitingDuplicate)
+    }
+
+    fn is_due(&self) -> bool {
+        !self.is_waiting() && !matches!(self, ReplySlot::Held(_))
+    }
+
+    /// Roughly how much memory it takes.
+    fn bytes(&self) -> u64 {
+        match self {
+            ReplySlot::Waiting(_) | ReplySlot::WaitingDuplicate => 0,
+            ReplySlot::Published { .. } => PUBLISHED_BYTES,
+            ReplySlot::Bytes(bytes) | ReplySlot::Held(bytes) => bytes.len() as u64,
+            ReplySlot::Range { head, .. } => head.len() as u64,
+        }
+    }
+}
+
+fn encode(out: &mut Vec<u8>, codec: &dyn Codec, reply: &Reply, form: Option<&Form>) {
+    match form {
+        None => codec.encode(out, reply),
+        Some(form) => codec.encode_as(out, reply, form),
+    }
+}
+
+/// A compound request whose reply was not emitted yet.
+struct Joined {
+    /// The numbers of its operations.
+    numbers: Range<u64>,
+    join: Box<dyn Join>,
+}
+
+impl Joined {
+    fn of(all: &VecDeque<Joined>, number: u64) -> Option<&Joined> {
+        all.get(all.partition_point(|joined| joined.numbers.end <= number)).filter(|it| it.numbers.contains(&number))
+    }
+
+    fn encode(&self, number: u64, out: &mut Vec<u8>, reply: &Reply) {
+        self.join.part((number - self.numbers.start) as usize, out, reply);
+    }
+}
+
+/// The replies to one client.
+#[derive(Default)]
+pub(super) struct Replies {
+    slots: VecDeque<ReplySlot>,
+    /// In order.
+    joined: VecDeque<Joined>,
+    /// For operations without a result, by their numbers. They are not in the slots, so plain topics don't pay for
+    /// them.
+    labels: BTreeMap<u64, Label>,
+    /// The number of the operation in the first slot.
+    first: u64,
+    /// Bytes of replies that are in a slot and not emitted yet.
+    owed: u64,
+    /// Reply bytes that were emitted, but not yet taken by the kernel.
+    unsent: u64,
+    /// All reply bytes that were emitted so far.
+    emitted: u64,
+    /// File ranges that may not be completely sent yet: the value of `emitted` after the range, and the length.
+    ranges: VecDeque<(u64, u64, FileId)>,
+    /// The large buffers that are not completely sent. The backend holds all of a buffer until its last byte is sent.
+    buffers: VecDeque<Buffer>,
+}
+
+/// Emitted bytes that are in one allocation.
+struct Buffer {
+    /// The value of [`Replies::emitted`] after them.
+    end: u64,
+    length: u64,
+    capacity: u64,
+}
+
+/// A smaller buffer counts only with its unsent bytes.
+const LARGE_BUFFER_BYTES: usize = 16 << 10;
+
+/// The memory for a request without a reply: its slot, and its place in the list of those that wait for a force.
+const SLOT_BYTES: u64 = 128;
+
+impl Replies {
+    /// The number of operations whose reply was not emitted yet.
+    pub(super) fn unanswered(&self) -> usize {
+        self.slots.len()
+    }
+
+    /// Reply bytes that were emitted and not sent yet.
+    pub(super) fn unsent(&self) -> u64 {
+        self.unsent
+    }
+
+    /// Reply bytes that the client has not taken yet, whether they were emitted or not.
+    pub(super) fn bytes(&self) -> u64 {
+        self.unsent + self.owed
+    }
+
+    /// How much memory they take (P13). A range of a file takes none: the kernel sends it from the file.
+    pub(super) fn memory(&mut self) -> u64 {
+        const SLOTS_KEPT: usize = 64;
+        if self.slots.is_empty() && self.slots.capacity() > SLOTS_KEPT {
+            self.slots = VecDeque::new();
+        }
+        let sent = self.emitted - self.unsent;
+        let of_files: u64 = self.ranges.iter().map(|(end, length, _)| (end - sent).min(*length)).sum();
+        let beside_unsent: u64 = self.buffers.iter().map(|it| it.capacity - (it.end - sent).min(it.length)).sum();
+        self.unsent - of_files + beside_unsent + self.owed + self.slots.capacity() as u64 * SLOT_BYTES
+    }
+
+    /// Adds a slot for the next request and returns its number. `form`: if the reply has another form than usual.
+    pub(super) fn open(&mut self, form: Option<Form>) -> u64 {
+        self.slots.push_back(ReplySlot::Waiting(form));
+        self.first + self.slots.len() as u64 - 1
+    }
+
+    /// Adds the slots for the other operations of the request that was opened last.
+    pub(super) fn open_rest(&mut self, count: usize, join: Box<dyn Join>) {
+        let first = self.first + self.slots.len() as u64 - 1;
+        self.slots.extend(core::iter::repeat_n(ReplySlot::Waiting(None), count));
+        self.joined.push_back(Joined { numbers: first..first + 1 + count as u64, join });
+    }
+
+    /// Whether the operation has no result yet.
+    pub(super) fn is_open(&mut self, number: u64) -> bool {
+        self.slot_mut(number).is_some_and(|slot| slot.is_waiting())
+    }
+
+    /// Whether all replies before this one can be sent.
+    pub(super) fn are_due_before(&self, number: u64) -> bool {
+        self.slots.iter().take((number - self.first) as usize).all(ReplySlot::is_due)
+    }
+
+    /// Notes what the reply has to tell of its partition, unless it has a special form.
+    pub(super) fn label(&mut self, number: u64, label: &Label) {
+        if let Some(ReplySlot::Waiting(None)) = self.slot_mut(number) {
+            self.labels.insert(number, label.clone());
+        }
+    }
+
+    /// Stores the result of an operation that has a label. Returns false if it has none.
+    #[cold]
+    fn answer_with_label(&mut self, number: u64, codec: &dyn Codec, reply: &Reply) -> bool {
+        let Some(label) = self.labels.remove(&number) else { return false };
+        let (mut bytes, is_duplicate) =
+            (Vec::new(), matches!(self.slot_mut(number), Some(ReplySlot::WaitingDuplicate)));
+        label.encode(&mut bytes, codec, reply, is_duplicate);
+        self.answer_with(number, bytes);
+        true
+    }
+
+    /// Stores the result of an operation.
+    pub(super) fn answer(&mut self, number: u64, codec: &dyn Codec, reply: &Reply) {
+        if !self.labels.is_empty() && self.answer_with_label(number, codec, reply) {
+            return;
+        }
+        if let Some(part) = Joined::of(&self.joined, number).map(|joined| ReplySlot::part(joined, number, reply)) {
+            return self.fill(number, |_| part);
+        }
+        self.fill(number, |form| ReplySlot::new(codec, reply, form));
+    }
+
+    /// The same for an error. A compound request and a reply with a special form get only codes of the closed set.
+    pub(super) fn refuse(&mut self, number: u64, codec: &dyn Codec, error: &RequestErrorV2) {
+        self.labels.remove(&number);
+        let has_form = matches!(self.slot_mut(number), Some(ReplySlot::Waiting(Some(_))));
+        if has_form || Joined::of(&self.joined, number).is_some() {
+            return self.answer(number, codec, &Reply::Error(error.to_v1()));
+        }
+        let mut bytes = Vec::new();
+        codec.encode_error(&mut bytes, error);
+        self.answer_with(number, bytes);
+    }
+
+    /// The same for the result of a publish.
+    #[inline]
+    pub(super) fn published(&mut self, number: u64, codec: &dyn Codec, offset: u64, level: Level, batch: Option<u32>) {
+        let has_label = !self.labels.is_empty() && self.labels.contains_key(&number);
+        if has_label || (!self.joined.is_empty() && Joined::of(&self.joined, number).is_some()) {
+            return self.answer(number, codec, &Reply::Published { offset, level, batch });
+        }
+        let Some(place) = self.slot_mut(number) else { return };
+        assert!(place.is_waiting(), "an operation has one result");
+        let (is_duplicate, form) = (matches!(place, ReplySlot::WaitingDuplicate), place.take_form());
+        *place = ReplySlot::Published { offset, level, batch, form, is_duplicate };
+        self.owed += PUBLISHED_BYTES;
+    }
+
+    /// Stores a reply that is encoded already.
+    pub(super) fn answer_with(&mut self, number: u64, bytes: Vec<u8>) {
+        self.fill(number, |_| ReplySlot::Bytes(bytes));
+    }
+
+    /// Notes that this publish stores nothing, because its id is known (P16).
+    pub(super) fn mark_duplicate(&mut self, number: u64) {
+        if let Some(slot @ ReplySlot::Waiting(None)) = self.slot_mut(number) {
+            *slot = ReplySlot::WaitingDuplicate;
+        }
+    }
+
+    /// Like [`Replies::answer`], but the reply is sent only after [`Replies::release`]. Its bytes count from now on
+    /// (P13).
+    pub(super) fn hold(&mut self, number: u64, codec: &dyn Codec, reply: &Reply) {
+        self.answer(number, codec, reply);
+        if let Some(place) = self.slot_mut(number)
+            && let ReplySlot::Bytes(bytes) = place
+        {
+            *place = ReplySlot::Held(core::mem::take(bytes));
+        }
+    }
+
+    /// Adds a part to a held reply. The first part begins it.
+    pub(super) fn hold_more(&mut self, number: u64, codec: &dyn Codec, part: &Reply) {
+        let Some(place) = number.checked_sub(self.first).and_then(|at| self.slots.get_mut(at as usize)) else { return };
+        if matches!(place, ReplySlot::Waiting(_)) {
+            *place = ReplySlot::Held(Vec::new());
+        }
+        if let ReplySlot::Held(bytes) = place {
+            let before = bytes.len();
+            match Joined::of(&self.joined, number) {
+                Some(joined) => joined.encode(number, bytes, part),
+                None => codec.encode(bytes, part),
+            }
+            let added = bytes.len() - before;
+            self.owed += added as u64;
+        }
+    }
+
+    /// Drops all replies that were not emitted: the connection is being closed.
+    pub(super) fn forget(&mut self) {
+        self.first += self.slots.len() as u64;
+        (self.slots, self.joined, self.owed) = (VecDeque::new(), VecDeque::new(), 0);
+    }
+
+    /// Allows a held reply to be sent.
+    pub(super) fn release(&mut self, number: u64) {
+        if let Some(place) = self.slot_mut(number)
+            && let ReplySlot::Held(bytes) = place
+        {
+            *place = ReplySlot::Bytes(core::mem::take(bytes));
+        }
+    }
+
+    /// Replaces every reply that was not emitted yet by this error, because the broker halts. That includes replies
+    /// that are ready and wait for an earlier request: from now on nothing is acknowledged (P10).
+    pub(super) fn refuse_rest(&mut self, codec: &dyn Codec, error: &RequestErrorV2) {
+        let reply = Reply::Error(error.to_v1());
+        for (number, place) in (self.first..).zip(&mut self.slots) {
+            *place = match (Joined::of(&self.joined, number), place.take_form()) {
+                (Some(joined), _) => ReplySlot::part(joined, number, &reply),
+                (None, None) => {
+                    let mut bytes = Vec::new();
+                    codec.encode_error(&mut bytes, error);
+                    ReplySlot::Bytes(bytes)
+                }
+                (None, form) => ReplySlot::new(codec, &reply, form),
+            };
+        }
+        self.owed = self.slots.iter().map(ReplySlot::bytes).sum();
+    }
+
+    /// Call this before these files are closed. A reply that would send a part of one is replaced by `instead`. Returns
+    /// whether such a reply was already emitted and may not be completely sent. Only closing the connection stops that
+    /// one.
+    pub(super) fn let_go_of(&mut self, files: &[FileId], codec: &dyn Codec, instead: &Reply) -> bool {
+        for slot in &mut self.slots {
+            if matches!(slot, ReplySlot::Range { range, .. } if files.contains(&range.file)) {
+                let other = ReplySlot::new(codec, instead, None);
+                self.owed = self.owed - slot.bytes() + other.bytes();
+                *slot = other;
+            }
+        }
+        self.ranges.iter().any(|(.., file)| files.contains(file))
+    }
+
+    /// The client has taken this many more bytes.
+    pub(super) fn sent(&mut self, bytes: u64) {
+        self.unsent = self.unsent.saturating_sub(bytes);
+        let sent = self.emitted - self.unsent;
+        while self.ranges.front().is_some_and(|(end, ..)| *end <= sent) {
+            self.ranges.pop_front();
+        }
+        while self.buffers.pop_front_if(|buffer| buffer.end <= sent).is_some() {}
+    }
+
+    /// Removes the replies at the front that can be sent, and returns them. They count as emitted.
+    pub(super) fn take_due(&mut self, codec: &dyn Codec) -> Vec<ReplyPart> {
+        let mut parts = Vec::new();
+        let mut due = self.slots.iter().take_while(|slot| slot.is_due()).count();
+        while let Some(joined) = self.joined.pop_front_if(|joined| joined.numbers.end <= self.first + due as u64) {
+            self.join(&joined);
+        }
+        if let Some(unfinished) = self.joined.front() {
+            due = due.min((unfinished.numbers.start - self.first) as usize);
+        }
+        if due == 0 {
+            return parts;
+        }
+        self.first += due as u64;
+        let mut out = Vec::with_capacity(due.min(4096) * 20);
+        for slot in self.slots.drain(..due) {
+            self.owed -= slot.bytes();
+            match slot {
+                ReplySlot::Waiting(_) | ReplySlot::WaitingDuplicate | ReplySlot::Held(_) => {
+                    unreachable!("counted as due")
+                }
+                ReplySlot::Published { offset, level, batch, is_duplicate: true, .. } => {
+                    codec.encode_duplicate(&mut out, &Reply::Published { offset, level, batch });
+                }
+                ReplySlot::Published { offset, level, batch, form, .. } => {
+                    encode(&mut out, codec, &Reply::Published { offset, level, batch }, form.as_ref());
+                }
+                // Use the buffer of the first reply instead of copying it.
+                ReplySlot::Bytes(bytes) if out.is_empty() && !bytes.is_empty() => out = bytes,
+                ReplySlot::Bytes(bytes) => out.extend_from_slice(&bytes),
+                ReplySlot::Range { head, range: FileRange { file, position, length } } => {
+                    out.extend_from_slice(&head);
+                    parts.push(ReplyPart::Bytes(Bytes::from(core::mem::take(&mut out))));
+                    parts.push(ReplyPart::FileRange { file, position, length });
+                }
+            }
+        }
+        if !out.is_empty() {
+            if out.capacity() >= LARGE_BUFFER_BYTES {
+                let (length, capacity) = (out.len() as u64, out.capacity() as u64);
+                let end = self.emitted + parts.iter().map(ReplyPart::len).sum::<u64>() + length;
+                self.buffers.push_back(Buffer { end, length, capacity });
+            }
+            parts.push(ReplyPart::Bytes(Bytes::from(out)));
+        }
+        for part in &parts {
+            self.unsent += part.len();
+            self.emitted += part.len();
+            if let ReplyPart::FileRange { file, length, .. } = part {
+                self.ranges.push_back((self.emitted, *length, *file));
+            }
+        }
+        parts
+    }
+
+    /// All operations of a compound request have their results. Its first slot gets the reply, and the others are empty.
+    fn join(&mut self, joined: &Joined) {
+        let (from, to) = ((joined.numbers.start - self.first) as usize, (joined.numbers.end - self.first) as usize);
+        let take = |slot: &mut ReplySlot| match slot {
+            ReplySlot::Bytes(bytes) => core::mem::take(bytes),
+            _ => unreachable!("a part that is due is encoded"),
+        };
+        let (parts, mut reply) = (self.slots.range_mut(from..to).map(take).collect::<Vec<_>>(), Vec::new());
+        joined.join.join(&mut reply, &parts);
+        self.owed = self.owed + reply.len() as u64 - parts.iter().map(|part| part.len() as u64).sum::<u64>();
+        self.slots[from] = ReplySlot::Bytes(reply);
+    }
+
+    /// `make` gets the form that the request wants.
+    fn fill(&mut self, number: u64, make: impl FnOnce(Option<Form>) -> ReplySlot) {
+        let Some(place) = self.slot_mut(number) else { return };
+        // An error can replace a held reply, if its log is deleted.
+        assert!(!place.is_due(), "an operation has one result");
+        let before = place.bytes();
+        *place = make(place.take_form());
+        let bytes = place.bytes();
+        self.owed = self.owed - before + bytes;
+    }
+
+    fn slot_mut(&mut self, number: u64) -> Option<&mut ReplySlot> {
+        let at = number.checked_sub(self.first)?;
+        self.slots.get_mut(at as usize)
+    }
+}

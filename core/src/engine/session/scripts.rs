@@ -1,0 +1,183 @@
+//! The [`Script`]s of one session. A script has one reply. Its operations have the number of that, with their index in the high bits.
+
+use super::pacing::Pacing;
+use crate::engine::budget::memory::Memory;
+use crate::engine::effect::ConnectionId;
+use crate::engine::error::RequestErrorV2;
+use crate::engine::event::Now;
+use crate::engine::operation::Output;
+use crate::engine::protocol::{Need, Order, Reply, Script, Step};
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, VecDeque};
+use core::mem;
+
+/// The memory for the state of a script (P13).
+const SCRIPT_BYTES: u64 = 2 << 10;
+/// The most operations under way. The results of all can come in one event (P13).
+const OPERATIONS_MAX: usize = 4096;
+/// No connection lives for so many requests that their numbers need more bits.
+const NUMBER_BITS: u32 = 44;
+
+/// The number of an operation of the script whose reply has this number.
+pub(super) fn operation(number: u64, index: u32) -> u64 {
+    number | u64::from(index) << NUMBER_BITS
+}
+
+fn split(operation: u64) -> (u64, u32) {
+    (operation & ((1 << NUMBER_BITS) - 1), (operation >> NUMBER_BITS) as u32)
+}
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Scripts {
+    running: BTreeMap<u64, Running>,
+    /// Those that can go on.
+    ready: VecDeque<u64>,
+    /// The one with [`Order::Alone`], if it has not begun.
+    waiting: Option<u64>,
+    /// The one that has just begun an operation beside others. It goes on only when its session could run another
+    /// request: otherwise one request could make thousands of operations wait, and each cause that happens would run
+    /// them all again (P13).
+    beginning: Option<u64>,
+    /// How many operations have no result yet.
+    operations: usize,
+    /// What all of them keep.
+    bytes: u64,
+    pacing: Option<Box<Pacing>>,
+}
+
+struct Running {
+    script: Script,
+    /// The results that are held or incomplete, by the indexes of their operations.
+    held: BTreeMap<u32, Result<Reply, RequestErrorV2>>,
+    is_ready: bool,
+}
+
+impl Running {
+    /// Takes a step towards a result.
+    fn prepare(&mut self, index: u32, output: &Output) {
+        match (output, self.held.get_mut(&index)) {
+            (Output::Part(Reply::Topics(more)), Some(Ok(Reply::Topics(topics)))) => topics.extend_from_slice(more),
+            (Output::Part(Reply::End(_)) | Output::Duplicate, _) => {}
+            (Output::Held(reply) | Output::Part(reply), _) => drop(self.held.insert(index, result_of(reply))),
+            (Output::Label(label), _) => self.script.give_label(label.clone()),
+            _ => unreachable!("a script names single logs"),
+        }
+    }
+}
+
+fn result_of(reply: &Reply) -> Result<Reply, RequestErrorV2> {
+    match reply {
+        Reply::Error(error) => Err(error.clone().into()),
+        reply => Ok(reply.clone()),
+    }
+}
+
+impl Scripts {
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.running.is_empty()
+    }
+
+    pub(super) fn has(&self, operation: u64) -> bool {
+        self.running.contains_key(&split(operation).0)
+    }
+
+    pub(super) fn add(&mut self, number: u64, script: Script) {
+        let is_ready = script.order() == Order::Pipelined;
+        if is_ready {
+            self.ready.push_back(number);
+        } else {
+            self.waiting = Some(number);
+        }
+        self.bytes += script.bytes();
+        self.running.insert(number, Running { script, held: BTreeMap::new(), is_ready });
+    }
+
+    /// Whether the next request has to wait. Nothing follows a script that runs alone, so only the last one can be such.
+    #[inline]
+    pub(super) fn block(&self) -> bool {
+        let is_alone = |last: &Running| last.script.order() == Order::Alone;
+        !self.is_empty()
+            && (self.beginning.is_some()
+                || self.waits_for_memory()
+                || self.running.values().next_back().is_some_and(is_alone))
+    }
+
+    fn waits_for_memory(&self) -> bool {
+        self.pacing.as_deref().is_some_and(Pacing::is_waiting)
+    }
+
+    /// Call this after a [`Step::Need`].
+    pub(super) fn note_need(&mut self, memory: &Memory, connection: ConnectionId, need: Need) {
+        self.pacing.get_or_insert_with(|| Box::new(Pacing::new(memory, connection))).note(need);
+    }
+
+    pub(super) fn memory(&self) -> u64 {
+        self.running.len() as u64 * SCRIPT_BYTES + self.bytes + self.pacing.as_deref().map_or(0, Pacing::memory)
+    }
+
+    /// Takes a result, or a step towards one. Returns whether the operation has ended.
+    pub(super) fn deliver(&mut self, operation: u64, output: &Output) -> bool {
+        let (number, index) = split(operation);
+        let running = self.running.get_mut(&number).expect("the session has asked");
+        let is_dropped = self.pacing.as_mut().is_some_and(|pacing| !pacing.admits(output, running.script.bytes()));
+        let result = match output {
+            _ if is_dropped => Ok(Reply::nothing()),
+            Output::Reply(reply) => result_of(reply),
+            Output::Refused(error) => Err(error.clone()),
+            &Output::Published { offset, level, batch } => Ok(Reply::Published { offset: offset.0, level, batch }),
+            Output::Release => running.held.remove(&index).expect("an operation has a result"),
+            _ => {
+                running.prepare(index, output);
+                return false;
+            }
+        };
+        // An error can take the place of a held reply.
+        if !running.held.is_empty() {
+            running.held.remove(&index);
+        }
+        self.operations -= 1;
+        running.script.give(index, result);
+        self.ready.extend((!mem::replace(&mut running.is_ready, true)).then_some(number));
+        true
+    }
+
+    /// Lets the next script go on. `is_first`: whether all replies before the one with this number are ready.
+    /// `is_blocked`: an operation of the session waits.
+    pub(super) fn advance(
+        &mut self,
+        now: Now,
+        is_blocked: bool,
+        is_first: impl FnOnce(u64) -> bool,
+    ) -> Option<(u64, Step)> {
+        if self.waits_for_memory() {
+            return None;
+        }
+        let may_begin = !is_blocked && self.operations < OPERATIONS_MAX;
+        let number = self.ready.pop_front().or_else(|| self.beginning.take_if(|_| may_begin));
+        let Some(number) = number.or_else(|| self.waiting.take_if(|number| is_first(*number))) else {
+            self.pacing = None;
+            return None;
+        };
+        let Running { script, is_ready, .. } = self.running.get_mut(&number).expect("it has not ended");
+        self.bytes -= script.bytes();
+        let step = script.advance(now);
+        *is_ready = matches!(step, Step::Run(1.., _) | Step::Pause(_) | Step::Need(..));
+        self.operations += usize::from(matches!(step, Step::Run(..)));
+        if let Step::Done(_) = step {
+            self.running.remove(&number);
+            if self.running.is_empty() {
+                self.pacing = None;
+            }
+            return Some((number, step));
+        }
+        self.bytes += script.bytes();
+        match step {
+            Step::Run(1.., _) => assert!(self.beginning.replace(number).is_none(), "the next request has waited"),
+            Step::Pause(_) | Step::Need(..) => self.ready.push_back(number),
+            _ => {}
+        }
+        Some((number, step))
+    }
+}

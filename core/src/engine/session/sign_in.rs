@@ -1,0 +1,200 @@
+//! AUTH: clients sign in with the name of a user and its password.
+//!
+//! To check a password takes much work, so that nobody can try many of them. So that this work is no attack by itself,
+//! only one password is checked at a time, addresses take turns, and there is a pause after a wrong password.
+//! A proof of SCRAM is cheap to check, but waits in the same queue, because it is a guess at the password too.
+
+use crate::engine::access::{Identity, User, host};
+use crate::engine::budget::meter;
+use crate::engine::context::tasks::Tasks;
+use crate::engine::context::timers::Timer;
+use crate::engine::context::{Context, Phase};
+use crate::engine::effect::{Effect, FieldValue, Outcome};
+use crate::engine::io::{Home, TaskId};
+use crate::engine::operation::{Operation, Principal};
+use crate::engine::scram::{Challenge, Proof};
+use crate::engine::secret::Secret;
+use alloc::collections::{BTreeSet, VecDeque};
+use alloc::format;
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+/// The pause after a wrong password.
+const PAUSE_MS: u64 = 50;
+
+/// A hash that no password has. It is checked when there is no such user, so that the answer takes as long as for one.
+const NOBODYS_HASH: &str =
+    "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+
+/// The [work](meter) of a challenge, or of checking a proof.
+const SCRAM_WORK: u64 = 16 * meter::REQUEST;
+
+const WRONG: &str = "the user or the password is wrong";
+/// If any user lacks a verifier, everybody gets this. To say it only to such a user would reveal that it exists.
+const WRONG_OR_NO_VERIFIER: &str = "the user or the password is wrong, or the user has no SCRAM verifier yet: then use \
+                                    PLAIN, or have the password set again with `plimsoll user password`";
+
+/// The clients that want to sign in.
+pub(super) struct SignIns {
+    /// A password is being checked, or there is a pause.
+    is_busy: bool,
+    waiting: VecDeque<(SignIn, Credential)>,
+    /// The address whose password was checked last.
+    last_host: String,
+    tasks: Tasks<(SignIn, Evidence)>,
+    /// The users whose lack of a verifier was reported since the last reload.
+    warned: BTreeSet<String>,
+}
+
+/// An AUTH.
+pub(super) struct SignIn {
+    pub(super) op: Operation,
+    pub(super) name: String,
+}
+
+/// What a client shows to sign in.
+pub(super) enum Credential {
+    Password(Secret),
+    Scram(Proof),
+}
+
+/// What is compared with the users at the end of a check, because they may change during it.
+enum Evidence {
+    /// The hash that the password has matched.
+    Hash(Option<Secret>),
+    Scram(Proof),
+}
+
+pub(super) enum Verdict {
+    /// Only SCRAM has a signature.
+    Accepted {
+        user: Arc<User>,
+        signature: Option<Vec<u8>>,
+    },
+    Refused(&'static str),
+}
+
+impl SignIns {
+    pub(super) fn new() -> SignIns {
+        SignIns {
+            is_busy: false,
+            waiting: VecDeque::new(),
+            last_host: String::new(),
+            tasks: Tasks::new(Home::Sessions),
+            warned: BTreeSet::new(),
+        }
+    }
+
+    pub(super) fn push(&mut self, cx: &mut Context, sign_in: SignIn, credential: Credential) {
+        self.waiting.push_back((sign_in, credential));
+        if !self.is_busy {
+            self.check_next(cx);
+        }
+    }
+
+    /// Begins to check the next password. If the broker stops, refuses all that wait.
+    pub(super) fn check_next(&mut self, cx: &mut Context) {
+        self.is_busy = false;
+        while let Some((sign_in, credential)) = self.next() {
+            if cx.phase() > Phase::Serving {
+                cx.outbox.refuse(sign_in.op.id, cx.refusal_v2());
+            } else if sign_in.op.caller.is_connected() {
+                self.is_busy = true;
+                return self.check(cx, sign_in, credential);
+            }
+        }
+    }
+
+    fn check(&mut self, cx: &mut Context, sign_in: SignIn, credential: Credential) {
+        match credential {
+            Credential::Password(password) => {
+                let hash =
+                    user(cx, &sign_in.name).map_or_else(|| Secret::new(NOBODYS_HASH.into()), |user| user.hash.clone());
+                let check = Effect::CheckPassword { password, hash: hash.clone() };
+                self.tasks.spawn(cx, None, |io| async move {
+                    let is_right = io.call(check).await == Ok(Outcome::Checked(true));
+                    (sign_in, Evidence::Hash(is_right.then_some(hash)))
+                });
+            }
+            Credential::Scram(proof) => {
+                self.tasks.spawn(cx, None, |io| async move {
+                    // After a pause, the whole queue must not be checked in one event (P13).
+                    io.spend(SCRAM_WORK);
+                    io.give_way().await;
+                    (sign_in, Evidence::Scram(proof))
+                });
+            }
+        }
+    }
+
+    /// The one that has waited longest, of another address than the last one if possible.
+    fn next(&mut self) -> Option<(SignIn, Credential)> {
+        let other = self.waiting.iter().position(|(waiting, _)| host(waiting.op.caller.peer()) != self.last_host);
+        let next = self.waiting.remove(other.unwrap_or(0))?;
+        self.last_host = host(next.0.op.caller.peer()).into();
+        Some(next)
+    }
+
+    /// Continues a check. If it has ended, returns the AUTH with its result.
+    pub(super) fn resume(&mut self, cx: &mut Context, task: TaskId) -> Option<(SignIn, Verdict)> {
+        let (sign_in, evidence) = self.tasks.resume(task)?;
+        let verdict = match evidence {
+            Evidence::Hash(matched) => match user(cx, &sign_in.name) {
+                Some(user) if matched.as_ref() == Some(&user.hash) => Verdict::Accepted { user, signature: None },
+                _ => Verdict::Refused(WRONG),
+            },
+            Evidence::Scram(proof) => self.verify(cx, &sign_in.name, &proof),
+        };
+        if matches!(verdict, Verdict::Accepted { .. }) || cx.phase() > Phase::Serving {
+            self.check_next(cx);
+        } else {
+            cx.timers.set(cx.now().after_ms(PAUSE_MS), Timer::SignIn);
+        }
+        Some((sign_in, verdict))
+    }
+
+    fn verify(&mut self, cx: &Context, name: &str, proof: &Proof) -> Verdict {
+        let Some(users) = &cx.config.users else { return Verdict::Refused(WRONG) };
+        let signature = users.verifier_or_decoy(name).verify(proof);
+        if let Some(user) = users.get(name) {
+            if signature.is_some() {
+                return Verdict::Accepted { user: user.clone(), signature };
+            }
+            if !users.has_scram(name) && self.warned.insert(name.into()) {
+                let message = format!(
+                    "{name} can't sign in with SCRAM, because its password was set by an earlier version or with \
+                     --no-scram; run `plimsoll user password {name} --users FILE`, and send SIGHUP"
+                );
+                cx.report("WARN", [("message", FieldValue::Text(message))]);
+            }
+        }
+        Verdict::Refused(if users.all_have_scram() { WRONG } else { WRONG_OR_NO_VERIFIER })
+    }
+
+    pub(super) fn forget_warnings(&mut self) {
+        self.warned.clear();
+    }
+}
+
+/// Begins a sign-in with SCRAM, whether the user exists or not. `None`: the broker has no users.
+pub(super) fn challenge(cx: &Context, name: &str) -> Option<Challenge> {
+    cx.io.spend(SCRAM_WORK);
+    // If a nonce came again, a recorded proof would sign in. The counter differs within a start, and the entropy
+    // between starts. The time is for a process that is resumed twice from one image.
+    let unique = [&cx.config.entropy[..], &cx.io.unique().to_be_bytes(), &cx.io.now().wall_ms.to_be_bytes()].concat();
+    Some(cx.config.users.as_ref()?.verifier_or_decoy(name).challenge(&unique))
+}
+
+pub(super) fn user(cx: &Context, name: &str) -> Option<Arc<User>> {
+    cx.config.users.as_ref()?.get(name).cloned()
+}
+
+/// Who is behind what a connection tells without AUTH.
+pub(super) fn principal(cx: &Context, identity: &Identity) -> Principal {
+    match identity {
+        Identity::Unknown => Principal::Unknown,
+        Identity::Operator => Principal::Operator,
+        Identity::Named(name) => user(cx, name).map_or(Principal::Unknown, Principal::User),
+    }
+}

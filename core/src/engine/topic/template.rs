@@ -1,0 +1,24 @@
+//! The work queues and ordered groups that belong to a whole topic. A new partition has them before it gets a message.
+
+use crate::engine::queue_settings::QueueSettings;
+use alloc::collections::BTreeSet;
+use alloc::string::String;
+use alloc::vec::Vec;
+
+/// See the module.
+#[derive(Clone, Default)]
+pub(crate) struct Template {
+    pub(crate) queues: Vec<QueueTemplate>,
+    /// The folders of the ordered groups that get an offset file.
+    pub(crate) groups: Vec<String>,
+    /// The folders of the queues and groups that are paused.
+    pub(crate) paused: BTreeSet<String>,
+}
+
+/// A work queue that belongs to a whole topic.
+#[derive(Clone)]
+pub(crate) struct QueueTemplate {
+    /// Escaped.
+    pub(crate) name: String,
+    pub(crate) settings: QueueSettings,
+}
