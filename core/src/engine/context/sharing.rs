@@ -2,7 +2,7 @@
 
 use crate::engine::budget::account::InUse;
 use crate::engine::io::{LogKey, PartitionId};
-use crate::engine::log::gather::{Gather, Mark};
+use crate::engine::log::gather::{Gather, LastBatchId};
 use crate::engine::protocol::{Level, Ticket};
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
@@ -74,7 +74,7 @@ impl Sharing {
 
     /// Counts a connection that waits for the next round.
     #[inline]
-    pub(crate) fn expect(&mut self, mark: &mut Option<Mark>) {
+    pub(crate) fn expect(&mut self, mark: &mut Option<LastBatchId>) {
         self.gather.count(LogKey::NONE, mark);
     }
 }

@@ -28,7 +28,7 @@ use crate::engine::format::names;
 use crate::engine::format::transactional_id::Parts;
 use crate::engine::io::LogKey;
 use crate::engine::log::commit::Answer;
-use crate::engine::log::{LogHandle, Mark};
+use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, Operation, Outcome, Output};
 use crate::engine::partition::{NotPublished, Partition, Partitions};
 use crate::engine::protocol::{
@@ -412,7 +412,7 @@ impl Store {
         cx: &mut Context,
         partitions: &mut Partitions,
         CommitBatch { commits, batch }: CommitBatch,
-        mark: &mut Option<Mark>,
+        mark: &mut Option<LastBatchId>,
     ) -> Result<bool, RequestError> {
         if batch.count() == 0 {
             return Ok(true);

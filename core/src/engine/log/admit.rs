@@ -8,7 +8,7 @@ mod transactional;
 
 use super::capacity::OverTotal;
 use super::dedup::First;
-use super::{Log, Mark, Roll};
+use super::{LastBatchId, Log, Roll};
 use crate::engine::budget::memory::Use;
 use crate::engine::effect::ConnectionId;
 use crate::engine::error::{Code, RequestError};
@@ -71,7 +71,7 @@ pub(crate) enum Appended {
 impl Log {
     /// Admits a message or a batch, or says why that is not possible. The offset is that of the first message. `mark`
     /// is the last batch of this connection (see [`Gather`](super::gather::Gather)).
-    pub(crate) fn admit(&mut self, sender: Sender, mark: &mut Option<Mark>, publish: &Publish) -> Admission {
+    pub(crate) fn admit(&mut self, sender: Sender, mark: &mut Option<LastBatchId>, publish: &Publish) -> Admission {
         let (Sender::Client(connection) | Sender::Patient(connection) | Sender::Retry(connection)) = sender;
         if let Some(first) = self.known(publish) {
             return Admission::Known(first);

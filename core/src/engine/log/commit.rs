@@ -25,7 +25,7 @@ use crate::engine::format::frame;
 use crate::engine::format::watermark::{self, Slot};
 use crate::engine::io::{Owner, Work};
 use crate::engine::log::anchor::SlotRole;
-use crate::engine::log::coverage::{Boundary, Share};
+use crate::engine::log::coverage::{Boundary, CommitLogCoverage};
 use crate::engine::log::gather::Gather;
 use crate::engine::log::recent::{Recent, RecentBatches};
 use crate::engine::log::rules::Flush;
@@ -149,7 +149,7 @@ pub(crate) struct Commit {
     pub(super) forced: u64,
     /// The same, as far as the running slot says so.
     pub(super) own_durable: u64,
-    pub(super) share: Share,
+    pub(super) share: CommitLogCoverage,
     slot: Option<u64>,
     slot_wanted: Option<u64>,
     pub(super) slot_failed: bool,
@@ -196,7 +196,7 @@ impl Commit {
             written: next,
             forced: next,
             own_durable: next,
-            share: Share { covered: Boundary { position, offset: next }, ..Share::default() },
+            share: CommitLogCoverage { covered: Boundary { position, offset: next }, ..CommitLogCoverage::default() },
             written_position: position,
             planned_position: position,
             ..Commit::default()

@@ -12,7 +12,7 @@ pub(crate) struct Boundary {
 
 /// What a log knows of the commit log.
 #[derive(Debug, Default)]
-pub(super) struct Share {
+pub(super) struct CommitLogCoverage {
     /// It has met the forces of others, so it uses the commit log whenever it can.
     pub(super) is_on: bool,
     /// It is on the list for the next round.
@@ -32,7 +32,7 @@ pub(super) struct Share {
     pub(super) anchor_wanted: u64,
 }
 
-impl Share {
+impl CommitLogCoverage {
     pub(super) fn cover(&mut self, end: Boundary) {
         self.covered = self.covered.max(end);
         let covered = self.covered.position;

@@ -14,7 +14,7 @@ const PAUSES_MAX: u64 = 8;
 
 /// The last batch that a connection has put a message into.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Mark {
+pub(crate) struct LastBatchId {
     log: LogKey,
     generation: u64,
 }
@@ -39,8 +39,8 @@ pub(crate) struct Gather {
 
 impl Gather {
     /// Counts a connection that has put a message into the current batch.
-    pub(crate) fn count(&mut self, log: LogKey, mark: &mut Option<Mark>) {
-        let now = Mark { log, generation: self.generation };
+    pub(crate) fn count(&mut self, log: LogKey, mark: &mut Option<LastBatchId>) {
+        let now = LastBatchId { log, generation: self.generation };
         if *mark == Some(now) {
             self.has_progress = false;
             return;

@@ -156,7 +156,7 @@ impl LogHandle {
     }
 
     /// Counts a connection that waits for the next force (see `gather.rs`).
-    pub(crate) fn gather(&self, cx: &mut Context, batch: &mut Option<super::Mark>) {
+    pub(crate) fn gather(&self, cx: &mut Context, batch: &mut Option<super::LastBatchId>) {
         let mut log = self.borrow_mut();
         if log.is_sharing() { cx.sharing.expect(batch) } else { log.commit.gather.count(self.key, batch) }
     }

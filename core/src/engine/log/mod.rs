@@ -51,7 +51,7 @@ pub(crate) mod weight;
 
 pub(crate) use coverage::Boundary;
 pub(crate) use driver::{Driver, Progress};
-pub(crate) use gather::Mark;
+pub(crate) use gather::LastBatchId;
 pub(crate) use handle::LogHandle;
 
 use crate::engine::budget::account::{InUse, Part};

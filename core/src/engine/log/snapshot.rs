@@ -1,6 +1,6 @@
 //! The part of a snapshot that comes from one log. `maintenance/snapshot.rs` explains snapshots.
 //!
-//! 1. [`Log::picture`] notes what the log has at one moment.
+//! 1. [`Log::snapshot`] notes what the log has at one moment.
 //! 2. [`link`] gives the files a second name in the snapshot. Until then none of them may be removed or packed.
 //! 3. [`fill`] writes the other files. The active segment still grows, so its frames below the watermark are copied.
 //!
@@ -27,7 +27,7 @@ use core::cell::Cell;
 const COPY_BYTES: u64 = 128 << 10;
 
 /// What a log had at the moment of the snapshot.
-pub(crate) struct Picture {
+pub(crate) struct LogSnapshot {
     dir: String,
     /// What `topic.toml` says. `None`: the log is the journal of a work queue.
     toml: Option<String>,
@@ -45,31 +45,31 @@ pub(crate) struct Picture {
     unwritten: Option<(u64, Vec<u8>)>,
 }
 
-impl Picture {
+impl LogSnapshot {
     pub(crate) fn log_id(&self) -> LogId {
         self.slot.log_id
     }
 }
 
 /// Why a snapshot was not made.
-pub(crate) enum Unmade {
+pub(crate) enum SnapshotError {
     /// It is not needed any more, or the disk is full.
     GivenUp,
     /// A step has failed.
     Failed(IoError),
 }
 
-impl From<IoError> for Unmade {
-    fn from(error: IoError) -> Unmade {
-        Unmade::Failed(error)
+impl From<IoError> for SnapshotError {
+    fn from(error: IoError) -> SnapshotError {
+        SnapshotError::Failed(error)
     }
 }
 
 impl Log {
     /// Notes what the log has now.
-    pub(crate) fn picture(&self, toml: Option<String>, groups: Vec<(String, u64)>) -> Picture {
+    pub(crate) fn snapshot(&self, toml: Option<String>, groups: Vec<(String, u64)>) -> LogSnapshot {
         let closed = self.segments.iter().zip(self.segments.iter().skip(1));
-        Picture {
+        LogSnapshot {
             dir: self.dir.clone(),
             toml,
             // The lowest sequence of a finished log (crash story: *the slot of the snapshot*).
@@ -94,21 +94,21 @@ impl Log {
 /// Creates the directories of the log in the snapshot, and links its files.
 ///
 /// `queue.toml` and `producers` are never changed in place, so they can be linked too. They may be newer than the
-/// picture. For `queue.toml` that does no harm, and [`fill`] writes `producers` again. `topic.toml` is not linked,
+/// snapshot. For `queue.toml` that does no harm, and [`fill`] writes `producers` again. `topic.toml` is not linked,
 /// because a newer one can count partitions that the snapshot lacks.
-pub(crate) async fn link(io: &Io, picture: &Picture, given_up: &Cell<bool>) -> Result<(), Unmade> {
-    let dir = &picture.dir;
+pub(crate) async fn link(io: &Io, snapshot: &LogSnapshot, given_up: &Cell<bool>) -> Result<(), SnapshotError> {
+    let dir = &snapshot.dir;
     for path in [dir.clone()].into_iter().chain(layout::inner_dirs(dir)) {
         io.call(Effect::MakeDir { path: layout::in_snapshot(&path) }).await?;
     }
-    let segments = picture.closed.iter().map(|base| layout::segment(dir, *base));
-    let toml = picture.toml.is_none().then(|| layout::log_toml(dir));
+    let segments = snapshot.closed.iter().map(|base| layout::segment(dir, *base));
+    let toml = snapshot.toml.is_none().then(|| layout::log_toml(dir));
     for path in toml.into_iter().chain(segments) {
         check(given_up)?;
         link_file(io, &path, layout::in_snapshot(&path)).await?;
     }
-    let producers = picture.has_producers.then(|| layout::producers(dir));
-    for path in producers.into_iter().chain([layout::segment(dir, picture.active)]) {
+    let producers = snapshot.has_producers.then(|| layout::producers(dir));
+    for path in producers.into_iter().chain([layout::segment(dir, snapshot.active)]) {
         link_file(io, &path, layout::tmp(&layout::in_snapshot(&path))).await?;
     }
     Ok(())
@@ -127,25 +127,25 @@ async fn link_file(io: &Io, path: &str, to: String) -> IoResult<()> {
 }
 
 /// Writes the files that [`link`] has left out.
-pub(crate) async fn fill(io: &Io, picture: &Picture, given_up: &Cell<bool>) -> Result<(), Unmade> {
-    let dir = &picture.dir;
-    if let Some(toml) = &picture.toml {
+pub(crate) async fn fill(io: &Io, snapshot: &LogSnapshot, given_up: &Cell<bool>) -> Result<(), SnapshotError> {
+    let dir = &snapshot.dir;
+    if let Some(toml) = &snapshot.toml {
         put(io, &layout::log_toml(dir), toml.clone().into_bytes()).await?;
     }
-    put(io, &layout::watermark(dir), watermark::new_file(&picture.slot)).await?;
-    for (group, committed) in &picture.groups {
+    put(io, &layout::watermark(dir), watermark::new_file(&snapshot.slot)).await?;
+    for (group, committed) in &snapshot.groups {
         check(given_up)?;
         put(io, &layout::group_offset(dir, group), encode_offset(*committed).into()).await?;
     }
-    if picture.has_producers {
-        fill_producers(io, picture).await?;
+    if snapshot.has_producers {
+        fill_producers(io, snapshot).await?;
     }
-    let path = layout::in_snapshot(&layout::segment(dir, picture.active));
+    let path = layout::in_snapshot(&layout::segment(dir, snapshot.active));
     let growing = layout::tmp(&path);
     let (from, _) = io.open(growing.clone()).await?;
     let copied = match io.create(path).await {
         Ok(to) => {
-            let copied = copy(io, picture, from, to, given_up).await;
+            let copied = copy(io, snapshot, from, to, given_up).await;
             io.close(to);
             copied
         }
@@ -156,17 +156,17 @@ pub(crate) async fn fill(io: &Io, picture: &Picture, given_up: &Cell<bool>) -> R
     Ok(io.remove(&growing).await?)
 }
 
-/// Writes the `producers` file without the publishes that came after the picture (crash story: *the answer for a missing
-/// message*).
-async fn fill_producers(io: &Io, picture: &Picture) -> Result<(), Unmade> {
-    let path = layout::producers(&picture.dir);
+/// Writes the `producers` file without the publishes that came after the snapshot (crash story: *the answer for a
+/// missing message*).
+async fn fill_producers(io: &Io, snapshot: &LogSnapshot) -> Result<(), SnapshotError> {
+    let path = layout::producers(&snapshot.dir);
     let newer = layout::tmp(&layout::in_snapshot(&path));
     let file = read_whole(io, &newer).await?.unwrap_or_default();
-    let Some(mut producers) = producers::parse(&file, &picture.slot.log_id) else {
+    let Some(mut producers) = producers::parse(&file, &snapshot.slot.log_id) else {
         return Err(damaged(format!("{path} is damaged")));
     };
-    producers.keep_below(picture.slot.durable);
-    put(io, &path, producers::encode_with_transactions(&producers, &picture.transactions, &picture.slot.log_id))
+    producers.keep_below(snapshot.slot.durable);
+    put(io, &path, producers::encode_with_transactions(&producers, &snapshot.transactions, &snapshot.slot.log_id))
         .await?;
     Ok(io.remove(&newer).await?)
 }
@@ -179,10 +179,16 @@ pub(crate) async fn put(io: &Io, path: &str, bytes: Vec<u8>) -> IoResult<()> {
 }
 
 /// Copies the frames below the watermark.
-async fn copy(io: &Io, picture: &Picture, from: FileId, to: FileId, given_up: &Cell<bool>) -> Result<(), Unmade> {
-    let mut scan = Scan::new(picture.salt, 0, picture.active);
+async fn copy(
+    io: &Io,
+    snapshot: &LogSnapshot,
+    from: FileId,
+    to: FileId,
+    given_up: &Cell<bool>,
+) -> Result<(), SnapshotError> {
+    let mut scan = Scan::new(snapshot.salt, 0, snapshot.active);
     let (mut position, mut piece) = (0, Bytes::new());
-    while scan.expected() < picture.slot.durable {
+    while scan.expected() < snapshot.slot.durable {
         let reason = match scan.step() {
             Step::Frame { .. } => continue,
             Step::Invalid(invalid) => invalid.as_str(),
@@ -194,7 +200,7 @@ async fn copy(io: &Io, picture: &Picture, from: FileId, to: FileId, given_up: &C
                     position += length;
                 }
                 check(given_up)?;
-                piece = match &picture.unwritten {
+                piece = match &snapshot.unwritten {
                     Some((at, frames)) if *at == position => Bytes::copy_from_slice(frames),
                     unwritten => {
                         let written = unwritten.as_ref().map_or(u64::MAX, |(at, _)| at.saturating_sub(position));
@@ -208,7 +214,7 @@ async fn copy(io: &Io, picture: &Picture, from: FileId, to: FileId, given_up: &C
                 "the file ends"
             }
         };
-        let (path, at) = (layout::segment(&picture.dir, picture.active), scan.position());
+        let (path, at) = (layout::segment(&snapshot.dir, snapshot.active), scan.position());
         return Err(damaged(format!("{path} has damage at position {at} ({reason})")));
     }
     let rest = piece.slice(..(scan.position() - position) as usize);
@@ -218,11 +224,11 @@ async fn copy(io: &Io, picture: &Picture, from: FileId, to: FileId, given_up: &C
     Ok(())
 }
 
-fn damaged(what: String) -> Unmade {
+fn damaged(what: String) -> SnapshotError {
     let detail = format!("{what}; stop the broker and run plimsoll verify");
-    Unmade::Failed(IoError { kind: IoErrorKind::Other, detail })
+    SnapshotError::Failed(IoError { kind: IoErrorKind::Other, detail })
 }
 
-fn check(given_up: &Cell<bool>) -> Result<(), Unmade> {
-    if given_up.get() { Err(Unmade::GivenUp) } else { Ok(()) }
+fn check(given_up: &Cell<bool>) -> Result<(), SnapshotError> {
+    if given_up.get() { Err(SnapshotError::GivenUp) } else { Ok(()) }
 }

@@ -25,7 +25,7 @@ use crate::engine::format::layout;
 use crate::engine::format::topic_file::{add_features, render_format};
 use crate::engine::io::{Home, Io, TaskId};
 use crate::engine::log::files;
-use crate::engine::log::snapshot::{self, Picture, Unmade};
+use crate::engine::log::snapshot::{self, LogSnapshot, SnapshotError};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
 use crate::engine::partition::{Partition, Partitions};
 use crate::engine::protocol::{Reply, Ticket};
@@ -63,8 +63,8 @@ enum Stage {
 
 /// The result of a task.
 enum Ended {
-    Linking(Ticket, Result<Vec<Picture>, Unmade>),
-    Filling(Ticket, Result<(), Unmade>),
+    Linking(Ticket, Result<Vec<LogSnapshot>, SnapshotError>),
+    Filling(Ticket, Result<(), SnapshotError>),
     Removal(Result<(), IoError>),
 }
 
@@ -89,21 +89,21 @@ impl Snapshot {
         }
         // A backup without a partition would in time replace the last one that has it.
         partitions.check_none_missing()?;
-        let pictures: Vec<Picture> = partitions.by_name().flat_map(Partition::pictures).collect();
+        let log_snapshots: Vec<LogSnapshot> = partitions.by_name().flat_map(Partition::snapshots).collect();
         partitions.logs().for_each(|log| log.keep_files(cx, true));
         let given_up = self.enter(Stage::Linking(operation.connection));
-        let ids = || pictures.iter().map(Picture::log_id).collect();
+        let ids = || log_snapshots.iter().map(LogSnapshot::log_id).collect();
         let history = cx.recorder.as_ref().map(|recorder| recorder.get().for_backup(&ids()));
         self.tasks.spawn(cx, None, |io| async move {
             let linking = async {
-                link_all(&io, &pictures, &given_up).await?;
+                link_all(&io, &log_snapshots, &given_up).await?;
                 // Its logs have everything in their own files, so it needs no commit log.
                 let format = add_features(render_format(history.is_some(), false), io.features());
                 snapshot::put(&io, layout::FORMAT, format.into()).await?;
                 if let Some(history) = history {
                     snapshot::put(&io, layout::HISTORY, history.render().into()).await?;
                 }
-                Ok(pictures)
+                Ok(log_snapshots)
             };
             Ended::Linking(operation, linking.await)
         });
@@ -134,8 +134,8 @@ impl Snapshot {
                 let given_up = self.given_up.clone();
                 self.tasks.spawn(cx, None, |io| async move {
                     let filling = async {
-                        for picture in &linked? {
-                            snapshot::fill(&io, picture, &given_up).await?;
+                        for log_snapshot in &linked? {
+                            snapshot::fill(&io, log_snapshot, &given_up).await?;
                         }
                         Ok(())
                     };
@@ -153,14 +153,14 @@ impl Snapshot {
         }
     }
 
-    fn filled(&mut self, cx: &mut Context, operation: Ticket, filled: Result<(), Unmade>) {
+    fn filled(&mut self, cx: &mut Context, operation: Ticket, filled: Result<(), SnapshotError>) {
         let error = match filled {
             Ok(()) if !self.given_up.get() => {
                 self.stage = Stage::Whole(operation.connection);
                 return cx.outbox.answer(operation, Reply::Snapshot { directory: cx.config.directory.clone() });
             }
             _ if !cx.is_serving() => cx.refusal(),
-            Err(Unmade::Failed(error)) => no_snapshot(format!("the snapshot could not be made: {error}")),
+            Err(SnapshotError::Failed(error)) => no_snapshot(format!("the snapshot could not be made: {error}")),
             _ => RequestError::new(Code::DiskFull, "the disk is full; the snapshot was removed"),
         };
         cx.outbox.refuse(operation, error);
@@ -231,14 +231,14 @@ impl Snapshot {
     }
 }
 
-async fn link_all(io: &Io, pictures: &[Picture], given_up: &Cell<bool>) -> Result<(), Unmade> {
+async fn link_all(io: &Io, log_snapshots: &[LogSnapshot], given_up: &Cell<bool>) -> Result<(), SnapshotError> {
     // The last one may be there if its removal has failed.
     files::remove_tree(io, layout::SNAPSHOT).await?;
     for path in [layout::SNAPSHOT.into(), layout::in_snapshot(layout::TOPICS)] {
         io.call(Effect::MakeDir { path }).await?;
     }
-    for picture in pictures {
-        snapshot::link(io, picture, given_up).await?;
+    for log_snapshot in log_snapshots {
+        snapshot::link(io, log_snapshot, given_up).await?;
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use super::consumer::Consumer;
 use crate::engine::access::{RightV2, User, Users, host};
 use crate::engine::effect::ConnectionId;
 use crate::engine::io::{LogKey, PartitionId};
-use crate::engine::log::Mark;
+use crate::engine::log::LastBatchId;
 use crate::engine::protocol::Ticket;
 use crate::engine::units::Offset;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -56,7 +56,7 @@ pub(crate) enum Block {
 #[derive(Debug, Default)]
 pub(crate) struct Usage {
     /// The last batch that it has put a message into, for group commit.
-    pub(crate) batch: Option<Mark>,
+    pub(crate) batch: Option<LastBatchId>,
     /// Where it has published below the level `DURABLE`, each with the offset after its last message.
     pub(crate) unforced: BTreeMap<PartitionId, Offset>,
     /// The ordered groups that it holds, without those of a named consumer.

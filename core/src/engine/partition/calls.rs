@@ -9,7 +9,7 @@ use crate::engine::format::compression::Compression;
 use crate::engine::format::frame::KindV2;
 use crate::engine::format::message::Batch;
 use crate::engine::format::record_batch::{RecordBatch, flag, producer_id_of};
-use crate::engine::log::Mark;
+use crate::engine::log::LastBatchId;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::dedup::LastBatch;
 use crate::engine::log::read::{self, Wanted};
@@ -121,7 +121,7 @@ impl Partition {
         &mut self,
         cx: &mut Context,
         batch: Batch,
-        mark: &mut Option<Mark>,
+        mark: &mut Option<LastBatchId>,
     ) -> Result<bool, RequestError> {
         let publish = Publish { topic: None, level: Level::Durable, id: None, content: Content::Batch(batch) };
         let log = self.log();

@@ -6,7 +6,7 @@
 
 use super::cursor::{Group, Holder, Purpose};
 use super::group_file::Commit;
-use super::topic::{Topic, report_damage};
+use super::topic::{PartitionState, report_damage};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::sharing::{Ack, Requester};
@@ -70,7 +70,7 @@ enum Ended {
 
 impl Groups {
     /// `committed`: what the offset files say.
-    pub(super) fn new(topic: &Topic, committed: Vec<(String, u64)>) -> Groups {
+    pub(super) fn new(topic: &PartitionState, committed: Vec<(String, u64)>) -> Groups {
         Groups {
             by_name: committed.into_iter().map(|(name, offset)| (name, Group::recovered(Offset(offset)))).collect(),
             held_by_name: BTreeSet::new(),
@@ -93,54 +93,54 @@ impl Groups {
         self.by_name.values().all(Group::is_settled)
     }
 
-    pub(super) fn add(&mut self, cx: &mut Context, topic: &Topic, name: &str, maker: &str) {
+    pub(super) fn add(&mut self, cx: &mut Context, topic: &PartitionState, name: &str, maker: &str) {
         self.by_name.entry(name.into()).or_insert_with(|| Group::new(maker.into()));
         cx.recount_soon(topic.id());
     }
 
     /// Gives a group its file, unless a replacement is under way. [`Cause::Group`] follows in both cases.
-    pub(super) fn store(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+    pub(super) fn store(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         if self.by_name[name].is_settled() {
             self.catch_up(cx, topic, name.into());
         }
     }
 
     /// As [`Groups::store`], but if the disk has no room, the group is kept until it has.
-    pub(super) fn store_for_fetch(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+    pub(super) fn store_for_fetch(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         self.by_name.get_mut(name).expect("the caller has found it").needs_file = true;
         self.store(cx, topic, name);
     }
 
     /// Adds a group whose placeholder the start has found.
-    pub(super) fn add_placeholder(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+    pub(super) fn add_placeholder(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         self.add(cx, topic, name, "");
         self.by_name.get_mut(name).expect("just added").has_placeholder = true;
         self.store_for_fetch(cx, topic, name);
     }
 
     /// Stores the groups that have begun to fetch before the topic got `retain-consumed`.
-    pub(super) fn store_held(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn store_held(&mut self, cx: &mut Context, topic: &PartitionState) {
         for name in self.names_if(|group| group.holder().is_some() && group.awaits_file()) {
             self.store_for_fetch(cx, topic, &name);
         }
     }
 
     /// Stores the groups for which [`Groups::store_for_fetch`] has found no room.
-    pub(super) fn store_kept(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn store_kept(&mut self, cx: &mut Context, topic: &PartitionState) {
         for name in self.names_if(|group| group.needs_file) {
             self.store(cx, topic, &name);
         }
     }
 
     /// Forgets a group that has neither a file nor a holder.
-    pub(super) fn forget_if_empty(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+    pub(super) fn forget_if_empty(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         if !topic.is_paused(name) && self.by_name.get(name).is_some_and(Group::is_empty) {
             self.by_name.remove(name);
             cx.recount_soon(topic.id());
         }
     }
 
-    pub(super) fn status(&self, topic: &Topic) -> Vec<GroupStatus> {
+    pub(super) fn status(&self, topic: &PartitionState) -> Vec<GroupStatus> {
         let counts = topic.log.message_counts();
         let status = |(name, group): (&String, &Group)| GroupStatus {
             group: name.clone(),
@@ -153,7 +153,7 @@ impl Groups {
     }
 
     /// Continues a task, if it is one of the groups'.
-    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
             Some(Ended::Fetch { op, group, fetch, delivered }) => {
@@ -171,7 +171,7 @@ impl Groups {
     pub(super) fn fetch(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         name: &str,
         fetch: Fetch,
@@ -202,7 +202,7 @@ impl Groups {
     fn fetched(
         &mut self,
         cx: &mut Context,
-        topic: &mut Topic,
+        topic: &mut PartitionState,
         op: &Operation,
         name: &str,
         fetch: Fetch,
@@ -254,7 +254,7 @@ impl Groups {
     pub(super) fn hold(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         caller: &Caller,
         name: &str,
     ) -> Result<(), RequestError> {
@@ -279,7 +279,7 @@ impl Groups {
     fn take_from_other(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         caller: &Caller,
         name: &str,
     ) -> Result<(), RequestError> {
@@ -300,7 +300,7 @@ impl Groups {
     }
 
     /// Frees a group after its holder has disconnected.
-    pub(super) fn leave(&mut self, cx: &mut Context, topic: &Topic, connection: ConnectionId, name: &str) {
+    pub(super) fn leave(&mut self, cx: &mut Context, topic: &PartitionState, connection: ConnectionId, name: &str) {
         if let Some(group) = self.by_name.get_mut(name)
             && group.holder_mut(&Consumer::Connection(connection)).is_some()
         {
@@ -309,7 +309,7 @@ impl Groups {
         }
     }
 
-    fn watch_named(&mut self, cx: &mut Context, topic: &Topic, name: String) {
+    fn watch_named(&mut self, cx: &mut Context, topic: &PartitionState, name: String) {
         if self.held_by_name.is_empty() {
             cx.timers.set(cx.now().after_ms(cx.config.group_idle_ms), Timer::Holds(topic.id()));
         }
@@ -317,7 +317,7 @@ impl Groups {
     }
 
     /// Frees the groups that their named consumers have not used for `group_idle_ms`.
-    pub(super) fn free_idle(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn free_idle(&mut self, cx: &mut Context, topic: &PartitionState) {
         for name in mem::take(&mut self.held_by_name) {
             let Some(group) = self.by_name.get_mut(&name) else { continue };
             let Some(Holder { consumer: Consumer::Named(_), active, .. }) = group.holder() else { continue };
@@ -335,7 +335,7 @@ impl Groups {
     pub(super) fn ack(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         name: &str,
         offset: Offset,
@@ -369,7 +369,7 @@ impl Groups {
     pub(super) fn seek(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         name: &str,
         to: SeekTo,
@@ -396,7 +396,7 @@ impl Groups {
     fn searched(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         name: &str,
         found: Result<Offset, RequestError>,
@@ -413,7 +413,13 @@ impl Groups {
 
     /// The offset 0 is stored first, and then the file is removed. If a power loss brings the file back, it says 0, which
     /// means the same as no file. The DELETE blocks, because a FETCH after it creates a new group.
-    pub(super) fn delete(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, name: &str) -> HandlerResult {
+    pub(super) fn delete(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        name: &str,
+    ) -> HandlerResult {
         if !self.by_name.contains_key(name) {
             let message = format!("topic {0} has no group {name}; GROUPS @{0} lists them", topic.name);
             return Err(RequestError::new(Code::NoGroup, message));
@@ -430,7 +436,7 @@ impl Groups {
     pub(super) fn check_part(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         name: &str,
         (offset, earlier): (Offset, Offset),
@@ -457,7 +463,7 @@ impl Groups {
     }
 
     /// The record with this offset has made an ACK durable.
-    pub(super) fn acknowledged(&mut self, cx: &mut Context, topic: &Topic, ack: Ack, record: Offset) {
+    pub(super) fn acknowledged(&mut self, cx: &mut Context, topic: &PartitionState, ack: Ack, record: Offset) {
         let group = self.by_name.get_mut(&ack.group).expect("a group with a file is kept");
         group.recorded(ack.offset, record);
         if let Some(Requester { operation, level }) = ack.requester {
@@ -470,20 +476,20 @@ impl Groups {
         topic.log.check_retention(cx);
     }
 
-    pub(super) fn acknowledge_in_file(&mut self, cx: &mut Context, topic: &Topic, ack: Ack) {
+    pub(super) fn acknowledge_in_file(&mut self, cx: &mut Context, topic: &PartitionState, ack: Ack) {
         let group = self.by_name.get_mut(&ack.group).expect("a group with a file is kept");
         group.wish_instead(ack.offset, ack.requester.into_iter().collect());
         self.begin_commit(cx, topic, &ack.group);
     }
 
     /// Begins to replace the files that lack what the commit log has.
-    pub(super) fn write_all(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn write_all(&mut self, cx: &mut Context, topic: &PartitionState) {
         for name in self.names_if(Group::is_unwritten) {
             self.catch_up(cx, topic, name);
         }
     }
 
-    fn catch_up(&mut self, cx: &mut Context, topic: &Topic, name: String) {
+    fn catch_up(&mut self, cx: &mut Context, topic: &PartitionState, name: String) {
         self.by_name.get_mut(&name).expect("it was just seen").catch_up();
         self.begin_commit(cx, topic, &name);
         self.due.insert(name);
@@ -494,7 +500,7 @@ impl Groups {
     }
 
     /// Begins the SEEKs and DELETEs that have waited for a checkpoint. Unless it `has_freed`, the disk is full.
-    pub(super) fn checkpoint_ended(&mut self, cx: &mut Context, topic: &Topic, has_freed: bool) {
+    pub(super) fn checkpoint_ended(&mut self, cx: &mut Context, topic: &PartitionState, has_freed: bool) {
         for name in self.names_if(Group::is_moving_back) {
             let group = self.by_name.get_mut(&name).expect("it was just seen");
             while !has_freed && group.needs_checkpoint(&cx.sharing) {
@@ -517,7 +523,7 @@ impl Groups {
     fn wish(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         name: &str,
         purpose: Purpose,
         offset: Offset,
@@ -530,7 +536,7 @@ impl Groups {
     }
 
     /// Starts to replace the offset file of a group, unless a replacement is running or none is wanted.
-    fn begin_commit(&mut self, cx: &mut Context, topic: &Topic, name: &str) {
+    fn begin_commit(&mut self, cx: &mut Context, topic: &PartitionState, name: &str) {
         let Some(group) = self.by_name.get_mut(name) else { return };
         if group.needs_checkpoint(&cx.sharing) {
             cx.sharing.waiting.insert(topic.id());
@@ -542,7 +548,7 @@ impl Groups {
     }
 
     /// A commit is refused only if the broker has no space left to give it (P11).
-    fn found_no_room(&mut self, cx: &mut Context, topic: &mut Topic, attempt: Attempt, error: IoError) {
+    fn found_no_room(&mut self, cx: &mut Context, topic: &mut PartitionState, attempt: Attempt, error: IoError) {
         let name = &attempt.commit.group;
         self.by_name.get_mut(name).expect("it is being stored").has_placeholder = attempt.commit.has_placeholder;
         let may_retry = attempt.number < ATTEMPTS_MAX;
@@ -558,7 +564,7 @@ impl Groups {
     }
 
     /// Repeats the commits that have found no room, unless space is still being freed.
-    pub(super) fn retry_commits(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn retry_commits(&mut self, cx: &mut Context, topic: &PartitionState) {
         if !cx.disk.is_releasing() {
             for Attempt { commit, number, .. } in mem::take(&mut self.awaiting_room) {
                 self.write(cx, topic, commit, number + 1);
@@ -566,7 +572,7 @@ impl Groups {
         }
     }
 
-    fn write(&mut self, cx: &mut Context, topic: &Topic, mut commit: Commit, number: u32) {
+    fn write(&mut self, cx: &mut Context, topic: &PartitionState, mut commit: Commit, number: u32) {
         let (log, recorder, releases) = (topic.log.shared(), cx.recorder.clone(), cx.disk.releases);
         self.tasks.spawn(cx, None, |io| async move {
             let result = commit.write(&io, &log, recorder.as_deref()).await;
@@ -574,7 +580,7 @@ impl Groups {
         });
     }
 
-    fn committed(&mut self, cx: &mut Context, topic: &mut Topic, name: &str, result: Result<(), Trouble>) {
+    fn committed(&mut self, cx: &mut Context, topic: &mut PartitionState, name: &str, result: Result<(), Trouble>) {
         let full = match result {
             Ok(()) => None,
             Err(Trouble::Full(error)) => Some(error),
@@ -625,7 +631,7 @@ fn no_room(name: &str, committed: Offset) -> RequestError {
 }
 
 /// Takes a group from a holder that is still connected.
-fn release(topic: &Topic, name: &str, group: &mut Group) {
+fn release(topic: &PartitionState, name: &str, group: &mut Group) {
     if let Some(holder) = group.release() {
         holder.caller.usage().forget_group(topic.id(), name);
     }

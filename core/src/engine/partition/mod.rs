@@ -87,7 +87,7 @@ use queue::Queue;
 use queues::Queues;
 use reading::Reads;
 use settings::{Alteration, Alterations};
-use topic::Topic;
+use topic::PartitionState;
 
 /// The memory for a group (P13).
 const GROUP_BYTES: u64 = 640;
@@ -103,7 +103,7 @@ const GROUP_BYTES: u64 = 640;
 /// 4. Before the event ends, call [`Partition::pump`] for each log that [`Context::next_to_pump`] names. Only that writes,
 ///    so one force is enough for all operations of an event.
 pub(crate) struct Partition {
-    topic: Topic,
+    topic: PartitionState,
     driver: Driver,
     groups: Groups,
     commits: Commits,
@@ -129,7 +129,7 @@ impl Partition {
         let (log, waiters) = (driver.log().clone(), Waiters::default());
         // The broker's settings may have been reloaded while the log was created.
         log.set_rules(cx, Rules::of_named(&name, &policy, &cx.config));
-        let topic = Topic { name, log, toml, policy, waiters, delivered: 0, part: None, is_growing: false };
+        let topic = PartitionState { name, log, toml, policy, waiters, delivered: 0, part: None, is_growing: false };
         let mut disk = Part::default();
         disk.join(&cx.disk.used);
         cx.recount_soon(key.partition);
@@ -559,7 +559,7 @@ impl Partition {
     }
 }
 
-fn status(cx: &Context, topic: &Topic, groups: &Groups, queues: &Queues) -> TopicStatus {
+fn status(cx: &Context, topic: &PartitionState, groups: &Groups, queues: &Queues) -> TopicStatus {
     let own = topic.log.status();
     // Only healing, which needs copies, notes damage in a journal.
     let journals = cx.has_copies.then(|| queues.all()).into_iter().flatten();

@@ -7,7 +7,7 @@ use crate::engine::error::RequestError;
 use crate::engine::log::admit::{Admission, BROKER, Sender};
 use crate::engine::log::capacity::OverTotal;
 use crate::engine::log::commit::Answer;
-use crate::engine::log::{LogHandle, Mark};
+use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, Operation, Outcome, Output};
 use crate::engine::protocol::{Level, Publish};
 use crate::engine::units::Offset;
@@ -37,7 +37,7 @@ pub(super) fn publish_with(
     log: &LogHandle,
     op: &Operation,
     publish: &Publish,
-    admit: impl FnOnce(&mut Option<Mark>) -> Admission,
+    admit: impl FnOnce(&mut Option<LastBatchId>) -> Admission,
 ) -> Result<Outcome, NotPublished> {
     let (level, mut usage) = (publish.level, op.caller.usage());
     let admission = admit(&mut usage.batch);

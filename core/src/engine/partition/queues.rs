@@ -3,7 +3,7 @@
 use super::queue::Queue;
 use super::queues_dir::QueuesDir;
 use super::removal::{Closed, Removed};
-use super::topic::{Topic, no_topic};
+use super::topic::{PartitionState, no_topic};
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
 use crate::engine::context::tasks::Tasks;
@@ -70,7 +70,7 @@ enum Ended {
 }
 
 impl Queues {
-    pub(super) fn new(topic: &Topic) -> Queues {
+    pub(super) fn new(topic: &PartitionState) -> Queues {
         Queues {
             by_key: BTreeMap::new(),
             names: BTreeMap::new(),
@@ -149,7 +149,7 @@ impl Queues {
     pub(super) fn add(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         full_name: String,
         log: SharedLog,
         stored: (TopicTomlV2, QueueState),
@@ -167,7 +167,7 @@ impl Queues {
     pub(super) fn create(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         full_name: &str,
         Creation { begins, settings: queue, topic_begins }: Creation,
@@ -206,7 +206,7 @@ impl Queues {
     pub(super) fn search(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         name: &str,
         (time_ms, settings): (i64, QueueSettings),
@@ -224,7 +224,13 @@ impl Queues {
     }
 
     /// Steps 1 and 2 of a deletion (see `removal.rs`).
-    pub(super) fn delete(&mut self, cx: &mut Context, topic: &mut Topic, name: &str, operation: Option<Ticket>) {
+    pub(super) fn delete(
+        &mut self,
+        cx: &mut Context,
+        topic: &mut PartitionState,
+        name: &str,
+        operation: Option<Ticket>,
+    ) {
         let key = self.names.remove(name).expect("the partition has found it");
         self.deleting.insert(name.into(), (key, Vec::from_iter(operation)));
         cx.recount_soon(topic.id());
@@ -234,12 +240,12 @@ impl Queues {
     }
 
     /// Steps 1 and 2 for all queues, because their topic is deleted.
-    pub(super) fn retire_all(&mut self, cx: &mut Context, topic: &mut Topic, gone: &RequestError) {
+    pub(super) fn retire_all(&mut self, cx: &mut Context, topic: &mut PartitionState, gone: &RequestError) {
         self.by_key.values_mut().for_each(|queue| retire(cx, topic, queue, gone));
     }
 
     /// Begins to remove the files of a deleted queue on which nothing works any more. Returns false if there is none.
-    pub(super) fn remove_next(&mut self, cx: &mut Context, topic: &Topic) -> bool {
+    pub(super) fn remove_next(&mut self, cx: &mut Context, topic: &PartitionState) -> bool {
         let mut keys = self.deleting.values().map(|(key, _)| *key);
         let Some(key) = keys.find(|key| self.get(*key).is_some_and(Queue::can_close)) else { return false };
         let queue = self.by_key.remove(&key).expect("just found");
@@ -252,7 +258,7 @@ impl Queues {
     }
 
     /// Continues a task, if it is this one's.
-    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) {
         match self.tasks.resume(task) {
             None => {}
             Some(Ended::Creation { name, toml, opener, result: Ok(log) }) => {
@@ -301,7 +307,7 @@ impl Queues {
 
 /// Lets a queue finish its work. The consumers that wait get an error: to run their RESERVE again would create the queue
 /// again.
-fn retire(cx: &mut Context, topic: &mut Topic, queue: &mut Queue, gone: &RequestError) {
+fn retire(cx: &mut Context, topic: &mut PartitionState, queue: &mut Queue, gone: &RequestError) {
     queue.log().retire(cx);
     queue.progress(cx, topic, Progress::ROOM);
     topic.refuse(cx, &Cause::Message(queue.key()), gone);
@@ -322,6 +328,6 @@ pub(crate) fn not_created(cx: &mut Context, name: &LogName, trouble: Trouble) ->
     }
 }
 
-pub(super) fn no_queue(topic: &Topic, name: &str) -> RequestError {
+pub(super) fn no_queue(topic: &PartitionState, name: &str) -> RequestError {
     RequestError::new(Code::NoGroup, format!("topic {} has no work queue {name}; RESERVE makes it", topic.name))
 }

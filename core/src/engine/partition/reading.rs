@@ -1,6 +1,6 @@
 //! Reading without a group: READ, READRAW, FIND, and the first and the last message.
 
-use super::topic::{Topic, report_damage};
+use super::topic::{PartitionState, report_damage};
 use crate::engine::budget::account::InUse;
 use crate::engine::context::Context;
 use crate::engine::context::notice::Notice;
@@ -78,7 +78,7 @@ impl Read {
 }
 
 impl Reads {
-    pub(super) fn new(topic: &Topic) -> Reads {
+    pub(super) fn new(topic: &PartitionState) -> Reads {
         Reads { tasks: Tasks::new(Home::Log(topic.log.key())), hint: Rc::default(), sent_times: Times::default() }
     }
 
@@ -99,7 +99,7 @@ impl Reads {
         cx.outbox.answer(operation, reply);
     }
 
-    fn spawn<F>(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, read: impl FnOnce(Io) -> F)
+    fn spawn<F>(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, read: impl FnOnce(Io) -> F)
     where
         F: Future<Output = Result<Ended, RequestError>> + 'static,
     {
@@ -111,8 +111,13 @@ impl Reads {
     }
 
     /// Runs a read whose result answers a call.
-    pub(super) fn answer_with<F>(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, read: impl FnOnce(Io) -> F)
-    where
+    pub(super) fn answer_with<F>(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        read: impl FnOnce(Io) -> F,
+    ) where
         F: Future<Output = Result<CommandResult, RequestError>> + 'static,
     {
         self.spawn(cx, topic, op, |io| {
@@ -129,7 +134,7 @@ impl Reads {
     }
 
     /// Reads one log after the other, until the reply is full. Each has its share of the reply, so that a busy one starves no other.
-    pub(super) fn read(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, request: Read) -> Outcome {
+    pub(super) fn read(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, request: Read) -> Outcome {
         let (reply_bytes, reader) = (cx.reply_bytes_max(), op.clone());
         let in_use: Vec<Option<InUse>> = request.from.iter().map(|source| source.log.in_use()).collect();
         self.spawn(cx, topic, op, |io| async move {
@@ -172,7 +177,7 @@ impl Reads {
     pub(super) fn raw(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         (offset, bytes_max): (Offset, u64),
         decodes_all: bool,
@@ -192,7 +197,7 @@ impl Reads {
         Ok(Outcome::BLOCKING)
     }
 
-    pub(super) fn find(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, time_ms: i64) -> Outcome {
+    pub(super) fn find(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, time_ms: i64) -> Outcome {
         let (log, limit) = (topic.log.shared(), topic.log.decided_end());
         self.spawn(cx, topic, op, |io| async move {
             Ok(Ended::Reply(Reply::Found { offset: read::find_time(io, log, time_ms, limit.0).await? }, None))
@@ -204,7 +209,7 @@ impl Reads {
     pub(super) fn list_waiting(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         mut listed: Vec<(u64, WaitingState)>,
         unseen: Range<u64>,
@@ -243,7 +248,7 @@ impl Reads {
     }
 
     /// Answers with the state of the partition, its first and its last message.
-    pub(super) fn describe(&mut self, cx: &mut Context, topic: &Topic, op: &Operation) -> HandlerResult {
+    pub(super) fn describe(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation) -> HandlerResult {
         let (log, start, limit) = (topic.log.shared(), topic.log.start(), topic.visible(cx)?);
         let reply_bytes = cx.reply_bytes_max();
         let wanted = Wanted { next: start.0, limit: limit.0, messages_max: 1, bytes_max: reply_bytes, hint: None };

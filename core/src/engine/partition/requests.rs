@@ -5,7 +5,7 @@ use super::groups::Fetch;
 use super::queue::{self, Queue, Reserve};
 use super::queues::{Creation, no_queue};
 use super::settings::{self, Alteration};
-use super::topic::Topic;
+use super::topic::PartitionState;
 use crate::engine::budget::limits::Limit;
 use crate::engine::budget::meter;
 use crate::engine::budget::reserve::Addition;
@@ -154,7 +154,7 @@ impl Partition {
     }
 
     /// The work queue of this name, and what it needs of the partition.
-    pub(super) fn queue(&mut self, name: &str) -> Result<(&mut Queue, &Topic), RequestError> {
+    pub(super) fn queue(&mut self, name: &str) -> Result<(&mut Queue, &PartitionState), RequestError> {
         match self.queues.named(name) {
             Some(queue) => Ok((queue, &self.topic)),
             None if self.groups.by_name().contains_key(name) => {

@@ -1,7 +1,7 @@
 //! ALTER, PAUSE and RESUME. Each replaces `topic.toml`. They run one at a time, in the order of the requests.
 
 use super::Partition;
-use super::topic::Topic;
+use super::topic::PartitionState;
 use crate::engine::budget::account::Part;
 use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
@@ -78,7 +78,7 @@ impl Partition {
 }
 
 impl Alterations {
-    pub(super) fn new(cx: &Context, topic: &Topic) -> Alterations {
+    pub(super) fn new(cx: &Context, topic: &PartitionState) -> Alterations {
         let tasks = Tasks::new(Home::Log(topic.log.key()));
         let mut alterations = Alterations { queue: VecDeque::new(), tasks, memory: cx.memory.part(Use::State) };
         alterations.count_memory(&topic.toml);
@@ -97,7 +97,7 @@ impl Alterations {
     pub(super) fn push(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         operation: Ticket,
         alteration: Alteration,
     ) -> Outcome {
@@ -106,7 +106,7 @@ impl Alterations {
         Outcome::BLOCKING
     }
 
-    fn store_next(&mut self, cx: &mut Context, topic: &Topic) {
+    fn store_next(&mut self, cx: &mut Context, topic: &PartitionState) {
         while let Some((alteration, operation)) = self.queue.front().filter(|_| self.tasks.is_empty()) {
             match alteration.apply(cx, topic, operation.is_none()) {
                 Ok(toml) => {
@@ -124,7 +124,7 @@ impl Alterations {
     }
 
     /// Continues a task, if it is this one's. Returns the change that is stored now, and that the caller has to apply.
-    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> Option<Alteration> {
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> Option<Alteration> {
         let result = self.tasks.resume(task)?;
         let (alteration, operation) = self.queue.pop_front().expect("it was being stored");
         let (name, is_stored) = (topic.name.clone(), result.is_ok());
@@ -163,7 +163,7 @@ impl Alterations {
 
 impl Alteration {
     /// The file afterwards. Configs are checked again, because the changes before them can have made them invalid.
-    fn apply(&self, cx: &Context, topic: &Topic, is_for_catalogue: bool) -> Result<TopicTomlV2, Refusal> {
+    fn apply(&self, cx: &Context, topic: &PartitionState, is_for_catalogue: bool) -> Result<TopicTomlV2, Refusal> {
         let mut toml = topic.toml.clone();
         match self {
             Alteration::Settings(change) => {
@@ -222,7 +222,7 @@ pub(super) fn refusal(cx: &mut Context, of: &str, trouble: Trouble) -> Option<Re
 }
 
 /// The reply to SETTINGS.
-pub(super) fn list(cx: &Context, topic: &Topic) -> Reply {
+pub(super) fn list(cx: &Context, topic: &PartitionState) -> Reply {
     Reply::from_result(CommandResult::Settings(
         all_effective(&topic.settings_in_force(), &defaults::of_topic(&topic.name, &cx.config)).into(),
     ))

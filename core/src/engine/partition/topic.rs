@@ -18,7 +18,7 @@ use alloc::rc::Rc;
 use alloc::string::String;
 
 /// The messages, the settings and the waiters of a partition.
-pub(super) struct Topic {
+pub(super) struct PartitionState {
     /// The [folder](crate::engine::format::names::folder) of its name. Groups and work queues are known by their folders too.
     pub(super) name: String,
     pub(super) log: LogHandle,
@@ -43,7 +43,7 @@ pub(super) struct Part {
     pub(super) topic: Rc<Description>,
 }
 
-impl Topic {
+impl PartitionState {
     pub(super) fn id(&self) -> PartitionId {
         self.log.key().partition
     }

@@ -6,7 +6,7 @@ use crate::engine::format::offset_file::encode_offset;
 use crate::engine::heal::small::SmallFile;
 use crate::engine::io::LogKey;
 use crate::engine::log::pack::{self, Keep};
-use crate::engine::log::snapshot::Picture;
+use crate::engine::log::snapshot::LogSnapshot;
 use crate::engine::log::{LogHandle, Progress};
 use crate::engine::protocol::Level;
 use crate::engine::settings::Setting;
@@ -97,12 +97,12 @@ impl Partition {
     // ---- snapshots and healing ----
 
     /// What its logs have at this moment.
-    pub(crate) fn pictures(&self) -> impl Iterator<Item = Picture> {
+    pub(crate) fn snapshots(&self) -> impl Iterator<Item = LogSnapshot> {
         let groups = self.groups.by_name().iter().filter(|(_, group)| group.has_file() || group.needs_file);
         let committed = groups.map(|(name, group)| (name.clone(), group.committed().0)).collect();
-        let journals = self.queues.by_name().map(|queue| queue.log().borrow().picture(None, Vec::new()));
+        let journals = self.queues.by_name().map(|queue| queue.log().borrow().snapshot(None, Vec::new()));
         let toml = self.topic.current_toml();
-        [self.log().borrow().picture(Some(toml.render()), committed)].into_iter().chain(journals)
+        [self.log().borrow().snapshot(Some(toml.render()), committed)].into_iter().chain(journals)
     }
 
     /// The small files that one of its logs has.

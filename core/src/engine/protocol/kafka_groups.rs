@@ -112,7 +112,7 @@ async fn list(
     let names_bytes: usize = groups.iter().map(|name| 2 * size_of_val(name) + name.len()).sum();
     let mut count = 0;
     for group in &groups {
-        client.keep_only(names_bytes + out.capacity());
+        client.set_memory_usage(names_bytes + out.capacity());
         if out.len() > LIST_BYTES_MAX {
             let message = "the list of Kafka's groups is too long; name a topic or a group";
             return Err(refusal(Code::TooLarge, message));

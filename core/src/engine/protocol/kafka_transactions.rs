@@ -71,7 +71,7 @@ async fn list(client: &Client, out: &mut Vec<u8>, encode: &Encode) -> Result<Res
             }
             client.pause(meter::REQUEST + view.partitions.len() as u64 * meter::PENDING).await;
             encode(out, &Response::Transaction(view));
-            client.keep_only(out.capacity());
+            client.set_memory_usage(out.capacity());
             count += 1;
         }
         if next.is_none() {

@@ -140,7 +140,7 @@ impl Client {
     }
 
     /// Says how much memory it has now, in place of all that it has kept.
-    pub(crate) fn keep_only(&self, bytes: usize) {
+    pub(crate) fn set_memory_usage(&self, bytes: usize) {
         self.0.bytes.set(bytes as u64);
     }
 

@@ -7,7 +7,7 @@ use crate::engine::budget::memory::Use;
 use crate::engine::context::Context;
 use crate::engine::format::transactional_id::{IdState, Parts};
 use crate::engine::io::LogKey;
-use crate::engine::log::Mark;
+use crate::engine::log::LastBatchId;
 use crate::engine::log::abort_room::Outcomes;
 use crate::engine::operation::Operation;
 use crate::engine::protocol::{CommandResult, Ticket};
@@ -55,7 +55,7 @@ pub(super) struct Entry {
     pub(super) user: Arc<str>,
     pub(super) delays: DelayGuard,
     /// The last round of the commit log that its producer has waited for.
-    pub(super) round: Option<Mark>,
+    pub(super) round: Option<LastBatchId>,
     /// So many of `state.commits` may lack their marker in a log that is not served.
     pub(super) kept_commits: usize,
     pub(super) change: Option<Box<Change>>,

@@ -32,7 +32,7 @@ use crate::engine::commit_log::CommitLog;
 use crate::engine::context::Context;
 use crate::engine::error::RequestError;
 use crate::engine::format::transactional_id::Parts;
-use crate::engine::log::{LogHandle, Mark};
+use crate::engine::log::{LastBatchId, LogHandle};
 use crate::engine::operation::{Cause, HandlerResult, Outcome};
 use crate::engine::partition::Partitions;
 use crate::engine::protocol::{CommandResult, Refusal, TopicPartition};
@@ -52,7 +52,7 @@ pub(super) struct Transactions {
     markers: Markers,
     /// For a force of the coordinator's own file all ids count as one sender. A producer writes to other logs in
     /// between, so each time it would look like a new one, and the force would wait for its former self.
-    sender: Option<Mark>,
+    sender: Option<LastBatchId>,
     /// See `lineage.rs`.
     pub(super) last_break: u64,
     timer: Option<Instant>,

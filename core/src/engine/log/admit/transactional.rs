@@ -9,7 +9,7 @@ use crate::engine::format::frame;
 use crate::engine::format::producers::First;
 use crate::engine::format::record_batch::flag;
 use crate::engine::format::transaction::{MARKER_BYTES, Marker, TransactionKey};
-use crate::engine::log::{Log, Mark, Roll};
+use crate::engine::log::{LastBatchId, Log, Roll};
 use crate::engine::protocol::{Content, Publish};
 
 impl Log {
@@ -18,7 +18,7 @@ impl Log {
         &mut self,
         connection: ConnectionId,
         serial: u64,
-        mark: &mut Option<Mark>,
+        mark: &mut Option<LastBatchId>,
         publish: &Publish,
     ) -> Admission {
         let Content::Batch(batch) = &publish.content else { unreachable!("a Kafka producer sends batches") };
@@ -58,7 +58,7 @@ impl Log {
     }
 
     /// Admits the batch with which the coordinator ends a transaction. Its space must no longer be kept.
-    pub(crate) fn admit_outcome(&mut self, mark: &mut Option<Mark>, publish: &Publish) -> Admission {
+    pub(crate) fn admit_outcome(&mut self, mark: &mut Option<LastBatchId>, publish: &Publish) -> Admission {
         let size = frame_bytes(publish);
         // With its offsets, a commit can be larger than the space that was kept for it.
         if let Some(admission) = self.make_room_for_end(size, self.abort_room.bytes) {

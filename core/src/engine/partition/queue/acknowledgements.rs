@@ -14,7 +14,7 @@ use crate::engine::format::layout;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Consumer, HandlerResult, Operation, Outcome, Output, ReplyAt};
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::{Acknowledgement, CommandResult, Level, Reply, Verdict};
 use crate::engine::units::Offset;
 use alloc::format;
@@ -34,7 +34,7 @@ impl Queue {
     pub(in crate::engine::partition) fn acknowledge(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         acknowledgements: &[Acknowledgement],
     ) -> Result<Option<Outcome>, RequestError> {
@@ -88,7 +88,7 @@ impl Queue {
     }
 
     /// Other workers choose a delay if the queue has none. Kafka's clients can't, and would spin on a job that fails.
-    fn release_delay_ms(&self, cx: &Context, topic: &Topic, deliveries: u32) -> u64 {
+    fn release_delay_ms(&self, cx: &Context, topic: &PartitionState, deliveries: u32) -> u64 {
         match self.share.backoff.delay_ms(deliveries) {
             0 if deliveries >= DELIVERIES_WITHOUT_DELAY && self.deliveries_max(topic).is_none() => {
                 FALLBACK_DELAY_MS.min(cx.config.delay_ms_max)
@@ -141,7 +141,12 @@ impl Queue {
     }
 
     /// The session of a member has ended.
-    pub(in crate::engine::partition) fn release_all(&mut self, cx: &mut Context, topic: &Topic, consumer: &Consumer) {
+    pub(in crate::engine::partition) fn release_all(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        consumer: &Consumer,
+    ) {
         self.share.give_back_all(consumer, cx.now(), self.deliveries_max(topic).filter(|_| cx.is_serving()));
         if let Consumer::Named(name) = consumer {
             self.members.forget(name);

@@ -13,7 +13,7 @@
 //! message would be neither in the queue nor among the dead letters.
 
 use super::journal::Journal;
-use super::share::Share;
+use super::share::LeaseTable;
 use crate::engine::context::Context;
 use crate::engine::context::notice::{DeadLetter, Notice};
 use crate::engine::context::tasks::Tasks;
@@ -23,7 +23,7 @@ use crate::engine::format::{job, layout, names};
 use crate::engine::io::{Home, TaskId};
 use crate::engine::log::admit::Appended;
 use crate::engine::log::read::{self, Stored};
-use crate::engine::partition::topic::{Topic, report_damage};
+use crate::engine::partition::topic::{PartitionState, report_damage};
 use crate::engine::protocol::{Body, Content, Level, Publish};
 use crate::engine::units::{Instant, Offset};
 use alloc::boxed::Box;
@@ -68,7 +68,7 @@ impl DeadLetters {
     }
 
     /// Moves every dying message as far as possible now.
-    pub(super) fn advance(&mut self, cx: &mut Context, topic: &Topic, share: &Share, journal: &Journal) {
+    pub(super) fn advance(&mut self, cx: &mut Context, topic: &PartitionState, share: &LeaseTable, journal: &Journal) {
         if !cx.is_serving() {
             return;
         }
@@ -101,8 +101,8 @@ impl DeadLetters {
     pub(super) fn resume(
         &mut self,
         cx: &mut Context,
-        (topic, group): (&Topic, &str),
-        (share, journal): (&mut Share, &mut Journal),
+        (topic, group): (&PartitionState, &str),
+        (share, journal): (&mut LeaseTable, &mut Journal),
         task: TaskId,
     ) -> bool {
         let Some((offset, read)) = self.tasks.resume(task) else { return false };
@@ -126,7 +126,7 @@ impl DeadLetters {
     }
 
     /// The message is durable in the dead-letter topic, or is gone: confirms it in the work queue.
-    pub(super) fn finish(&mut self, cx: &mut Context, share: &mut Share, journal: &mut Journal, offset: Offset) {
+    pub(super) fn finish(&mut self, cx: &mut Context, share: &mut LeaseTable, journal: &mut Journal, offset: Offset) {
         assert!(self.moves.remove(&offset).is_some(), "a dead letter is confirmed once");
         share.finish(offset);
         journal.push_confirm(&[(offset.0, 1)], share.floor());
@@ -141,7 +141,7 @@ pub(super) fn producer(journal: &Journal) -> u64 {
 
 /// Builds the dead letter: the message with headers that say where it comes from, how often it was delivered, and what
 /// happened after its last delivery.
-fn letter(topic: &str, group: &str, share: &Share, journal: &Journal, offset: Offset, stored: Stored) -> Publish {
+fn letter(topic: &str, group: &str, share: &LeaseTable, journal: &Journal, offset: Offset, stored: Stored) -> Publish {
     let (_, dying) = share.dying().find(|(dying, _)| *dying == offset).expect("it is dying until it is finished");
     let Stored { timestamp_ms, mut attributes, mut nulls, value } = stored;
     attributes.forget_fate(&mut nulls);

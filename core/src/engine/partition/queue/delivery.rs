@@ -15,7 +15,7 @@ use crate::engine::io::Io;
 use crate::engine::log::SharedLog;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output, Wait};
-use crate::engine::partition::topic::{Topic, no_topic, report_damage};
+use crate::engine::partition::topic::{PartitionState, no_topic, report_damage};
 use crate::engine::protocol::{Claim, Messages, Reply, Request, Ticket};
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::units::{Instant, Offset};
@@ -87,7 +87,7 @@ impl Queue {
     pub(in crate::engine::partition) fn reserve(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         request: Reserve,
         reserved: u64,
@@ -163,7 +163,7 @@ impl Queue {
     #[inline]
     fn take(
         &mut self,
-        topic: &Topic,
+        topic: &PartitionState,
         max: u64,
         limit: Offset,
         bounds: Bounds,
@@ -184,7 +184,7 @@ impl Queue {
     }
 
     /// Moves the queue behind the messages that were removed before it reached them. The gap is reported with the next message.
-    pub(super) fn skip_removed(&mut self, cx: &mut Context, topic: &Topic, by: Ticket) {
+    pub(super) fn skip_removed(&mut self, cx: &mut Context, topic: &PartitionState, by: Ticket) {
         self.pass_hidden(cx, topic);
         let gap = self.share.next()..topic.log.start();
         if !gap.is_empty() && gap.end < topic.log.stable() {
@@ -200,7 +200,7 @@ impl Queue {
     pub(in crate::engine::partition) fn claim(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         (claim, lease_ms, meta): (&Claim, u64, bool),
         reserved: u64,
@@ -235,7 +235,13 @@ impl Queue {
     }
 
     /// Reads the next messages for a CLAIM. `None`: there are none.
-    fn claim_next(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, claiming: Claiming) -> Option<Outcome> {
+    fn claim_next(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        op: &Operation,
+        claiming: Claiming,
+    ) -> Option<Outcome> {
         cx.io.spend(self.share.pending() * meter::PENDING);
         let reader = Reader { consumer: &op.caller.consumer(), by: op.id };
         let taken = self.share.claim(&claiming.claim, self.deliveries_max(topic), reader, cx.now()..claiming.until);
@@ -247,7 +253,7 @@ impl Queue {
     fn begin_reading(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         mut taken: Vec<Taken>,
         purpose: Purpose,
@@ -275,7 +281,7 @@ impl Queue {
     pub(super) fn delivery_ended(
         &mut self,
         cx: &mut Context,
-        topic: &mut Topic,
+        topic: &mut PartitionState,
         Ended { op, purpose, taken, mut read }: Ended,
     ) {
         let mut is_screened = false;
@@ -342,7 +348,7 @@ impl Queue {
     fn reserved(
         &mut self,
         cx: &mut Context,
-        topic: &mut Topic,
+        topic: &mut PartitionState,
         op: &Operation,
         (request, gap): (Reserve, Option<Range<Offset>>),
         taken: &[Taken],
@@ -376,7 +382,7 @@ impl Queue {
     fn claimed(
         &mut self,
         cx: &mut Context,
-        topic: &mut Topic,
+        topic: &mut PartitionState,
         op: &Operation,
         mut claiming: Claiming,
         taken: &[Taken],
@@ -435,7 +441,7 @@ impl Queue {
     fn answer(
         &mut self,
         cx: &mut Context,
-        topic: &mut Topic,
+        topic: &mut PartitionState,
         op: &Operation,
         offsets: &[Offset],
         messages: Messages,

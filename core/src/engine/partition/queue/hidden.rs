@@ -7,7 +7,7 @@ use super::Queue;
 use super::share::{Bounds, Reader, Taken};
 use crate::engine::context::Context;
 use crate::engine::format::journal::Run;
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::Ticket;
 use crate::engine::units::{Instant, Offset};
 use alloc::vec::Vec;
@@ -16,7 +16,7 @@ use core::ops::Range;
 impl Queue {
     /// Moves the queue past the hidden offsets that come next.
     #[inline]
-    pub(super) fn pass_hidden(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn pass_hidden(&mut self, cx: &mut Context, topic: &PartitionState) {
         let end = topic.log.skip_hidden(self.share.next());
         if end > self.share.next() {
             let runs = self.share.skip_to(end);
@@ -25,12 +25,12 @@ impl Queue {
         }
     }
 
-    /// As [`Share::take`](super::share::Share::take), but hidden offsets don't count towards `max`. The delivery
+    /// As [`LeaseTable::take`](super::share::LeaseTable::take), but hidden offsets don't count towards `max`. The delivery
     /// flushes the journal, so call [`Queue::pass_hidden`] first.
     #[inline(never)]
     pub(super) fn take_around_hidden(
         &mut self,
-        topic: &Topic,
+        topic: &PartitionState,
         max: u64,
         limit: Offset,
         bounds: Bounds,

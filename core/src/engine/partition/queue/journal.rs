@@ -7,7 +7,7 @@
 //! there yet*.) If the queue has a backlog or errors, pages with them follow the checkpoint, and the journal starts there only when the
 //! last page is forced. (Crash story: *the page that was not there yet*.)
 
-use super::share::Share;
+use super::share::LeaseTable;
 use crate::engine::context::Context;
 use crate::engine::format::frame;
 use crate::engine::format::journal::{Run, encode_confirm};
@@ -132,7 +132,7 @@ impl Journal {
     /// Writes the waiting records, as far as the log has space. If the disk is full, the operations that wait for them
     /// are answered anyway: a delivery count that is too low after a restart is better than consumers that get no
     /// messages.
-    pub(super) fn flush(&mut self, cx: &mut Context, share: &Share) {
+    pub(super) fn flush(&mut self, cx: &mut Context, share: &LeaseTable) {
         if self.checkpoint == Checkpoint::Due {
             let bytes = encode_checkpoint(&share.checkpoint(cx.io.now()), share.backlog.index());
             match self.append_now(cx, &bytes) {
@@ -160,7 +160,7 @@ impl Journal {
 
     /// Writes the next page behind a checkpoint, if one is missing. One at a time, so that clients are served in between.
     #[inline]
-    pub(super) fn write_page(&mut self, cx: &mut Context, share: &Share) {
+    pub(super) fn write_page(&mut self, cx: &mut Context, share: &LeaseTable) {
         let Checkpoint::Paging { base, from } = self.checkpoint else { return };
         if self.is_behind() || !self.log().has_space() || !cx.is_serving() || self.log().is_retired() {
             return;
@@ -183,7 +183,7 @@ impl Journal {
 
     /// Writes the waiting records. If some are left, returns the wait for an operation that would add more: they could
     /// pile up in memory.
-    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, share: &Share) -> Option<Outcome> {
+    pub(super) fn flush_or_wait(&mut self, cx: &mut Context, share: &LeaseTable) -> Option<Outcome> {
         self.flush(cx, share);
         (self.is_behind() && self.log().has_space()).then(|| self.wait_for_room(cx))
     }

@@ -14,7 +14,7 @@ use crate::engine::log::LogHandle;
 use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::{Level, Reply};
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
@@ -34,7 +34,7 @@ impl Queue {
     pub(in crate::engine::partition) fn confirm(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         mut offsets: Vec<Offset>,
         any: bool,
@@ -87,7 +87,7 @@ impl Queue {
     }
 
     /// The record at the offset `at` of the journal confirms these messages.
-    pub(super) fn finish(&mut self, cx: &mut Context, topic: &Topic, offsets: &[Offset], at: Offset) {
+    pub(super) fn finish(&mut self, cx: &mut Context, topic: &PartitionState, offsets: &[Offset], at: Offset) {
         for offset in offsets {
             self.share.finish_by(*offset, Some(at));
         }
@@ -139,7 +139,7 @@ impl Queue {
     pub(in crate::engine::partition) fn put_part(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         part: &Confirmation,
     ) -> u64 {
         let at = self.log().borrow_mut().put_value(Kind::QueueOperation, &part.record);
@@ -150,7 +150,7 @@ impl Queue {
     pub(in crate::engine::partition) fn abort(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         offset: Offset,
         (delay_ms, error): (u64, Option<&str>),
@@ -176,7 +176,7 @@ impl Queue {
         Ok(Outcome::Done(Reply::Aborted { offset: offset.0 }))
     }
 
-    pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &Topic, offset: Offset, delay_ms: u64) {
+    pub(super) fn give_back_for(&mut self, cx: &mut Context, topic: &PartitionState, offset: Offset, delay_ms: u64) {
         self.share.give_back(offset, cx.now().after_ms(delay_ms), Reason::Aborted, self.deliveries_max(topic));
         // Without a delay there is nothing to record: a restart makes the message available anyway.
         if delay_ms > 0 {
@@ -187,7 +187,7 @@ impl Queue {
     pub(in crate::engine::partition) fn extend(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         offset: Offset,
         lease_ms: u64,
@@ -202,7 +202,7 @@ impl Queue {
     pub(in crate::engine::partition) fn steal(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         offset: Offset,
     ) -> HandlerResult {
         if self.share.holder(offset).is_some() {

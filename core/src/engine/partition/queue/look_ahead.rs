@@ -22,7 +22,7 @@ use crate::engine::log::SharedLog;
 use crate::engine::log::admit::Appended;
 use crate::engine::log::read::{self, Wanted};
 use crate::engine::operation::Cause;
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::Item;
 use crate::engine::units::{Instant, Offset};
 use alloc::string::String;
@@ -91,12 +91,12 @@ pub(super) fn entry(offset: u64, message: &Message<'_>, is_ordered: bool) -> Ent
 
 impl Queue {
     #[inline]
-    fn must_look(&self, topic: &Topic) -> bool {
+    fn must_look(&self, topic: &PartitionState) -> bool {
         self.is_ordered() || self.expects_times(topic)
     }
 
     #[inline]
-    fn expects_times(&self, topic: &Topic) -> bool {
+    fn expects_times(&self, topic: &PartitionState) -> bool {
         self.share.next() < self.look.suspected.max(self.look.needed).max(topic.log.scheduled_end())
             || self.share.next().0 < self.share.cancellations().end()
     }
@@ -109,7 +109,7 @@ impl Queue {
 
     /// The messages below this offset can be taken unseen.
     #[inline]
-    pub(super) fn unseen_limit(&self, cx: &Context, topic: &Topic) -> Offset {
+    pub(super) fn unseen_limit(&self, cx: &Context, topic: &PartitionState) -> Offset {
         // Without an order, a full disk or memory must not stop the consumers (P11).
         let waits = self.must_look(topic) && (self.is_ordered() || !self.is_cramped(cx));
         if waits { self.share.next() } else { topic.log.stable() }
@@ -117,7 +117,7 @@ impl Queue {
 
     /// Makes messages due, and begins to look at further ones if that is needed.
     #[inline]
-    pub(super) fn look_ahead(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn look_ahead(&mut self, cx: &mut Context, topic: &PartitionState) {
         if self.share.backlog.index().scheduled() > 0 {
             self.promote(cx, topic);
         }
@@ -147,7 +147,7 @@ impl Queue {
         self.share.backlog.ready() < 2 * cx.io.scaled(READY_MAX)
     }
 
-    fn promote(&mut self, cx: &mut Context, topic: &Topic) {
+    fn promote(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.report_removed(cx, topic);
         for _ in 0..cx.io.scaled(STEP_MESSAGES) {
             if !(self.has_room_for_due(cx) && self.share.backlog.promote(cx.io.now().wall_ms)) {
@@ -158,7 +158,7 @@ impl Queue {
     }
 
     /// Nobody would miss a scheduled message before it is due. Its consumer gets a gap then.
-    fn report_removed(&mut self, cx: &Context, topic: &Topic) {
+    fn report_removed(&mut self, cx: &Context, topic: &PartitionState) {
         let (from, start) = (self.look.reported, topic.log.start());
         if from >= start {
             return;
@@ -186,7 +186,7 @@ impl Queue {
     }
 
     /// Continues a task, if it is this one's. Returns whether it has ended.
-    pub(super) fn resume_look(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> bool {
+    pub(super) fn resume_look(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> bool {
         let Some(found) = self.look.tasks.resume(task) else { return false };
         self.look.found = found;
         self.record_found(cx, topic);
@@ -194,7 +194,7 @@ impl Queue {
     }
 
     /// Adds what was found to the backlog, if the journal has room.
-    pub(super) fn record_found(&mut self, cx: &mut Context, topic: &mut Topic) {
+    pub(super) fn record_found(&mut self, cx: &mut Context, topic: &mut PartitionState) {
         if self.look.found.is_empty() {
             return;
         }

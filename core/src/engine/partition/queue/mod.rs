@@ -36,7 +36,7 @@ mod waiting;
 pub(super) use delivery::Reserve;
 pub(super) use settings::check_settings;
 
-use super::topic::Topic;
+use super::topic::PartitionState;
 use crate::engine::budget::memory::Use;
 use crate::engine::budget::meter;
 use crate::engine::context::Context;
@@ -61,7 +61,7 @@ use dead_letters::DeadLetters;
 use journal::Journal;
 use look_ahead::LookAhead;
 use members::Members;
-use share::{Bounds, Share};
+use share::{Bounds, LeaseTable};
 
 pub(crate) use leases::Confirmation;
 pub(crate) use throttle::Holding;
@@ -83,7 +83,7 @@ pub(super) struct Queue {
     maker: String,
     toml: TopicTomlV2,
     alterations: Tasks<(Option<Ticket>, Result<TopicTomlV2, Trouble>)>,
-    share: Share,
+    share: LeaseTable,
     look: LookAhead,
     /// Messages that were removed before they were ever delivered, until a consumer is told.
     gap: Option<Range<Offset>>,
@@ -109,7 +109,7 @@ impl Queue {
         driver: Driver,
         (toml, state): (TopicTomlV2, QueueState),
     ) -> Queue {
-        let mut share = Share::recovered(state, cx.io.now(), cx.config.delay_ms_max);
+        let mut share = LeaseTable::recovered(state, cx.io.now(), cx.config.delay_ms_max);
         share.join(cx.memory.account(Use::State));
         let journal = Journal::new(driver, share.floor());
         let (dead_letters, deliveries) = (DeadLetters::new(&journal), Tasks::new(Home::Log(journal.log().key())));
@@ -207,7 +207,7 @@ impl Queue {
     // ---- events ----
 
     /// Continues one of its tasks.
-    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) {
+    pub(super) fn resume(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) {
         if let Some(ended) = self.deliveries.resume(task) {
             self.delivery_ended(cx, topic, ended);
         } else if let Some(progress) = self.journal.driver.resume(cx, task) {
@@ -220,7 +220,7 @@ impl Queue {
     }
 
     /// The journal has made progress.
-    pub(super) fn progress(&mut self, cx: &mut Context, topic: &mut Topic, progress: Progress) {
+    pub(super) fn progress(&mut self, cx: &mut Context, topic: &mut PartitionState, progress: Progress) {
         if cx.has_ended() {
             return;
         }
@@ -252,7 +252,7 @@ impl Queue {
     }
 
     /// A lease or a delay has ended, a scheduled message may be due, or a damaged dead letter is to be read again.
-    pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn timer_fired(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.timer = None;
         if cx.is_serving() {
             self.share.expire(cx.now(), self.deliveries_max(topic));
@@ -261,7 +261,7 @@ impl Queue {
     }
 
     /// A connection was closed: gives back the messages that it had reserved.
-    pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &Topic, caller: &Caller) {
+    pub(super) fn disconnect(&mut self, cx: &mut Context, topic: &PartitionState, caller: &Caller) {
         self.callers.remove(&caller.connection());
         // A stop of the broker is no failure of a job.
         let deliveries_max = self.deliveries_max(topic).filter(|_| cx.is_serving());
@@ -271,7 +271,7 @@ impl Queue {
     }
 
     /// The message at this offset is durable in the dead-letter topic.
-    pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut Topic, offset: Offset) {
+    pub(super) fn dead_lettered(&mut self, cx: &mut Context, topic: &mut PartitionState, offset: Offset) {
         self.dead_letters.finish(cx, &mut self.share, &mut self.journal, offset);
         topic.wake(cx, &Cause::DeadLetter(topic.id()));
         self.changed(cx, topic);
@@ -283,7 +283,7 @@ impl Queue {
     }
 
     /// Call this when messages may have become ready or dead letters, or a lease has another end.
-    pub(super) fn changed(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn changed(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.dead_letters.advance(cx, topic, &self.share, &self.journal);
         self.has_more(cx, topic);
         let next = [self.share.next_change(cx.now()), self.dead_letters.next_retry(), self.next_due(cx)];
@@ -295,24 +295,24 @@ impl Queue {
     // ---- consumers that wait ----
 
     /// Call this when the topic has more messages.
-    pub(super) fn has_more(&mut self, cx: &mut Context, topic: &Topic) {
+    pub(super) fn has_more(&mut self, cx: &mut Context, topic: &PartitionState) {
         self.look_ahead(cx, topic);
         self.wake(cx, topic);
     }
 
     /// Call this when messages may have become ready.
-    fn wake(&self, cx: &mut Context, topic: &Topic) {
+    fn wake(&self, cx: &mut Context, topic: &PartitionState) {
         if topic.waiters.count(&Cause::Message(self.key())) > 0 {
             cx.notify(Notice::Ready(self.key()));
         }
     }
 
     /// Takes the operation that has waited longest, if there is a message for it.
-    pub(super) fn next_to_wake(&self, cx: &Context, topic: &mut Topic) -> Option<Ticket> {
+    pub(super) fn next_to_wake(&self, cx: &Context, topic: &mut PartitionState) -> Option<Ticket> {
         self.can_deliver(cx, topic).then(|| topic.waiters.pop(&Cause::Message(self.key()))).flatten()
     }
 
-    pub(super) fn can_deliver(&self, cx: &Context, topic: &Topic) -> bool {
+    pub(super) fn can_deliver(&self, cx: &Context, topic: &PartitionState) -> bool {
         let (limit, start) = (self.unseen_limit(cx, topic), topic.log.start());
         let is_ready = self.share.has_ready(limit, self.bounds(cx, topic), cx.now());
         // A queue that looks ahead does not pass a gap before a consumer has it.
@@ -320,7 +320,7 @@ impl Queue {
         (is_ready || has_gap) && cx.is_serving() && !topic.is_paused(&self.name)
     }
 
-    fn bounds(&self, cx: &Context, topic: &Topic) -> Bounds {
+    fn bounds(&self, cx: &Context, topic: &PartitionState) -> Bounds {
         // A checkpoint has all pending messages, and is one frame.
         let mut pending_max = PENDING_CEILING;
         // Without memory for more, consumers get the messages that are pending already. A few new ones are always allowed,
@@ -333,7 +333,7 @@ impl Queue {
 
     // ---- QUEUES, PENDING, CONSUMERS ----
 
-    pub(super) fn status(&self, cx: &Context, topic: &Topic) -> QueueStatus {
+    pub(super) fn status(&self, cx: &Context, topic: &PartitionState) -> QueueStatus {
         let (journal, backlog) = (self.log().status(), self.share.backlog.counts(&cx.io, topic.log.start()));
         let status = self.share.status(cx.now(), topic.log.start());
         QueueStatus {
@@ -350,14 +350,14 @@ impl Queue {
     }
 
     /// Adds the messages that it has not looked at to a number of those that it has. These can have been removed since.
-    fn with_unseen(&self, topic: &Topic, seen: u64) -> u64 {
+    fn with_unseen(&self, topic: &PartitionState, seen: u64) -> u64 {
         let (log, next) = (&topic.log, self.share.next());
         let counts = log.message_counts();
         let all = seen + counts.between(next..log.stable());
         all.min(counts.between(self.share.floor()..log.stable().max(next)))
     }
 
-    pub(super) fn contents(&self, cx: &Context, topic: &Topic) -> QueueContents {
+    pub(super) fn contents(&self, cx: &Context, topic: &PartitionState) -> QueueContents {
         let backlog = self.share.backlog.counts(&cx.io, topic.log.start());
         cx.io.spend(meter::TOPIC);
         QueueContents {

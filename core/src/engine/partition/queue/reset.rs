@@ -13,7 +13,7 @@ use crate::engine::format::features::FrameFeatures;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output};
 use crate::engine::partition::leader_epoch;
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::{CommandResult, Level, QueueProgress, Reply};
 use crate::engine::units::Offset;
 use alloc::collections::BTreeSet;
@@ -25,7 +25,7 @@ const CANCELLATIONS_MAX: usize = 1 << 14;
 const CANCELLATIONS_ALWAYS: usize = 64;
 
 impl Queue {
-    pub(in crate::engine::partition) fn share_progress(&self, cx: &Context, topic: &Topic) -> QueueProgress {
+    pub(in crate::engine::partition) fn share_progress(&self, cx: &Context, topic: &PartitionState) -> QueueProgress {
         let status = self.status(cx, topic);
         QueueProgress {
             log: topic.full_name().into(),
@@ -44,7 +44,7 @@ impl Queue {
     pub(in crate::engine::partition) fn reset(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         to: Offset,
         validate_only: bool,
@@ -65,7 +65,7 @@ impl Queue {
         Ok(Outcome::Pending)
     }
 
-    fn check_reset(&self, topic: &Topic, to: Offset) -> Result<(), RequestError> {
+    fn check_reset(&self, topic: &PartitionState, to: Offset) -> Result<(), RequestError> {
         let (name, log) = (&self.full_name, topic.full_name());
         if self.share.dying().next().is_some() {
             let message = format!("work queue {name} of {log} is moving dead letters; try again");
@@ -90,7 +90,7 @@ impl Queue {
     pub(in crate::engine::partition) fn note_retried(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         jobs: &BTreeSet<u64>,
     ) -> HandlerResult {
@@ -111,7 +111,7 @@ impl Queue {
     }
 
     /// The journal has the cancellation of these jobs, and the queue has finished them.
-    pub(super) fn note_cancelled(&mut self, cx: &Context, topic: &Topic, offsets: &[Offset]) {
+    pub(super) fn note_cancelled(&mut self, cx: &Context, topic: &PartitionState, offsets: &[Offset]) {
         self.share.change_cancellations(|cancellations| {
             for offset in offsets {
                 cancellations.insert(offset.0..offset.0 + 1);
@@ -120,7 +120,7 @@ impl Queue {
         self.trim_cancellations(cx, topic);
     }
 
-    pub(super) fn trim_cancellations(&mut self, cx: &Context, topic: &Topic) {
+    pub(super) fn trim_cancellations(&mut self, cx: &Context, topic: &PartitionState) {
         self.share.change_cancellations(|cancellations| cancellations.trim(topic.log.start().0));
         while self.has_too_many_cancellations(cx) {
             cx.io.spend(meter::PENDING);

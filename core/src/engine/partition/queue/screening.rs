@@ -6,7 +6,7 @@ use crate::engine::context::Context;
 use crate::engine::format::journal;
 use crate::engine::format::queue_state::Extension;
 use crate::engine::log::admit::Appended;
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::{Item, Messages, Ticket};
 use crate::engine::queue_settings::QueueSetting;
 use crate::engine::units::Offset;
@@ -20,7 +20,13 @@ const BUSY_MS: u64 = 2;
 impl Queue {
     /// Takes those of the messages that this operation has read out of the reply that must not be delivered. Returns their
     /// offsets, in order.
-    pub(super) fn screen(&mut self, cx: &mut Context, topic: &Topic, by: Ticket, messages: &mut Messages) -> Vec<u64> {
+    pub(super) fn screen(
+        &mut self,
+        cx: &mut Context,
+        topic: &PartitionState,
+        by: Ticket,
+        messages: &mut Messages,
+    ) -> Vec<u64> {
         let (name, now_ms) = (self.raw_name(), cx.io.now().wall_ms);
         let oldest_ms = match self.toml.queue.get(QueueSetting::ExpireMs) {
             0 => i64::MIN,

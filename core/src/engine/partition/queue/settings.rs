@@ -9,7 +9,7 @@ use crate::engine::format::{layout, names};
 use crate::engine::io::TaskId;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome};
 use crate::engine::partition::settings::{not_stored, refusal, store};
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::Reply;
 use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange, QueueSetting, QueueSettings};
 use alloc::boxed::Box;
@@ -37,7 +37,7 @@ impl Queue {
 
     /// How often a message is delivered before it becomes a dead letter. `None`: there is no limit.
     #[inline]
-    pub(super) fn deliveries_max(&self, topic: &Topic) -> Option<u64> {
+    pub(super) fn deliveries_max(&self, topic: &PartitionState) -> Option<u64> {
         match self.toml.queue.own(QueueSetting::MaxDeliveries) {
             Some(max) => Some(max).filter(|max| *max > 0),
             None => topic.deliveries_max(),
@@ -57,7 +57,7 @@ impl Queue {
         self.share.backoff = Backoff { first_ms, longest_ms: longest_ms.min(cx.config.delay_ms_max) };
     }
 
-    fn configured(&self, cx: &Context, topic: &Topic) -> Reply {
+    fn configured(&self, cx: &Context, topic: &PartitionState) -> Reply {
         let mut all =
             QueueSettings(core::array::from_fn(|at| self.toml.queue.0[at].or(Some(QUEUE_SETTINGS[at].default))));
         all.0[QueueSetting::LeaseMs as usize] = Some(self.lease_ms(cx, 0));
@@ -70,7 +70,7 @@ impl Queue {
     pub(in crate::engine::partition) fn configure(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         change: &QueueChange,
     ) -> HandlerResult {
@@ -99,7 +99,7 @@ impl Queue {
     }
 
     /// Continues a task, if it is this one's. Returns whether it has ended.
-    pub(super) fn resume_alteration(&mut self, cx: &mut Context, topic: &mut Topic, task: TaskId) -> bool {
+    pub(super) fn resume_alteration(&mut self, cx: &mut Context, topic: &mut PartitionState, task: TaskId) -> bool {
         let Some((operation, result)) = self.alterations.resume(task) else { return false };
         match (operation, result) {
             (Some(operation), Ok(toml)) => {
@@ -122,7 +122,7 @@ impl Queue {
 /// Fails if a work queue of this topic can't have these settings.
 pub(in crate::engine::partition) fn check_settings(
     cx: &Context,
-    topic: &Topic,
+    topic: &PartitionState,
     settings: &QueueSettings,
 ) -> Result<(), RequestErrorV2> {
     let (lease_ms_max, delay_ms_max) = (cx.config.lease_ms_max, cx.config.delay_ms_max);

@@ -35,7 +35,7 @@ use core::ops::Range;
 /// The state of a pending message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum State {
-    /// It ends with [`Share::deliver`] or [`Share::put_back`]. The delivery is not counted before.
+    /// It ends with [`LeaseTable::deliver`] or [`LeaseTable::put_back`]. The delivery is not counted before.
     Reading {
         consumer: Consumer,
         by: Ticket,
@@ -158,7 +158,7 @@ impl Backoff {
 
 /// A work queue. The module documentation explains the states of a message. The sets are indexes of `pending`.
 #[derive(Debug, Default)]
-pub(super) struct Share {
+pub(super) struct LeaseTable {
     next: Offset,
     pending: BTreeMap<Offset, Pending>,
     leases: BTreeSet<(Instant, Offset)>,
@@ -187,12 +187,13 @@ fn error_bytes(error: &str) -> u64 {
     error.len() as u64 + 64
 }
 
-impl Share {
+impl LeaseTable {
     /// Creates the state from the journal. There are no leases, because the connections that had them are gone. No message
     /// waits for longer than `delay_ms_max`.
-    pub(super) fn recovered(state: QueueState, now: Now, delay_ms_max: u64) -> Share {
+    pub(super) fn recovered(state: QueueState, now: Now, delay_ms_max: u64) -> LeaseTable {
         let QueueState { replayed, backlog, errors, cancellations, .. } = state;
-        let mut share = Share { next: Offset(replayed.next), sequence: replayed.sequence, ..Share::default() };
+        let mut share =
+            LeaseTable { next: Offset(replayed.next), sequence: replayed.sequence, ..LeaseTable::default() };
         (share.backlog, share.error_bytes) =
             (Backlog::recovered(backlog), errors.values().map(|it| error_bytes(it)).sum());
         share.errors = errors;
@@ -333,7 +334,7 @@ impl Share {
         self.backlog.add(entry);
     }
 
-    /// Makes messages of the backlog pending, until [`Share::take`] finds `max`. Returns their offsets, in order.
+    /// Makes messages of the backlog pending, until [`LeaseTable::take`] finds `max`. Returns their offsets, in order.
     pub(super) fn take_from_backlog(&mut self, max: u64, bounds: Bounds, now: Instant) -> Vec<u64> {
         let due = self.ready.iter().take(max as usize).take_while(|(due, _)| *due <= now).count() as u64;
         let count = (max - due).min(self.room_for_new(bounds)).min(bounds.held_max.saturating_sub(self.held() + due));
@@ -858,13 +859,13 @@ mod tests {
     }
 
     /// Connection 1 reads this many messages.
-    fn reading(count: u64) -> Share {
-        let mut share = Share::default();
+    fn reading(count: u64) -> LeaseTable {
+        let mut share = LeaseTable::default();
         share.take(count, Offset(9), BOUNDS, Reader { consumer: &consumer(1), by: ticket(1) }, Instant(0));
         share
     }
 
-    fn claim(share: &mut Share, connection: u64, only: &[u64]) -> Vec<Taken> {
+    fn claim(share: &mut LeaseTable, connection: u64, only: &[u64]) -> Vec<Taken> {
         let claim = Claim { own: false, idle_ms: 0, from: 0, max: 9, only: only.to_vec() };
         let reader = Reader { consumer: &consumer(connection), by: ticket(connection) };
         share.claim(&claim, None, reader, Instant(5)..Instant(99))
@@ -915,7 +916,7 @@ mod tests {
 
     #[test]
     fn p13_messages_that_wait_for_a_retry_count_only_towards_all_that_are_pending() {
-        let (mut share, bounds) = (Share::default(), Bounds { held_max: 2, pending_max: 5, deliveries_max: None });
+        let (mut share, bounds) = (LeaseTable::default(), Bounds { held_max: 2, pending_max: 5, deliveries_max: None });
         let reader = Reader { consumer: &consumer(1), by: ticket(1) };
         for expected in [2, 2, 1, 0] {
             let taken = share.take(9, Offset(9), bounds, reader, Instant(0));

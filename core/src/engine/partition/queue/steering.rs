@@ -10,7 +10,7 @@ use crate::engine::format::queue_state::encode_cancellations;
 use crate::engine::log::admit::Appended;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, Consumer, HandlerResult, Operation, Outcome, Output};
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::{Claim, Level, Reply};
 use crate::engine::units::Offset;
 use alloc::format;
@@ -22,7 +22,7 @@ impl Queue {
     pub(in crate::engine::partition) fn move_to(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         to: Offset,
     ) -> HandlerResult {
@@ -58,7 +58,7 @@ impl Queue {
     pub(super) fn record_move(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         to: Offset,
         kept_below: Offset,
     ) -> Result<Option<Offset>, RequestError> {
@@ -92,7 +92,7 @@ impl Queue {
     pub(in crate::engine::partition) fn reassign(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         (claim, lease_ms): (&Claim, u64),
     ) -> Reply {

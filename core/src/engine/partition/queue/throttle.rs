@@ -17,7 +17,7 @@ use crate::engine::budget::meter;
 use crate::engine::context::Context;
 use crate::engine::format::journal::Reason;
 use crate::engine::operation::{Caller, Cause, Consumer, Operation, Outcome};
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::Reply;
 use crate::engine::units::{Instant, Offset};
 
@@ -56,7 +56,7 @@ impl Queue {
     pub(in crate::engine::partition) fn is_lone_job_due(
         &self,
         cx: &Context,
-        topic: &Topic,
+        topic: &PartitionState,
         is_for_share_group: bool,
     ) -> bool {
         if !self.share.has_due(cx.now()) || topic.is_paused(&self.name) {
@@ -91,7 +91,7 @@ impl Queue {
     pub(in crate::engine::partition) fn delivers_alone(
         &self,
         cx: &Context,
-        topic: &Topic,
+        topic: &PartitionState,
         own: Option<(Consumer, Offset)>,
     ) -> bool {
         match own {

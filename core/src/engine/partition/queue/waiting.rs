@@ -8,7 +8,7 @@ use crate::engine::error::{Code, RequestError};
 use crate::engine::format::cancellations;
 use crate::engine::log::commit::Answer;
 use crate::engine::operation::{Cause, HandlerResult, Operation, Outcome, Output, Wait};
-use crate::engine::partition::topic::Topic;
+use crate::engine::partition::topic::PartitionState;
 use crate::engine::protocol::{Level, Reply, WaitingKind, WaitingState};
 use crate::engine::units::Offset;
 use alloc::format;
@@ -20,7 +20,7 @@ impl Queue {
     pub(in crate::engine::partition) fn waiting(
         &self,
         cx: &Context,
-        topic: &Topic,
+        topic: &PartitionState,
         kind: WaitingKind,
         (from, max): (u64, u64),
     ) -> (Vec<(u64, WaitingState)>, Range<u64>) {
@@ -39,7 +39,7 @@ impl Queue {
     pub(in crate::engine::partition) fn cancel(
         &mut self,
         cx: &mut Context,
-        topic: &Topic,
+        topic: &PartitionState,
         op: &Operation,
         named: &[u64],
     ) -> HandlerResult {
@@ -87,7 +87,7 @@ impl Queue {
     }
 
     /// The journal can confirm only a message that the queue has reached. So all up to this one go into the backlog.
-    fn look_for(&mut self, cx: &mut Context, topic: &Topic, op: &Operation, last: Offset) -> HandlerResult {
+    fn look_for(&mut self, cx: &mut Context, topic: &PartitionState, op: &Operation, last: Offset) -> HandlerResult {
         self.skip_removed(cx, topic, op.id);
         self.look.needed = self.look.needed.max(last + 1);
         self.changed(cx, topic);
@@ -101,7 +101,7 @@ impl Queue {
 }
 
 /// With `visible=replicated` a queue must not reach a message that the copies lack (P18), and they may stay away (P22).
-fn wait_for_copies(cx: &Context, topic: &Topic, op: &Operation, offset: Offset) -> HandlerResult {
+fn wait_for_copies(cx: &Context, topic: &PartitionState, op: &Operation, offset: Offset) -> HandlerResult {
     let deadline = op.received.after_ms(cx.config.replicated_wait_ms);
     if cx.now() < deadline {
         let causes = Vec::from([Cause::Replicated(topic.id())]);

@@ -153,7 +153,7 @@ impl Exchange {
     /// Counts its memory and its work, and lets other clients have their turns (P13). A loop over the entries of a
     /// request calls this for each, because an entry that is refused needs no operation.
     pub(super) async fn next_entry(&self) {
-        self.client.keep_only(self.memory());
+        self.client.set_memory_usage(self.memory());
         self.steps.update(|steps| steps + 1);
         let done = self.steps.get() + self.request.entries() as u64;
         let work = (done - self.paused_for.get()) * meter::REQUEST;

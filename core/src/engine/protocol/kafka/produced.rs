@@ -118,7 +118,7 @@ impl<'a> Produced<'a> {
         }
         client.need(Need::NewBatch, 0).await;
         let pause = async |work, memory| {
-            client.keep_only(held_bytes + memory);
+            client.set_memory_usage(held_bytes + memory);
             client.need(Need::Unpacking, work).await;
         };
         let source = Source::Producer { bytes_max: self.bytes_max };
@@ -188,7 +188,7 @@ impl<'a> Produced<'a> {
                 return Err(too_large(self.bytes_max));
             }
             if out.len() - paused_at >= STEP_BYTES {
-                client.keep_only(held_bytes + out.capacity() + fields.capacity());
+                client.set_memory_usage(held_bytes + out.capacity() + fields.capacity());
                 client.pause(meter::bytes(out.len() - paused_at)).await;
                 paused_at = out.len();
             }
@@ -223,7 +223,7 @@ impl<'a> Produced<'a> {
             self.scan_step(&mut scan, client.wall_ms() as i64, messages.as_deref_mut())?;
             let bytes = (scan.head.plain_bytes - before) as usize;
             if bytes >= STEP_BYTES {
-                client.keep_only(held_bytes + messages.as_deref().map_or(0, Vec::capacity));
+                client.set_memory_usage(held_bytes + messages.as_deref().map_or(0, Vec::capacity));
                 client.pause(meter::bytes(bytes)).await;
             }
         }

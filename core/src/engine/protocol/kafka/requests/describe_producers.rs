@@ -66,7 +66,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
             exchange.next_entry().await;
             let found = producers_in(exchange, place(&escaped, partition_index)).await;
             let count = write_partition(exchange, partition_index, found);
-            exchange.client.keep_only(exchange.memory());
+            exchange.client.set_memory_usage(exchange.memory());
             exchange.client.pause(count as u64 * meter::PENDING).await;
         }
     }

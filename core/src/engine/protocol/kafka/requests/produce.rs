@@ -111,7 +111,7 @@ async fn handle(exchange: &mut Exchange) -> Option<()> {
         }
     }
     exchange.kept_bytes -= request_bytes;
-    exchange.client.keep_only(exchange.memory());
+    exchange.client.set_memory_usage(exchange.memory());
     for _ in 0..parts.iter().filter(|part| part.result.is_none()).count() {
         let (number, reply) = exchange.client.next().await;
         finish(exchange, &mut parts[number as usize - 1], offset_in(reply, &level));
@@ -227,7 +227,7 @@ async fn prepare(
         refused.remove(key);
     }
     let Checked { batch, refusal_if_new } = check(exchange, &produced, rules, message_bytes_max).await?;
-    exchange.client.keep_only(exchange.memory());
+    exchange.client.set_memory_usage(exchange.memory());
     let wait_ms = deadline_ms.saturating_sub(exchange.client.now_ms());
     part.append_time_ms = rules.records.uses_append_time.then(AppendTime::default);
     let options =
@@ -248,7 +248,7 @@ async fn check(
     let client = &exchange.client;
     let checked = produced.check(client, exchange.memory(), !rules.records.is_uncompressed).await?;
     let Some(head) = checked.batch.head().filter(|_| !rules.features.contains(features)) else { return Ok(checked) };
-    client.keep_only(exchange.memory() + checked.batch.size());
+    client.set_memory_usage(exchange.memory() + checked.batch.size());
     match client.call(Request::Call(Call::new(Command::EnableFeatures(features)))).await {
         Ok(_) => Ok(checked),
         Err(error) if produced.is_transactional() => Err(Failure::of_topic(error)),

@@ -187,7 +187,7 @@ async fn acquire(exchange: &mut Exchange, session: &SessionRequest, mut left: Ac
         left.bytes = left.bytes.min(source.reply_bytes_max).saturating_sub(result.records.len() as u64);
         served.push(source.partition);
         exchange.kept_bytes += PARTITION_BYTES + result.records.capacity() + size_of_val(&result.acquired[..]);
-        exchange.client.keep_only(exchange.memory());
+        exchange.client.set_memory_usage(exchange.memory());
         exchange.client.pause(meter::bytes(result.records.len())).await;
     }
 }

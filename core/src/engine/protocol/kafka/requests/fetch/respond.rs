@@ -108,7 +108,7 @@ impl Draft<'_> {
                 exchange.response.write(&without_records(&set[slot]));
                 self.quiet += 1;
                 if self.quiet.is_multiple_of(QUIET_STEP) {
-                    exchange.client.keep_only(exchange.memory());
+                    exchange.client.set_memory_usage(exchange.memory());
                     exchange.client.pause(QUIET_STEP).await;
                 }
                 continue;
