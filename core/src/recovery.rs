@@ -1,21 +1,49 @@
 //! Recovery: the start of the broker, from the files in a data directory to topics that can be served.
 
-pub use crate::engine::recovery::{Inspector, Tool, is_free, missing_partitions};
+pub mod repair;
+mod tool;
+
+use crate::config::Config;
+use crate::engine::recovery as engine;
+use alloc::string::String;
+use alloc::vec::Vec;
+use inspect::DirectoryFindings;
+
+pub use crate::engine::recovery::is_free;
+pub use tool::Tool;
+
+/// Runs the first half of recovery, for tools that look at a data directory and never change it. It emits only `List`,
+/// `Open`, `Read` and `CloseFile`.
+pub type Inspector = Tool<DirectoryFindings>;
+
+impl Default for Inspector {
+    fn default() -> Inspector {
+        Inspector::new()
+    }
+}
+
+impl Inspector {
+    /// Creates an inspector. It begins with the event `Start`.
+    pub fn new() -> Inspector {
+        Inspector::with_config(Config::default())
+    }
+
+    /// The same with the settings of a broker. It reads every segment, however few of them that broker's start reads.
+    pub fn with_config(config: Config) -> Inspector {
+        Tool { engine: engine::Inspector::with_config(config) }
+    }
+}
+
+/// A tool that finds the folders in which a topic lacks its partition. It reads no segment, and changes nothing.
+pub fn missing_partitions() -> Tool<Vec<String>> {
+    Tool { engine: engine::missing_partitions() }
+}
 
 /// Recovery, first half: reads what a start has to know, decides whether it is damaged, and changes nothing.
 pub mod inspect {
     pub use crate::engine::recovery::inspect::{
         Conclusion, Damage, DirectoryFindings, FirstInvalid, SegmentFindings, Tail, TopicFindings, UNKNOWN_FORMAT,
         conclude,
-    };
-}
-
-/// Repair: brings a damaged data directory back into a state that a broker serves, and keeps everything that is
-/// whole.
-pub mod repair {
-    pub use crate::engine::recovery::repair::{
-        Decisions, GroupOffset, Healed, HealedFile, Healer, Hurt, Losses, Marker, Options, RecordReader, Records,
-        Repair, RepairV2, Repairer, RepairerV2,
     };
 }
 

@@ -2,7 +2,7 @@
 //! [effects](crate::engine::effect).
 
 use crate::engine::access::Identity;
-use crate::engine::config::{Config, ConfigV2};
+use crate::engine::config::ConfigV2;
 use crate::engine::effect::{ConnectionId, EffectId, IoError, Outcome};
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -21,7 +21,7 @@ pub struct Now {
 /// The most bytes that one [`Event::Received`] has.
 pub const RECEIVED_BYTES_MAX: u32 = 64 << 10;
 
-/// One thing that happened. The type is closed (decision 21): see [`EventV2`].
+/// One thing that happened.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Event {
     /// The first event: begin recovery.
@@ -30,11 +30,13 @@ pub enum Event {
     Stop,
     /// The time that [`Broker::next_wake`](crate::engine::broker::Broker::next_wake) returned has come.
     Wake,
-    /// Apply a new configuration, which [`Config::validate`](crate::engine::config::Config::validate) has accepted. Only some
+    /// Apply a new configuration, which [`ConfigV2::validate`] has accepted. Only some
     /// settings can change while the process runs. Reports say which were changed, and which need a restart.
     Reconfigure {
-        /// The new configuration. Settings that only a [`ConfigV2`] has keep their values.
-        config: Box<Config>,
+        /// The complete new configuration.
+        config: Box<ConfigV2>,
+        /// Names of the backend's own settings that it has changed.
+        changed_elsewhere: Vec<&'static str>,
         /// Names of the backend's own settings that differ too, but need a restart.
         kept_elsewhere: Vec<&'static str>,
     },
@@ -94,28 +96,4 @@ pub enum Event {
         /// The client.
         connection: ConnectionId,
     },
-}
-
-/// Any event, for [`Broker::handle_v2`](crate::engine::broker::Broker::handle_v2).
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum EventV2 {
-    /// One of the closed set.
-    V1(Event),
-    /// As [`Event::Reconfigure`], with every setting.
-    Reconfigure {
-        /// The complete new configuration.
-        config: Box<ConfigV2>,
-        /// Names of the backend's own settings that it has changed.
-        changed_elsewhere: Vec<&'static str>,
-        /// Names of the backend's own settings that differ too, but need a restart.
-        kept_elsewhere: Vec<&'static str>,
-    },
-}
-
-impl From<Event> for EventV2 {
-    #[inline]
-    fn from(event: Event) -> EventV2 {
-        EventV2::V1(event)
-    }
 }

@@ -33,6 +33,6 @@ mod session;
 pub mod settings;
 mod sorted_map;
 #[cfg(test)]
-mod testing;
+pub(crate) mod testing;
 mod topic;
 mod units;

@@ -10,7 +10,7 @@ use super::verify::shown_name;
 use crate::{escape, exit};
 use plimsoll_core::engine::format::{layout, names};
 use plimsoll_core::engine::recovery::repair::{
-    Decisions, GroupOffset, Healed, Hurt, Losses, Options, Repair, RepairV2, RepairerV2,
+    Decisions, GroupOffset, Healed, Hurt, Losses, Options, Repair, Repairer,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -87,7 +87,7 @@ fn transaction(text: &str) -> Result<(i64, u64), String> {
 
 /// Repairs, or prints what is damaged.
 pub(crate) fn run(args: Args) -> i32 {
-    let (healed, RepairV2 { repair, losses, .. }) = match repair(&args) {
+    let (healed, repair) = match repair(&args) {
         Ok(both) => both,
         Err(sentence) => {
             complain("repair", sentence);
@@ -96,8 +96,8 @@ pub(crate) fn run(args: Args) -> i32 {
     };
     let mut out = output();
     let printed = match args.json {
-        true => writeln!(out, "{}", json(&args, &healed, &repair, &losses)),
-        false => print(&mut out, &args, &healed, &repair, &losses),
+        true => writeln!(out, "{}", json(&args, &healed, &repair)),
+        false => print(&mut out, &args, &healed, &repair),
     };
     match printed.and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -126,7 +126,7 @@ fn status(args: &Args, healed: &Healed, repair: &Repair) -> &'static str {
     }
 }
 
-fn repair(args: &Args) -> Result<(Healed, RepairV2), String> {
+fn repair(args: &Args) -> Result<(Healed, Repair), String> {
     let in_place = args.in_place || args.output.is_some();
     let dir = args.output.as_ref().unwrap_or(&args.dir);
     let shown = |sentence: String| format!("{}: {sentence}", dir.display());
@@ -170,7 +170,7 @@ fn repair(args: &Args) -> Result<(Healed, RepairV2), String> {
                 complain("repair", "it is unknown where the copies of this directory are; name them with --copy")
             });
         }
-        (Healed::default(), RepairerV2::deciding(None, options, decisions))
+        (Healed::default(), Repairer::new(None, options, decisions))
     } else {
         let compacts = args.compact.as_ref().map(|word| word != "no");
         let healed =
@@ -182,7 +182,7 @@ fn repair(args: &Args) -> Result<(Healed, RepairV2), String> {
             let advice = "nothing shows that its offsets mean the same; plimsoll export --data reads its messages";
             bar.suspend(|| complain("repair", format_args!("nothing is fetched from {copy}: {advice}")));
         }
-        (healed.clone(), RepairerV2::deciding(Some(healed), options, decisions))
+        (healed.clone(), Repairer::new(Some(healed), options, decisions))
     };
     let repaired = Offline::open(dir, access)?.run(repairer, &mut progress);
     bar.finish_and_clear();
@@ -201,7 +201,7 @@ fn print_healed(out: &mut impl Write, args: &Args, healed: &Healed) -> io::Resul
     healed.missing.iter().try_for_each(|dir| writeln!(out, "{dir}\n  is missing, and can't be fetched from a copy"))
 }
 
-fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair, losses: &Losses) -> io::Result<()> {
+fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair) -> io::Result<()> {
     let status = status(args, healed, repair);
     if status == "OK" {
         return writeln!(out, "{}: nothing is damaged", args.output.as_ref().unwrap_or(&args.dir).display());
@@ -213,14 +213,14 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair, lo
             file = &hurt.file;
             writeln!(out, "{}", file.escape_debug())?;
         }
-        print_hurt(out, hurt, losses)?;
+        print_hurt(out, hurt, &repair.losses)?;
     }
     if let Some(more) = repair.hurts.len().checked_sub(SHOWN_MAX).filter(|more| *more > 0) {
         writeln!(out, "… and {more} more damaged places; --json shows all")?;
     }
     let is_done = status == "REPAIRED";
     writeln!(out)?;
-    print_losses(out, healed, repair, losses, is_done)?;
+    print_losses(out, healed, repair, is_done)?;
     for question in &repair.questions {
         print_wrapped(out, "", question)?;
     }
@@ -248,13 +248,8 @@ fn print(out: &mut impl Write, args: &Args, healed: &Healed, repair: &Repair, lo
     writeln!(out, "  {command} --in-place     keeps the damaged files beside")
 }
 
-fn print_losses(
-    out: &mut impl Write,
-    healed: &Healed,
-    repair: &Repair,
-    losses: &Losses,
-    is_done: bool,
-) -> io::Result<()> {
+fn print_losses(out: &mut impl Write, healed: &Healed, repair: &Repair, is_done: bool) -> io::Result<()> {
+    let losses = &repair.losses;
     let (lost, durable) = (losses.messages, losses.durable);
     let lacks_partition = repair.hurts.iter().any(is_missing_partition);
     match (lost, is_done) {
@@ -402,7 +397,8 @@ fn lost_kafka_records(repair: &Repair) -> u64 {
     repair.hurts.iter().filter(is_of_kafka).map(|hurt| hurt.lost.end - hurt.lost.start).sum()
 }
 
-fn json(args: &Args, healed: &Healed, repair: &Repair, losses: &Losses) -> Value {
+fn json(args: &Args, healed: &Healed, repair: &Repair) -> Value {
+    let losses = &repair.losses;
     json!({
         "status": status(args, healed, repair),
         "healed": healed.files.iter().map(|it| json!({ "file": it.file, "from": it.from, "kept": it.kept })).collect::<Vec<_>>(),

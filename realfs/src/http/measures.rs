@@ -9,7 +9,7 @@ use super::family::Family;
 use super::process;
 use crate::ages::{self, Ages, value};
 use plimsoll_client::{Client, Code, Error, Measured};
-use plimsoll_core::engine::broker::metrics::scopes_v2;
+use plimsoll_core::engine::broker::metrics::SCOPES;
 use plimsoll_core::engine::metric::{Kind, Metric};
 use serde_json::Value;
 use std::path::PathBuf;
@@ -41,7 +41,7 @@ const AGE_IN_TOPIC: Metric = Metric { help: "Age of the first message that is st
 
 /// All metrics: those of the broker, and those that are added here.
 pub(super) static FAMILIES: LazyLock<Vec<Family>> = LazyLock::new(|| {
-    let of_broker = scopes_v2().map(|scope| {
+    let of_broker = SCOPES.iter().map(|scope| {
         let mut metrics = (scope.metrics)();
         metrics.extend(match scope.name {
             "broker" => vec![READY, STANDBY, NO_STORE, SILENCE],

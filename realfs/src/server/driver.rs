@@ -30,7 +30,7 @@ use mio::{Events, Interest, Poll, Token, Waker};
 use plimsoll_core::engine::access::Identity;
 use plimsoll_core::engine::broker::Broker;
 use plimsoll_core::engine::effect::{ConnectionId, FieldValue, Outcome, Report};
-use plimsoll_core::engine::event::{Event, EventV2};
+use plimsoll_core::engine::event::Event;
 use rustix::fd::{AsRawFd, OwnedFd};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 use std::collections::{BTreeMap, VecDeque};
@@ -170,7 +170,7 @@ impl Driver {
         let send_stall = Duration::from_millis(options.config.send_stall_ms_max);
         secured.warnings.into_iter().for_each(|warning| options.log.warn(warning));
         options.config.users = secured.users;
-        let mut broker = Broker::new_v2(options.config.clone()).map_err(io::Error::other)?;
+        let mut broker = Broker::new(options.config.clone()).map_err(io::Error::other)?;
         broker.use_decoders(crate::decoders::fastest());
         broker.serve_from(&choice);
         broker.locate_copies(locations);
@@ -249,10 +249,10 @@ impl Driver {
     }
 
     /// Tells the broker what happened.
-    fn tell(&mut self, event: impl Into<EventV2>) {
+    fn tell(&mut self, event: Event) {
         let now = now();
         self.told_ns = now.monotonic_ns;
-        self.broker.handle_v2(now, event.into(), &mut self.backend);
+        self.broker.handle(now, event, &mut self.backend);
     }
 
     /// Notes a transfer of so many bytes. A large one is told at once: the limits of a round have to see the time that it takes.
@@ -590,7 +590,7 @@ impl Driver {
                 self.replace_tls(secured.tls);
                 config.users = secured.users;
                 config.memory_bytes = memory::budget(config.memory_bytes);
-                self.tell(EventV2::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
+                self.tell(Event::Reconfigure { config: Box::new(config), changed_elsewhere, kept_elsewhere: kept });
             }
             Err(sentence) => {
                 let fields = vec![("reason", FieldValue::Text(sentence))];

@@ -61,7 +61,7 @@ pub struct Harness {
     /// Whether `Stopped` was emitted since the last start.
     pub stopped: bool,
     broker: Broker,
-    /// That of the last start.
+    /// That of the last start or reload.
     config: ConfigV2,
     now: Now,
     todo: VecDeque<(EffectId, Effect)>,
@@ -92,7 +92,7 @@ impl Harness {
             reports: Vec::new(),
             halted: None,
             stopped: false,
-            broker: Broker::new_v2(config.clone()).expect("a valid configuration"),
+            broker: Broker::new(config.clone()).expect("a valid configuration"),
             config,
             now: START_TIME,
             todo: VecDeque::new(),
@@ -119,7 +119,9 @@ impl Harness {
 
     /// Gives the broker another configuration, and runs until it is quiet.
     pub fn reconfigure(&mut self, config: Config) {
-        self.tell(Event::Reconfigure { config: Box::new(config), kept_elsewhere: Vec::new() });
+        self.config.v1 = config;
+        let config = Box::new(self.config.clone());
+        self.tell(Event::Reconfigure { config, changed_elsewhere: Vec::new(), kept_elsewhere: Vec::new() });
         self.run();
     }
 
@@ -332,7 +334,7 @@ impl Harness {
     /// [`Harness::kill_and_restart`] without the start.
     pub fn kill(&mut self, config: Config) {
         self.config.v1 = config;
-        self.broker = Broker::new_v2(self.config.clone()).expect("a valid configuration");
+        self.broker = Broker::new(self.config.clone()).expect("a valid configuration");
         self.disk.close_all();
         self.todo.clear();
         self.events.clear();

@@ -436,7 +436,8 @@ impl Machine {
 
     /// The broker reloads its settings.
     pub(crate) fn reconfigure(&mut self) {
-        self.events.push_back(Event::Reconfigure { config: Box::new(self.config.clone()), kept_elsewhere: Vec::new() });
+        let config = Box::new(self.broker_config());
+        self.events.push_back(Event::Reconfigure { config, changed_elsewhere: Vec::new(), kept_elsewhere: Vec::new() });
         self.handle_events();
     }
 
@@ -527,10 +528,14 @@ impl Machine {
         }
     }
 
-    fn serve(&mut self, choice: Choice) {
+    fn broker_config(&self) -> ConfigV2 {
         let mut config = ConfigV2::from(self.config.clone());
         config.kafka_group_expiry_ms = self.kafka_group_expiry_ms;
-        let mut broker = Broker::new_v2(config).expect("a valid configuration");
+        config
+    }
+
+    fn serve(&mut self, choice: Choice) {
+        let mut broker = Broker::new(self.broker_config()).expect("a valid configuration");
         broker.serve_from(&choice);
         let locate = |place: CopyId| {
             let file_system = if self.shared_file_system.contains(&place) { u64::MAX } else { place.0.into() };

@@ -5,9 +5,9 @@ use crate::disk::SimDisk;
 use crate::driver;
 use plimsoll_core::engine::effect::{CopyId, Effect};
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery::Tool;
-use plimsoll_core::engine::recovery::repair::{GroupOffset, Healer, Options, Repair, Repairer};
 use plimsoll_core::engine::settings::Setting;
+use plimsoll_core::recovery::Tool;
+use plimsoll_core::recovery::repair::{GroupOffset, Healer, Options, Repair, Repairer};
 
 impl Machine {
     /// All directories, and the store.
@@ -101,7 +101,7 @@ impl Machine {
         self.kill(&mut crate::disk::Replay::default());
         // They are only read.
         let mut copies: Vec<SimDisk> = copies.iter().map(|copy| self.content_of(*copy)).collect();
-        let ended = driver::run_tool(tool, &mut self.now, 1000, |effect| {
+        let ended = driver::run_tool(tool.into(), &mut self.now, 1000, |effect| {
             *effects = effects.checked_sub(1)?;
             Some(match effect {
                 Effect::OnCopy { copy, effect } => copies[copy.0 as usize].apply(*effect),

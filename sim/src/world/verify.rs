@@ -9,7 +9,7 @@ use crate::stored::{Layer, StoredLog};
 use plimsoll_core::engine::config::Config;
 use plimsoll_core::engine::effect::Effect;
 use plimsoll_core::engine::format::layout;
-use plimsoll_core::engine::recovery::repair::{Options, Repairer};
+use plimsoll_core::engine::recovery::repair::{Decisions, Options, Repairer};
 use plimsoll_core::engine::recovery::{Inspector, Tool};
 
 impl World {
@@ -61,7 +61,10 @@ impl World {
     pub(super) fn repair_leaves_no_damage(&self, mut disk: SimDisk) -> Flow {
         let mut changes_max = 1;
         let repaired = loop {
-            let repairer = Repairer::new(Options { in_place: true, advice: "repeat it".into(), ..Options::default() });
+            let options = Options { in_place: true, advice: "repeat it".into(), ..Options::default() };
+            let mut decisions = Decisions::default();
+            decisions.commits_others = Some(false);
+            let repairer = Repairer::new(None, options, decisions);
             match self.run_tool(repairer, &mut disk, changes_max) {
                 Some(repaired) => break repaired,
                 None if changes_max > 100_000 => return Ok(broken("P9", "a repair never ends")?),

@@ -34,7 +34,7 @@ const START_REPORT_MS: u64 = 1_000;
 /// The result of recovery.
 pub(super) type Recovery = Result<(Started, Option<Rc<Recorder>>, Origin), Halt>;
 
-/// A new configuration. See [`EventV2::Reconfigure`](crate::engine::event::EventV2::Reconfigure).
+/// A new configuration. See [`Event::Reconfigure`](crate::engine::event::Event::Reconfigure).
 pub(super) struct Wanted {
     pub(super) config: ConfigV2,
     pub(super) changed_elsewhere: Vec<&'static str>,

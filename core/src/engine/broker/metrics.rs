@@ -1,7 +1,7 @@
 //! METRICS: everything that the broker measures about itself. To add a metric, add a row to one of the tables.
 //!
 //! A row has the name, the kind, the help text, and the function that finds the value. Gateways make their pages from the
-//! same rows ([`scopes_v2`]).
+//! same rows ([`SCOPES`]).
 
 use crate::engine::budget::limits::Limit;
 use crate::engine::context::Context;
@@ -63,27 +63,33 @@ pub struct Scope {
     pub metrics: fn() -> Vec<Metric>,
 }
 
-/// All kinds of things that are measured.
-pub fn scopes_v2() -> impl Iterator<Item = &'static Scope> {
-    SCOPES.iter().chain([&LIMIT_SCOPE, &TRANSACTION_SCOPE])
-}
-
-static LIMIT_SCOPE: Scope = Scope { name: "limit", labels: &["limit"], metrics: || metrics_of(&LIMIT) };
-static TRANSACTION_SCOPE: Scope =
-    Scope { name: "oldest_kafka_transaction", labels: &["id"], metrics: || metrics_of(&TRANSACTION) };
-
-/// Kinds of things that are measured. The array is closed (decision 21): see [`scopes_v2`].
-pub static SCOPES: [Scope; 9] = [
-    Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) },
-    Scope { name: "scrub", labels: &[], metrics: || metrics_of(&SCRUB) },
-    Scope { name: "list", labels: &[], metrics: || metrics_of(&LIST) },
-    Scope { name: "publish", labels: &["level"], metrics: || metrics_of(&LEVEL) },
-    Scope { name: "refused", labels: &["code"], metrics: || metrics_of(&CODE) },
-    Scope { name: "copy", labels: &["directory"], metrics: || metrics_of(&COPY) },
-    Scope { name: "topic", labels: &["topic"], metrics: || metrics_of(&TOPIC) },
-    Scope { name: "group", labels: &["topic", "group"], metrics: || metrics_of(&GROUP) },
-    Scope { name: "queue", labels: &["topic", "queue"], metrics: || metrics_of(&QUEUE) },
+/// All kinds of things that are measured. Add new ones at the end: the first nine are released in this order.
+pub const SCOPES: &[Scope] = &[
+    BROKER_SCOPE,
+    SCRUB_SCOPE,
+    LIST_SCOPE,
+    LEVEL_SCOPE,
+    CODE_SCOPE,
+    COPY_SCOPE,
+    TOPIC_SCOPE,
+    GROUP_SCOPE,
+    QUEUE_SCOPE,
+    LIMIT_SCOPE,
+    TRANSACTION_SCOPE,
 ];
+
+const BROKER_SCOPE: Scope = Scope { name: "broker", labels: &[], metrics: || metrics_of(&broker_rows()) };
+const SCRUB_SCOPE: Scope = Scope { name: "scrub", labels: &[], metrics: || metrics_of(&SCRUB) };
+const LIST_SCOPE: Scope = Scope { name: "list", labels: &[], metrics: || metrics_of(&LIST) };
+const LEVEL_SCOPE: Scope = Scope { name: "publish", labels: &["level"], metrics: || metrics_of(&LEVEL) };
+const CODE_SCOPE: Scope = Scope { name: "refused", labels: &["code"], metrics: || metrics_of(&CODE) };
+const COPY_SCOPE: Scope = Scope { name: "copy", labels: &["directory"], metrics: || metrics_of(&COPY) };
+const TOPIC_SCOPE: Scope = Scope { name: "topic", labels: &["topic"], metrics: || metrics_of(&TOPIC) };
+const GROUP_SCOPE: Scope = Scope { name: "group", labels: &["topic", "group"], metrics: || metrics_of(&GROUP) };
+const QUEUE_SCOPE: Scope = Scope { name: "queue", labels: &["topic", "queue"], metrics: || metrics_of(&QUEUE) };
+const LIMIT_SCOPE: Scope = Scope { name: "limit", labels: &["limit"], metrics: || metrics_of(&LIMIT) };
+const TRANSACTION_SCOPE: Scope =
+    Scope { name: "oldest_kafka_transaction", labels: &["id"], metrics: || metrics_of(&TRANSACTION) };
 
 /// A metric, and how its value is found.
 type Row<T> = (Metric, fn(&T) -> Value);
@@ -373,14 +379,13 @@ impl List {
 
     /// Begins the list with the broker as a whole.
     pub(super) fn new(broker: &OfBroker<'_>) -> List {
-        let [of_broker, _, _, of_level, of_code, of_copy, ..] = &SCOPES;
         let mut list = List::default();
-        list.add(of_broker, &[], &broker_rows(), broker);
+        list.add(&BROKER_SCOPE, &[], &broker_rows(), broker);
         for row in &LEVELS {
-            list.add(of_level, &[row.word], &LEVEL, &broker.cx.statistics.acknowledged[row.level]);
+            list.add(&LEVEL_SCOPE, &[row.word], &LEVEL, &broker.cx.statistics.acknowledged[row.level]);
         }
         for (word, count) in by_word(broker.refused) {
-            list.add(of_code, &[word], &CODE, &count);
+            list.add(&CODE_SCOPE, &[word], &CODE, &count);
         }
         for (limit, name) in Limit::ALL {
             let refusals = broker.cx.limits.refusals(limit);
@@ -391,30 +396,29 @@ impl List {
         let id = broker.oldest_transaction.as_deref().filter(|_| age_ms >= NAMED_AFTER_MS);
         list.add(&TRANSACTION_SCOPE, &[id.unwrap_or_default()], &TRANSACTION, &age_ms);
         for (directory, status) in &broker.copies {
-            list.add(of_copy, &[directory], &COPY, status);
+            list.add(&COPY_SCOPE, &[directory], &COPY, status);
         }
         list
     }
 
     /// Adds a topic with its groups and work queues. `status` is its own.
     pub(super) fn add_topic(&mut self, cx: &Context, partition: &Partition, status: TopicStatus) {
-        let [.., of_topic, of_group, of_queue] = &SCOPES;
         let (name, queues): (_, Vec<_>) = (&*unescape(partition.full_name()), partition.queue_status(cx).collect());
         let created_ms = u64::try_from(partition.toml().created_ms).unwrap_or(0);
         let whole = OfTopic { status, created_ms, delivered: partition.delivered(), queues: queues.len() as u64 };
-        self.add(of_topic, &[name], &TOPIC, &whole);
+        self.add(&TOPIC_SCOPE, &[name], &TOPIC, &whole);
         let (log, (groups, left_out)) = (partition.log().borrow(), partition.measured_groups(cx));
         self.left_out += left_out;
         for status in groups {
             let holds_retention = log.is_retention_held_at(status.committed);
             let group = (status, holds_retention);
-            self.add(of_group, &[name, &unescape(&group.0.group)], &GROUP, &group);
+            self.add(&GROUP_SCOPE, &[name, &unescape(&group.0.group)], &GROUP, &group);
         }
         for (status, dead_letters) in queues {
             let holds_retention = log.is_retention_held_at(status.confirmed);
             let held_back = partition.log().held_back(Offset(status.next));
             let queue = OfQueue { status, dead_letters, holds_retention, held_back };
-            self.add(of_queue, &[name, &unescape(&queue.status.group)], &QUEUE, &queue);
+            self.add(&QUEUE_SCOPE, &[name, &unescape(&queue.status.group)], &QUEUE, &queue);
         }
     }
 
@@ -425,10 +429,10 @@ impl List {
 
     /// The rest of the list, which always fits, and the number of all its lines.
     pub(super) fn finish(mut self, scrub: &ScrubStatus) -> (Vec<Measured>, u64) {
-        let ([_, of_scrub, of_list, ..], left_out) = (&SCOPES, self.left_out);
+        let left_out = self.left_out;
         self.values = 0;
-        self.add(of_scrub, &[], &SCRUB, scrub);
-        self.add(of_list, &[], &LIST, &left_out);
+        self.add(&SCRUB_SCOPE, &[], &SCRUB, scrub);
+        self.add(&LIST_SCOPE, &[], &LIST, &left_out);
         (self.measured, self.lines)
     }
 }
@@ -456,7 +460,7 @@ mod tests {
     fn what_does_not_fit_is_counted() {
         let mut list = List::default();
         for _ in 0..VALUES_MAX + 3 {
-            list.add(&SCOPES[2], &[], &LIST, &0);
+            list.add(&LIST_SCOPE, &[], &LIST, &0);
         }
         assert_eq!((list.measured.len(), list.left_out), (VALUES_MAX, 3));
     }
@@ -465,7 +469,7 @@ mod tests {
     #[test]
     fn names_say_what_a_metric_is() {
         let mut names = BTreeSet::new();
-        for scope in scopes_v2() {
+        for scope in SCOPES {
             for Metric { name, kind, help } in (scope.metrics)() {
                 assert!(names.insert(format!("{}_{name}", scope.name)), "{name} is there twice");
                 assert_eq!(name == "total" || name.ends_with("_total"), kind == Counter, "{name}");

@@ -21,13 +21,13 @@ mod routing;
 mod waits;
 
 use crate::engine::commit_log::CommitLog;
-use crate::engine::config::{Config, ConfigV2};
+use crate::engine::config::ConfigV2;
 use crate::engine::context::Context;
 use crate::engine::context::tasks::Tasks;
 use crate::engine::coordinator::Coordinator;
 use crate::engine::copies::{Choice, Location};
 use crate::engine::effect::{ConnectionId, CopyId, Effect, Effects, Outcome};
-use crate::engine::event::{Event, EventV2, Now};
+use crate::engine::event::{Event, Now};
 use crate::engine::format::compression::Decoders;
 use crate::engine::io::Home;
 use crate::engine::maintenance::Maintenance;
@@ -87,16 +87,8 @@ impl Broker {
     /// Creates a broker. It does nothing before [`Event::Start`].
     ///
     /// # Errors
-    /// Returns the error of [`Config::validate`].
-    pub fn new(config: Config) -> Result<Broker, String> {
-        Broker::new_v2(config.into())
-    }
-
-    /// As [`Broker::new`], with every setting.
-    ///
-    /// # Errors
     /// Returns the error of [`ConfigV2::validate`].
-    pub fn new_v2(config: ConfigV2) -> Result<Broker, String> {
+    pub fn new(config: ConfigV2) -> Result<Broker, String> {
         Broker::with_codecs(config, protocol::codec_for)
     }
 
@@ -157,20 +149,9 @@ impl Broker {
     }
 
     /// Handles one event and emits the effects that follow from it.
-    #[inline]
     pub fn handle(&mut self, now: Now, event: Event, effects: &mut dyn Effects) {
-        self.handle_v2(now, event.into(), effects);
-    }
-
-    /// As [`Broker::handle`], for any event.
-    pub fn handle_v2(&mut self, now: Now, event: EventV2, effects: &mut dyn Effects) {
         self.cx.io.set_now(now);
-        match event {
-            EventV2::V1(event) => self.apply(event),
-            EventV2::Reconfigure { config, changed_elsewhere, kept_elsewhere } => {
-                self.reconfigure(Wanted { config: *config, changed_elsewhere, kept_elsewhere });
-            }
-        }
+        self.apply(event);
         self.dispatch();
         if self.replication.is_some() || self.cx.io.next_deadline().is_some() {
             self.replicate();
@@ -206,6 +187,11 @@ impl Broker {
         self.cx.memory.used()
     }
 
+    /// The configuration that is in effect.
+    pub fn config(&self) -> &ConfigV2 {
+        &self.cx.config
+    }
+
     /// Passes an event to the owner that it concerns.
     #[inline]
     fn apply(&mut self, event: Event) {
@@ -218,10 +204,8 @@ impl Broker {
         match event {
             Event::Start => self.start(),
             Event::Stop => self.stop(),
-            Event::Reconfigure { config, kept_elsewhere } => {
-                let mut wanted = ConfigV2::clone(&cx.config);
-                wanted.v1 = *config;
-                self.reconfigure(Wanted { config: wanted, changed_elsewhere: Vec::new(), kept_elsewhere });
+            Event::Reconfigure { config, changed_elsewhere, kept_elsewhere } => {
+                self.reconfigure(Wanted { config: *config, changed_elsewhere, kept_elsewhere });
             }
             Event::Wake => {}
             Event::Completed { id, result } => self.completed(id, result),
@@ -346,27 +330,27 @@ mod tests {
 
     impl Rig {
         fn start(config: ConfigV2, files: Files) -> Rig {
-            let mut rig = Rig { broker: Broker::new_v2(config).expect("a valid configuration"), files };
+            let mut rig = Rig { broker: Broker::new(config).expect("a valid configuration"), files };
             rig.handle(Event::Start);
             rig.handle(Event::Connected { connection: CLIENT, peer: "test:1".into(), identity: Identity::Unknown });
             rig
         }
 
         /// Runs until the broker is quiet, and returns what the client got.
-        fn handle(&mut self, event: impl Into<EventV2>) -> String {
-            let (mut events, mut replies) = (VecDeque::from([event.into()]), String::new());
+        fn handle(&mut self, event: Event) -> String {
+            let (mut events, mut replies) = (VecDeque::from([event]), String::new());
             while let Some(event) = events.pop_front() {
                 let mut effects: Vec<(EffectId, Effect)> = Vec::new();
-                self.broker.handle_v2(NOW, event, &mut effects);
+                self.broker.handle(NOW, event, &mut effects);
                 for (id, effect) in effects {
                     if let Some(result) = self.files.carry_out(&effect) {
-                        events.push_back(Event::Completed { id, result }.into());
+                        events.push_back(Event::Completed { id, result });
                     } else if let Effect::Reply { part: ReplyPart::Bytes(bytes), .. } = effect {
                         replies.push_str(str::from_utf8(&bytes).expect("text"));
                     }
                 }
                 if events.is_empty() && self.broker.next_wake().is_some_and(|at| at <= NOW.monotonic_ns) {
-                    events.push_back(Event::Wake.into());
+                    events.push_back(Event::Wake);
                 }
             }
             replies
@@ -390,20 +374,6 @@ mod tests {
         rig.handle(Event::Stop);
         let mut rig = Rig::start(ConfigV2::default(), rig.files);
         assert!(rig.ask("SETTINGS @t\n").contains("SETTING test-ms 5 topic\n"));
-    }
-
-    #[test]
-    fn only_a_complete_configuration_changes_an_added_setting_of_the_broker() {
-        let mut rig = Rig::start(ConfigV2 { test_ms: 5, ..ConfigV2::default() }, Files::default());
-        let config = Box::new(Config { topics_max: 3, ..Config::default() });
-        rig.handle(Event::Reconfigure { config, kept_elsewhere: Vec::new() });
-        assert_eq!((rig.broker.cx.config.topics_max, rig.broker.cx.config.test_ms), (3, 5));
-        rig.handle(EventV2::Reconfigure {
-            config: Box::default(),
-            changed_elsewhere: Vec::new(),
-            kept_elsewhere: Vec::new(),
-        });
-        assert_eq!(*rig.broker.cx.config, ConfigV2::default());
     }
 
     #[test]

@@ -45,13 +45,9 @@ pub type Healer = Tool<Healed>;
 
 impl Healer {
     /// `copies` are their names, by [`CopyId`]. Without `in_place` nothing is changed. `entropy`: random bytes.
-    pub fn new(copies: Vec<String>, topic: Option<String>, in_place: bool, entropy: [u8; 16]) -> Healer {
-        Healer::with_compaction(copies, topic, in_place, entropy, Some(false))
-    }
-
-    /// As [`Healer::new`]. `compacts`: whether the broker compacts the topics that have no such setting of their own.
+    /// `compacts`: whether the broker compacts the topics that have no such setting of their own.
     /// `None` makes that a question if it matters.
-    pub fn with_compaction(
+    pub fn new(
         copies: Vec<String>,
         topic: Option<String>,
         in_place: bool,

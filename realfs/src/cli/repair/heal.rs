@@ -49,7 +49,7 @@ pub(super) fn heal(
     progress: &mut dyn FnMut(&str, usize),
 ) -> Result<Healed, String> {
     let mut copies: Vec<Copy> = names.iter().map(|name| Copy::open(name).unwrap_or_else(Copy::Unreached)).collect();
-    let healer = Healer::with_compaction(names, options.topic.clone(), options.in_place, options.entropy, compacts);
+    let healer = Healer::new(names, options.topic.clone(), options.in_place, options.entropy, compacts);
     directory.run_with_copies(healer, progress, &mut |copy, id, effect| copies[copy.0 as usize].perform(id, effect))
 }
 

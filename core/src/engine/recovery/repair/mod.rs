@@ -40,7 +40,7 @@ pub use commit_log::{RecordReader, Records};
 pub use losses::Losses;
 pub use marker::Marker;
 pub use outcomes::Decisions;
-pub use plan::{Hurt, Repair, RepairV2};
+pub use plan::{Hurt, Repair};
 pub use survey::GroupOffset;
 
 use crate::engine::format::layout;
@@ -80,39 +80,18 @@ pub struct Options {
 pub type Repairer = Tool<Repair>;
 
 impl Repairer {
-    /// Creates a repairer. It begins with the event `Start`. It takes no [`Decisions`], and aborts the transactions
-    /// whose outcome is unknown.
-    pub fn new(options: Options) -> Repairer {
-        Tool::running(|io| repair_aborting(io, options, None))
-    }
-
-    /// As [`Repairer::new`], after a [`Healer`] has run with the same options.
-    pub fn after(healed: Healed, options: Options) -> Repairer {
-        Tool::running(|io| repair_aborting(io, options, Some(healed)))
-    }
-}
-
-/// A [`Repairer`] that takes the operator's decisions, and counts the messages that readers miss.
-pub type RepairerV2 = Tool<RepairV2>;
-
-impl RepairerV2 {
     /// Creates a repairer. `healed`: the result of a [`Healer`] that has run with the same options.
-    pub fn deciding(healed: Option<Healed>, options: Options, decisions: Decisions) -> RepairerV2 {
+    pub fn new(healed: Option<Healed>, options: Options, decisions: Decisions) -> Repairer {
         Tool::running(|io| repair(io, options, healed, decisions))
     }
 }
 
-async fn repair_aborting(io: Io, options: Options, healed: Option<Healed>) -> Result<Repair, String> {
-    let decisions = Decisions { commits_others: Some(false), ..Decisions::default() };
-    Ok(repair(io, options, healed, decisions).await?.repair)
-}
-
-async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Decisions) -> Result<RepairV2, String> {
+async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Decisions) -> Result<Repair, String> {
     let told = |error: crate::engine::effect::IoError| error.to_string();
     let is_healed = healed.as_ref().is_some_and(|healed| healed.unreached.is_empty());
     let missing = healed.as_ref().map(|healed| healed.missing.clone()).unwrap_or_default();
     if let Some(questions) = healed.as_ref().map(|healed| healed.questions.clone()).filter(|all| !all.is_empty()) {
-        return Ok(RepairV2 { repair: Repair { questions, ..Repair::default() }, ..RepairV2::default() });
+        return Ok(Repair { questions, ..Repair::default() });
     }
     // A preview has not changed the files, so what it would heal still looks damaged.
     let preview = healed.filter(|_| !options.in_place).unwrap_or_default();
@@ -222,7 +201,7 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
     plan.repair.was_interrupted =
         unfinished.is_some() || finished.is_some() || (healing.is_some() && !options.in_place);
     if !options.in_place || !plan.repair.questions.is_empty() {
-        return Ok(plan.into_result());
+        return Ok(plan.repair);
     }
     let unread = names.map(|entry| &entry.name).filter(|folder| !is_in_scope(folder));
     format_file::add_features(&io, &mut plan, unread).await;
@@ -244,5 +223,5 @@ async fn repair(io: Io, options: Options, healed: Option<Healed>, decisions: Dec
         plan.repair.kept_in = Some(marker.folder.clone());
         carry_out::finish(&io, marker).await.map_err(carry_out::explain)?;
     }
-    Ok(plan.into_result())
+    Ok(plan.repair)
 }

@@ -47,14 +47,6 @@ pub struct Repair {
     /// Records of the commit log are lost, or may be. Then any topic may lack more than `hurts` says, and a transaction may be
     /// partial.
     pub has_lost_records: bool,
-}
-
-/// A [`Repair`] with what it costs readers.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[non_exhaustive]
-pub struct RepairV2 {
-    /// What is damaged.
-    pub repair: Repair,
     /// The messages that are lost.
     pub losses: Losses,
 }
@@ -63,7 +55,6 @@ pub struct RepairV2 {
 #[derive(Default)]
 pub(super) struct Plan {
     pub(super) repair: Repair,
-    pub(super) losses: Losses,
     pub(super) changes: Vec<Change>,
     /// The directories of the logs that it creates.
     pub(super) new_dirs: Vec<String>,
@@ -101,10 +92,6 @@ impl Plan {
         if let Some(hurt) = self.repair.hurts.iter_mut().find(|hurt| hurt.file == file) {
             hurt.note = note;
         }
-    }
-
-    pub(super) fn into_result(self) -> RepairV2 {
-        RepairV2 { repair: self.repair, losses: self.losses }
     }
 
     pub(super) fn remove(&mut self, path: String) {

@@ -329,7 +329,7 @@ impl Survey<'_> {
             let note = match log.slots.current() {
                 Some(_) => String::new(),
                 None => {
-                    self.plan.losses.may_lack_newest |= log.name.queue.is_none() && !is_brokers_own(&log.name);
+                    self.plan.repair.losses.may_lack_newest |= log.name.queue.is_none() && !is_brokers_own(&log.name);
                     "messages that were removed last may be back; nothing shows whether the newest messages are missing"
                         .into()
                 }

@@ -242,7 +242,7 @@ impl Transactions {
         }
         let has_transactions = originals.io.features().contains(FrameFeatures::KAFKA_TRANSACTIONS);
         for log in self.losses {
-            plan.losses.add(log, has_transactions, &outcomes.ended, |transaction| outcomes.is_open(transaction));
+            plan.repair.losses.add(log, has_transactions, &outcomes.ended, |transaction| outcomes.is_open(transaction));
         }
         for mut log in self.logs {
             log.plan(plan, outcomes, &undecided);
@@ -367,7 +367,7 @@ impl SurveyedLog {
                 Some(false) => (MARKER_LOST, "it was aborted, and stays so"),
                 None if outcomes.is_open(transaction) => continue,
                 _ => {
-                    plan.losses.add_undecided(*count);
+                    plan.repair.losses.add_undecided(*count);
                     (UNDECIDED, "nothing shows its outcome; an abort costs its records, which plimsoll dump shows")
                 }
             };
