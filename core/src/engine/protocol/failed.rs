@@ -1,15 +1,19 @@
-//! FAILED, RETRY and DROP: the dead letters of one work queue that nobody has dealt with. They are [scripts](super::script).
+//! FAILED, RETRY, REDRIVE and DROP: the dead letters that nobody has dealt with. They are [scripts](super::script).
 //!
 //! A letter is dealt with when the work queue `redrive` of the dead-letter topic has confirmed it. A retry first publishes it
 //! again, with a header that names its queue, forces that, and then cancels it there. After a crash in between, the letter is still
 //! listed. The next retry publishes it with the same id, so it is stored once (P16).
 //!
+//! A redrive is a retry without that header, so all readers of the topic get the message.
+//!
 //! Letters outlive their topic. Those of an earlier topic of the same name belong to no queue, like those of a deleted
 //! queue.
 
+use super::redrive::{self, CheckLimits, Redriven};
 use super::script::{Client, Order, Script};
 use super::{Attributes, Body, Content, Item, Level, Messages, Publish, ReadFrom, Reply, Request, SeekTo, TopicRef};
 use super::{Call, Command, Contents, JobsRequest, PartitionName, TopicReply, TopicRequest, WaitingKind, name_of};
+use super::{PendingState, PendingStatus};
 use crate::engine::error::{Code, RequestErrorV2};
 use crate::engine::format::message::Message;
 use crate::engine::format::{job, layout, names};
@@ -23,14 +27,15 @@ use core::ops::Range;
 /// The work queue of a dead-letter topic that records which letters are dealt with.
 pub const REDRIVE_QUEUE: &str = "redrive";
 /// So many letters are read at once. The dedup window of the topic has to cover them.
-const AT_ONCE: u64 = 100;
+pub(super) const AT_ONCE: u64 = 100;
 /// A list ends when it has so many bytes.
 const LIST_BYTES: u64 = 4 << 20;
 
-/// One of the three requests.
-#[derive(Clone, Debug)]
+/// One of the four requests.
+#[derive(Clone)]
 pub(super) struct Failed {
     pub(super) action: Action,
+    pub(super) readers: Readers,
     pub(super) topic: TopicRef,
     /// `None`: of every queue.
     pub(super) group: Option<String>,
@@ -66,6 +71,29 @@ pub(super) enum Action {
     Drop,
 }
 
+/// Who gets the message of a retry.
+#[derive(Clone)]
+pub(super) enum Readers {
+    /// The work queue in which the job has failed.
+    OwnQueue,
+    /// Every queue and group. For them it is a new message, so it must be within the limits of a publish.
+    All(CheckLimits),
+}
+
+/// The result of a request.
+pub(super) enum Response {
+    Reply(Reply),
+    Redriven(Vec<Redriven>),
+}
+
+/// What a request has done so far.
+#[derive(Default)]
+struct Progress {
+    /// The letters that it has marked as dealt with.
+    count: u64,
+    redriven: Vec<Redriven>,
+}
+
 /// The work queues of the topic. A retry for one that is gone would reach nobody.
 struct Queues {
     /// The producer id of the letters of each, by its name.
@@ -96,7 +124,9 @@ impl Queues {
 
 /// The retry of one letter.
 struct Retry {
-    publish: Request,
+    letter: u64,
+    /// The ways to publish it. The next one is tried if the message is over a limit.
+    attempts: Vec<Result<Request, RequestErrorV2>>,
     /// See [`Queues::job_of`].
     job: Option<(String, u64)>,
 }
@@ -112,7 +142,10 @@ fn noted<'a>(letter: &Message<'a>, what: &str) -> Option<&'a [u8]> {
 
 impl Failed {
     /// `encode` appends the reply in the form of the protocol.
-    pub(super) fn script(self, encode: impl FnOnce(&mut Vec<u8>, Result<Reply, RequestErrorV2>) + 'static) -> Script {
+    pub(super) fn script(
+        self,
+        encode: impl FnOnce(&mut Vec<u8>, Result<Response, RequestErrorV2>) + 'static,
+    ) -> Script {
         Script::new(Order::Alone, async move |client| {
             let mut out = Vec::new();
             encode(&mut out, self.run(&client).await);
@@ -120,23 +153,28 @@ impl Failed {
         })
     }
 
-    async fn run(self, client: &Client) -> Result<Reply, RequestErrorV2> {
-        let (action, mut count) = (self.action, 0);
+    async fn run(self, client: &Client) -> Result<Response, RequestErrorV2> {
+        let (action, is_redrive, mut progress) = (self.action, self.is_redrive(), Progress::default());
         let messages = if self.scope == Scope::Unpartitioned {
             let dead = layout::dead_letters(name_of(&self.topic));
-            self.run_in_log(client, &dead, &mut count).await?
+            self.run_in_log(client, &dead, &mut progress).await?
         } else {
-            self.run_in_partitions(client, &mut count).await?
+            self.run_in_partitions(client, &mut progress).await?
         };
         Ok(match action {
-            Action::List(_) => Reply::Messages { messages, meta: true },
-            Action::Retry => Reply::Retried { count },
-            Action::Drop => Reply::Dropped { count },
+            Action::List(_) => Response::Reply(Reply::Messages { messages, meta: true }),
+            Action::Retry if is_redrive => Response::Redriven(progress.redriven),
+            Action::Retry => Response::Reply(Reply::Retried { count: progress.count }),
+            Action::Drop => Response::Reply(Reply::Dropped { count: progress.count }),
         })
     }
 
+    fn is_redrive(&self) -> bool {
+        matches!(self.readers, Readers::All(_))
+    }
+
     /// An error in one partition does not stop the others. The result is then the first error.
-    async fn run_in_partitions(mut self, client: &Client, count: &mut u64) -> Result<Messages, RequestErrorV2> {
+    async fn run_in_partitions(mut self, client: &Client, progress: &mut Progress) -> Result<Messages, RequestErrorV2> {
         let TopicReply::Partitions { logs: partitions, is_plain } =
             TopicReply::to(client, TopicRequest::Partitions(self.topic.clone())).await?
         else {
@@ -159,7 +197,7 @@ impl Failed {
             if matches!(self.action, Action::List(_)) && client.keep(0) >= LIST_BYTES {
                 request.action = Action::List(1);
             }
-            match request.run_in_log(client, &dead, count).await {
+            match request.run_in_log(client, &dead, progress).await {
                 Ok(letters) => {
                     has_group = true;
                     if !is_plain && !letters.is_empty() {
@@ -188,10 +226,18 @@ impl Failed {
         logs
     }
 
-    /// Returns the letters of a list. Adds those that it has retried or dropped to `count`.
-    async fn run_in_log(mut self, client: &Client, dead: &str, count: &mut u64) -> Result<Messages, RequestErrorV2> {
+    /// Returns the letters of a list. Adds those that it has retried or dropped to `progress`.
+    async fn run_in_log(
+        mut self,
+        client: &Client,
+        dead: &str,
+        progress: &mut Progress,
+    ) -> Result<Messages, RequestErrorV2> {
         let queues = self.queues(client).await?;
-        client.call(TopicRequest::Jobs(self.topic.clone(), JobsRequest::AwaitDeadLetters).into()).await?;
+        // A redrive names letters that are stored already.
+        if !self.is_redrive() {
+            client.call(TopicRequest::Jobs(self.topic.clone(), JobsRequest::AwaitDeadLetters).into()).await?;
+        }
         let dead: TopicRef = Some(dead.into());
         match client.call(Request::Status { topic: dead.clone() }).await {
             // A job that fails again at once is not retried a second time.
@@ -207,12 +253,10 @@ impl Failed {
             letters.for_each(|item| match item {
                 Item::Message { message, .. } if self.since_creation && queues.is_older_than_topic(&message) => {}
                 Item::Message { offset, message, .. } if open.contains(&offset) && self.takes(offset, &message) => {
-                    let queue = queues.of(&message);
-                    if queue.is_some() || (self.action != Action::Retry && self.group.is_none()) {
+                    if self.action == Action::Retry {
+                        retries.extend(self.retry(&queues, offset, &message));
+                    } else if self.group.is_none() || queues.of(&message).is_some() {
                         chosen.push(offset);
-                    }
-                    if let (Some(queue), Action::Retry) = (queue, self.action) {
-                        retries.push(Retry { publish: self.again(&message, queue), job: queues.job_of(&message) });
                     }
                 }
                 _ => {}
@@ -225,10 +269,13 @@ impl Failed {
                 if list.count() == max || (bytes >= LIST_BYTES && list.count() > 0) {
                     break;
                 }
-            } else if !chosen.is_empty() {
+            } else if !chosen.is_empty() || !retries.is_empty() {
                 drop(letters);
-                settle(client, &self.topic, &dead, chosen, retries, count).await.map_err(|error| {
-                    RequestErrorV2::new(error.code, format!("after {count} letters: {}", error.sentence))
+                settle(client, &self, &dead, chosen, retries, progress).await.map_err(|error| {
+                    match progress.count {
+                        0 if self.is_redrive() => error,
+                        count => RequestErrorV2::new(error.code, format!("after {count} letters: {}", error.sentence)),
+                    }
                 })?;
             }
         }
@@ -294,6 +341,21 @@ impl Failed {
             && self.text.as_ref().is_none_or(has)
     }
 
+    /// `None`: the letter has no reader to go back to.
+    fn retry(&self, queues: &Queues, offset: u64, letter: &Message<'_>) -> Option<Retry> {
+        let Readers::All(check_limits) = &self.readers else {
+            let attempts = Vec::from([Ok(self.again(letter, queues.of(letter)?))]);
+            return Some(Retry { letter: offset, attempts, job: queues.job_of(letter) });
+        };
+        // Without a queue's name, a client has published the letter.
+        let is_from_queue = noted(letter, "group").is_some();
+        if is_from_queue && queues.is_older_than_topic(letter) {
+            return None;
+        }
+        let id = redrive::publish_id(offset, letter, is_from_queue);
+        Some(Retry { letter: offset, attempts: redrive::attempts(&self.topic, letter, id, check_limits), job: None })
+    }
+
     /// The message as it was published, for this queue alone.
     fn again(&self, letter: &Message<'_>, queue: &[u8]) -> Request {
         let (mut attributes, mut nulls) = (Attributes::of(letter), letter.nulls());
@@ -310,41 +372,77 @@ impl Failed {
 async fn open_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestErrorV2> {
     let (topic, group, max) = (dead.clone(), String::from(REDRIVE_QUEUE), AT_ONCE);
     let mut open = BTreeSet::new();
-    match client
-        .call(Request::Waiting { topic: topic.clone(), group: group.clone(), kind: WaitingKind::All, from, max })
-        .await
-    {
+    match client.call(Request::Waiting { topic, group, kind: WaitingKind::All, from, max }).await {
         Ok(Reply::Waiting(waiting)) => open.extend(waiting.iter().map(|(offset, _)| offset)),
         Err(error) if !error.is(Code::NoGroup) => return Err(error),
         _ => return Ok((from..from + max).collect()),
     }
-    if let Reply::Pending(pending) =
-        client.call(Request::Pending { topic, group, from, max, idle_ms: 0, consumer: None }).await?
-    {
-        open.extend(pending.iter().map(|pending| pending.offset));
-    }
+    open.extend(pending_letters(client, dead, from).await?.iter().map(|letter| letter.offset));
     Ok(open)
 }
 
-/// Publishes, and then marks the letters as dealt with. Counts those that nobody else has meanwhile.
+/// The letters that a consumer of the queue `redrive` holds, among the first that are pending from `from` on.
+async fn reserved_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<BTreeSet<u64>, RequestErrorV2> {
+    let mut pending = pending_letters(client, dead, from).await?;
+    pending.retain(|letter| matches!(letter.state, PendingState::Reserved { .. }));
+    Ok(pending.iter().map(|letter| letter.offset).collect())
+}
+
+async fn pending_letters(client: &Client, dead: &TopicRef, from: u64) -> Result<Vec<PendingStatus>, RequestErrorV2> {
+    let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
+    match client.call(Request::Pending { topic, group, from, max: AT_ONCE, idle_ms: 0, consumer: None }).await? {
+        Reply::Pending(pending) => Ok(pending),
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// Returns the offset of the new message, or the error of the last attempt.
+async fn publish(client: &Client, attempts: Vec<Result<Request, RequestErrorV2>>) -> Result<u64, RequestErrorV2> {
+    let mut attempts = attempts.into_iter();
+    loop {
+        let reply = match attempts.next().expect("the last attempt ends the loop") {
+            Ok(request) => client.call(request).await,
+            Err(error) => Err(error),
+        };
+        match reply {
+            Ok(Reply::Published { offset, .. }) => return Ok(offset),
+            Ok(_) => unreachable!("that is its reply"),
+            Err(error) if attempts.len() > 0 && redrive::is_over_a_limit(&error) => {}
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// Publishes the retries, and then marks their letters and `offsets` as dealt with. Counts those that nobody else has
+/// marked meanwhile.
 async fn settle(
     client: &Client,
-    source: &TopicRef,
+    request: &Failed,
     dead: &TopicRef,
     mut offsets: Vec<u64>,
-    retries: Vec<Retry>,
-    count: &mut u64,
+    mut retries: Vec<Retry>,
+    progress: &mut Progress,
 ) -> Result<(), RequestErrorV2> {
     let (topic, group) = (dead.clone(), String::from(REDRIVE_QUEUE));
     client
         .call(Request::Open { topic: topic.clone(), group: group.clone(), at: SeekTo::Start, makes_topic: false })
         .await?;
+    // The `queue redrive` of earlier releases reserves the letters that it publishes.
+    if let Some(first) = retries.first().filter(|_| request.is_redrive()) {
+        let reserved = reserved_letters(client, dead, first.letter).await?;
+        retries.retain(|retry| !reserved.contains(&retry.letter));
+    }
     let mut result = Ok(());
     let mut retried: BTreeMap<String, BTreeSet<u64>> = BTreeMap::new();
-    for (index, Retry { publish, job }) in retries.into_iter().enumerate() {
-        if let Err(error) = client.call(publish).await {
-            result = Err(RequestErrorV2::new(error.code, format!("letter {}: {}", offsets[index], error.sentence)));
-            offsets.truncate(index);
+    for Retry { letter, attempts, job } in retries {
+        let stored = publish(client, attempts).await;
+        if stored.is_ok() {
+            offsets.push(letter);
+        }
+        if request.is_redrive() {
+            progress.redriven.push(Redriven { letter, stored });
+        } else if let Err(error) = stored {
+            result = Err(RequestErrorV2::new(error.code, format!("letter {letter}: {}", error.sentence)));
             break;
         }
         if let Some((queue, offset)) = job {
@@ -354,7 +452,8 @@ async fn settle(
     // Crash story: *the retry that was lost*.
     client.call(Request::Force { level: Level::Durable }).await?;
     for (queue, jobs) in retried {
-        let noted = client.call(TopicRequest::Jobs(source.clone(), JobsRequest::NoteRetried { queue, jobs }).into());
+        let noted =
+            client.call(TopicRequest::Jobs(request.topic.clone(), JobsRequest::NoteRetried { queue, jobs }).into());
         // A queue that was deleted meanwhile can't be reset either.
         if let Some(error) = noted.await.err().filter(|error| !error.is(Code::NoGroup)) {
             return Err(error);
@@ -363,7 +462,7 @@ async fn settle(
     if !offsets.is_empty()
         && let Reply::Cancelled { count: cancelled } = client.call(Request::Cancel { topic, group, offsets }).await?
     {
-        *count += cancelled;
+        progress.count += cancelled;
     }
     result
 }

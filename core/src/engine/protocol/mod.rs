@@ -23,6 +23,7 @@ mod partitioned;
 mod publish;
 mod queries;
 pub mod redis;
+mod redrive;
 mod reply;
 mod request;
 mod script;

@@ -1,41 +1,58 @@
-//! Reads FAILED, RETRY and DROP.
+//! Reads FAILED, RETRY, DROP and REDRIVE, and writes their replies.
 
+use super::encode::{self, encode_end, encode_reply, number};
+use super::publish::check_limits;
 use super::quote::quoted;
 use super::words::{Verb, Words, parse_position};
-use crate::engine::error::RequestError;
-use crate::engine::protocol::failed::{Action, Failed, Scope};
+use crate::engine::error::{RequestError, RequestErrorV2};
+use crate::engine::protocol::Limits;
+use crate::engine::protocol::failed::{AT_ONCE, Action, Failed, Readers, Response, Scope};
 use crate::engine::protocol::features::Features;
 use alloc::collections::BTreeSet;
+use alloc::rc::Rc;
+use alloc::vec::Vec;
 
 /// The most letters in a reply to FAILED (P13).
 const LETTERS_MAX: u64 = 1000;
 
-pub(super) static VERBS: [Verb; 3] = [
+pub(super) static VERBS: [Verb; 4] = [
     Verb {
         name: "FAILED",
         usage: "FAILED [@topic] <group>|* <from offset> <max messages> [since-creation] [key=<key>] [text=<text>]",
     },
     Verb { name: "RETRY", usage: "RETRY [@topic] <group>|* <offset>…|all [key=<key>] [text=<text>]" },
     Verb { name: "DROP", usage: "DROP [@topic] <group>|* <offset>…|all [key=<key>] [text=<text>]" },
+    Verb { name: "REDRIVE", usage: "REDRIVE [@topic] <offset>…" },
 ];
 
 /// `None`: it is another verb.
-pub(in crate::engine::protocol) fn read(name: &[u8], rest: &[u8]) -> Option<Result<Failed, RequestError>> {
-    read_with(name, rest, Features::default())
+pub(in crate::engine::protocol) fn read(
+    name: &[u8],
+    rest: &[u8],
+    limits: Limits,
+) -> Option<Result<Failed, RequestError>> {
+    read_with(name, rest, Features::default(), limits)
 }
 
 /// The same for a connection that may have enabled partitions.
-pub(super) fn read_with(name: &[u8], rest: &[u8], features: Features) -> Option<Result<Failed, RequestError>> {
+pub(super) fn read_with(
+    name: &[u8],
+    rest: &[u8],
+    features: Features,
+    limits: Limits,
+) -> Option<Result<Failed, RequestError>> {
     let scope = if features.partitions { Scope::AllLogs } else { Scope::Unpartitioned };
-    VERBS.iter().find(|verb| verb.is(name)).map(|verb| words(Words { verb, rest }, scope))
+    VERBS.iter().find(|verb| verb.is(name)).map(|verb| words(Words { verb, rest }, scope, limits))
 }
 
-fn words(mut words: Words<'_>, scope: Scope) -> Result<Failed, RequestError> {
+fn words(mut words: Words<'_>, scope: Scope, limits: Limits) -> Result<Failed, RequestError> {
     let topic = words.topic()?;
-    let group = if words.takes("*") { None } else { Some(words.group()?) };
+    let is_redrive = words.verb.name == "REDRIVE";
+    let group = if is_redrive || words.takes("*") { None } else { Some(words.group()?) };
     let (range, only) = (0..u64::MAX, BTreeSet::new());
     let mut failed = Failed {
         action: Action::Drop,
+        readers: Readers::OwnQueue,
         topic,
         group,
         range,
@@ -46,6 +63,16 @@ fn words(mut words: Words<'_>, scope: Scope) -> Result<Failed, RequestError> {
         scope,
         jobs: BTreeSet::new(),
     };
+    if is_redrive {
+        select_offsets(&mut words, &mut failed)?;
+        // The reply has a line for each letter (P13).
+        if failed.only.len() as u64 > AT_ONCE {
+            return Err(words.wrong(format_args!("it takes at most {AT_ONCE} offsets")));
+        }
+        words.end()?;
+        let readers = Readers::All(Rc::new(move |attributes, value| check_limits(attributes, value, &limits)));
+        return Ok(Failed { action: Action::Retry, readers, ..failed });
+    }
     if words.verb.name == "FAILED" {
         failed.range.start = words.number("the offset")?;
         failed.action = Action::List(words.positive("the number of messages")?.min(LETTERS_MAX));
@@ -55,11 +82,7 @@ fn words(mut words: Words<'_>, scope: Scope) -> Result<Failed, RequestError> {
             words.next();
         }
     } else if !words.takes("all") {
-        if scope == Scope::AllLogs {
-            failed.scope = Scope::OwnLog;
-        }
-        failed.only = words.offsets()?.into_iter().collect();
-        failed.range.end = failed.only.last().map_or(0, |last| last.saturating_add(1));
+        select_offsets(&mut words, &mut failed)?;
     }
     if words.verb.name == "RETRY" {
         failed.action = Action::Retry;
@@ -85,4 +108,34 @@ fn words(mut words: Words<'_>, scope: Scope) -> Result<Failed, RequestError> {
         *filter = Some(words.decoded(word, value)?);
     }
     Ok(failed)
+}
+
+fn select_offsets(words: &mut Words<'_>, failed: &mut Failed) -> Result<(), RequestError> {
+    if failed.scope == Scope::AllLogs {
+        failed.scope = Scope::OwnLog;
+    }
+    failed.only = words.offsets()?.into_iter().collect();
+    failed.range.end = failed.only.last().map_or(0, |last| last.saturating_add(1));
+    Ok(())
+}
+
+pub(super) fn write(out: &mut Vec<u8>, result: Result<Response, RequestErrorV2>, with_cause: bool) {
+    match result {
+        Ok(Response::Reply(reply)) => encode_reply(out, &reply),
+        Ok(Response::Redriven(letters)) => {
+            for redriven in &letters {
+                number(out, "LETTER ", redriven.letter);
+                out.push(b' ');
+                match &redriven.stored {
+                    Ok(offset) => {
+                        number(out, "OK ", *offset);
+                        out.push(b'\n');
+                    }
+                    Err(error) => encode::error(out, error, with_cause),
+                }
+            }
+            encode_end(out, letters.len() as u64);
+        }
+        Err(error) => encode::error(out, &error, with_cause),
+    }
 }

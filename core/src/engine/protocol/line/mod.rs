@@ -39,7 +39,7 @@ pub(super) use names::LastTopic;
 pub(super) use publish::check_size;
 pub(super) use quote::quoted;
 pub(super) use verbs::request;
-pub use words::SKIPPED_BYTES_MAX;
+pub use words::{LINE_BYTES_BESIDE_PAYLOAD, SKIPPED_BYTES_MAX};
 pub(super) use words::{Verb, parse_number};
 
 use crate::engine::error::{Code, CodeV2, RequestError, RequestErrorV2};
@@ -54,10 +54,6 @@ use alloc::vec::Vec;
 use core::mem;
 use publish::{Awaited, behind_pub, body_bytes, with_body};
 use words::{Words, split_word};
-
-/// A line may be longer than the payload limit by this much. That is enough for the verb, names, numbers, short keys
-/// and headers.
-pub const LINE_BYTES_BESIDE_PAYLOAD: u32 = 4096;
 
 /// Longer than the part of any valid PUB line before its payload: verb, topic, level and the spaces after them.
 const HEAD_BYTES_MAX: usize = 128 + crate::engine::format::names::ESCAPED_BYTES_MAX;
@@ -196,7 +192,7 @@ impl LineCodec {
 
     /// The most bytes that a line may have before its newline.
     fn line_bytes_max(&self) -> usize {
-        self.limits.payload_bytes_max as usize + LINE_BYTES_BESIDE_PAYLOAD as usize
+        words::line_bytes_max(&self.limits)
     }
 
     fn next_with_reply(&mut self, input: &mut Input) -> Next {
@@ -340,13 +336,10 @@ impl LineCodec {
             let enabled = self.features.enable(&offered, rest.split(|byte| *byte == b' '));
             return Some(enabled.map_or_else(Next::Refused, |names| Next::Answered(encode::enabled(&names))));
         }
-        if let Some(failed) = failed::read_with(verb, rest, self.features) {
+        if let Some(failed) = failed::read_with(verb, rest, self.features, self.limits) {
             return Some(failed.map_or_else(Next::Refused, |failed| {
                 let with_cause = self.features.causes;
-                self.script = Some(failed.script(move |out, result| match result {
-                    Ok(reply) => encode_reply(out, &reply),
-                    Err(error) => encode::error(out, &error, with_cause),
-                }));
+                self.script = Some(failed.script(move |out, result| failed::write(out, result, with_cause)));
                 Next::Answered(Vec::new())
             }));
         }
@@ -469,10 +462,7 @@ impl LineCodec {
         } else {
             self.quiet = false;
         }
-        Next::Refused(RequestError::new(
-            Code::LineTooLong,
-            format!("a line may have at most {} bytes before its newline", self.line_bytes_max()),
-        ))
+        Next::Refused(words::line_too_long(&self.limits))
     }
 }
 

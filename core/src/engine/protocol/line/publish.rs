@@ -1,13 +1,15 @@
 //! Reads the verbs that publish: PUB, PUBN and PUBB.
 
-use super::attributes::Described;
+use super::attributes::{Described, add_header};
 use super::names::{Form, LastTopic};
 use super::transaction;
-use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, parse_number, split_word};
+use super::words::{SKIPPED_BYTES_MAX, Verb, Words, level, line_bytes_max, line_too_long, parse_number, split_word};
 use crate::engine::error::{Code, RequestError, RequestErrorV2};
 use crate::engine::format::message::Batch;
+use crate::engine::format::percent;
 use crate::engine::protocol::{Attributes, Body, Content, Level, Limits, Publish, TopicRef};
 use alloc::format;
+use alloc::vec::Vec;
 
 /// The verbs that publish. The last two have a body after their line.
 pub(super) static VERBS: [Verb; 3] = [
@@ -210,4 +212,21 @@ pub(in crate::engine::protocol) fn check_size(
         ));
     }
     Ok(())
+}
+
+/// Checks a message that the broker has built against the limits of a PUBN.
+pub(super) fn check_limits(attributes: &Attributes, value: usize, limits: &Limits) -> Result<(), RequestErrorV2> {
+    let (mut line, mut checked) = (Vec::new(), Attributes::default());
+    percent::encode(&mut line, attributes.key.as_deref().unwrap_or_default());
+    for (name, value) in &attributes.headers {
+        line.extend_from_slice(b" h.");
+        percent::encode(&mut line, name);
+        line.push(b'=');
+        percent::encode(&mut line, value);
+        add_header(&mut checked, name.clone(), value.clone())?;
+    }
+    if line.len() > line_bytes_max(limits) {
+        return Err(line_too_long(limits).into());
+    }
+    Ok(check_size(attributes, value, limits)?)
 }

@@ -6,7 +6,7 @@ use crate::engine::access;
 use crate::engine::error::{Code, RequestError};
 use crate::engine::format::producers::id_of_text;
 use crate::engine::format::queue_state::ERROR_BYTES_MAX;
-use crate::engine::protocol::{Level, ReadFrom, SeekTo, TopicRef, percent};
+use crate::engine::protocol::{Level, Limits, ReadFrom, SeekTo, TopicRef, percent};
 use crate::engine::queue_settings::{QUEUE_SETTINGS, QueueChange};
 use crate::engine::secret::Secret;
 use crate::engine::settings::{Change, DefinitionV2, SETTING_COUNT, SETTINGS_V2};
@@ -18,6 +18,20 @@ use core::{fmt, mem, str};
 /// The most bytes that a body may announce. The broker skips the body of a refused request up to this length. For a
 /// longer one it closes the connection.
 pub const SKIPPED_BYTES_MAX: u64 = 1 << 30;
+
+/// A line may be longer than the payload limit by this much. That is enough for the verb, names, numbers, short keys
+/// and headers.
+pub const LINE_BYTES_BESIDE_PAYLOAD: u32 = 4096;
+
+#[inline]
+pub(super) fn line_bytes_max(limits: &Limits) -> usize {
+    limits.payload_bytes_max as usize + LINE_BYTES_BESIDE_PAYLOAD as usize
+}
+
+pub(super) fn line_too_long(limits: &Limits) -> RequestError {
+    let message = format!("a line may have at most {} bytes before its newline", line_bytes_max(limits));
+    RequestError::new(Code::LineTooLong, message)
+}
 
 /// A verb and its usage, for error messages.
 #[derive(Debug)]

@@ -8,6 +8,7 @@ use super::kafka_transactions;
 use super::multi::{self, Multi, Part, Step};
 use super::streams::{self, Add, Setup};
 use crate::engine::error::{Code, RequestError, RequestErrorV2};
+use crate::engine::protocol::failed::Response;
 use crate::engine::protocol::features::{DUPLICATES, ENABLE, Features, TRANSACTIONS};
 use crate::engine::protocol::last_error::LastError;
 use crate::engine::protocol::line::names;
@@ -239,7 +240,7 @@ impl Commands {
             let name = String::from_utf8_lossy(name).to_ascii_uppercase();
             Err(RequestErrorV2::new(Code::BadRequest, format!("{name} is not supported: {reason}")))
         } else if line::has_verb(name) {
-            request(name, strings, self.dialect)
+            request(name, strings, self.dialect, self.limits)
         } else {
             Ok(unknown(name, strings))
         }
@@ -374,7 +375,7 @@ impl Commands {
 }
 
 /// Reads a request that has the same words as in the line protocol.
-fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect) -> Result<Meaning, RequestErrorV2> {
+fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect, limits: Limits) -> Result<Meaning, RequestErrorV2> {
     let mut line = Vec::new();
     strings.into_iter().try_for_each(|string| word(&mut line, string))?;
     if let Some(command) = line::read_kafka_groups(name, &line) {
@@ -384,9 +385,20 @@ fn request(name: &[u8], strings: Strings<'_>, dialect: Dialect) -> Result<Meanin
         let script = command?.script(move |out, response| kafka_transactions::write(out, response, dialect));
         return Ok(Meaning::Script(script));
     }
-    match line::read_failed(name, &line) {
+    match line::read_failed(name, &line, limits) {
         Some(failed) => Ok(Meaning::Script(failed?.script(move |out, result| match result {
-            Ok(reply) => dialect.encode(out, &reply),
+            Ok(Response::Reply(reply)) => dialect.encode(out, &reply),
+            Ok(Response::Redriven(letters)) => {
+                out.array(letters.len() as u64);
+                for redriven in letters {
+                    out.array(2);
+                    out.integer(redriven.letter);
+                    match redriven.stored {
+                        Ok(offset) => out.integer(offset),
+                        Err(error) => out.refusal(&error),
+                    }
+                }
+            }
             Err(error) => out.refusal(&error),
         }))),
         None => Ok(Meaning::Request(line::request(name, &line)?)),
